@@ -1,23 +1,23 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Set-up by pcs and crmsh, added and removed nodes, other services, tools, packages."""
+"""Set-up by pcs and crmsh, added and removed nodes, other services on the nodes."""
 
-from cluster import DAEMONS, Failed, Stream, answer, expect, last, members, now, setup_errors, steady, use_volume, votes, whole
-from fencing_checks import online
-from lab import corosync_conf, together
+from cluster import DAEMONS, Failed, Stream, expect, last, start_pacemaker, steady, votes, whole
+from device_checks import logical_volume
+from lab import corosync_conf
 from pace import pace
 from storage_checks import to_multipath
-
-LV = "/dev/shared/ring"
 
 
 def plain(lab):
     """A cluster with one link, as pcs and crmsh make it, with Pacemaker and without diskhb."""
-    together(*(lambda node=node: node.run(
-        f"systemctl stop pacemaker corosync {' '.join(reversed(DAEMONS))}; rm -f /etc/diskhb/diskhb.toml; "
-        "rm -rf /var/lib/pacemaker/cib/*", timeout=300) for node in lab.nodes))
+    lab.on_nodes(f"systemctl stop corosync {' '.join(DAEMONS)} && rm /etc/diskhb/diskhb.toml")
     lab.write("/etc/corosync/corosync.conf", corosync_conf())
-    together(*(lambda node=node: node.run("systemctl start corosync pacemaker", timeout=300) for node in lab.nodes))
-    online(lab)
+    start_pacemaker(lab)
+
+
+def start_pcsd(lab):
+    lab.on_nodes("echo hacluster:secret | chpasswd && systemctl start pcsd && apt-get install -y /share/diskhb-qdevice-shim_*.deb")
+    lab.n1.run("pcs host auth n1 n2 -u hacluster -p secret", timeout=600)
 
 
 def set_up(lab, shell, volume):
@@ -36,37 +36,23 @@ def set_up(lab, shell, volume):
 
 def crm(lab):
     """Ring and quorum device set up by crmsh on a logical volume, which only one node has formatted"""
-    if lab.n1.call(f"test -e {LV}")[0]:
-        lab.n1.run("vgcreate shared /dev/disk/by-partlabel/lvm && lvcreate -y -n ring -L 200M shared")
-    for node in lab.nodes:
-        node.run("vgscan && vgchange -ay shared && udevadm settle")
-    volume = lab.n1.run("ls /dev/disk/by-id/scsi-3*-part2").split()[0]
+    volume = logical_volume(lab)
     plain(lab)
-    lab.n1.run("crm configure property stonith-enabled=false", timeout=120)
-    took = set_up(lab, "crm", LV)
-    for node in lab.nodes:
-        node.run("systemctl stop pacemaker", timeout=300)
-    use_volume(lab, volume)
-    whole(lab)
-    return f"two nodes in {took:.0f} s, no change of membership"
+    return f"two nodes in {set_up(lab, 'crm', volume):.0f} s, no change of membership"
 
 
 def pcs(lab):
     """Ring and quorum device set up by pcs on a multipath device"""
     to_multipath(lab)
     plain(lab)
-    for node in lab.nodes:
-        node.run("echo hacluster:secret | chpasswd && systemctl start pcsd && apt-get install -y /share/diskhb-qdevice-shim_*.deb",
-                 timeout=300)
-    lab.n1.run("pcs host auth n1 n2 -u hacluster -p secret && pcs property set stonith-enabled=false", timeout=600)
+    start_pcsd(lab)
     return f"two nodes in {set_up(lab, 'pcs', '/dev/mapper/diskhb-ring-part5'):.0f} s, no change of membership"
 
 
 def nodes(lab):
     """pcs removes a node from the running cluster, and adds it again: the other one keeps quorum"""
-    if lab.n1.call("pcs status pcsd")[0]:
-        pcs(lab)
-    whole(lab)
+    start_pacemaker(lab)
+    start_pcsd(lab)
     began = pace.now()
     address = lab.n1.run("sed -n 's/ *ring1_addr: //p' /etc/corosync/corosync.conf").split()[1]
     patient = "--force --request-timeout=600"  # pcsd takes minutes for some requests on an emulated machine
@@ -91,7 +77,6 @@ def surroundings(lab):
         "no IPv6": ("sysctl -q net.ipv6.conf.all.disable_ipv6=1", "sysctl -q net.ipv6.conf.all.disable_ipv6=0"),
         "Turkish": ("systemctl set-environment LANG=tr_TR.UTF-8 LC_ALL=tr_TR.UTF-8", "systemctl unset-environment LANG LC_ALL"),
     }
-    whole(lab)
     if lab.n1.run("cat /sys/module/apparmor/parameters/enabled").strip() != "Y":
         raise Failed("AppArmor is off")
     stream, began = Stream(lab), pace.now()
@@ -109,71 +94,3 @@ def surroundings(lab):
     figure = stream.end()
     steady(lab, began)
     return f"{', '.join(changes)}: {figure}"
-
-
-def tools(lab):
-    """Drill, measure, capture, status --cluster and the checks do what their exit codes say"""
-    for node in lab.nodes:
-        node.run("systemctl enable --now diskhb-watch")
-    whole(lab)
-    began = pace.now()
-    expect(60, "status --cluster knows both nodes", lambda: len([
-        node for node in answer(lab.n1, "diskhb status --cluster --json").get("cluster", {}).get("nodes", []) if node.get("answers")]) == 2)
-    volume = lab.n1.run("sed -n 's/^volume = \"\\(.*\\)\"/\\1/p' /etc/diskhb/diskhb.toml").strip()
-    lab.n1.run(f"diskhb measure {volume} --seconds 5")
-    lab.n1.run("diskhb quorum check")
-    lab.n1.run(f"diskhb capture {volume} --live --duration 5 --write /tmp/ring.pcapng && test -s /tmp/ring.pcapng")
-    errors = setup_errors(lab.n1)
-    code, drill = lab.n1.call("diskhb drill --rate 10 --size 256", timeout=300)
-    steady(lab, began)
-    if code or errors:
-        raise Failed(f"drill ended with {code}: {drill[-600:]}; setup --check: {errors}")
-    return drill.strip().splitlines()[-1]
-
-
-def idle(lab):
-    """Ten minutes without an event: the daemons log nothing"""
-    whole(lab)
-    marks = {node: now(node) for node in lab.nodes}
-    pace.sleep(600)
-    said = [line for node, since in marks.items() for line in
-            node.run(f"journalctl --no-pager -o cat -u 'diskhb*' --since={since}").splitlines()]
-    if said:
-        raise Failed("\n".join(said[:10]))
-    return "0 lines"
-
-
-def reinstall(lab):
-    """The packages are installed again, node by node, while messages pass"""
-    whole(lab)
-    stream, began = Stream(lab), pace.now()
-    for node in lab.nodes:
-        node.run("apt-get install -y --reinstall /share/diskhb_*.deb /share/diskhb-resource-agents_*.deb", timeout=600)
-        whole(lab)
-        node.run("systemctl restart diskhb-quorumd")
-        whole(lab)
-    figure = stream.end()
-    steady(lab, began)
-    return figure
-
-
-def packages(lab):
-    """apt does not remove the packages while their resources run; then it purges them, and Corosync keeps running"""
-    whole(lab)
-    for node in lab.nodes:
-        node.run("systemctl start pacemaker", timeout=300)
-    online(lab)
-    lab.n1.run("crm configure property stonith-enabled=false && crm configure primitive diskhb-ring ocf:diskhb:ring "
-               "op monitor interval=5s timeout=20s && crm configure clone diskhb-ring-clone diskhb-ring", timeout=300)
-    expect(300, "the agent runs on both", lambda: lab.n1.call("crm_resource --locate -r diskhb-ring")[1].count("on: n") == 2)
-    code, said = lab.n1.call("apt-get remove -y diskhb", timeout=600)
-    if code == 0 or "crm_resource --ban" not in said:
-        raise Failed(f"removed while a resource runs, or without a remedy: {said[-300:]}")
-    lab.n1.run("crm resource stop diskhb-ring-clone", timeout=300)
-    expect(300, "the agent is stopped", lambda: lab.n1.call("crm_resource --locate -r diskhb-ring")[1].count("on: n") == 0)
-    began = pace.now()
-    lab.n1.run("apt-get purge -y diskhb diskhb-resource-agents", timeout=600)
-    left = lab.n1.run("pgrep -a diskhb; ls -d /etc/diskhb /usr/sbin/diskhb* 2>/dev/null; true").strip()
-    if left or not members(lab):
-        raise Failed(f"after the purge: {left}, members {last(lab.n1)['members']}")
-    return f"refused, then purged in {pace.now() - began:.0f} s; Corosync has both members"

@@ -16,6 +16,10 @@ volumes = ["%(volume)s"]
 mode = "last-man-standing"
 """
 DAEMONS = ("diskhbd", "diskhb-quorumd")
+STORAGE = (1, 2)  # the networks between nodes and array
+EXAMPLES = "/usr/share/doc/diskhb/examples"
+# The witness reports whether its state file exists.
+DUMMY = "primitive dummy ocf:pacemaker:Dummy params state=/run/dummy op monitor interval=10s timeout=60s op start timeout=60s"
 # A report of the witness holds until its next one, which comes within a second, or the node has stopped.
 REPORT_HOLDS = 2.0
 
@@ -45,6 +49,11 @@ def ring_runs(node):
     rings = answer(node, "diskhb status --json").get("rings", [])
     return bool(rings) and rings[0]["state"] == "running" and all(
         peer["state"] == "alive" and peer.get("acknowledges_us") for peer in rings[0]["peers"])
+
+
+def ring_losses(node):
+    """How often Corosync has lost its link over the ring."""
+    return int(node.run(f"corosync-cmapctl -m stats -g stats.knet.node{3 - node.number}.link1.down_count").split()[-1])
 
 
 def links(node):
@@ -78,10 +87,12 @@ def whole(lab, seconds=300):
     """Waits until both nodes are members with both links, the ring and the vote; returns how long that took."""
     began = pace.now()
     expect(seconds, "both nodes are members", lambda: members(lab))
-    for node in lab.nodes:
-        expect(seconds, f"the ring runs on {node.name}", lambda node=node: ring_runs(node))
-        expect(seconds, f"{node.name} has links 0 and 1", lambda node=node: links(node) == {0: True, 1: True})
-        expect(seconds, f"the device votes for {node.name}", lambda node=node: votes(node))
+
+    def wait_for(node):
+        expect(seconds, f"the ring runs on {node.name}", lambda: ring_runs(node))
+        expect(seconds, f"{node.name} has links 0 and 1", lambda: links(node) == {0: True, 1: True})
+        expect(seconds, f"the device votes for {node.name}", lambda: votes(node))
+    together(*(lambda node=node: wait_for(node) for node in lab.nodes))
     return pace.now() - began
 
 
@@ -117,9 +128,37 @@ def both_quorate(lab, since):
 
 def use_volume(lab, volume):
     """Moves ring and quorum device to this volume. First all daemons stop: they must agree on it."""
-    together(*(lambda node=node: node.run(f"systemctl stop {' '.join(reversed(DAEMONS))}") for node in lab.nodes))
+    lab.on_nodes(f"systemctl stop {' '.join(DAEMONS)}")
     lab.write("/etc/diskhb/diskhb.toml", TOML % {"volume": volume})
-    together(*(lambda node=node: node.run(f"systemctl start {' '.join(DAEMONS)}", timeout=300) for node in lab.nodes))
+    lab.on_nodes(f"systemctl start {' '.join(DAEMONS)}")
+
+
+def online(lab):
+    expect(300, "Pacemaker has both nodes", lambda: lab.n1.call("sleep 2; crm_mon -1 | grep -E 'Online: .*n1 n2'")[0] == 0)
+
+
+def start_pacemaker(lab, *configuration):
+    """Starts Pacemaker, also at each boot, without fencing; `configuration` has further commands of `crm configure`."""
+    lab.on_nodes("systemctl enable --now pacemaker")
+    online(lab)
+    commands = "\n".join(("property stonith-enabled=false", *configuration))
+    lab.n1.run(f"crm configure <<'END'\n{commands}\ncommit\nEND", timeout=300)
+
+
+def on_both(lab, since):
+    """For how many seconds the resource DUMMY ran on both nodes."""
+    return shared_time(lab, since, lambda one, other: one["dummy"] and other["dummy"])
+
+
+def expect_takeover(node, since):
+    """Waits until the node is quorate alone; fails if that took longer than its status states. Returns both times as text."""
+    expect(200, f"{node.name} is quorate alone", lambda: alone(node))
+    took = next(at for at, said in reports(node, since) if said["members"] == [node.number] and said["quorate"]) - since
+    bound = answer(node, "diskhb quorum status --json")["timings"]["recovery_max_ms"] / 1000
+    figure = f"{node.name} quorate after {took:.1f} s, stated {bound:.1f} s"
+    if took > bound:
+        raise Failed(figure)
+    return figure
 
 
 def boot_of(node):

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Loss of the network, a daemon or a node; pauses, snapshots and clock jumps. Only `power` leaves a node down."""
+"""Loss of the network, a daemon or a node; pauses, snapshots and clock jumps."""
 
 import json
 
-from cluster import (DAEMONS, Failed, Stream, alone, both_quorate, expect, last, links, steady, votes,
-                     whole, without)
+from cluster import (DAEMONS, DUMMY, Failed, Stream, alone, both_quorate, expect, expect_takeover, last, links, on_both,
+                     start_pacemaker, steady, votes, whole, without)
 from pace import pace
 
 # After a pause, Corosync needs its token and consensus timeouts (10 and 12 s here) to notice that it was alone.
@@ -13,7 +13,6 @@ DETECTION = 22.0
 
 def network(lab):
     """The cluster's network is cut for 60 s: membership and quorum stay, and no message is lost"""
-    whole(lab)
     stream, began = Stream(lab), pace.now()
     with without(lab, lab.n1, 0):
         took = max(expect(50, f"{node.name} runs on the ring alone", lambda node=node: links(node) == {0: False, 1: True})
@@ -27,7 +26,6 @@ def network(lab):
 
 def killed(lab):
     """kill -9 of each daemon, also on the only member: systemd starts it again, and Corosync does not notice"""
-    whole(lab)
     began, times = pace.now(), []
     for unit in DAEMONS:
         for node in lab.nodes:
@@ -48,7 +46,6 @@ def killed(lab):
 
 def clocks(lab):
     """The wall clocks jump by one hour forward and two back: no message is lost"""
-    whole(lab)
     stream, began = Stream(lab), pace.now()
     for hours in (1, -2, 1):
         for node in lab.nodes:
@@ -61,27 +58,33 @@ def clocks(lab):
 
 
 def pause(lab):
-    """The only member is paused for 30 s and 120 s: after it resumes, two partitions are quorate for at most drop (3 s)"""
+    """The only member is paused for 30 s and 120 s while another partition starts: one of them gives up quorum and resource"""
+    start_pacemaker(lab, DUMMY)
+    lab.n2.run("systemctl stop pacemaker corosync", timeout=300)
+    # Blocks both links of Corosync. The partitions never merge, so only the quorum device can decide between them.
+    lab.n2.run("nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; }; "
+               "add chain inet cut out { type filter hook output priority 0; }; "
+               "add rule inet cut in udp dport 5405-5406 drop; add rule inet cut out udp dport 5405-5406 drop'")
     figures = []
     for seconds in (30, 120):
-        whole(lab)
-        lab.n2.run("systemctl stop corosync")
-        expect(120, "n1 is quorate alone", lambda: alone(lab.n1) and votes(lab.n1))
+        lab.n2.run("systemctl stop pacemaker corosync", timeout=300)
+        expect(120, "n1 is quorate alone, with the resource", lambda: alone(lab.n1) and votes(lab.n1) and last(lab.n1)["dummy"])
         began = pace.now()
         lab.n1.pause()
-        try:
-            lab.n2.run("systemctl start corosync diskhb-quorumd")
-            pace.sleep(max(0, began + seconds - pace.now()))
-            taken = last(lab.n2)["quorate"]
-        finally:
-            went_on = pace.now()
-            lab.n1.go_on()
-        healed = whole(lab)
+        lab.n2.run("systemctl start corosync pacemaker")
+        pace.sleep(began + seconds - pace.now())
+        taken, went_on = last(lab.n2)["dummy"], pace.now()
+        if seconds == 120 and not taken:
+            raise Failed("n2 has not taken over the resource")
+        lab.n1.go_on()
+        pace.sleep(45)
         double = both_quorate(lab, went_on)
-        figures.append(f"{seconds} s: n2 {'had' if taken else 'did not have'} quorum, both {double:.2f} s, recovered after "
-                       f"{healed:.1f} s")
-        if double > 3:
+        figures.append(f"{seconds} s: n2 had {'' if taken else 'not '}taken over; in the next 45 s two quorate partitions for "
+                       f"{double:.2f} s, resource on both for {on_both(lab, went_on):.1f} s")
+        # Without fencing, the resource runs on the node that resumes until Pacemaker has stopped it.
+        if double > 3 or on_both(lab, went_on + 20):
             raise Failed("; ".join(figures))
+        expect(120, "one node has the resource", lambda: sum(last(node)["dummy"] for node in lab.nodes) == 1)
     return "; ".join(figures)
 
 
@@ -93,7 +96,6 @@ def holder_of(lab):
 
 def frozen(lab):
     """The grant holder is paused for 70 s, then both nodes for 30 s: two partitions are quorate for at most 3 s"""
-    whole(lab)
     holder, other = holder_of(lab)
     began = pace.now()
     holder.pause()
@@ -121,7 +123,6 @@ def frozen(lab):
 
 def snapshot(lab):
     """A node is restored from a snapshot, twice: two partitions are quorate for at most 3 s, and the cluster recovers"""
-    whole(lab)
     lab.n2.run("umount /share")  # QEMU makes no snapshot of a guest that has it mounted
     lab.n2.pause()
     lab.n2.hmp("savevm past")
@@ -139,22 +140,12 @@ def snapshot(lab):
         figures.append(f"recovered after {healed:.1f} s, two quorate partitions for {double:.2f} s")
         if double > 3:
             raise Failed("; ".join(figures))
-    lab.n2.hmp("delvm past")
-    lab.n2.mount_share()
     return "; ".join(figures)
 
 
 def power(lab):
     """The holder of the grant loses power: the other node is quorate within the time that the status states"""
-    whole(lab)
-    status = json.loads(lab.n1.run("diskhb quorum status --json"))
     holder, other = holder_of(lab)
-    bound = status["timings"]["recovery_max_ms"] / 1000
     began = pace.now()
     holder.power_off()
-    expect(30 + bound, f"{other.name} is quorate alone", lambda: alone(other))
-    took = next(at for at, said in other.witness
-                if at > began and said["members"] == [other.number] and said["quorate"]) - began
-    if took > bound:
-        raise Failed(f"{other.name} was quorate after {took:.1f} s; stated: {bound:.1f} s")
-    return f"{other.name} quorate after {took:.1f} s, stated {bound:.1f} s"
+    return expect_takeover(other, began)

@@ -15,6 +15,8 @@ from pace import pace
 # The cluster's network and two for storage; the same numbers as in the addresses (see image).
 NETWORKS = 3
 NUMBERS = {"n1": 1, "n2": 2, "array": 10}
+# An old model: QEMU emulates the wide vectors and string instructions that programs prefer on newer ones more slowly.
+PROCESSOR = "Westmere,+rdrand"
 
 
 class Unreachable(Exception):
@@ -39,6 +41,8 @@ class Line:
             self.stream.settimeout(1)
             try:
                 got = self.stream.recv(1 << 16)
+            except ConnectionError as error:
+                raise Unreachable(self.path) from error
             except TimeoutError as error:
                 if pace.now() < end:
                     continue
@@ -94,9 +98,9 @@ class Guest:
     def start(self):
         """Starts the guest. For the main thread only: the kernel kills QEMU when the thread that started it ends."""
         assert threading.current_thread() is threading.main_thread()
-        # QEMU is killed when this process exits for any reason. It runs at idle priority.
-        command = ["setpriv", "--pdeathsig", "KILL", "chrt", "-i", "0", "nice", "-n", "19", "qemu-system-x86_64",
-                   "-name", self.name, "-accel", "tcg,thread=multi", "-cpu", "max", "-smp", "1", "-m", str(self.memory),
+        # QEMU is killed when this process exits for any reason.
+        command = ["setpriv", "--pdeathsig", "KILL", "qemu-system-x86_64",
+                   "-name", self.name, "-accel", "tcg", "-cpu", PROCESSOR, "-smp", "1", "-m", str(self.memory),
                    "-nodefaults", "-no-user-config", "-display", "none",
                    "-kernel", f"{self.image}/vmlinuz", "-initrd", f"{self.image}/initrd.img", "-append",
                    "root=/dev/vda rw quiet console=ttyS0 net.ifnames=0 mitigations=off random.trust_cpu=on "
@@ -149,7 +153,9 @@ class Guest:
                 if pace.now() > end:
                     raise
         self.mount_share()
-        self.run("systemd-run --quiet --unit witness --property Nice=-20 python3 /share/witness")
+        # Without the default dependencies, it also reports while the guest boots and shuts down.
+        self.run("cp /share/witness /run && systemd-run --quiet --unit witness -p Nice=-20 -p DefaultDependencies=no "
+                 "python3 /run/witness")
 
     def mount_share(self):
         self.run("mkdir -p /share && mountpoint -q /share || mount -t 9p -o ro,trans=virtio,version=9p2000.L share /share")
@@ -169,7 +175,11 @@ class Guest:
         self.process.kill()
         self.process.wait()
         for what in ("qmp", "witness", "org.qemu.guest_agent.0"):
-            os.unlink(self.path(what))
+            with contextlib.suppress(FileNotFoundError):  # QEMU removes them when the guest switches itself off
+                os.unlink(self.path(what))
+
+    def is_on(self):
+        return self.process is not None and self.process.poll() is None
 
     def pause(self):
         self.held = True
@@ -178,6 +188,13 @@ class Guest:
     def go_on(self):
         self.monitor.ask("cont")
         self.held = False
+
+    def plug_in(self, driver, name):
+        """Adds an empty disk of 64 MiB to the running guest; `name` is its serial number."""
+        with open(self.path(name), "wb") as disk:
+            disk.truncate(64 << 20)
+        self.monitor.ask("blockdev-add", {"driver": "file", "node-name": name, "filename": self.path(name)})
+        self.monitor.ask("device_add", {"driver": driver, "drive": name, "serial": name})
 
     def hmp(self, command):
         """A command of QEMU's monitor for people, which has snapshots; it says nothing when it succeeds."""

@@ -108,48 +108,48 @@ def together(*actions):
 
 
 class Lab:
-    def __init__(self, folder, image, files, saved=None):
-        self.folder, self.saved = folder, saved
-        os.mkdir(f"{folder}/share")
-        for file in [f"{HERE}/witness", *files]:
-            shutil.copy(file, f"{folder}/share")
+    def __init__(self, folder, image):
+        """The guests see `folder`/share as /share."""
+        self.folder, self.image = folder, image
+        self.guests = ()
+        shutil.copy(f"{HERE}/witness", f"{folder}/share")
         # A network namespace of its own: nothing leaves it, and it goes with the last process.
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         for card in range(NETWORKS):
             subprocess.run(["ip", "link", "add", f"net{card}", "type", "bridge"], check=True)
             subprocess.run(["ip", "link", "set", f"net{card}", "up"], check=True)
-        self.array = Guest("array", folder, image, 384, saved, second="1G")
-        self.n1, self.n2 = (Guest(name, folder, image, 768, saved) for name in ("n1", "n2"))
+
+    def start(self, saved=None):
+        """Replaces the guests by new ones, which boot or resume from the folder `saved`; waits until they take commands."""
+        self.close()
+        self.array = Guest("array", self.folder, self.image, 384, saved, second="1G")
+        self.n1, self.n2 = (Guest(name, self.folder, self.image, 768, saved) for name in ("n1", "n2"))
         self.nodes = (self.n1, self.n2)
         self.guests = (self.array, self.n1, self.n2)
-
-    def boot(self):
-        """Switches all on; returns the seconds until they took commands."""
-        began = pace.now()
         for guest in self.guests:
             guest.start()
         pace.watch(self.guests)  # systemd has limits, too
-        if self.saved:
-            for guest in self.guests:
-                while guest.monitor.ask("query-status")["status"] == "inmigrate":
-                    time.sleep(0.1)
-            self.go_on()
-        else:
+        if not saved:
             together(*(guest.wait_up for guest in self.guests))
             self.start_array()
-        return pace.now() - began
+            return
+        for guest in self.guests:
+            while guest.monitor.ask("query-status")["status"] == "inmigrate":
+                time.sleep(0.1)
+        for guest in self.guests:
+            guest.go_on()
+        together(*(guest.mount_share for guest in self.guests))
+        within(60, lambda: all(node.witness for node in self.nodes))
+
+    def on_nodes(self, command, timeout=300):
+        """Runs a command on all nodes at once; returns the outputs."""
+        return together(*(lambda node=node: node.run(command, timeout) for node in self.nodes))
 
     def start_array(self):
         self.array.run(LIO)
 
-    def go_on(self):
-        for guest in self.guests:
-            guest.go_on()
-        for guest in self.guests:
-            guest.mount_share()
-
     def save(self, place):
-        """All three as they are now, at one instant, so that a later run need not boot and install them."""
+        """Pauses all guests and saves them, for start()."""
         for old in glob.glob(f"{os.path.dirname(place)}/state-*"):
             if old == place or time.time() - os.stat(old).st_mtime > 86400:  # younger ones may be in use
                 shutil.rmtree(old)
@@ -163,10 +163,8 @@ class Lab:
             for guest in self.guests:
                 guest.save(new)
             os.rename(new, place)
-        except (RuntimeError, OSError, Unreachable, subprocess.CalledProcessError) as error:
-            print(f"the next run has to boot again: {error}", flush=True)
+        finally:
             shutil.rmtree(new, ignore_errors=True)
-        self.go_on()
 
     def write(self, path, text, guests=None):
         """The same file on all nodes."""
@@ -192,11 +190,9 @@ class Lab:
         return total / (1 << 20)
 
     def close(self):
-        running = [guest.process for guest in self.guests if guest.process and guest.process.poll() is None]
-        for process in running:
-            process.kill()
-        for process in running:
-            process.wait()
+        for guest in self.guests:
+            if guest.process:
+                guest.power_off()
 
     def keep_logs(self, folder):
         """Journals of the nodes, and what all guests wrote to their consoles."""
@@ -204,7 +200,7 @@ class Lab:
         for guest in self.guests:
             shutil.copy(guest.path("console"), f"{folder}/{guest.name}.console")
             try:
-                code, text = guest.call("journalctl --no-pager -o short-monotonic | tail -n 4000", timeout=60)
+                code, text = guest.call("journalctl --no-pager -o short-precise -n 4000", timeout=60)
             except Exception as error:  # it may be off
                 code, text = 1, str(error)
             with open(f"{folder}/{guest.name}.journal", "w", encoding="utf-8") as log:

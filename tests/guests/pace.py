@@ -38,14 +38,15 @@ class Pace:
             time.sleep(min(left, 0.2))
 
     def watch(self, guests):
+        if not self.guests:
+            threading.Thread(target=self.run, daemon=True).start()
         self.guests = guests
-        threading.Thread(target=self.run, daemon=True).start()
 
     def starved(self):
         """Whether a processor of a guest had to wait for one of the host's for most of the last step."""
         worst = 0.0
         for guest in self.guests:
-            if guest.held or guest.process is None or guest.process.poll() is not None:
+            if guest.held or not guest.is_on():
                 continue
             for path in glob.glob(f"/proc/{guest.process.pid}/task/*/schedstat"):
                 with contextlib.suppress(OSError), open(path, encoding="ascii") as file:
@@ -56,7 +57,7 @@ class Pace:
 
     def each(self, command):
         for guest in self.guests:
-            if not guest.held and guest.process and guest.process.poll() is None:
+            if not guest.held and guest.is_on():
                 with contextlib.suppress(Exception):  # it may just be switched off
                     guest.monitor.ask(command)
 
@@ -74,9 +75,8 @@ class Pace:
             self.stopped = None
 
     def wait_for_processor(self):
-        """Waits until a process with the guests' priority gets enough processor time."""
-        with subprocess.Popen(["chrt", "-i", "0", "nice", "-n", "19", sys.executable, "-c", PROBE],
-                              stdout=subprocess.PIPE, text=True) as probe:
+        """Waits until a process gets enough processor time."""
+        with subprocess.Popen([sys.executable, "-c", PROBE], stdout=subprocess.PIPE, text=True) as probe:
             good = 0
             while good < 2:
                 good = good + 1 if float(probe.stdout.readline()) > FREE else 0

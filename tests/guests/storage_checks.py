@@ -2,16 +2,15 @@
 """Loss of paths, disks or the whole array; boot and shutdown."""
 
 import json
+import re
 
-from cluster import (DAEMONS, Failed, Stream, answer, boot_of, expect, expect_restart, first_warning, members, now, ring_runs,
-                     setup_errors, steady, use_volume, whole, without)
-from lab import HERE, TARGET, together
+from cluster import (DAEMONS, DUMMY, EXAMPLES, STORAGE, Failed, Stream, answer, boot_of, expect, expect_restart, first_warning,
+                     members, now, online, ring_losses, ring_runs, start_pacemaker, steady, use_volume, whole, without)
+from lab import TARGET, together
 from pace import pace
 
-EXAMPLES = f"{HERE}/../../ha-configs"
 MAP = "/dev/mapper/diskhb-ring-part2"
 DISK = "/dev/disk/by-path/*-lun-0"
-STORAGE = (1, 2)  # the networks between nodes and array
 
 
 def named(node, word, since):
@@ -30,7 +29,6 @@ def named(node, word, since):
 
 def reservation(lab):
     """A SCSI reservation keeps a node from writing: status and first warning name it, and the ring comes back"""
-    whole(lab)
     since = now(lab.n2)
     disk = lab.n1.run(f"ls {DISK}").split()[0]
     began = pace.now()
@@ -48,7 +46,6 @@ def reservation(lab):
 
 def readonly(lab):
     """The array makes the LUN read-only for a node: status and first warning say so, and the ring comes back"""
-    whole(lab)
     since = now(lab.n2)
     began = pace.now()
     lab.lock(lab.n2, True)
@@ -63,7 +60,6 @@ def readonly(lab):
 
 def relogin(lab):
     """A node logs out of the array and in again, and its disk gets another name: the ring recovers by itself"""
-    whole(lab)
     name = f"readlink -f {DISK} | head -n 1"
     began, before = pace.now(), lab.n2.run(name)
     lab.n2.run(f"iscsiadm -m node -T {TARGET} --logout")
@@ -73,57 +69,54 @@ def relogin(lab):
     after = lab.n2.run(name)
     healed = whole(lab)
     steady(lab, began)
-    lab.n2.run("modprobe -r scsi_debug")
     if before == after:
         raise Failed(f"the disk has kept its name, {after.strip()}")
     return f"{before.strip()} became {after.strip()}; recovered {healed:.1f} s after the login"
 
 
-def to_multipath(lab, retry="fail"):
-    """Both portals, with the examples of ha-configs, and the volume by its multipath device."""
-    with open(f"{EXAMPLES}/multipath.conf", encoding="utf-8") as example:
-        text = example.read()
+def to_multipath(lab):
+    """Both portals, with the examples of the installed package, and the volume by its multipath device."""
     wwid = lab.n1.run(f"/lib/udev/scsi_id -g -u -d $(ls {DISK} | head -n 1)").strip()
-    lab.write("/etc/multipath.conf", text.replace("3600140512345678901234567890abcde", wwid)
-              .replace("no_path_retry fail", f"no_path_retry {retry}"))
-    if lab.n1.call(f"test -e {MAP}")[0] == 0:
-        for node in lab.nodes:
-            node.run("multipathd reconfigure")
-        return
-
-    def change(node):
-        node.run("systemctl stop diskhb-quorumd diskhbd")
-        # What ha-configs/iscsid.conf says for a target that is known already.
-        node.run(f"""iscsiadm -m node -T {TARGET} --logout
-            for key in noop_out_interval noop_out_timeout; do
-                iscsiadm -m node -T {TARGET} -o update -n "node.conn[0].timeo.$key" -v 1
-            done
-            iscsiadm -m node -T {TARGET} -o update -n node.session.timeo.replacement_timeout -v 0
-            iscsiadm -m node -T {TARGET} -o update -n node.startup -v automatic
-            systemctl restart multipathd
-            iscsiadm -m node -T {TARGET} --login && udevadm settle""")
-        expect(120, f"{node.name} has the partition by multipath", lambda: node.call(f"test -e {MAP}")[0] == 0)
-    together(*(lambda node=node: change(node) for node in lab.nodes))
+    # The comment of iscsid.conf has the commands for a target that is known already.
+    lab.on_nodes(f"""set -e
+        sed 's/wwid .*/wwid {wwid}/' {EXAMPLES}/multipath.conf >/etc/multipath.conf
+        systemctl stop {' '.join(DAEMONS)}
+        iscsiadm -m node -T {TARGET} --logout
+        grep -o 'iscsiadm .*' {EXAMPLES}/iscsid.conf | sed s/TARGET/{TARGET}/ | sh -e
+        iscsiadm -m node -T {TARGET} -o update -n node.startup -v automatic
+        systemctl restart multipathd
+        iscsiadm -m node -T {TARGET} --login
+        udevadm wait --timeout 120 --settle {MAP}""")
     use_volume(lab, MAP)
-
-
-def paths(lab):
-    """One iSCSI path of two is lost for 30 s: Corosync keeps the ring, and no message is lost"""
-    to_multipath(lab)
     whole(lab)
 
-    def lost():
-        return [node.call("corosync-cmapctl -m stats | grep link1.down_count")[1] for node in lab.nodes]
-    before, stream, began = lost(), Stream(lab), pace.now()
-    with without(lab, lab.n1, 1):
-        pace.sleep(30)
-        one = lost()
+
+def lose_each_path(lab):
+    """Cuts one storage path of n1 after the other, for 20 s each; fails if Corosync loses the ring."""
+    before, stream, began = [ring_losses(node) for node in lab.nodes], Stream(lab), pace.now()
+    since = now(lab.n1)
+    for card in STORAGE:
+        with without(lab, lab.n1, card):
+            pace.sleep(20)
+        expect(120, "both paths work again", lambda: lab.n1.run(
+            "sleep 1; { multipathd show paths raw format %t; cat /sys/class/nvme/*/state; } | grep -cxE 'active|live' || true").split()[-1] == "2")
     whole(lab)
     figure = stream.end()
     steady(lab, began)
-    if one != before:
-        raise Failed(f"Corosync lost the ring with one path: {before} then {one}")
-    return f"link 1 stayed; {figure}"
+    stalls = re.findall(r"again after ([\d.]+) s", lab.n1.run(f"journalctl -o cat -u diskhbd --since={since}"))
+    stall = max(map(float, stalls), default=0.0)
+    if [ring_losses(node) for node in lab.nodes] != before:
+        raise Failed(f"Corosync lost the ring with one path; the volume stalled for {stall} s")
+    stated = re.search(r"a lost path can block its I/O for up to (\d+ s \(.*?\));", lab.n1.call("diskhb setup --check")[1])
+    if not stated:
+        raise Failed("setup --check does not say how long a lost path blocks the volume")
+    return f"link 1 stayed; longest stall {stall} s, stated {stated[1]}; {figure}"
+
+
+def paths(lab):
+    """Each of two iSCSI paths is lost for 20 s: Corosync keeps the ring, and setup --check states the stall"""
+    to_multipath(lab)
+    return lose_each_path(lab)
 
 
 def all_paths_lost(lab, seconds, restart):
@@ -149,28 +142,24 @@ def all_paths_lost(lab, seconds, restart):
 
 def outages(lab):
     """All paths are lost for 20 s and 90 s, with no_path_retry fail and queue; diskhbd restarts in the longer ones"""
+    to_multipath(lab)
     figures = []
     for retry in ("fail", "queue"):
-        to_multipath(lab, retry)
+        lab.on_nodes(f"sed -i 's/no_path_retry .*/no_path_retry {retry}/' /etc/multipath.conf && multipathd reconfigure")
         whole(lab)
         stream = Stream(lab)
         for seconds in (20, 90):
             noticed, healed = all_paths_lost(lab, seconds, restart=seconds == 90)
             figures.append(f"{retry}, {seconds} s: seen after {noticed:.1f} s, recovered {healed:.1f} s after it")
         stream.end()
-    if errors := setup_errors(lab.n1):
-        raise Failed(f"setup --check takes the outages for the volume's latency: {errors}")
-    to_multipath(lab)
     return "; ".join(figures)
 
 
 def late(lab):
     """A node boots while the array is unreachable: Corosync starts without it; ring and vote recover when it is back"""
-    node = next((node for node in lab.nodes if node.process.poll() is not None), None)
-    if node is None:
-        node = lab.n2
-        node.run("sync")
-        node.power_off()
+    node = lab.n2
+    node.run("sync")
+    node.power_off()
     began = pace.now()
     node.start()
     with without(lab, node, *STORAGE):
@@ -195,9 +184,9 @@ def late(lab):
 def blackout(lab):
     """All machines lose power, and the array boots 60 s after the nodes: the cluster starts without it; ring and vote recover"""
     for guest in lab.guests:
-        if guest.process.poll() is None:
-            guest.run("sync")
-            guest.power_off()
+        guest.run("sync")
+    for guest in lab.guests:
+        guest.power_off()
     for node in lab.nodes:
         node.start()
     together(*(node.wait_up for node in lab.nodes))
@@ -228,22 +217,26 @@ def stop_times(node):
 
 
 def shutdown(lab):
-    """A node with everything running restarts, with the array and without it: no job waits for us for more than 10 s"""
-    figures = []
-    for storage in (True, False):
+    """A node with everything running reboots, and powers off without the array: no unit of ours takes more than 10 s to stop"""
+    node = lab.n2
+    lab.on_nodes("systemctl enable --now diskhb-watch diskhb-metrics")
+    start_pacemaker(lab, DUMMY)
+
+    def judge(what):
+        node.wait_up()
         whole(lab)
-        boot = boot_of(lab.n2)
-        with without(lab, lab.n2, *(() if storage else STORAGE)):
-            began = pace.now()
-            lab.n2.run("systemctl --no-block reboot")
-            expect_restart(lab.n2, boot)
-            took = pace.now() - began
-        lab.n2.wait_up()
-        whole(lab)
-        times = stop_times(lab.n2)
-        slowest = max(times, key=times.get)
-        figures.append(f"{'with' if storage else 'without'} storage: {slowest} stopped in {times[slowest]:.1f} s, "
-                       f"n2 back after {took:.0f} s")
-        if times[slowest] > 10:
-            raise Failed("; ".join(figures))
-    return "; ".join(figures)
+        times = stop_times(node)
+        figure = f"{what}: " + ", ".join(f"{unit.removesuffix('.service')} {took:.1f} s" for unit, took in times.items())
+        if max(times.values()) > 10:
+            raise Failed(figure)
+        return figure
+    boot = boot_of(node)
+    node.run("systemd-run --quiet --on-active=1 --timer-property=AccuracySec=1 systemctl reboot")
+    expect_restart(node, boot)
+    reboot = judge("reboot")
+    online(lab)
+    with without(lab, node, *STORAGE):
+        node.run("systemd-run --quiet --on-active=1 --timer-property=AccuracySec=1 systemctl poweroff")
+        took = expect(600, "n2 is off", lambda: not node.is_on())
+    node.start()
+    return f"{reboot}; {judge(f'off after {took:.0f} s without the array')}"

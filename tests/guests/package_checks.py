@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Upgrade, downgrade and removal of the packages, as packages.md and emergency.md describe them."""
+
+from cluster import Failed, Stream, expect, start_pacemaker, steady, whole
+from pace import pace
+
+
+def install(lab, folder):
+    """Installs the packages in that folder, node by node."""
+    for node in lab.nodes:
+        node.run(f"apt-get install -y --reinstall --allow-downgrades {folder}/diskhb_*.deb {folder}/diskhb-resource-agents_*.deb",
+                 timeout=600)
+        whole(lab)
+        node.run("systemctl restart diskhb-quorumd")
+        whole(lab)
+        # Both packages may have the same version, so this compares the running programs with the package.
+        node.run(f"dpkg-deb --info {folder}/diskhb_*.deb md5sums >/run/sums && for unit in diskhbd diskhb-quorumd; do "
+                 "grep $(md5sum </proc/$(systemctl show --value -p MainPID $unit)/exe | cut -c 1-32) /run/sums || exit; done")
+
+
+def go_back(lab):
+    """Installs the packages of the reference commit."""
+    # Their udev rule skips partitions.
+    lab.write("/etc/udev/rules.d/99-ring.rules", 'ENV{ID_PART_ENTRY_NAME}=="diskhb-ring", GROUP="diskhb", MODE="0660"\n')
+    install(lab, "/share/reference")
+
+
+def upgrade(lab):
+    """Back to the packages of the reference commit, forward again, and reinstalled, node by node: no message is lost"""
+    stream, began = Stream(lab), pace.now()
+    go_back(lab)
+    for _ in ("upgrade", "reinstall"):
+        install(lab, "/share")
+    figure = stream.end()
+    steady(lab, began)
+    return figure
+
+
+def removal(lab):
+    """apt does not remove the packages while their resources run; after the commands that it names, a purge leaves nothing"""
+    node = lab.n1
+    start_pacemaker(lab, "primitive diskhb-ring ocf:diskhb:ring op monitor interval=10s", "clone diskhb-ring-clone diskhb-ring")
+    expect(300, "the agent runs on both", lambda: node.call("crm_resource --locate -r diskhb-ring")[1].count("on: n") == 2)
+    began = pace.now()
+    code, said = node.call("apt-get remove -y diskhb", timeout=600)
+    remedy = [line for line in said.splitlines() if line.lstrip().startswith("crm_resource ")]
+    if code == 0 or not remedy:
+        raise Failed("removed while a resource runs" if code == 0 else f"refused without a remedy: {said[-300:]}")
+    whole(lab, 30)
+    node.run(" && ".join(remedy), timeout=300)
+    node.run("apt-get purge -y diskhb diskhb-resource-agents", timeout=600)
+    left = node.run("pgrep -a diskhb; find /etc /usr /var/lib /run -xdev -name '*diskhb*'; ip -brief link show type tun").strip()
+    if left:
+        raise Failed(f"left after the purge: {left}")
+    steady(lab, began)
+    return "refused, and ring and vote went on; purged: no process, file or interface left, no change of membership"
