@@ -16,7 +16,7 @@ add_library(diskhb STATIC
     engine/volume_identity.cpp engine/volume_loss.cpp engine/volume_opener.cpp
     copy/copy_job.cpp copy/copy_pieces.cpp copy/copy_target.cpp copy/slot_copier.cpp
     copy/slot_copier_proof.cpp
-    channel/channel.cpp channel/connector.cpp channel/core.cpp channel/frame_writer.cpp
+    channel/channel.cpp channel/connector.cpp channel/session_driver.cpp channel/frame_writer.cpp
     channel/greeting.cpp channel/host.cpp channel/session.cpp channel/wire.cpp
     control/control_client.cpp control/control_request.cpp control/copy_now.cpp)
 each_by_itself(control/control_client.cpp control/control_request.cpp device/volume_format.cpp engine/node_options_check.cpp

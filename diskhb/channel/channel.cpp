@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "channel/core.hpp"
+#include "channel/session_driver.hpp"
 
 namespace diskhb {
 namespace {

@@ -5,7 +5,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include "channel/core.hpp"
+#include "channel/session_driver.hpp"
 
 namespace diskhb::channels {
 namespace {
@@ -109,7 +109,8 @@ channel_host::implementation::~implementation() {
     thread_.join();
 }
 
-void channel_host::implementation::add(const channel_key& key, std::weak_ptr<core> added) {
+void channel_host::implementation::add(const channel_key& key,
+                                       std::weak_ptr<session_driver> added) {
     const std::lock_guard guard(lock_);
     if (!channels_.emplace(key, std::move(added)).second) {
         throw setup_error(exit_in_use,
@@ -160,7 +161,7 @@ void channel_host::implementation::greet(path which, tcp::socket socket, bool is
 
 void channel_host::implementation::introduce(path which, tcp::socket socket, const hello& said,
                                              bool is_answer) {
-    std::shared_ptr<core> meant;
+    std::shared_ptr<session_driver> meant;
     if (said.cluster_name == options_.cluster_name && said.to.node_id == options_.node_id &&
         said.which == which) {
         const std::lock_guard guard(lock_);

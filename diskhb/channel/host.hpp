@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Hosts a process's channels: one thread, and a listening socket for each path. The hello on an
 // incoming connection names the channel that the connection belongs to. The host passes the
-// connection to that channel (core.hpp).
+// connection to that channel (session_driver.hpp).
 #pragma once
 
 #include <atomic>
@@ -18,7 +18,7 @@
 
 namespace diskhb::channels {
 
-class core;
+class session_driver;
 
 // Parses a numeric address. Throws setup_error(exit_config) if it is invalid.
 boost::asio::ip::address parse_address(const std::string& text, const char* what);
@@ -52,7 +52,7 @@ class channel_host::implementation {
     std::uint64_t refused() const noexcept { return refused_; }
 
     // Throws setup_error(exit_in_use) if the key is already in use. Callable from any thread.
-    void add(const channels::channel_key& key, std::weak_ptr<channels::core> added);
+    void add(const channels::channel_key& key, std::weak_ptr<channels::session_driver> added);
     void remove(const channels::channel_key& key);
 
   private:
@@ -70,7 +70,7 @@ class channel_host::implementation {
     std::size_t greeting_now_ = 0;
     std::atomic<std::uint64_t> refused_{0};
     std::mutex lock_;  // guards channels_
-    std::map<channels::channel_key, std::weak_ptr<channels::core>> channels_;
+    std::map<channels::channel_key, std::weak_ptr<channels::session_driver>> channels_;
     std::thread thread_;
 };
 

@@ -134,12 +134,12 @@ bool session::release(std::uint64_t wanted) noexcept {
     return true;
 }
 
-session::verdict session::on_frame(path which, const frame_header& frame,
-                                   std::uint64_t now_ns) noexcept {
+session::frame_action session::on_frame(path which, const frame_header& frame,
+                                        std::uint64_t now_ns) noexcept {
     auto& from = at(which);
     if (!from.is_connected || frame.received_bytes > from.sent_bytes ||
         frame.received_bytes < from.heard_bytes || !release(frame.wanted)) {
-        return verdict::malformed;
+        return frame_action::malformed;
     }
     if (frame.received_bytes > from.heard_bytes) {
         from.heard_bytes = frame.received_bytes;
@@ -147,10 +147,10 @@ session::verdict session::on_frame(path which, const frame_header& frame,
     }
     if (frame.kind == frame_kind::beat) {
         from.answer_owed = true;
-        return verdict::nothing;
+        return frame_action::nothing;
     }
     if (frame.kind == frame_kind::answer) {
-        return verdict::nothing;
+        return frame_action::nothing;
     }
     // On a slow path, long messages or a full send buffer can hold up beats for a long time. But a
     // message also proves that the path works: TCP delivers no more than what is in flight unless
@@ -158,15 +158,15 @@ session::verdict session::on_frame(path which, const frame_header& frame,
     prove(from, now_ns);
     if (frame.sequence < expected_) {
         ++counts_.duplicates;
-        return verdict::nothing;
+        return frame_action::nothing;
     }
     const auto size = frame.length_bytes + message_overhead_bytes;
     if (frame.sequence > expected_ || untaken_bytes_ + size > options_.window_bytes) {
-        return verdict::malformed;
+        return frame_action::malformed;
     }
     ++expected_;
     untaken_bytes_ += size;
-    return verdict::deliver;
+    return frame_action::deliver;
 }
 
 bool session::is_usable(path which) const noexcept {
@@ -231,7 +231,7 @@ std::array<bool, path_count> session::on_time(std::uint64_t now_ns) {
             one.beat_owed = true;
             one.next_beat_ns = now_ns + options_.heartbeat_ns;
         }
-        if (one.told_wanted != taken_ && (!active_ || active_ == which)) {
+        if (one.reported_wanted != taken_ && (!active_ || active_ == which)) {
             one.answer_owed = true;
         }
     }
@@ -303,7 +303,7 @@ std::optional<outgoing> session::next_output(path which) {
     header.wanted = taken_;
     header.received_bytes = to.received_bytes;
     to.answer_owed = false;
-    to.told_wanted = taken_;
+    to.reported_wanted = taken_;
     taken_unsaid_bytes_ = 0;
     to.sent_bytes += frame_header_bytes + frame.payload_bytes;
     frame.header = encode_header(header);

@@ -79,10 +79,10 @@ class session {
     void on_bytes(path which, std::size_t bytes) noexcept;
     // Call when the last bytes received belong to a message that is still incomplete.
     void on_part_of_message(path which, std::uint64_t now_ns) noexcept;
-    enum class verdict { nothing, deliver, malformed };
+    enum class frame_action { nothing, deliver, malformed };
     // Processes a complete frame with correct checksums. If the result is
     // `malformed`, close the connection.
-    verdict on_frame(path which, const frame_header& frame, std::uint64_t now_ns) noexcept;
+    frame_action on_frame(path which, const frame_header& frame, std::uint64_t now_ns) noexcept;
 
     // -- time
     // Call at next_time_ns() or earlier. Returns true for each path whose connection must be closed
@@ -126,10 +126,10 @@ class session {
         bool is_connected = false;
         bool beat_owed = false;
         bool answer_owed = false;
-        std::uint64_t sent_bytes = 0;      // size of all frames sent on this connection
-        std::uint64_t heard_bytes = 0;     // how many of sent_bytes the peer has received
-        std::uint64_t received_bytes = 0;  // size of all frames received
-        std::uint64_t told_wanted = 0;     // last value of taken_ sent on this connection
+        std::uint64_t sent_bytes = 0;       // size of all frames sent on this connection
+        std::uint64_t heard_bytes = 0;      // how many of sent_bytes the peer has received
+        std::uint64_t received_bytes = 0;   // size of all frames received
+        std::uint64_t reported_wanted = 0;  // last value of taken_ sent on this connection
         std::uint64_t next_beat_ns = 0;
         std::uint64_t proven_ns = 0;  // when data last proved that the connection works both ways
         std::uint64_t silent_ns = 0;  // time since proven_ns, without pauses of this process

@@ -39,7 +39,7 @@ struct device_trouble {
 copier_options setup_of(const format::superblock& volume, const copy_job_options& options) {
     copier_options setup;
     setup.geometry = volume.geometry;
-    setup.cluster = volume.cluster;
+    setup.volume_uuid = volume.volume_uuid;
     setup.slot = format::slot_of(options.node_id);
     setup.piece_bytes = piece_bytes_for(volume.geometry, options.rate_bytes_per_s);
     setup.rate_bytes_per_s = options.rate_bytes_per_s;
@@ -382,7 +382,7 @@ void copy_job::implementation::prepare_copier(std::uint64_t now_ns) {
     if (!is_ready || (copier_ && copier_->busy())) {
         return;
     }
-    if (!copier_ || copier_->volume() != volume_->cluster) {
+    if (!copier_ || copier_->volume() != volume_->volume_uuid) {
         copier_ = std::make_unique<slot_copier>(setup_of(*volume_, options_));
     } else if (copier_->state() == copier_state::failed) {
         copier_->restart(now_ns);

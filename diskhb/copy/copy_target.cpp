@@ -18,11 +18,11 @@ constexpr auto timeout = std::chrono::seconds(5);
 
 // Why the volume is not a copy of the source; empty if it is one.
 std::string difference(const format::superblock& source, const format::superblock& found) {
-    if (found.cluster != source.cluster) {
+    if (found.volume_uuid != source.volume_uuid) {
         return fmt::format(
             "has uuid {} and cluster name '{}': it is not a copy of the source volume (uuid {})",
-            format::to_string(found.cluster), found.cluster_name,
-            format::to_string(source.cluster));
+            format::to_string(found.volume_uuid), found.cluster_name,
+            format::to_string(source.volume_uuid));
     }
     if (found.geometry != source.geometry || found.cluster_name != source.cluster_name) {
         return "has the same uuid as the source volume, but a different geometry or cluster name";

@@ -145,7 +145,7 @@ void slot_copier::on_completion(copy_side side, const device::completion& done,
 void slot_copier::on_superblock() {
     const auto found = format::decode_superblock(superblock_->span(), superblock_offset_);
     const bool is_right =
-        found && engine::is_of_volume(*found, options_.cluster, options_.geometry);
+        found && engine::is_of_volume(*found, options_.volume_uuid, options_.geometry);
     proof_.on_read_done(is_right);
     has_lost_target_ = !is_right;
     target_failed_ = target_failed_ || !is_right;
@@ -166,8 +166,8 @@ bool slot_copier::may_write(std::uint64_t bytes, std::uint64_t now_ns,
 
 void slot_copier::on_source_table(std::uint64_t now_ns) {
     ++counts_.table_reads;
-    const auto seen = format::decode_table(read_.bytes->span(), options_.geometry, options_.cluster,
-                                           options_.slot);
+    const auto seen = format::decode_table(read_.bytes->span(), options_.geometry,
+                                           options_.volume_uuid, options_.slot);
     if (!seen || !log::can_follow(latest_.header, *seen)) {
         on_rejected(seen ? errc::malformed : seen.error(), now_ns);
         return;

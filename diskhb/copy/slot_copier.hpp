@@ -31,7 +31,7 @@ struct copy_action {
 
 struct copier_options {
     format::geometry geometry;
-    format::uuid cluster{};
+    format::uuid volume_uuid{};
     format::slot_index slot = 0;
     std::uint32_t piece_bytes = 256 * 1024;     // log I/O size; a multiple of the block size
     std::uint64_t memory_bytes_max = 64 << 20;  // for piece buffers; limited to the log size
@@ -81,7 +81,7 @@ class slot_copier {
         return options.writes_most + 2;
     }
 
-    const format::uuid& volume() const noexcept { return options_.cluster; }
+    const format::uuid& volume() const noexcept { return options_.volume_uuid; }
 
     // Call when a request issued by step() has completed.
     void on_completion(copy_side side, const device::completion& done, std::uint64_t now_ns);

@@ -11,7 +11,7 @@ using format::block_stamp;
 
 namespace {
 
-bool is_same_life_and_newer(const block_stamp& left, const block_stamp& right) noexcept {
+bool is_newer_in_incarnation(const block_stamp& left, const block_stamp& right) noexcept {
     return left.incarnation == right.incarnation && log::before(right.sequence, left.sequence);
 }
 
@@ -31,13 +31,13 @@ void slot_copier::prove(const format::table_view& seen) {
     }
     has_probe_ = false;
     const auto found = format::decode_table(probe_.bytes->span(), options_.geometry,
-                                            options_.cluster, options_.slot);
+                                            options_.volume_uuid, options_.slot);
     if (found) {
         const block_stamp stamp{found->incarnation, found->sequence};
-        const bool is_other_life =
+        const bool is_other_incarnation =
             stamp.incarnation != now.incarnation && before_probe.incarnation == now.incarnation;
-        is_proven_ = is_other_life || is_same_life_and_newer(before_probe, stamp);
-        if (is_same_life_and_newer(stamp, before_probe)) {
+        is_proven_ = is_other_incarnation || is_newer_in_incarnation(before_probe, stamp);
+        if (is_newer_in_incarnation(stamp, before_probe)) {
             refusal_ = copier_refusal::other_writer;
         }
         settled_ = stamp == now ? reads_begun_ : settled_;

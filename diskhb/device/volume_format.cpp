@@ -162,7 +162,7 @@ format::superblock make_superblock(const std::string& cluster_name,
     random[6] = static_cast<std::uint8_t>((random[6] & 0x0f) | 0x40);
     random[8] = static_cast<std::uint8_t>((random[8] & 0x3f) | 0x80);
     format::superblock made;
-    made.cluster = random;
+    made.volume_uuid = random;
     made.cluster_name = cluster_name;
     made.geometry = geometry;
     made.formatted_at_s = now_s;

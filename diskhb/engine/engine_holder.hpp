@@ -18,7 +18,7 @@ class engine_holder {
   public:
     // Copies the context's options; everything else that the context points to must
     // outlive this object.
-    explicit engine_holder(ring_context context)
+    explicit engine_holder(ring_resources context)
         : context_(std::move(context)), latest_options_(*context_.options) {
         context_.options = &engine_options_;
     }
@@ -31,8 +31,9 @@ class engine_holder {
     boost::system::error_code accept(const format::superblock& found) {
         if (engine_) {
             const format::superblock& known = engine_->superblock();
-            return is_of_volume(found, known.cluster, known.geometry) ? boost::system::error_code()
-                                                                      : errc::volume_changed;
+            return is_of_volume(found, known.volume_uuid, known.geometry)
+                       ? boost::system::error_code()
+                       : errc::volume_changed;
         }
         const std::lock_guard guard(peers_lock_);  // set_peers() modifies latest_options_
         engine_options_ = latest_options_;
@@ -72,7 +73,7 @@ class engine_holder {
     }
 
   private:
-    ring_context context_;
+    ring_resources context_;
     mutable std::mutex peers_lock_;
     node_options latest_options_;  // the options with the latest peers; guarded by peers_lock_
     node_options engine_options_;  // the options the engine was built with

@@ -19,7 +19,7 @@ struct flush_options {
     std::uint64_t beat_ns = 0;
 };
 
-struct flush_input {
+struct flush_facts {
     std::size_t queued_bytes = 0;
     std::uint64_t oldest_ns = 0;      // submission time of the oldest queued frame, if any
     std::uint64_t last_write_ns = 0;  // when the table block was last written
@@ -32,7 +32,7 @@ struct flush_decision {
     std::uint64_t sleep_until_ns = never_ns;  // if `reason` is not set: when to decide again
 };
 
-inline flush_decision decide_flush(const flush_options& settings, const flush_input& input,
+inline flush_decision decide_flush(const flush_options& settings, const flush_facts& input,
                                    std::uint64_t now_ns) noexcept {
     flush_decision decision;
     const auto due = [&](std::uint64_t at_ns, counter reason) {

@@ -95,7 +95,7 @@ std::uint64_t flusher::step(std::uint64_t now_ns) noexcept {
         return never_ns;
     }
     const auto level = outgoing_->filled();
-    const flush_input input{.queued_bytes = level.bytes,
+    const flush_facts input{.queued_bytes = level.bytes,
                             .oldest_ns = level.oldest_ns,
                             .last_write_ns = last_write_ns_,
                             .after_write = just_written_,
@@ -158,7 +158,7 @@ void flusher::on_io_ended(const io_group::outcome& ended, std::uint64_t now_ns) 
     if (auto loss = has_read ? check_identity() : std::nullopt) {
         on_lost(std::move(*loss));
     } else if (incarnation_ == 0) {
-        on_life_over();
+        on_incarnation_ended();
     } else if (planned_count_ > 0) {
         start_planned();
     } else if (has_written && phase_ == phase::ring_write) {
@@ -183,7 +183,7 @@ std::optional<volume_loss> flusher::check_identity() noexcept {
 
 // Our incarnation ended during a write. The frames of that write may or may not be on the volume;
 // they are counted as dropped.
-void flusher::on_life_over() noexcept {
+void flusher::on_incarnation_ended() noexcept {
     phase_ = phase::idle;
     planned_count_ = 0;
     counts_->add(counter::dropped_not_joined, unwritten_frames_);
@@ -248,7 +248,7 @@ void flusher::flush_batch(std::uint64_t now_ns) noexcept {
     batch_length_bytes_ = format::batch_length_bytes(options_.geometry, bytes);
     placed_ = log_.place(batch_length_bytes_);
     phase_ = phase::ring_write;
-    format::batch_identity identity{options_.cluster, slot_, incarnation_, placed_.position};
+    format::batch_identity identity{options_.volume_uuid, slot_, incarnation_, placed_.position};
     const auto sealed = format::seal_batch(batch_.span(), options_.geometry, identity,
                                            batch_first_sequence_, batch_frames_, bytes);
     if (placed_.padding_bytes != 0) {
@@ -324,7 +324,7 @@ void flusher::write_table(std::uint64_t now_ns) noexcept {
     header.head = log_.head();
     header.head_sequence = next_sequence_ - inline_count_;
     header.statement = options_.statement;
-    format::encode_table(table_.span(), options_.geometry, options_.cluster, header, acks_,
+    format::encode_table(table_.span(), options_.geometry, options_.volume_uuid, header, acks_,
                          std::span(inline_area_).first(inline_bytes_), inline_count_,
                          fill_extension());
     beats_->on_encoded(beat_, now_ns);

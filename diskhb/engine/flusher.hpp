@@ -59,7 +59,7 @@ class send_observer {
 
 struct flusher_options {
     format::geometry geometry;
-    format::uuid cluster{};
+    format::uuid volume_uuid{};
     std::uint32_t node_id = 0;
     std::uint32_t batch_bytes = 0;  // a multiple of the block size, at most a third of the log
     std::uint64_t ttl_ns = 0;
@@ -104,8 +104,8 @@ class flusher {
 
     // Makes the next steps write one last table block with the state `stopped`, and
     // nothing after it.
-    void say_farewell() noexcept { stopping_ = true; }
-    bool said_farewell() const noexcept { return farewell_done_; }
+    void request_farewell() noexcept { stopping_ = true; }
+    bool has_written_farewell() const noexcept { return farewell_done_; }
     // Whether the device failed or no longer contains our volume. The owner must then call
     // detach(), reopen the volume and call attach().
     bool lost() const noexcept { return lost_; }
@@ -134,7 +134,7 @@ class flusher {
     bool reap(std::uint64_t now_ns) noexcept;
     void on_io_ended(const io_group::outcome& ended, std::uint64_t now_ns) noexcept;
     std::optional<volume_loss> check_identity() noexcept;
-    void on_life_over() noexcept;
+    void on_incarnation_ended() noexcept;
     void on_ring_written(std::uint64_t now_ns) noexcept;
     void on_table_written(std::uint64_t now_ns) noexcept;
     void on_lost(volume_loss loss) noexcept;

@@ -24,10 +24,10 @@ turn flusher_loop::step(bool stopping) {
     }
     flusher& own = engine->flusher();
     if (stopping) {
-        own.say_farewell();
+        own.request_farewell();
     }
     const std::uint64_t next_ns = own.step(context_.time->now_ns());
-    if (own.said_farewell()) {
+    if (own.has_written_farewell()) {
         close();
         return {never_ns, true};
     }
@@ -48,9 +48,9 @@ bool flusher_loop::open(ring_engine& engine) {
         return false;
     }
     const format::superblock& known = engine.superblock();
-    if (!is_of_volume(opened->superblock, known.cluster, known.geometry)) {
+    if (!is_of_volume(opened->superblock, known.volume_uuid, known.geometry)) {
         report({device::operation::write, errc::volume_changed,
-                describe_other_volume(known.cluster, opened->superblock)});
+                describe_other_volume(known.volume_uuid, opened->superblock)});
         return false;
     }
     queue_ = std::move(opened->queue);

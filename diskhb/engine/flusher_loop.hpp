@@ -11,7 +11,7 @@ namespace diskhb::engine {
 
 class flusher_loop {
   public:
-    explicit flusher_loop(const loop_context& context) : context_(context) {}
+    explicit flusher_loop(const loop_resources& context) : context_(context) {}
 
     // Once `stopping` is true, it must remain true. The loop then ends after writing the farewell,
     // or without it if there is no volume to write to, but never while a write is in flight.
@@ -30,7 +30,7 @@ class flusher_loop {
     void lose(flusher& lost);
     void report(const volume_loss& loss);
 
-    loop_context context_;
+    loop_resources context_;
     std::unique_ptr<device::queue> queue_;
     std::atomic<bool> is_lost_{false};
     shared_volume_state state_;

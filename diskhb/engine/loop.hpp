@@ -29,7 +29,7 @@ struct turn {
 };
 
 // Provided by the loop's owner; all of these objects must outlive the loop.
-struct loop_context {
+struct loop_resources {
     engine_holder* engine = nullptr;
     volume_opener* opener = nullptr;
     std::shared_ptr<loop_waker> waker;

@@ -215,11 +215,11 @@ void message_service::on_peer_block(format::slot_index peer, std::uint64_t incar
     if (ours == 0 || of_us.incarnation != ours) {
         return;
     }
-    const auto verdict = box.window.on_acknowledgement(of_us);
-    if (verdict.released > 0) {
-        box.release(verdict.released);
+    const auto progress = box.window.on_acknowledgement(of_us);
+    if (progress.released > 0) {
+        box.release(progress.released);
     }
-    if (verdict.lost) {
+    if (progress.lost) {
         go_back(box, clock_->now_ns());
     }
     send_waiting(peer, box);

@@ -49,13 +49,13 @@ class send_window {
         }
     }
 
-    struct verdict {
+    struct progress {
         std::uint64_t released = 0;  // number of pieces delivered, starting with the oldest
         bool lost = false;           // the pieces in flight will not arrive: call go_back()
     };
     // Evaluates the peer's acknowledgement of our current incarnation.
-    verdict on_acknowledgement(const format::acknowledgement& ack) noexcept {
-        verdict found;
+    progress on_acknowledgement(const format::acknowledgement& ack) noexcept {
+        progress found;
         const std::int64_t delivered = log::distance(base_, ack.message_sequence);
         if (delivered > 0 && delivered <= log::distance(base_, next_)) {
             found.released = static_cast<std::uint64_t>(delivered);

@@ -92,7 +92,7 @@ class node::implementation : public std::enable_shared_from_this<implementation>
     template <class Loop>
     void run(driven_loop<Loop>& driven, const char* name);
     template <class Loop>
-    engine::loop_context context_of(const driven_loop<Loop>& driven) {
+    engine::loop_resources context_of(const driven_loop<Loop>& driven) {
         return {&engine_, driven.opener.get(), driven.waker, &clock_, &counts_};
     }
     std::unique_ptr<engine::volume_opener> opener_of(const std::string& path,

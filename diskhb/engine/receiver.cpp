@@ -27,7 +27,7 @@ using format::slot_of;
 receiver::peer_entry::peer_entry(const receiver_options& options, std::uint32_t id,
                                  log::counters& counts)
     : slot(slot_of(id)),
-      reader({options.geometry, options.cluster, slot_of(options.node_id), slot_of(id),
+      reader({options.geometry, options.volume_uuid, slot_of(options.node_id), slot_of(id),
               options.ttl_ns, options.source, options.peer_timeout_ns, options.beats},
              counts),
       liveness(options.peer_timeout_ns),
@@ -288,7 +288,7 @@ void receiver::on_own_block(std::uint64_t now_ns) noexcept {
         return;
     }
     const auto content =
-        format::decode_table(block, options_.geometry, options_.cluster, own_slot_);
+        format::decode_table(block, options_.geometry, options_.volume_uuid, own_slot_);
     const bool vacant = content ? content->state == format::node_state::stopped
                                 : content.error() == errc::empty_block;
     watch_.before_join(stamp, vacant, now_ns);

@@ -33,7 +33,7 @@ namespace diskhb::engine {
 
 struct receiver_options {
     format::geometry geometry;
-    format::uuid cluster{};
+    format::uuid volume_uuid{};
     std::uint32_t node_id = 0;
     std::vector<std::uint32_t> peers;  // node ids
     std::uint32_t read_bytes = 0;      // size of one log read; at least the longest batch

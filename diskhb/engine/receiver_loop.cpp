@@ -23,7 +23,7 @@ bool shows_another_volume(const boost::system::error_code& error) noexcept {
 
 }  // namespace
 
-receiver_loop::receiver_loop(const loop_context& context, std::size_t area,
+receiver_loop::receiver_loop(const loop_resources& context, std::size_t area,
                              std::function<void()> on_change)
     : context_(context), area_(area), on_change_(std::move(on_change)) {}
 
@@ -91,7 +91,7 @@ bool receiver_loop::open() {
         static_cast<std::uint64_t>(std::popcount(opened->superblock.compatible_features &
                                                  ~format::known_compatible_features)));
     was_open_ = true;
-    state_.set_uuid(format::to_string(opened->superblock.cluster));
+    state_.set_uuid(format::to_string(opened->superblock.volume_uuid));
     state_.set(area_ != 0 || has_returned ? ring_state::running : ring_state::watching_slot, {});
     return true;
 }
@@ -101,7 +101,7 @@ boost::system::error_code receiver_loop::accept(const format::superblock& found)
     const auto error = area_ == 0 ? context_.engine->accept(found)
                                   : context_.engine->get()->accept_area(area_, found);
     if (error == errc::volume_changed && area_ == 0) {
-        report(error, describe_other_volume(known->superblock().cluster, found));
+        report(error, describe_other_volume(known->superblock().volume_uuid, found));
     } else if (error) {
         report(error);
     } else if (known == nullptr) {

@@ -14,7 +14,7 @@ class receiver_loop {
   public:
     // `on_change` is called when the engine has been built or our incarnation has begun or ended,
     // so that the other loops can react.
-    receiver_loop(const loop_context& context, std::size_t area, std::function<void()> on_change);
+    receiver_loop(const loop_resources& context, std::size_t area, std::function<void()> on_change);
 
     // Once `stopping` is true, it must remain true. The loop then ends as soon as no
     // read is in flight.
@@ -39,7 +39,7 @@ class receiver_loop {
         return {context_.time->now_ns() + pause_ns, false};
     }
 
-    loop_context context_;
+    loop_resources context_;
     std::size_t area_;
     std::function<void()> on_change_;
     std::unique_ptr<device::queue> queue_;

@@ -73,12 +73,12 @@ format::node_statement statement_of(const node_options& options) noexcept {
     return statement;
 }
 
-flusher_options flusher_of(const ring_context& context, const format::superblock& superblock,
+flusher_options flusher_of(const ring_resources& context, const format::superblock& superblock,
                            const log::clock_watch& watch) {
     const node_options& options = *context.options;
     flusher_options setup;
     setup.geometry = superblock.geometry;
-    setup.cluster = superblock.cluster;
+    setup.volume_uuid = superblock.volume_uuid;
     setup.node_id = options.node_id;
     setup.batch_bytes = batch_bytes(options, superblock.geometry);
     setup.ttl_ns = ns(options.ttl);
@@ -105,13 +105,13 @@ std::vector<std::uint32_t> peers_here(const std::vector<std::uint32_t>& peers,
     return here;
 }
 
-receiver_options receiver_of(const ring_context& context, const format::superblock& superblock,
+receiver_options receiver_of(const ring_resources& context, const format::superblock& superblock,
                              const log::beat_log& beats, log::clock_watch& watch,
                              std::vector<std::uint32_t> peers, log::block_source source) {
     const node_options& options = *context.options;
     receiver_options setup;
     setup.geometry = superblock.geometry;
-    setup.cluster = superblock.cluster;
+    setup.volume_uuid = superblock.volume_uuid;
     setup.node_id = options.node_id;
     setup.peers = std::move(peers);
     setup.read_bytes = log::longest_batch_bytes(superblock.geometry);
@@ -125,7 +125,7 @@ receiver_options receiver_of(const ring_context& context, const format::superblo
     return setup;
 }
 
-receiver_options receiver_of(const ring_context& context, const format::superblock& superblock,
+receiver_options receiver_of(const ring_resources& context, const format::superblock& superblock,
                              const log::beat_log& beats, log::clock_watch& watch,
                              write_proof& proof) {
     const node_options& options = *context.options;
@@ -138,11 +138,11 @@ receiver_options receiver_of(const ring_context& context, const format::superblo
 
 // Each read of our superblock permits two flushes: one that is in flight during the next read, and
 // one after that flush.
-proof_limits proof_of(const ring_context& context, const flusher_options& setup) {
+proof_limits proof_of(const ring_resources& context, const flusher_options& setup) {
     return {ns(context.options->poll_idle), 2 * flush_blocks_most(setup)};
 }
 
-const format::superblock& checked(const ring_context& context,
+const format::superblock& checked(const ring_resources& context,
                                   const format::superblock& superblock) {
     check_ids(*context.options, superblock);
     return superblock;
@@ -150,7 +150,7 @@ const format::superblock& checked(const ring_context& context,
 
 }  // namespace
 
-ring_engine::ring_engine(const ring_context& context, const format::superblock& superblock)
+ring_engine::ring_engine(const ring_resources& context, const format::superblock& superblock)
     : context_(context),
       superblock_(checked(context, superblock)),
       board_(superblock.geometry.slots),
@@ -170,10 +170,10 @@ ring_engine::ring_engine(const ring_context& context, const format::superblock& 
 
 boost::system::error_code ring_engine::check_area(const copy& known,
                                                   const format::superblock& found) const noexcept {
-    if (found.cluster == superblock_.cluster) {
+    if (found.volume_uuid == superblock_.volume_uuid) {
         return errc::same_volume;
     }
-    if (known.receiver && known.cluster != found.cluster) {
+    if (known.receiver && known.volume_uuid != found.volume_uuid) {
         return errc::volume_changed;
     }
     if (found.cluster_name != superblock_.cluster_name) {
@@ -193,9 +193,9 @@ boost::system::error_code ring_engine::accept_area(std::size_t area,
     if (error || accepted.receiver) {
         return error;
     }
-    accepted.cluster = found.cluster;
+    accepted.volume_uuid = found.volume_uuid;
     receive_observer& observer = *this;
-    const std::lock_guard guard(lives_lock_);
+    const std::lock_guard guard(incarnations_lock_);
     auto made = std::make_unique<engine::receiver>(
         receiver_of(context_, found, beats_, watch_, accepted.nodes, log::block_source::copy),
         board_, *context_.counts, observer);
@@ -209,7 +209,7 @@ void ring_engine::set_peers(const std::vector<std::uint32_t>& peers,
                             const std::vector<receive_volume>& from) {
     DISKHB_ASSERT(from.size() == copies_.size());
     receiver_.set_peers(peers_here(peers, from));
-    const std::lock_guard guard(lives_lock_);
+    const std::lock_guard guard(incarnations_lock_);
     for (std::size_t index = 0; index < copies_.size(); ++index) {
         copies_[index].nodes = from[index].nodes;
         if (copies_[index].receiver) {
@@ -240,7 +240,7 @@ std::vector<peer_status> ring_engine::peers(std::uint64_t now_ns) noexcept {
             all.insert(all.end(), some.begin(), some.end());
             continue;
         }
-        const std::lock_guard guard(lives_lock_);
+        const std::lock_guard guard(incarnations_lock_);
         for (const std::uint32_t id : copies_[area - 1].nodes) {
             all.emplace_back().node_id = id;
         }
@@ -294,7 +294,7 @@ ring_engine::slot_change ring_engine::watch_slot() {
 }
 
 void ring_engine::set_incarnation(std::uint64_t incarnation) noexcept {
-    const std::lock_guard guard(lives_lock_);
+    const std::lock_guard guard(incarnations_lock_);
     messages_.restart(incarnation);
     for_each_receiver([&](std::size_t, engine::receiver& each) { each.joined_as(incarnation); });
     if (incarnation == 0) {

@@ -23,7 +23,7 @@
 namespace diskhb::engine {
 
 // Objects that outlive the volume: client queues, counters, the clock.
-struct ring_context {
+struct ring_resources {
     const node_options* options = nullptr;
     const clock* time = nullptr;
     send_queue* queue = nullptr;
@@ -42,7 +42,7 @@ struct ring_context {
 // The constructor throws setup_error if a node id in the options has no slot on the volume.
 class ring_engine final : private send_observer, private receive_observer {
   public:
-    ring_engine(const ring_context& context, const format::superblock& superblock);
+    ring_engine(const ring_resources& context, const format::superblock& superblock);
 
     // Number of areas, including the send volume.
     std::size_t areas() const noexcept { return 1 + copies_.size(); }
@@ -92,9 +92,10 @@ class ring_engine final : private send_observer, private receive_observer {
 
   private:
     struct copy {
-        std::vector<std::uint32_t> nodes;            // guarded by lives_lock_
-        format::uuid cluster{};                      // used only on the area's thread
-        std::unique_ptr<engine::receiver> receiver;  // set by the area's thread under lives_lock_
+        std::vector<std::uint32_t> nodes;  // guarded by incarnations_lock_
+        format::uuid volume_uuid{};        // used only on the area's thread
+        std::unique_ptr<engine::receiver>
+            receiver;  // set by the area's thread under incarnations_lock_
         std::atomic<engine::receiver*> ready{nullptr};
     };
 
@@ -120,7 +121,7 @@ class ring_engine final : private send_observer, private receive_observer {
     void on_echo(format::slot_index from, const format::frame& received) noexcept;
     void send_test_frame() noexcept;
 
-    ring_context context_;
+    ring_resources context_;
     format::superblock superblock_;
     acknowledgement_board board_;
     log::beat_log beats_;
@@ -132,7 +133,7 @@ class ring_engine final : private send_observer, private receive_observer {
     std::vector<copy> copies_;
     // Held while a receiver is being built and while our incarnation or the peers change, so that a
     // new receiver misses no change.
-    std::mutex lives_lock_;
+    std::mutex incarnations_lock_;
     // Set by the thread of area 0. The release pairs with the acquire in incarnation(): a thread
     // that sees the new incarnation also sees that the messages of the old one were discarded.
     std::atomic<std::uint64_t> incarnation_{0};

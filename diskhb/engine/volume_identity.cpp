@@ -11,7 +11,7 @@ namespace diskhb::engine {
 volume_identity::volume_identity(const format::superblock& accepted,
                                  std::span<const std::byte> first_block,
                                  const device::device_place& place)
-    : uuid_(accepted.cluster),
+    : uuid_(accepted.volume_uuid),
       geometry_(accepted.geometry),
       bytes_(first_block.begin(), first_block.end()),
       place_(place) {}
@@ -41,7 +41,7 @@ std::string volume_identity::describe_change(std::span<const std::byte> first_bl
 
 std::string describe_other_volume(const format::uuid& expected, const format::superblock& found) {
     return fmt::format("expected the volume with uuid {}, found uuid {} of cluster '{}'",
-                       format::to_string(expected), format::to_string(found.cluster),
+                       format::to_string(expected), format::to_string(found.volume_uuid),
                        found.cluster_name);
 }
 

@@ -16,7 +16,7 @@ namespace diskhb::engine {
 // Whether `found` is the superblock of the volume with this uuid and geometry.
 inline bool is_of_volume(const format::superblock& found, const format::uuid& uuid,
                          const format::geometry& geometry) noexcept {
-    return found.cluster == uuid && found.geometry == geometry;
+    return found.volume_uuid == uuid && found.geometry == geometry;
 }
 
 class volume_identity {

@@ -44,7 +44,7 @@ std::string address_of(const std::string& both, int side) {
                      : (comma == std::string::npos ? std::string() : both.substr(comma + 1));
 }
 
-void say(const std::string& line) {
+void print_line(const std::string& line) {
     std::cout << line << std::endl;  // flush, in case stdout is a pipe
 }
 
@@ -68,17 +68,18 @@ int talk(int us) {
     how.peer.port = port;
     how.heartbeat = std::chrono::milliseconds(std::stoi(options["--heartbeat-ms"]));
     how.on_message = [](std::span<const std::byte> message) {
-        say("< " + std::string(reinterpret_cast<const char*>(message.data()), message.size()));
+        print_line("< " +
+                   std::string(reinterpret_cast<const char*>(message.data()), message.size()));
     };
     how.on_path = [](diskhb::channel_path now) {
-        say(std::string("* sending over: ") + diskhb::channel_path_name(now));
+        print_line(std::string("* sending over: ") + diskhb::channel_path_name(now));
     };
     how.on_peer_restart = [](std::uint64_t given_up) {
-        say("* the other side has restarted; messages lost: " + std::to_string(given_up));
+        print_line("* the other side has restarted; messages lost: " + std::to_string(given_up));
     };
     diskhb::channel channel(host, how);
 
-    say("* type lines to send; press Ctrl-D to quit");
+    print_line("* type lines to send; press Ctrl-D to quit");
     for (std::string line; std::getline(std::cin, line);) {
         const auto bytes = std::as_bytes(std::span(line));
         // While the peer is not running, the window fills up. Report this and keep trying.
@@ -87,7 +88,7 @@ int talk(int us) {
                 std::fprintf(stderr, "talk: %s\n", error.message().c_str());
                 return diskhb::exit_failed;
             }
-            say("* the other side is not accepting messages; waiting");
+            print_line("* the other side is not accepting messages; waiting");
         }
     }
     const auto error = channel.flush(std::chrono::seconds(10));

@@ -42,7 +42,7 @@ std::span<const std::byte> finish(std::span<std::byte> buffer, const geometry& g
     fields.kind = block_kind::batch;
     fields.slot = identity.slot;
     fields.length_bytes = length_bytes;
-    fields.cluster = identity.cluster;
+    fields.volume_uuid = identity.volume_uuid;
     fields.incarnation = identity.incarnation;
     fields.sequence = first_sequence;
     fields.place = identity.position;
@@ -55,7 +55,7 @@ std::span<const std::byte> finish(std::span<std::byte> buffer, const geometry& g
 boost::system::error_code check_place(const envelope& found, const geometry& geometry,
                                       const batch_identity& expected) noexcept {
     const std::uint64_t distance = found.place - expected.position;
-    if (found.cluster != expected.cluster) {
+    if (found.volume_uuid != expected.volume_uuid) {
         return errc::foreign;
     }
     if (found.slot != expected.slot || lap_offset(geometry, distance) != 0) {

@@ -19,7 +19,7 @@ namespace diskhb::format {
 inline constexpr std::size_t batch_header_bytes = 128;
 
 struct batch_identity {
-    uuid cluster{};
+    uuid volume_uuid{};
     slot_index slot = 0;
     std::uint64_t incarnation = 0;
     std::uint64_t position = 0;  // where the batch starts in the log; a multiple of the block size

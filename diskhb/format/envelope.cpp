@@ -60,7 +60,7 @@ void seal(std::span<std::byte> block, const envelope& fields) noexcept {
     store(block, version_at, format_version);
     store(block, slot_at, fields.slot);
     store(block, length_at, fields.length_bytes);
-    store_bytes(block, cluster_at, std::as_bytes(std::span(fields.cluster)));
+    store_bytes(block, cluster_at, std::as_bytes(std::span(fields.volume_uuid)));
     store(block, incarnation_at, fields.incarnation);
     store(block, sequence_at, fields.sequence);
     store(block, place_at, fields.place);
@@ -96,7 +96,7 @@ result<envelope> unseal(std::span<const std::byte> block, block_kind kind) noexc
     found.kind = kind;
     found.slot = load<std::uint16_t>(whole, slot_at);
     found.length_bytes = length_bytes;
-    std::memcpy(found.cluster.data(), whole.data() + cluster_at, found.cluster.size());
+    std::memcpy(found.volume_uuid.data(), whole.data() + cluster_at, found.volume_uuid.size());
     found.incarnation = load<std::uint64_t>(whole, incarnation_at);
     found.sequence = load<std::uint64_t>(whole, sequence_at);
     found.place = load<std::uint64_t>(whole, place_at);
@@ -111,9 +111,9 @@ std::uint16_t peek_version(std::span<const std::byte> block, block_kind kind) no
     return load<std::uint16_t>(block, version_at);
 }
 
-boost::system::error_code check_identity(const envelope& found, const uuid& cluster,
+boost::system::error_code check_identity(const envelope& found, const uuid& volume_uuid,
                                          slot_index slot, std::uint64_t place) noexcept {
-    if (found.cluster != cluster) {
+    if (found.volume_uuid != volume_uuid) {
         return errc::foreign;
     }
     if (found.slot != slot || found.place != place) {

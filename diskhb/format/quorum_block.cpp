@@ -250,7 +250,7 @@ bool slot_set::fits(std::uint16_t slots) const noexcept {
     return true;
 }
 
-void encode_quorum(std::span<std::byte> block, const geometry& geometry, const uuid& cluster,
+void encode_quorum(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
                    const quorum_block& content, std::span<const std::byte> more) noexcept {
     const slot_index slot = slot_of(content.node_id);
     DISKHB_ASSERT(block.size() == geometry.block_bytes && slot < geometry.slots);
@@ -282,7 +282,7 @@ void encode_quorum(std::span<std::byte> block, const geometry& geometry, const u
     fields.kind = block_kind::quorum;
     fields.slot = slot;
     fields.length_bytes = geometry.block_bytes;
-    fields.cluster = cluster;
+    fields.volume_uuid = volume_uuid;
     fields.incarnation = content.incarnation;
     fields.sequence = content.sequence;
     fields.place = geometry.quorum_offset(slot);
@@ -290,12 +290,13 @@ void encode_quorum(std::span<std::byte> block, const geometry& geometry, const u
 }
 
 result<quorum_block> decode_quorum(std::span<const std::byte> block, const geometry& geometry,
-                                   const uuid& cluster, slot_index slot) noexcept {
+                                   const uuid& volume_uuid, slot_index slot) noexcept {
     const auto fields = unseal(block, block_kind::quorum);
     if (!fields) {
         return fields.error();
     }
-    if (const auto error = check_identity(*fields, cluster, slot, geometry.quorum_offset(slot))) {
+    if (const auto error =
+            check_identity(*fields, volume_uuid, slot, geometry.quorum_offset(slot))) {
         return error;
     }
     if (fields->length_bytes != geometry.block_bytes || !enumerations_are_known(block) ||

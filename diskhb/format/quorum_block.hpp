@@ -48,11 +48,11 @@ struct slot_set {
 };
 
 // The id of a Corosync membership; all zero if there is none.
-struct ring_id {
+struct membership_id {
     std::uint32_t node_id = 0;
     std::uint64_t sequence = 0;
-    bool known() const noexcept { return *this != ring_id{}; }
-    bool operator==(const ring_id&) const = default;
+    bool known() const noexcept { return *this != membership_id{}; }
+    bool operator==(const membership_id&) const = default;
 };
 
 // The number is round * slots_max + the slot that chose it, so no two slots choose the same number.
@@ -108,7 +108,7 @@ struct device_identity {
 // The value that a ballot decides on. The holder is the node whose block contains the grant.
 struct grant {
     std::uint64_t epoch = 0;  // number of the ballot that created the grant
-    ring_id ring;             // the membership that may vote
+    membership_id ring;       // the membership that may vote
     slot_set members;
     bool operator==(const grant&) const = default;
 };
@@ -140,14 +140,14 @@ struct quorum_block {
     bool ready = false;          // the node's blocks reach a majority of the volumes in time
     std::uint32_t score = 0;
     heuristics_result heuristics = heuristics_result::off;
-    ring_id ring;  // the current membership according to the node's Corosync
+    membership_id ring;  // the current membership according to the node's Corosync
     slot_set ring_members;
     ballot joined;               // mbal in Disk Paxos: the highest ballot that the node has joined
     std::uint64_t accepted = 0;  // bal in Disk Paxos: last ballot for which the node wrote a value
     grant_state granting = grant_state::none;
     grant value;                // the node's own grant; all zeros if `granting` is none
     std::uint64_t renewal = 0;  // number of blocks written since the grant came into force
-    ring_id successor;          // if revoked: the membership that should get the next grant
+    membership_id successor;    // if revoked: the membership that should get the next grant
     vote_state vote = vote_state::no;
     std::uint64_t vote_epoch = 0;  // epoch of the grant under which the node votes; 0: none
     std::uint32_t linger_ms = 0;   // how long the node's vote may outlive its last block
@@ -168,7 +168,7 @@ inline constexpr std::size_t quorum_extension_bytes_max = 1024;
 // Encodes the block for slot_of(content.node_id), with its envelope and checksum. REQUIRES:
 // decode_quorum would accept the fields, except that numbers may be out of range; `more` contains
 // complete records to add to the extension, at most quorum_extension_bytes_max.
-void encode_quorum(std::span<std::byte> block, const geometry& geometry, const uuid& cluster,
+void encode_quorum(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
                    const quorum_block& content, std::span<const std::byte> more = {}) noexcept;
 
 // Verifies the envelope, checks that the block belongs to that slot, then validates all fields.
@@ -179,6 +179,6 @@ void encode_quorum(std::span<std::byte> block, const geometry& geometry, const u
 // the joined and the accepted ballot must equal the epoch). The extension and its records must be
 // valid.
 result<quorum_block> decode_quorum(std::span<const std::byte> block, const geometry& geometry,
-                                   const uuid& cluster, slot_index slot) noexcept;
+                                   const uuid& volume_uuid, slot_index slot) noexcept;
 
 }  // namespace diskhb::format

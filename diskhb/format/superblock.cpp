@@ -84,7 +84,7 @@ void encode_superblock(std::span<std::byte> block, const superblock& content,
     envelope fields;
     fields.kind = block_kind::superblock;
     fields.length_bytes = geometry.block_bytes;
-    fields.cluster = content.cluster;
+    fields.volume_uuid = content.volume_uuid;
     fields.place = offset;
     seal(block, fields);
 }
@@ -103,7 +103,7 @@ result<superblock> decode_superblock(std::span<const std::byte> block, std::uint
         return errc::malformed;
     }
     superblock found;
-    found.cluster = fields->cluster;
+    found.volume_uuid = fields->volume_uuid;
     // Checked first: an unknown feature may change the meaning of all other fields.
     found.incompatible_features = load<std::uint64_t>(block, incompatible_at);
     if (const auto unknown = found.incompatible_features & ~known_incompatible_features;

@@ -92,7 +92,7 @@ std::size_t inline_capacity_bytes(const geometry& geometry) noexcept {
     return geometry.block_bytes - extension_at(geometry) - table_extension_bytes_max;
 }
 
-void encode_table(std::span<std::byte> block, const geometry& geometry, const uuid& cluster,
+void encode_table(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
                   const table_header& header, std::span<const acknowledgement> acks,
                   std::span<const std::byte> inline_frames, std::uint32_t inline_count,
                   std::span<const std::byte> extension) noexcept {
@@ -133,7 +133,7 @@ void encode_table(std::span<std::byte> block, const geometry& geometry, const uu
     fields.kind = block_kind::table;
     fields.slot = slot;
     fields.length_bytes = geometry.block_bytes;
-    fields.cluster = cluster;
+    fields.volume_uuid = volume_uuid;
     fields.incarnation = header.incarnation;
     fields.sequence = header.sequence;
     fields.place = geometry.table_offset(fields.slot);
@@ -141,12 +141,13 @@ void encode_table(std::span<std::byte> block, const geometry& geometry, const uu
 }
 
 result<table_view> decode_table(std::span<const std::byte> block, const geometry& geometry,
-                                const uuid& cluster, slot_index slot) noexcept {
+                                const uuid& volume_uuid, slot_index slot) noexcept {
     const auto fields = unseal(block, block_kind::table);
     if (!fields) {
         return fields.error();
     }
-    if (const auto error = check_identity(*fields, cluster, slot, geometry.table_offset(slot))) {
+    if (const auto error =
+            check_identity(*fields, volume_uuid, slot, geometry.table_offset(slot))) {
         return error;
     }
     if (fields->length_bytes != geometry.block_bytes || fields->incarnation == 0) {

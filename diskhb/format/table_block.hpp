@@ -66,7 +66,7 @@ std::size_t inline_capacity_bytes(const geometry& geometry) noexcept;
 // acks.size() == slots; inline_frames contains inline_count complete frames and fits in
 // inline_capacity_bytes(); the extension contains complete records, at most
 // table_extension_bytes_max.
-void encode_table(std::span<std::byte> block, const geometry& geometry, const uuid& cluster,
+void encode_table(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
                   const table_header& header, std::span<const acknowledgement> acks,
                   std::span<const std::byte> inline_frames, std::uint32_t inline_count,
                   std::span<const std::byte> extension = {}) noexcept;
@@ -77,7 +77,7 @@ void encode_table(std::span<std::byte> block, const geometry& geometry, const uu
 // head_sequence, and the contents of the extension and the inline area are valid. Positions and
 // sequences are compared modulo 2^64. The spans point into `block`.
 result<table_view> decode_table(std::span<const std::byte> block, const geometry& geometry,
-                                const uuid& cluster, slot_index slot) noexcept;
+                                const uuid& volume_uuid, slot_index slot) noexcept;
 
 // REQUIRES: slot is less than the number of slots on the volume that the view was read from.
 acknowledgement acknowledgement_of(const table_view& view, slot_index slot) noexcept;

@@ -29,7 +29,7 @@ peer_reader::news peer_reader::on_table(std::span<const std::byte> block,
         return news::none;
     }
     const auto seen =
-        format::decode_table(block, options_.geometry, options_.cluster, options_.peer_slot);
+        format::decode_table(block, options_.geometry, options_.volume_uuid, options_.peer_slot);
     if (!seen) {
         // The slot of a node that has never started is empty; do not count this as an error at each
         // read.
@@ -158,7 +158,7 @@ peer_reader::news peer_reader::accept_beat(const format::table_view& seen,
 // because batches before them had not been read yet.
 void peer_reader::look_again_at_inline(std::span<const std::byte> block) noexcept {
     const auto seen =
-        format::decode_table(block, options_.geometry, options_.cluster, options_.peer_slot);
+        format::decode_table(block, options_.geometry, options_.volume_uuid, options_.peer_slot);
     if (!seen) {
         counts_->add_rejected(kind_of(seen.error()));
     } else if (seen->sequence == view_.sequence && seen->incarnation == view_.incarnation) {
@@ -232,8 +232,8 @@ bool peer_reader::is_announced(const format::batch_view& batch) const noexcept {
 
 bool peer_reader::take_batch(std::span<const std::byte> bytes, std::uint64_t now_ns,
                              frame_sink& sink, std::size_t& used) noexcept {
-    const format::batch_identity expected{options_.cluster, options_.peer_slot, view_.incarnation,
-                                          position_};
+    const format::batch_identity expected{options_.volume_uuid, options_.peer_slot,
+                                          view_.incarnation, position_};
     const auto batch = format::decode_batch(bytes, options_.geometry, expected);
     if (!batch) {
         const errc kind = kind_of(batch.error());

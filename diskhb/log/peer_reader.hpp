@@ -39,7 +39,7 @@ class frame_sink {
 
 struct reader_options {
     format::geometry geometry;
-    format::uuid cluster{};
+    format::uuid volume_uuid{};
     format::slot_index own_slot = 0;
     format::slot_index peer_slot = 0;
     std::uint64_t ttl_ns = 0;

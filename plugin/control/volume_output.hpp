@@ -300,14 +300,14 @@ BOOST_DESCRIBE_STRUCT(suggested_timers, (),
                       (token, token_retransmits_before_loss_const, join, network, ring,
                        survived_stall_ms, node_death_ms))
 
-struct timer_finding {
+struct timer_diagnostic_output {
     std::string severity;  // "unsafe", "advice"
     std::string key;
     std::string value;
     std::string problem;
     std::string fix;
 };
-BOOST_DESCRIBE_STRUCT(timer_finding, (), (severity, key, value, problem, fix))
+BOOST_DESCRIBE_STRUCT(timer_diagnostic_output, (), (severity, key, value, problem, fix))
 
 struct measure_output : volume_output {
     std::string cluster_name;
@@ -319,7 +319,7 @@ struct measure_output : volume_output {
     one_way_times one_way_us;
     suggested_timers timers;
     nullable<std::string> corosync_conf;  // path of the checked file; null: no file was checked
-    std::vector<timer_finding> warnings;
+    std::vector<timer_diagnostic_output> warnings;
 };
 BOOST_DESCRIBE_STRUCT(measure_output, (volume_output),
                       (cluster_name, nodes, read_us, write_us, write_assumed, copies, one_way_us,

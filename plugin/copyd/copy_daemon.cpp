@@ -143,7 +143,7 @@ void copy_daemon::log_changes() {
         const auto& error = all[index].job.error;
         // A failing device is reopened repeatedly: log its error once, not every change of state.
         const bool is_known = !error.empty() && error == rings_[index].last_error;
-        if (text == rings_[index].last_told || is_known) {
+        if (text == rings_[index].last_logged || is_known) {
             continue;
         }
         rings_[index].last_error = error;
@@ -152,7 +152,7 @@ void copy_daemon::log_changes() {
         } else {
             log_.warn("{}", text);
         }
-        rings_[index].last_told = std::move(text);
+        rings_[index].last_logged = std::move(text);
     }
     auto text = status_text();
     if (text != status_text_) {

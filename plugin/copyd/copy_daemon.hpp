@@ -40,8 +40,8 @@ class copy_daemon {
     struct copied_ring {
         const ringd::ring_config* config = nullptr;
         std::unique_ptr<copy::copy_job> job;
-        std::string last_told;   // the last text that was logged
-        std::string last_error;  // the error contained in last_told
+        std::string last_logged;  // the last text that was logged
+        std::string last_error;   // the error contained in last_logged
     };
     class waiting_request;
 

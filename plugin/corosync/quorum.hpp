@@ -12,7 +12,7 @@
 #include <span>
 
 #include "plugin/corosync/dispatcher.hpp"
-#include "plugin/corosync/ring_id.hpp"
+#include "plugin/corosync/membership_id.hpp"
 
 namespace diskhb::corosync {
 
@@ -20,7 +20,7 @@ class quorum {
   public:
     struct handlers {
         // Called once after track() with the current state, then on every change.
-        std::function<void(bool is_quorate, const ring_id&,
+        std::function<void(bool is_quorate, const membership_id&,
                            std::span<const std::uint32_t> node_ids)>
             on_quorum;
         // The connection to Corosync was lost. All further calls fail.

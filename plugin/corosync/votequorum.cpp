@@ -93,7 +93,8 @@ error_code votequorum::register_device(const std::string& name) {
                    : not_connected;
 }
 
-error_code votequorum::poll_device(const std::string& name, bool cast_vote, const ring_id& ring) {
+error_code votequorum::poll_device(const std::string& name, bool cast_vote,
+                                   const membership_id& ring) {
     if (!handle_) {
         return not_connected;
     }

@@ -13,7 +13,7 @@
 #include <string>
 
 #include "plugin/corosync/dispatcher.hpp"
-#include "plugin/corosync/ring_id.hpp"
+#include "plugin/corosync/membership_id.hpp"
 
 namespace diskhb::corosync {
 
@@ -22,7 +22,8 @@ class votequorum {
     struct handlers {
         // Called at the start of the sync phase of each new membership, and once after
         // track() for the current one.
-        std::function<void(const ring_id&, std::span<const std::uint32_t> node_ids)> on_nodelist;
+        std::function<void(const membership_id&, std::span<const std::uint32_t> node_ids)>
+            on_nodelist;
         // Called when the votes have been counted: at the end of the sync phase, and on every
         // change.
         std::function<void(bool is_quorate)> on_quorum;
@@ -52,7 +53,7 @@ class votequorum {
     error_code register_device(const std::string& name);
     // CS_ERR_MESSAGE_ERROR: `ring` is not the current membership, and nothing was changed;
     // CS_ERR_NOT_EXIST: the device is not registered.
-    error_code poll_device(const std::string& name, bool cast_vote, const ring_id& ring);
+    error_code poll_device(const std::string& name, bool cast_vote, const membership_id& ring);
     error_code unregister_device(const std::string& name);
 
   private:

@@ -15,7 +15,7 @@ namespace {
 using namespace diskhb;
 using namespace diskhb::quorumd;
 
-timing_report check_or_refuse(const quorum_config& config) {
+timing_diagnostics check_or_refuse(const quorum_config& config) {
     auto report = check(config);
     if (!report.safe()) {
         throw setup_error(exit_config, report.errors.front());

@@ -129,7 +129,7 @@ void quorum_daemon::carry_out(const lease_actions& actions, std::uint64_t now_ns
     for (const unsigned volume : actions.reads) {
         disks_[volume]->read();
     }
-    tell(actions, now_ns);
+    log_actions(actions, now_ns);
     drop_disks();
     arm(actions.wake_ns, now_ns);
     if (actions.slot_is_taken) {

@@ -78,14 +78,14 @@ class quorum_daemon {
 
     // quorum_daemon_corosync.cpp: events from Corosync.
     std::unique_ptr<vote_thread> make_vote_thread();
-    void handle_ring(const ring_id& ring, const slot_set& members, bool is_waiting);
+    void handle_ring(const membership_id& ring, const slot_set& members, bool is_waiting);
     void handle_quorum(const quorum_news& news);
     void handle_accepted(std::uint64_t generation);
     void handle_withdrawn(std::uint64_t generation);
     void handle_corosync_failure(const std::string& what, bool is_final);
 
     // quorum_daemon_watch.cpp: logging, and status reports to systemd.
-    void tell(const lease_actions& actions, std::uint64_t now_ns);
+    void log_actions(const lease_actions& actions, std::uint64_t now_ns);
     void watch();
     bool has_lost_majority() const;
     void watch_volume(std::size_t index);

@@ -20,7 +20,7 @@ std::unique_ptr<vote_thread> quorum_daemon::make_vote_thread() {
     options.registration_timeout = std::chrono::hours(24 * 365);
     vote_listener listener;
     // The listener is called on the vote thread, so each handler only posts to the main loop.
-    listener.on_ring = [this](const ring_id& ring, const slot_set& members, bool is_waiting) {
+    listener.on_ring = [this](const membership_id& ring, const slot_set& members, bool is_waiting) {
         boost::asio::post(loop_, [=, this] { handle_ring(ring, members, is_waiting); });
     };
     listener.on_quorum = [this](const quorum_news& news) {
@@ -41,7 +41,8 @@ std::unique_ptr<vote_thread> quorum_daemon::make_vote_thread() {
     return std::make_unique<vote_thread>(options, clock_, std::move(listener));
 }
 
-void quorum_daemon::handle_ring(const ring_id& ring, const slot_set& members, bool is_waiting) {
+void quorum_daemon::handle_ring(const membership_id& ring, const slot_set& members,
+                                bool is_waiting) {
     const auto nodes = nodes_of(members);
     log_.info("Corosync: ring {} with nodes {}{}", ring_text(ring), fmt::join(nodes, ", "),
               is_waiting ? ", waiting for this node's vote" : "");

@@ -23,7 +23,7 @@ constexpr std::uint64_t ready_at_most_ns = 10'000'000'000;
 
 }  // namespace
 
-void quorum_daemon::tell(const lease_actions& actions, std::uint64_t now_ns) {
+void quorum_daemon::log_actions(const lease_actions& actions, std::uint64_t now_ns) {
     for (const lease_event event : actions.events) {
         auto line = describe(event, lease_, now_ns);
         if (is_stopping_ && event == lease_event::vote_withdrawn) {

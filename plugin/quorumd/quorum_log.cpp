@@ -13,7 +13,7 @@ namespace {
 using format::grant_state;
 using format::vote_state;
 
-std::string ring_words(const ring_id& ring) {
+std::string ring_words(const membership_id& ring) {
     return ring.known() ? "ring " + ring_text(ring) : std::string("no ring");
 }
 

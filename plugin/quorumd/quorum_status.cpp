@@ -142,7 +142,7 @@ control::quorum_volume_set volume_set_of(const lease& state) {
 
 // The vote that votequorum currently gets: the one ordered by the lease, or "no" once a "yes" has
 // expired.
-vote_state told(const lease& state, std::uint64_t now_ns) {
+vote_state effective_vote(const lease& state, std::uint64_t now_ns) {
     const vote_order& order = state.vote();
     return order.vote == vote_state::yes && now_ns >= order.valid_until_ns ? vote_state::no
                                                                            : order.vote;
@@ -150,7 +150,7 @@ vote_state told(const lease& state, std::uint64_t now_ns) {
 
 control::quorum_vote vote_of(const lease& state, const quorum_snapshot& snapshot) {
     const vote_order& order = state.vote();
-    const vote_state said = told(state, snapshot.now_ns);
+    const vote_state said = effective_vote(state, snapshot.now_ns);
     const bool is_yes = said == vote_state::yes;
     return {name_of(said), to_ms(since(snapshot.vote_since_ns, snapshot.now_ns)),
             is_yes ? to_ms(order.valid_until_ns - snapshot.now_ns) : 0, ring_text(order.ring),
@@ -243,7 +243,7 @@ control::quorum_node status_of(const quorum_config& config, const lease& state,
     if (is_ours) {
         // Show this node's current state: while I/O hangs on all volumes, this node makes no new
         // block, and its last block is out of date.
-        shown.vote = told(state, now_ns);
+        shown.vote = effective_vote(state, now_ns);
         shown.ready = state.is_ready(now_ns);
         if (shown.granting == grant_state::granted && state.holder(now_ns) != own_slot) {
             shown.granting = grant_state::none;

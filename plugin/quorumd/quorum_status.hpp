@@ -35,7 +35,7 @@ struct corosync_snapshot {
     bool is_connected = false;
     bool is_registered = false;
     bool is_quorate = false;
-    ring_id ring;
+    membership_id ring;
     slot_set members;
     std::uint64_t in_call_ns = 0;
     std::uint64_t polls = 0;

@@ -45,7 +45,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
           map_(context_, {[this](const std::string& key) { read_config(key); }, lost()}),
           links_(context_, {lost()}),
           quorum_(context_,
-                  {[this](bool is_quorate, const corosync::ring_id&, auto members) {
+                  {[this](bool is_quorate, const corosync::membership_id&, auto members) {
                        pass_on(quorum_report{is_quorate, {members.begin(), members.end()}});
                    },
                    lost()}),
@@ -153,7 +153,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
         for (const auto& node : *nodes) {
             node_ids_.push_back(node.node_id);
         }
-        tell([nodes = std::move(*nodes)](const handlers& to) {
+        post_to_handlers([nodes = std::move(*nodes)](const handlers& to) {
             if (to.on_nodes) {
                 to.on_nodes(nodes);
             }
@@ -234,7 +234,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
     }
 
     template <class Function>
-    void tell(Function function) {
+    void post_to_handlers(Function function) {
         const std::lock_guard lock(mutex_);
         if (loop_ != nullptr) {
             asio::post(*loop_, [weak = weak_from_this(), function = std::move(function)] {
@@ -262,7 +262,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
     }
 
     void pass_on(interconnect_input input) {
-        tell([input = std::move(input)](const handlers& to) {
+        post_to_handlers([input = std::move(input)](const handlers& to) {
             if (to.on_input) {
                 to.on_input(input);
             }
@@ -270,8 +270,8 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
     }
 
     void on_members(std::span<const corosync::group_member> members) {
-        tell([list = std::vector<corosync::group_member>(members.begin(), members.end())](
-                 const handlers& to) {
+        post_to_handlers([list = std::vector<corosync::group_member>(
+                              members.begin(), members.end())](const handlers& to) {
             if (to.on_group) {
                 to.on_group(list);
             }
@@ -280,8 +280,8 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
 
     void on_message(const corosync::group_member& from, std::span<const std::byte> message) {
         on_sign_of_life();
-        tell([from, bytes = std::vector<std::byte>(message.begin(), message.end()),
-              delivered = std::chrono::steady_clock::now()](const handlers& to) {
+        post_to_handlers([from, bytes = std::vector<std::byte>(message.begin(), message.end()),
+                          delivered = std::chrono::steady_clock::now()](const handlers& to) {
             if (to.on_message) {
                 to.on_message(from, bytes, delivered);
             }

@@ -94,10 +94,10 @@ void interconnect::take(const quorum_report& report, steady_time now) {
     const bool was_known = std::exchange(has_quorum_, true);
     if (has_started_ && was_known) {
         if (is_other) {
-            tell(kind::members, state_.members);
+            add_event(kind::members, state_.members);
         }
         if (was_quorate != report.is_quorate) {
-            tell(report.is_quorate ? kind::quorate : kind::inquorate, {});
+            add_event(report.is_quorate ? kind::quorate : kind::inquorate, {});
         }
     }
     answered(now);
@@ -111,7 +111,7 @@ void interconnect::take(const corosync_gone&, steady_time) {
     state_.corosync = corosync_state::gone;
     memory_.clear();
     has_links_ = has_quorum_ = false;
-    tell(kind::corosync_gone, {});
+    add_event(kind::corosync_gone, {});
 }
 
 void interconnect::take(const tick&, steady_time now) {
@@ -120,7 +120,7 @@ void interconnect::take(const tick&, steady_time now) {
         now - answered_at_ > silence_) {
         // While Corosync is silent, state_ keeps the last known links and members.
         state_.corosync = corosync_state::silent;
-        tell(kind::corosync_silent, {});
+        add_event(kind::corosync_silent, {});
     }
 }
 
@@ -148,10 +148,10 @@ void interconnect::answered(steady_time now) {
         return;
     }
     if (before == corosync_state::gone || before == corosync_state::silent) {
-        tell(kind::corosync_back, {});
+        add_event(kind::corosync_back, {});
     }
     if (before == corosync_state::gone) {
-        tell(state_.is_quorate ? kind::quorate : kind::inquorate, {});
+        add_event(state_.is_quorate ? kind::quorate : kind::inquorate, {});
     }
     look_at_ways(now);
 }
@@ -162,12 +162,12 @@ void interconnect::start(steady_time) {
     for (const auto& node : state_.others) {
         if (node.is_member) {
             auto& memory = memory_[node.node_id];
-            memory.network = node.on_network ? told::up : told::down;
-            memory.ring = node.on_ring ? told::up : told::down;
+            memory.network = node.on_network ? reported_state::up : reported_state::down;
+            memory.ring = node.on_ring ? reported_state::up : reported_state::down;
         }
     }
     state_.runs_on = find_carrier();
-    tell(kind::started, state_.members);
+    add_event(kind::started, state_.members);
 }
 
 void interconnect::remember_members(steady_time now) {
@@ -183,15 +183,15 @@ void interconnect::remember_members(steady_time now) {
     }
 }
 
-void interconnect::look_at(told& memory, bool is_up, bool is_settled, std::uint32_t node_id,
-                           std::vector<std::uint32_t>& lost,
+void interconnect::look_at(reported_state& memory, bool is_up, bool is_settled,
+                           std::uint32_t node_id, std::vector<std::uint32_t>& lost,
                            std::vector<std::uint32_t>& back) const {
     if (is_up) {
-        if (std::exchange(memory, told::up) == told::down) {
+        if (std::exchange(memory, reported_state::up) == reported_state::down) {
             back.push_back(node_id);
         }
-    } else if (memory == told::up || (memory == told::nothing && is_settled)) {
-        memory = told::down;
+    } else if (memory == reported_state::up || (memory == reported_state::nothing && is_settled)) {
+        memory = reported_state::down;
         lost.push_back(node_id);
     }
 }
@@ -217,8 +217,8 @@ void interconnect::look_at_ways(steady_time now) {
         const auto concerns = [&](const std::vector<std::uint32_t>& ids) {
             return std::find(ids.begin(), ids.end(), node.node_id) != ids.end();
         };
-        const bool is_down =
-            memory_.count(node.node_id) != 0 && memory_[node.node_id].network == told::down;
+        const bool is_down = memory_.count(node.node_id) != 0 &&
+                             memory_[node.node_id].network == reported_state::down;
         if (is_down && node.on_ring && (concerns(network_lost) || concerns(ring_back))) {
             on_ring.push_back(node.node_id);
         }
@@ -232,15 +232,15 @@ void interconnect::look_at_ways(steady_time now) {
         {kind::network_back, &network_back}};
     for (const auto& [what, node_ids] : news) {
         if (!node_ids->empty()) {
-            tell(what, std::move(*node_ids));
+            add_event(what, std::move(*node_ids));
         }
     }
     if (state_.runs_on == carrier::nothing && before != carrier::nothing && !memory_.empty()) {
-        tell(kind::cut_off, {});
+        add_event(kind::cut_off, {});
     }
 }
 
-void interconnect::tell(kind what, std::vector<std::uint32_t> node_ids) {
+void interconnect::add_event(kind what, std::vector<std::uint32_t> node_ids) {
     std::sort(node_ids.begin(), node_ids.end());
     events_.push_back({what, std::move(node_ids)});
 }

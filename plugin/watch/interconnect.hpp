@@ -121,11 +121,11 @@ class interconnect {
 
   private:
     // The last reported state of a path to a member.
-    enum class told { nothing, up, down };
+    enum class reported_state { nothing, up, down };
     struct member_memory {
         steady_time since;  // when the node became a member
-        told network = told::nothing;
-        told ring = told::nothing;
+        reported_state network = reported_state::nothing;
+        reported_state ring = reported_state::nothing;
     };
 
     void take(const corosync::link_report& report, steady_time now);
@@ -138,9 +138,9 @@ class interconnect {
     void start(steady_time now);
     void remember_members(steady_time now);
     void look_at_ways(steady_time now);
-    void look_at(told& memory, bool is_up, bool is_settled, std::uint32_t node_id,
+    void look_at(reported_state& memory, bool is_up, bool is_settled, std::uint32_t node_id,
                  std::vector<std::uint32_t>& lost, std::vector<std::uint32_t>& back) const;
-    void tell(interconnect_event_kind kind, std::vector<std::uint32_t> node_ids);
+    void add_event(interconnect_event_kind kind, std::vector<std::uint32_t> node_ids);
     carrier find_carrier() const;
 
     std::vector<unsigned> ring_links_;

@@ -69,11 +69,11 @@ void take_stream(std::span<const std::byte> bytes) {
             if (!*next) {
                 break;
             }
-            const auto verdict = ours.on_frame(path::network, (*next)->header, 1);
-            if (verdict == session::verdict::malformed) {
+            const auto frame_action = ours.on_frame(path::network, (*next)->header, 1);
+            if (frame_action == session::frame_action::malformed) {
                 return;
             }
-            if (verdict == session::verdict::deliver) {
+            if (frame_action == session::frame_action::deliver) {
                 fuzz::require((*next)->header.sequence == expected++, "messages come in order");
                 fuzz::require((*next)->payload.size() <= max_message_bytes, "of a length allowed");
             }

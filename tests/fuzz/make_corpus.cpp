@@ -117,7 +117,7 @@ void save_batch(const std::filesystem::path& path, std::initializer_list<std::si
 
 void save_superblock(const std::filesystem::path& path, std::uint32_t block_bytes) {
     format::superblock content;
-    content.cluster = fuzz::cluster;
+    content.volume_uuid = fuzz::cluster;
     content.cluster_name = "cluster";
     content.geometry = format::make_geometry(block_bytes, 8, 1 << 20, 1 << 24).value();
     bytes block(block_bytes);
@@ -136,7 +136,7 @@ void save_volume(const std::filesystem::path& path) {
         return std::span(image).subspan(offset, size);
     };
     format::superblock content;
-    content.cluster = fuzz::cluster;
+    content.volume_uuid = fuzz::cluster;
     content.cluster_name = "cluster";
     content.geometry = geometry;
     content.formatted_at_s = 1700000000;

@@ -295,12 +295,12 @@ bool channel_end::take_frames(held& from) {
             }
             return true;
         }
-        const auto verdict = session_->on_frame(from.link->which, (*next)->header, local_ns());
-        if (verdict == session::verdict::malformed) {
+        const auto frame_action = session_->on_frame(from.link->which, (*next)->header, local_ns());
+        if (frame_action == session::frame_action::malformed) {
             world_.violate("a frame whose checksums hold makes no sense");
             return false;
         }
-        if (verdict == session::verdict::deliver) {
+        if (frame_action == session::frame_action::deliver) {
             const auto payload = (*next)->payload;
             const auto restarts = session_->counted().restarts;
             if (settings_.take_ns == 0) {

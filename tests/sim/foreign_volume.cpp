@@ -20,7 +20,7 @@ void foreign_volume::begin(foreign_content what,
     } else {
         auto another = ring_->content();
         another.cluster_name = "other";
-        another.cluster[15] = static_cast<std::uint8_t>(another.cluster[15] + 1);
+        another.volume_uuid[15] = static_cast<std::uint8_t>(another.volume_uuid[15] + 1);
         for (const std::uint64_t offset :
              {std::uint64_t{0}, another.geometry.superblock_copy_offset()}) {
             format::encode_superblock(

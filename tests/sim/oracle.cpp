@@ -53,10 +53,10 @@ void oracle::violated(const std::string& what) {
 
 void oracle::trace(std::uint64_t value) { hash_ = test::mix(hash_ ^ value); }
 
-oracle::life& oracle::life_of(const letter& of) {
-    auto [found, is_new] = lives_.try_emplace(of.incarnation);
+oracle::life& oracle::life_of(const letter& content) {
+    auto [found, is_new] = lives_.try_emplace(content.incarnation);
     if (is_new) {
-        found->second.node = of.sender;
+        found->second.node = content.sender;
         found->second.order = lives_.size();
     }
     return found->second;

@@ -134,7 +134,7 @@ class oracle {
     };
     struct opened;
 
-    life& life_of(const letter& of);
+    life& life_of(const letter& content);
     std::span<const std::byte> write(const letter& to_send, std::uint64_t number, bool is_message,
                                      std::size_t size, std::uint64_t now_ns);
     opened open(std::span<const std::byte> payload, std::uint32_t receiver, std::uint32_t from);

@@ -15,7 +15,7 @@ constexpr std::uint64_t ms = 1000 * us;
 
 format::superblock superblock_of(std::size_t site) {
     auto content = test::small_superblock("sites", 256 * 1024, two_sites::node_count);
-    content.cluster[0] = static_cast<std::uint8_t>(100 + site);
+    content.volume_uuid[0] = static_cast<std::uint8_t>(100 + site);
     return content;
 }
 

@@ -54,10 +54,10 @@ struct virtual_node::process {
     explicit process(virtual_node& node);
 
     template <class Loop>
-    engine::loop_context context_of(virtual_node& node, const driven_loop<Loop>& driven) {
+    engine::loop_resources context_of(virtual_node& node, const driven_loop<Loop>& driven) {
         return {&engine, driven.opener.get(), driven.waker, &node.clock_, &node.counts_};
     }
-    engine::ring_context ring_context_of(virtual_node& node);
+    engine::ring_resources ring_context_of(virtual_node& node);
 
     engine::send_queue queue;
     engine::receive_queue datagrams{0};
@@ -69,8 +69,8 @@ struct virtual_node::process {
     bool is_stopping = false;
 };
 
-engine::ring_context virtual_node::process::ring_context_of(virtual_node& node) {
-    engine::ring_context context;
+engine::ring_resources virtual_node::process::ring_context_of(virtual_node& node) {
+    engine::ring_resources context;
     context.options = &node.plan_.options;
     context.time = &node.clock_;
     context.queue = &queue;
@@ -139,7 +139,7 @@ void virtual_node::on_write(std::span<const std::byte> bytes) {
     write_judge_.on_write(bytes, clock_.now_ns());
     const format::superblock& volume = process_->engine.get()->superblock();
     const auto slot = static_cast<format::slot_index>(id() - 1);
-    if (const auto block = format::decode_table(bytes, volume.geometry, volume.cluster, slot)) {
+    if (const auto block = format::decode_table(bytes, volume.geometry, volume.volume_uuid, slot)) {
         for (reading_place& each : areas_) {
             each.witness.on_own_block(*block);
         }
@@ -238,7 +238,7 @@ std::uint64_t virtual_node::judge_foreign_blocks() {
 
 bool virtual_node::has_wrong_volume() const {
     return process_ && process_->engine.get() != nullptr &&
-           process_->engine.get()->superblock().cluster != ring_->content().cluster;
+           process_->engine.get()->superblock().volume_uuid != ring_->content().volume_uuid;
 }
 
 bool virtual_node::is_stopping() const { return process_ && process_->is_stopping; }

@@ -175,7 +175,7 @@ class sim_ring {
                                         content_.geometry.block_bytes);
     }
     result<format::table_view> table(format::slot_index slot) {
-        return format::decode_table(block(slot), content_.geometry, content_.cluster, slot);
+        return format::decode_table(block(slot), content_.geometry, content_.volume_uuid, slot);
     }
 
     // Runs until `end_ns`. Calls step(now) whenever I/O on the volume has completed, and at the

@@ -18,7 +18,7 @@ inline format::superblock small_superblock(const std::string& cluster = "test",
                                            std::uint16_t slots = 4) {
     format::superblock content;
     content.cluster_name = cluster;
-    content.cluster = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
+    content.volume_uuid = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
     format::geometry geometry{4096, slots, log_bytes, 0};
     content.geometry =
         format::make_geometry(4096, slots, log_bytes, geometry.needed_bytes()).value();

@@ -25,7 +25,7 @@ class checker {
   public:
     explicit checker(const drill_facts& facts) : facts_(facts) {}
 
-    std::vector<drill_check> make() {
+    std::vector<drill_precondition> make() {
         check_quorum();
         check_answers();
         check_ways("network", &watch::node_view::on_network,
@@ -35,7 +35,7 @@ class checker {
         check_rings();
         check_heard();
         check_timers();
-        check_setup_findings();
+        check_setup_diagnostics();
         check_pacemaker();
         check_cutters();
         return std::move(checks_);
@@ -205,7 +205,7 @@ class checker {
         }
     }
 
-    void check_setup_findings() {
+    void check_setup_diagnostics() {
         std::vector<std::string> errors;
         std::vector<std::string> unknown;
         for (const auto& each : facts_.setup) {
@@ -249,7 +249,7 @@ class checker {
     }
 
     const drill_facts& facts_;
-    std::vector<drill_check> checks_;
+    std::vector<drill_precondition> checks_;
 };
 
 }  // namespace
@@ -281,9 +281,11 @@ drill_limits limits_of(const corosync::corosync_conf& conf,
     return limits;
 }
 
-std::vector<drill_check> check_drill(const drill_facts& facts) { return checker(facts).make(); }
+std::vector<drill_precondition> check_drill(const drill_facts& facts) {
+    return checker(facts).make();
+}
 
-bool is_safe(const std::vector<drill_check>& checks) noexcept {
+bool is_safe(const std::vector<drill_precondition>& checks) noexcept {
     return std::all_of(checks.begin(), checks.end(),
                        [](const auto& each) { return each.is_good == answer::yes; });
 }

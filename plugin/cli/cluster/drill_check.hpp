@@ -33,7 +33,7 @@ drill_limits limits_of(const corosync::corosync_conf& conf,
 
 // The result of one check. `text` describes what was found, what is wrong and how to correct it, or
 // what could not be determined.
-struct drill_check {
+struct drill_precondition {
     std::string what;
     answer is_good = answer::unknown;
     std::string text;
@@ -50,8 +50,8 @@ struct drill_facts {
     pacemaker_health pacemaker;
     watch::node_names names;
 };
-std::vector<drill_check> check_drill(const drill_facts& facts);
+std::vector<drill_precondition> check_drill(const drill_facts& facts);
 // True if every check has passed.
-bool is_safe(const std::vector<drill_check>& checks) noexcept;
+bool is_safe(const std::vector<drill_precondition>& checks) noexcept;
 
 }  // namespace diskhb::cli

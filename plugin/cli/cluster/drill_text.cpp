@@ -62,7 +62,7 @@ control::drill_node output_of(const drill_report& report) {
 
 }  // namespace
 
-std::string checks_text(const std::vector<drill_check>& checks) {
+std::string checks_text(const std::vector<drill_precondition>& checks) {
     std::string text;
     for (const auto& each : checks) {
         const bool is_good = each.is_good == answer::yes;
@@ -75,7 +75,7 @@ std::string checks_text(const std::vector<drill_check>& checks) {
     return text;
 }
 
-std::vector<control::drill_check_output> output_of(const std::vector<drill_check>& checks) {
+std::vector<control::drill_check_output> output_of(const std::vector<drill_precondition>& checks) {
     std::vector<control::drill_check_output> output;
     for (const auto& each : checks) {
         output.push_back(

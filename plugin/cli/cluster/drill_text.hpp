@@ -12,8 +12,8 @@
 
 namespace diskhb::cli {
 
-std::string checks_text(const std::vector<drill_check>& checks);
-std::vector<control::drill_check_output> output_of(const std::vector<drill_check>& checks);
+std::string checks_text(const std::vector<drill_precondition>& checks);
+std::vector<control::drill_check_output> output_of(const std::vector<drill_precondition>& checks);
 
 std::string result_text(const drill::drill_result& result, const watch::node_names& names);
 control::drill_result_output output_of(const drill::drill_result& result,

@@ -74,7 +74,7 @@ class drill_run {
     }
 
     int run() {
-        say("checking the cluster");
+        print_progress("checking the cluster");
         facts_.setup = check_files();
         facts_.pacemaker = ask_pacemaker_health();
         began_ = steady::now();
@@ -97,7 +97,7 @@ class drill_run {
         cluster_session::handlers call;
         call.on_event = [this](const auto& event) {
             if (script_) {
-                say(watch::event_text(event, session_.state(), session_.names()));
+                print_progress(watch::event_text(event, session_.state(), session_.names()));
             }
         };
         call.on_signal = [this] {
@@ -119,7 +119,7 @@ class drill_run {
                 script_->on_report(from, report);
             }
         };
-        call.group.on_activity = [this](const auto& activity) { say(activity); };
+        call.group.on_activity = [this](const auto& activity) { print_progress(activity); };
         return call;
     }
 
@@ -133,7 +133,7 @@ class drill_run {
         return check_setup(input);
     }
 
-    void say(const std::string& what) {
+    void print_progress(const std::string& what) {
         if (!command_.json) {
             fmt::print("[{:6.1f} s] {}\n",
                        std::chrono::duration<double>(steady::now() - began_).count(), what);
@@ -226,9 +226,9 @@ class drill_run {
             plan.participants.push_back(member);
         }
         script_.emplace(plan);
-        say(fmt::format("{} nodes each send {} messages of {} B per second for {} s",
-                        plan.participants.size(), plan.messages_per_s, plan.message_bytes,
-                        command_.settle_seconds));
+        print_progress(fmt::format("{} nodes each send {} messages of {} B per second for {} s",
+                                   plan.participants.size(), plan.messages_per_s,
+                                   plan.message_bytes, command_.settle_seconds));
         session_.agent().run(script_->start(steady::now()));
     }
 
@@ -242,12 +242,12 @@ class drill_run {
         states_.emplace_back(drill::name_of(before),
                              watch::output_of(session_.state(), session_.names()));
         if (script_->stage() == drill::drill_stage::during) {
-            say(fmt::format(
+            print_progress(fmt::format(
                 "{} for {} s",
                 command_.for_all ? "every node loses its network" : "this node loses its network",
                 command_.seconds));
         } else if (script_->stage() == drill::drill_stage::after) {
-            say("the network is restored");
+            print_progress("the network is restored");
         } else if (script_->stage() == drill::drill_stage::done) {
             report();
         }
@@ -276,7 +276,7 @@ class drill_run {
     cluster_session session_;
     boost::asio::steady_timer timer_;
     drill_facts facts_;
-    std::vector<drill_check> checks_;
+    std::vector<drill_precondition> checks_;
     std::map<std::uint32_t, corosync::group_member> answered_;
     std::optional<drill::drill_script> script_;
     control::named<control::interconnect_output> states_;  // the state at the end of each stage

@@ -22,7 +22,7 @@ constexpr std::uint32_t last_path_ms_max = 30'000;
 
 class checker {
   public:
-    explicit checker(const setup_check_input& input) : input_(input) {}
+    explicit checker(const setup_check_facts& input) : input_(input) {}
 
     std::vector<diagnostic> make() {
         check_corosync_conf();
@@ -133,8 +133,8 @@ class checker {
             if (warning.key == "totem.crypto_cipher") {
                 continue;  // check_corosync_conf() reports this once for the whole file
             }
-            add(warning.how_bad == corosync::timer_warning::severity::unsafe ? severity::error
-                                                                             : severity::advice,
+            add(warning.how_bad == corosync::timer_diagnostic::severity::unsafe ? severity::error
+                                                                                : severity::advice,
                 fmt::format("{} = {}: {} {}", warning.key, warning.value, warning.problem,
                             warning.fix));
         }
@@ -360,13 +360,13 @@ class checker {
         }
     }
 
-    const setup_check_input& input_;
+    const setup_check_facts& input_;
     diagnostic_list found_;
 };
 
 }  // namespace
 
-std::vector<diagnostic> check_setup(const setup_check_input& input) {
+std::vector<diagnostic> check_setup(const setup_check_facts& input) {
     return checker(input).make();
 }
 

@@ -24,7 +24,7 @@ struct ring_volume_paths {
     std::vector<path_silence> paths;
 };
 
-struct setup_check_input {
+struct setup_check_facts {
     corosync::corosync_conf conf;
     std::vector<unsigned> ring_links;    // from diskhb.toml
     std::vector<std::string> read_only;  // volumes without write access: path and reason
@@ -44,7 +44,7 @@ struct setup_check_input {
 };
 
 // Returns the findings, sorted by severity.
-std::vector<diagnostic> check_setup(const setup_check_input& input);
+std::vector<diagnostic> check_setup(const setup_check_facts& input);
 // Several lines of text: the findings and a summary.
 std::string setup_check_text(std::span<const diagnostic> diagnostics);
 

@@ -36,7 +36,7 @@ bool is_enabled(const std::string& unit) {
 }
 
 void look_at_volumes(const std::vector<configured_ring>& rings, const std::string& sys_root,
-                     setup_check_input& input) {
+                     setup_check_facts& input) {
     for (const auto& ring : rings) {
         for (const auto& volume : ring.written) {
             input.paths.push_back(
@@ -61,8 +61,8 @@ bool has_qdevice_shim() {
                             "/etc/systemd/system/corosync-qdevice.service"});
 }
 
-setup_check_input gather_setup(const setup_places& places) {
-    setup_check_input input;
+setup_check_facts gather_setup(const setup_places& places) {
+    setup_check_facts input;
     input.conf = corosync::read_corosync_conf(places.conf);
     if (exists_anywhere({places.config.c_str()})) {
         const auto rings = configured_rings(places.config);

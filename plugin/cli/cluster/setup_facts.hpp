@@ -16,7 +16,7 @@ struct setup_places {
 };
 
 // Gathers everything except Corosync's links. Throws setup_error if a file cannot be read.
-setup_check_input gather_setup(const setup_places& places);
+setup_check_facts gather_setup(const setup_places& places);
 
 // Whether the unit that replaces corosync-qdevice is installed.
 bool has_qdevice_shim();

@@ -31,7 +31,7 @@ std::string stem_of(const net::ip_address& address) {
 // Whether the cluster or this host uses addresses of this /24 network. A host may have a route to a
 // wider network, such as 10.0.0.0/8, of which it does not use everything: `or_wider` counts this
 // too.
-bool is_taken(const setup_input& input, const std::string& stem, bool or_wider) {
+bool is_taken(const plan_facts& input, const std::string& stem, bool or_wider) {
     const auto is_of = [&](const net::ip_address& address) {
         return address.family == net::ip_family::v4 && stem_of(address) == stem;
     };
@@ -50,7 +50,7 @@ bool is_taken(const setup_input& input, const std::string& stem, bool or_wider) 
     });
 }
 
-std::string choose_network(const setup_input& input) {
+std::string choose_network(const plan_facts& input) {
     if (!input.network.empty()) {
         const auto slash = input.network.find('/');
         const auto address = net::parse_ip_address(input.network.substr(0, slash));
@@ -99,7 +99,7 @@ unsigned choose_link(const corosync_conf& conf) {
     return link;
 }
 
-void refuse_other_device(const setup_input& input) {
+void refuse_other_device(const plan_facts& input) {
     const auto model = input.conf.find("quorum.device.model");
     if (model && *model != "disk") {
         throw setup_error(
@@ -120,7 +120,7 @@ void refuse_other_device(const setup_input& input) {
 
 class planner {
   public:
-    explicit planner(const setup_input& input) : input_(input) {}
+    explicit planner(const plan_facts& input) : input_(input) {}
 
     setup_plan make() {
         if (input_.with_quorum) {
@@ -138,8 +138,8 @@ class planner {
                 {"systemctl", "enable", "--now", "diskhb-quorumd.service"});
         }
         add_agent_steps();
-        say("on every node that has no ring yet: set it up there",
-            command_for_others(input_, plan_.link));
+        add_manual_step("on every node that has no ring yet: set it up there",
+                        command_for_others(input_, plan_.link));
         run("check the result once all nodes have completed these steps",
             {"diskhb", "setup", "--check"});
         plan_.steps.back().may_fail = true;
@@ -150,7 +150,7 @@ class planner {
     void run(std::string what, words command) {
         plan_.steps.push_back({std::move(what), std::move(command), {}, {}, false, false});
     }
-    void say(std::string what, words command = {}) {
+    void add_manual_step(std::string what, words command = {}) {
         plan_.steps.push_back({std::move(what), std::move(command), {}, {}, true, false});
     }
 
@@ -256,14 +256,15 @@ class planner {
                 add);
             for (unsigned link = 0; link < input_.conf.links.size(); ++link) {
                 if (is_used(input_.conf, link)) {
-                    say_network_timers(link);
+                    advise_network_timers(link);
                 }
             }
         }
         start_ring();
         if (has_to_add_device()) {
             if (!input_.with_shim) {
-                say("on every node: install a substitute for the corosync-qdevice service; pcs "
+                add_manual_step(
+                    "on every node: install a substitute for the corosync-qdevice service; pcs "
                     "starts that service for any quorum device, and does not start Pacemaker "
                     "without it",
                     {"apt-get", "install", "diskhb-qdevice-shim"});
@@ -278,9 +279,10 @@ class planner {
         }
     }
 
-    void say_network_timers(unsigned link) {
+    void advise_network_timers(unsigned link) {
         const auto& timers = input_.timers;
-        say("in a maintenance window: shorten the link timers to detect a network failure sooner; "
+        add_manual_step(
+            "in a maintenance window: shorten the link timers to detect a network failure sooner; "
             "pcs can change them only while the cluster is stopped",
             {"pcs", "cluster", "link", "update", std::to_string(link), "options",
              "link_priority=10", fmt::format("ping_interval={}", timers.network_ping_interval_ms),
@@ -364,7 +366,8 @@ class planner {
         if (!change_.ring_link) {
             return;
         }
-        say("make a resource prefer nodes that have the network (or, with diskhb-storage, the "
+        add_manual_step(
+            "make a resource prefer nodes that have the network (or, with diskhb-storage, the "
             "storage); do not use a negative score: the resource could not run anywhere after all "
             "nodes had lost the network",
             input_.shell == cluster_shell::pcs
@@ -403,7 +406,7 @@ class planner {
         }
     }
 
-    const setup_input& input_;
+    const plan_facts& input_;
     setup_plan plan_;
     conf_change change_;
 };
@@ -453,9 +456,9 @@ bool is_used(const corosync_conf& conf, unsigned link) {
                                [&](const auto& node) { return !node.ring_address[link].empty(); });
 }
 
-setup_plan plan_setup(const setup_input& input) { return planner(input).make(); }
+setup_plan plan_setup(const plan_facts& input) { return planner(input).make(); }
 
-words command_for_others(const setup_input& input, unsigned link) {
+words command_for_others(const plan_facts& input, unsigned link) {
     words command = {"diskhb",
                      "setup",
                      input.shell == cluster_shell::pcs ? "--pcs" : "--crm",

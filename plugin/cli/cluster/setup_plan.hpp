@@ -25,7 +25,7 @@ struct running_corosync {
     bool has_device = false;
 };
 
-struct setup_input {
+struct plan_facts {
     cluster_shell shell = cluster_shell::pcs;
     corosync::corosync_conf conf;
     std::string conf_text;
@@ -80,10 +80,10 @@ bool is_used(const corosync::corosync_conf& conf, unsigned link);
 
 // REQUIRES: refuse_unfit() accepts the cluster. Throws setup_error: exit_config if there is no
 // place for the ring or the quorum device, exit_usage for an unusable network.
-setup_plan plan_setup(const setup_input& input);
+setup_plan plan_setup(const plan_facts& input);
 
 // The command that sets up the ring on another node after this one has added it as `link`.
-std::vector<std::string> command_for_others(const setup_input& input, unsigned link);
+std::vector<std::string> command_for_others(const plan_facts& input, unsigned link);
 
 // The plan as shell commands with comments, ready to paste into a terminal.
 std::string to_text(const setup_plan& plan);

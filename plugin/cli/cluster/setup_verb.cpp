@@ -235,7 +235,7 @@ setup_plan make_plan(const setup_command& command) {
                           "--volume: name the shared block device by its absolute path, preferably "
                           "under /dev/disk/by-id");
     }
-    setup_input input;
+    plan_facts input;
     input.shell = command.pcs ? cluster_shell::pcs : cluster_shell::crm;
     input.conf_text = daemon::read_text(command.conf);
     input.conf = corosync::parse_corosync_conf(input.conf_text, command.conf);

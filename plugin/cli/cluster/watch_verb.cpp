@@ -64,7 +64,7 @@ class watcher {
 
     cluster_session::handlers handlers() {
         cluster_session::handlers call;
-        call.on_event = [this](const auto& event) { tell(event); };
+        call.on_event = [this](const auto& event) { report_event(event); };
         call.group.on_activity = [this](const auto& activity) { print_activity(activity); };
         return call;
     }
@@ -73,7 +73,7 @@ class watcher {
         fmt::print(stderr, "diskhb: {}\n", problem);
     }
 
-    void tell(const watch::interconnect_event& event) {
+    void report_event(const watch::interconnect_event& event) {
         const auto at = std::chrono::system_clock::now();
         const auto& state = session_.state();
         const auto& names = session_.names();

@@ -18,7 +18,7 @@ namespace {
 
 class checker {
   public:
-    explicit checker(const quorum_check_input& input) : input_(input) {}
+    explicit checker(const quorum_check_facts& input) : input_(input) {}
 
     std::vector<diagnostic> make() {
         daemon_checks();
@@ -176,17 +176,17 @@ class checker {
             if (!volume.error.empty()) {
                 return;
             }
-            uuids.push_back(volume.content.cluster);
+            uuids.push_back(volume.content.volume_uuid);
         }
         const auto digest = quorumd::volume_digest(input_.config.how, uuids);
-        std::set<unsigned> told;
+        std::set<unsigned> reported;
         for (const auto& volume : input_.volumes) {
             for (const auto& slot : volume.slots) {
                 const auto& stated = slot.block.volumes;
                 const bool differs = !slot.error && quorumd::is_stated(stated) &&
                                      stated.digest != digest && stated.other != digest &&
                                      slot.block.state != format::quorum_state::stopped;
-                if (differs && told.insert(slot.slot + 1U).second) {
+                if (differs && reported.insert(slot.slot + 1U).second) {
                     add(severity::error,
                         fmt::format(
                             "{}: node {} uses different volumes or a different mode: "
@@ -203,28 +203,28 @@ class checker {
         for (auto one = all.begin(); one != all.end(); ++one) {
             for (auto other = one + 1; other != all.end(); ++other) {
                 if (one->error.empty() && other->error.empty() &&
-                    one->content.cluster == other->content.cluster) {
+                    one->content.volume_uuid == other->content.volume_uuid) {
                     add(severity::error,
                         fmt::format("{} and {} are the same volume, or one is a copy of the other "
                                     "(uuid {}); format each one separately",
                                     one->path, other->path,
-                                    format::to_string(one->content.cluster)));
+                                    format::to_string(one->content.volume_uuid)));
                 }
             }
         }
     }
 
-    const quorum_check_input& input_;
+    const quorum_check_facts& input_;
     diagnostic_list found_;
 };
 
 }  // namespace
 
-std::vector<diagnostic> check_quorum(const quorum_check_input& input) {
+std::vector<diagnostic> check_quorum(const quorum_check_facts& input) {
     return checker(input).make();
 }
 
-control::quorum_check_output output_of(const quorum_check_input& input,
+control::quorum_check_output output_of(const quorum_check_facts& input,
                                        std::span<const diagnostic> diagnostics) {
     const auto& config = input.config;
     control::quorum_check_output output;
@@ -240,7 +240,7 @@ control::quorum_check_output output_of(const quorum_check_input& input,
     return output;
 }
 
-std::string to_text(const quorum_check_input& input, std::span<const diagnostic> diagnostics) {
+std::string to_text(const quorum_check_facts& input, std::span<const diagnostic> diagnostics) {
     return diagnostics_text(
         diagnostics,
         fmt::format("mode {} with {} nodes and {} device votes; after a node dies, another "

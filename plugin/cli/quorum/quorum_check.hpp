@@ -33,7 +33,7 @@ struct quorum_volume_facts {
     std::vector<path_silence> paths;
 };
 
-struct quorum_check_input {
+struct quorum_check_facts {
     quorumd::quorum_config config;
     corosync::corosync_conf conf;
     std::vector<quorum_volume_facts> volumes;  // the volumes in `config`
@@ -41,11 +41,11 @@ struct quorum_check_input {
 };
 
 // Returns the findings, sorted by severity.
-std::vector<diagnostic> check_quorum(const quorum_check_input& input);
+std::vector<diagnostic> check_quorum(const quorum_check_facts& input);
 
-control::quorum_check_output output_of(const quorum_check_input& input,
+control::quorum_check_output output_of(const quorum_check_facts& input,
                                        std::span<const diagnostic> diagnostics);
 // Several lines: the findings and a summary.
-std::string to_text(const quorum_check_input& input, std::span<const diagnostic> diagnostics);
+std::string to_text(const quorum_check_facts& input, std::span<const diagnostic> diagnostics);
 
 }  // namespace diskhb::cli

@@ -74,7 +74,7 @@ std::optional<std::chrono::milliseconds> sbd_watchdog() {
 }
 
 int run_quorum_check(const quorum_check_command& command) {
-    quorum_check_input input;
+    quorum_check_facts input;
     auto host = quorumd::real_quorum_host();
     host.sbd_watchdog = &sbd_watchdog;
     input.config = quorumd::read_quorum_config(command.config, host);

@@ -79,7 +79,7 @@ quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
                                       const format::superblock& volume, format::slot_index slot) {
     quorum_slot_report report;
     report.slot = slot;
-    auto decoded = format::decode_quorum(block, volume.geometry, volume.cluster, slot);
+    auto decoded = format::decode_quorum(block, volume.geometry, volume.volume_uuid, slot);
     if (decoded) {
         report.block = *decoded;
     } else {

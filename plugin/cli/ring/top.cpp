@@ -188,7 +188,7 @@ std::string quorum_part(const control::quorum_daemon_status& quorum) {
 
 }  // namespace
 
-std::string top_picture(const top_input& input) {
+std::string top_picture(const top_facts& input) {
     std::string text;
     if (!input.now) {
         text = in_colour(colour::bad, printable(input.problem)) + "\n";

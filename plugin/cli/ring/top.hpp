@@ -11,7 +11,7 @@
 
 namespace diskhb::cli {
 
-struct top_input {
+struct top_facts {
     std::optional<control::ring_daemon_status> before;    // unset: no earlier reply, so no rates
     std::optional<control::ring_daemon_status> now;       // unset: diskhbd is not responding
     std::optional<control::quorum_daemon_status> quorum;  // unset: diskhb-quorumd is not responding
@@ -21,6 +21,6 @@ struct top_input {
 };
 
 // Returns lines without control characters, except colour sequences.
-std::string top_picture(const top_input& input);
+std::string top_picture(const top_facts& input);
 
 }  // namespace diskhb::cli

@@ -76,7 +76,7 @@ class screen {
 };
 
 // Queries diskhbd and diskhb-quorumd, and measures the time since the previous query.
-void ask(const daemon_sockets& sockets, steady_clock::time_point& last, top_input& input) {
+void ask(const daemon_sockets& sockets, steady_clock::time_point& last, top_facts& input) {
     input.before = std::move(input.now);
     auto answer =
         ask_status_if_any<control::ring_daemon_status>(sockets.ring, repeated_status_timeout);
@@ -93,7 +93,7 @@ void ask(const daemon_sockets& sockets, steady_clock::time_point& last, top_inpu
 int run_top(const top_command& command) {
     catch_signals({SIGINT, SIGTERM});
     const std::chrono::milliseconds interval(static_cast<int>(command.interval_s * 1000));
-    top_input input;
+    top_facts input;
     auto last = steady_clock::now();
     const screen shown;
     if (command.count == 1) {

@@ -188,7 +188,7 @@ void capture::read_clocks() {
         const auto table = read_table();
         for (const auto slot : slots_) {
             const auto decoded = format::decode_table(block_of(table, slot), geometry(),
-                                                      volume_.superblock.cluster, slot);
+                                                      volume_.superblock.volume_uuid, slot);
             if (!decoded) {
                 continue;
             }
@@ -242,14 +242,14 @@ void capture::snapshot(capture_file& file) {
                                   : fmt::format("{}/{}", name_of(slot),
                                                 incarnation_text(one.incarnation).substr(0, 8));
             const auto number = file.open_interface({slot + 1U, name, one.incarnation, clock});
-            std::uint64_t told = 0;
+            std::uint64_t reported = 0;
             for (auto& frame : one.frames) {
-                told += frame.missing_before;
+                reported += frame.missing_before;
                 const auto time_ns =
                     frame.submitted_ns + static_cast<std::uint64_t>(clock.offset_ns);
                 all.push_back({time_ns, number, std::move(frame)});
             }
-            file.note_missing(number, one.missing - told);
+            file.note_missing(number, one.missing - reported);
         }
     }
     std::stable_sort(all.begin(), all.end(), [](const found& left, const found& right) {

@@ -59,8 +59,10 @@ std::vector<std::uint32_t> find_written_nodes(const std::string& path, device::b
     };
     std::vector<std::uint32_t> nodes;
     for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
-        if (is_written(format::decode_table(block_of(0, slot), geometry, content.cluster, slot)) ||
-            is_written(format::decode_quorum(block_of(1, slot), geometry, content.cluster, slot))) {
+        if (is_written(
+                format::decode_table(block_of(0, slot), geometry, content.volume_uuid, slot)) ||
+            is_written(
+                format::decode_quorum(block_of(1, slot), geometry, content.volume_uuid, slot))) {
             nodes.push_back(slot + 1U);
         }
     }
@@ -141,7 +143,7 @@ void print_text(const std::string& path, const volume_info& info) {
     };
     line("volume", printable(path));
     line("cluster", in_colour(colour::bold, printable(info.content.cluster_name)));
-    line("uuid", format::to_string(info.content.cluster));
+    line("uuid", format::to_string(info.content.volume_uuid));
     line("formatted", fmt::format("{} by {}", time_text(info.content.formatted_at_s),
                                   format::version_text(info.content.program_version)));
     line("format",

@@ -46,7 +46,7 @@ sight look(volume_reader& reader, const format::superblock& volume) {
     for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
         auto& beat = seen.stamps.emplace_back();
         if (const auto block =
-                format::decode_table(block_of(0, slot), geometry, volume.cluster, slot)) {
+                format::decode_table(block_of(0, slot), geometry, volume.volume_uuid, slot)) {
             beat = format::block_stamp{block->incarnation, block->sequence};
             if (block->state != format::node_state::stopped) {
                 seen.expect(block->statement);
@@ -54,7 +54,7 @@ sight look(volume_reader& reader, const format::superblock& volume) {
         }
         auto& quorum = seen.stamps.emplace_back();
         if (const auto block =
-                format::decode_quorum(block_of(1, slot), geometry, volume.cluster, slot)) {
+                format::decode_quorum(block_of(1, slot), geometry, volume.volume_uuid, slot)) {
             quorum = format::block_stamp{block->incarnation, block->sequence};
             if (block->state != format::quorum_state::stopped) {
                 seen.expect(block->statement);

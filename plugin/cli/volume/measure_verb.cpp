@@ -23,7 +23,7 @@
 namespace diskhb::cli {
 namespace {
 
-using corosync::timer_warning;
+using corosync::timer_diagnostic;
 
 constexpr const char* conf_path_default = "/etc/corosync/corosync.conf";
 
@@ -46,7 +46,7 @@ struct diagnostics {
     corosync::ring_times ring;
     corosync::timers advised;
     std::string conf_path;  // empty: no file was checked
-    std::vector<timer_warning> warnings;
+    std::vector<timer_diagnostic> warnings;
 };
 
 // A progress bar, shown on a terminal if the measurement is long. SIGINT ends the measurement
@@ -170,7 +170,7 @@ control::measure_output output_of(const measure_command& command, const diagnost
         output.corosync_conf = printable(found.conf_path);
     }
     for (const auto& each : found.warnings) {
-        const bool is_unsafe = each.how_bad == timer_warning::severity::unsafe;
+        const bool is_unsafe = each.how_bad == timer_diagnostic::severity::unsafe;
         output.warnings.push_back(
             {is_unsafe ? "unsafe" : "advice", each.key, each.value, each.problem, each.fix});
     }
@@ -247,7 +247,7 @@ void print_warnings(const measure_command& command, const diagnostics& found) {
             ? in_colour(colour::good, fmt::format("safe with the ring on link {}", command.link))
             : fmt::format("with the ring on link {}", command.link));
     for (const auto& each : found.warnings) {
-        const bool unsafe = each.how_bad == timer_warning::severity::unsafe;
+        const bool unsafe = each.how_bad == timer_diagnostic::severity::unsafe;
         fmt::print("  {} {}, {}: {}\n         fix: {}\n",
                    in_colour(unsafe ? colour::bad : colour::bold, unsafe ? "UNSAFE" : "advice"),
                    each.key, printable(each.value), each.problem, each.fix);

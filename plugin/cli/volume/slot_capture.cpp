@@ -54,7 +54,7 @@ result<any_batch> batch_of_any_incarnation(std::span<const std::byte> rest, std:
         return errc::misplaced;
     }
     const auto batch = format::decode_batch(
-        rest, volume.geometry, {volume.cluster, slot, fields->incarnation, fields->place});
+        rest, volume.geometry, {volume.volume_uuid, slot, fields->incarnation, fields->place});
     if (!batch) {
         return batch.error();
     }
@@ -86,7 +86,7 @@ slot_capture capture_slot(std::span<const std::byte> table_block, std::span<cons
     slot_capture found;
     found.slot = slot;
     std::map<std::uint64_t, frame_map> incarnations;
-    const auto table = format::decode_table(table_block, volume.geometry, volume.cluster, slot);
+    const auto table = format::decode_table(table_block, volume.geometry, volume.volume_uuid, slot);
     std::optional<std::uint64_t> end_sequence;
     if (table) {
         found.header = *table;
@@ -134,7 +134,7 @@ slot_capture capture_slot(std::span<const std::byte> table_block, std::span<cons
 }
 
 std::optional<slot_follower::range> slot_follower::on_table(std::span<const std::byte> block) {
-    const auto table = format::decode_table(block, volume_->geometry, volume_->cluster, slot_);
+    const auto table = format::decode_table(block, volume_->geometry, volume_->volume_uuid, slot_);
     if (!table) {
         return std::nullopt;
     }
@@ -177,8 +177,9 @@ std::optional<slot_follower::range> slot_follower::wanted() {
 
 std::optional<slot_follower::range> slot_follower::on_ring(std::span<const std::byte> bytes) {
     while (!bytes.empty()) {
-        const auto batch = format::decode_batch(
-            bytes, volume_->geometry, {volume_->cluster, slot_, header_.incarnation, position_});
+        const auto batch =
+            format::decode_batch(bytes, volume_->geometry,
+                                 {volume_->volume_uuid, slot_, header_.incarnation, position_});
         if (!batch) {
             if (++failures_ < failures_max) {
                 return std::nullopt;

@@ -40,7 +40,7 @@ slot_report report_table(std::span<const std::byte> block, const format::superbl
                          format::slot_index slot) {
     slot_report report;
     report.slot = slot;
-    const auto decoded = format::decode_table(block, volume.geometry, volume.cluster, slot);
+    const auto decoded = format::decode_table(block, volume.geometry, volume.volume_uuid, slot);
     if (!decoded) {
         report.table_error = decoded.error();
         return report;
@@ -63,7 +63,7 @@ void report_ring(slot_report& report, std::span<const std::byte> ring,
         const auto rest = ring.subspan(position & (ring.size() - 1));
         const auto batch = format::decode_batch(
             rest, volume.geometry,
-            {volume.cluster, report.slot, report.header.incarnation, position});
+            {volume.volume_uuid, report.slot, report.header.incarnation, position});
         if (batch) {
             report.batches.push_back({position, batch->first_sequence, batch->frame_count,
                                       batch->length_bytes, batch->advance_bytes,

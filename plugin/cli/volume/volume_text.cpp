@@ -23,7 +23,7 @@ control::nullable<std::string> version_if_any(std::uint64_t version) {
 control::superblock_output output_of(const format::superblock& content) {
     const auto& geometry = content.geometry;
     return {printable(content.cluster_name),
-            format::to_string(content.cluster),
+            format::to_string(content.volume_uuid),
             time_text(content.formatted_at_s),
             format::format_version,
             geometry.block_bytes,

@@ -50,7 +50,7 @@ class checker {
             const timers& advised)
         : conf_(conf), link_(ring_link), times_(times), advised_(advised) {}
 
-    std::vector<timer_warning> run() {
+    std::vector<timer_diagnostic> run() {
         if (conf_.totem.transport != "knet") {
             unsafe("totem.transport", conf_.totem.transport,
                    "only knet supports several links, so a ring requires knet", "transport: knet");
@@ -76,7 +76,7 @@ class checker {
     }
 
   private:
-    using severity = timer_warning::severity;
+    using severity = timer_diagnostic::severity;
 
     void unsafe(const std::string& key, const std::string& value, const std::string& problem,
                 const std::string& fix) {
@@ -237,7 +237,7 @@ class checker {
     const std::size_t link_;
     const ring_times times_;
     const timers& advised_;
-    std::vector<timer_warning> found_;
+    std::vector<timer_diagnostic> found_;
 };
 
 }  // namespace
@@ -277,8 +277,8 @@ timers advise_timers(const ring_times& times, unsigned nodes) {
     return chosen;
 }
 
-std::vector<timer_warning> check_timers(const corosync_conf& conf, std::size_t ring_link,
-                                        const ring_times& times, const timers& advised) {
+std::vector<timer_diagnostic> check_timers(const corosync_conf& conf, std::size_t ring_link,
+                                           const ring_times& times, const timers& advised) {
     return checker(conf, ring_link, times, advised).run();
 }
 

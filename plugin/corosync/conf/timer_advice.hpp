@@ -43,7 +43,7 @@ struct timers {
 // `nodes` must be at least 2.
 timers advise_timers(const ring_times& times, unsigned nodes);
 
-struct timer_warning {
+struct timer_diagnostic {
     // `unsafe`: the ring can make the cluster less reliable than it would be without a ring.
     // `advice`: the cluster is no worse off, but tolerates fewer failures than it could.
     enum class severity { unsafe, advice };
@@ -55,7 +55,7 @@ struct timer_warning {
 };
 
 // `ring_link` is the ring's link number, 0 .. link_count_max - 1. Returns `unsafe` warnings first.
-std::vector<timer_warning> check_timers(const corosync_conf& conf, std::size_t ring_link,
-                                        const ring_times& times, const timers& advised);
+std::vector<timer_diagnostic> check_timers(const corosync_conf& conf, std::size_t ring_link,
+                                           const ring_times& times, const timers& advised);
 
 }  // namespace diskhb::corosync

@@ -8,7 +8,7 @@ namespace diskhb::quorumd {
 
 namespace {
 
-void check_device(const quorum_config& config, timing_report& report) {
+void check_device(const quorum_config& config, timing_diagnostics& report) {
     const device_config& device = config.device;
     const auto& conf = config.corosync_conf_path;
     if (device.provider != "corosync_votequorum") {
@@ -36,7 +36,7 @@ void check_device(const quorum_config& config, timing_report& report) {
     }
 }
 
-void check_votes(const quorum_config& config, timing_report& report) {
+void check_votes(const quorum_config& config, timing_diagnostics& report) {
     const auto nodes = static_cast<unsigned>(config.nodes.size());
     if (const auto error = check_votes(config.how, nodes, config.device.votes)) {
         report.errors.push_back(fmt::format("{}: {}", config.corosync_conf_path, *error));
@@ -87,11 +87,11 @@ std::string heuristics_text(const heuristics_config& heuristics) {
 
 }  // namespace
 
-timing_report check(const quorum_config& config) {
-    timing_report report;
+timing_diagnostics check(const quorum_config& config) {
+    timing_diagnostics report;
     check_device(config, report);
     check_votes(config, report);
-    const timing_report times = check(config.times);
+    const timing_diagnostics times = check(config.times);
     for (const auto& error : times.errors) {
         report.errors.push_back(fmt::format("{}: [quorum] {}", config.path, error));
     }

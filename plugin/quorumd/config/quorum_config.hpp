@@ -98,7 +98,7 @@ quorum_config with_nodes_of_now(const quorum_config& config, const quorum_host& 
 // Reports everything that makes the configuration unsafe (errors; the daemon refuses
 // to start and shows the first one) or suboptimal (warnings). One line each: the
 // setting, its value, and what to do.
-timing_report check(const quorum_config& config);
+timing_diagnostics check(const quorum_config& config);
 
 // Returns a multi-line description for the administrator: what the daemon would do,
 // and how its timeouts are related.

@@ -55,7 +55,7 @@ void lease_safety::yield_to(const quorum_block& block) {
         granting_ != grant_state::none && granting_ != grant_state::revoked && value_.epoch < epoch;
     if (ends_vote || (ends_grant && granting_ == grant_state::granted)) {
         ++counters_.grants_overruled;
-        say(lease_event::grant_overruled);
+        add_event(lease_event::grant_overruled);
         vote_end_ns_ = 0;
     }
     if (ends_grant) {
@@ -96,12 +96,12 @@ void lease_safety::start_ballot() {
     ballot_sequence_ = block_.sequence + 1;
     ballot_known_ns_.fill(0);
     has_news_ = true;
-    say(lease_event::ballot_started);
+    add_event(lease_event::ballot_started);
 }
 
 // A later ballot for another ring does not cancel an earlier promise: the node that received the
 // promise may already hold a grant because of it.
-void lease_safety::promise(const format::ballot& ballot, const ring_id& ring) {
+void lease_safety::promise(const format::ballot& ballot, const membership_id& ring) {
     if (joined_ring_ != ring) {
         refused_below_ = std::max(refused_below_, joined_.number);
     }
@@ -122,7 +122,7 @@ void lease_safety::end_grant(grant_state left, lease_event why) {
     ended_ns_ = now_ns_;
     ended_as_ = left;
     has_news_ = true;
-    say(why);
+    add_event(why);
 }
 
 void lease_safety::abandon(lease_event why) {
@@ -131,14 +131,14 @@ void lease_safety::abandon(lease_event why) {
     }
 }
 
-void lease_safety::revoke(const ring_id& successor) {
+void lease_safety::revoke(const membership_id& successor) {
     if (granting_ == grant_state::granted) {
         end_grant(grant_state::revoked, lease_event::grant_revoked);
         successor_ = successor;
     }
 }
 
-void lease_safety::name_successor(const ring_id& successor) {
+void lease_safety::name_successor(const membership_id& successor) {
     if (granting_ == grant_state::revoked) {
         successor_ = successor;
         has_news_ = true;
@@ -162,7 +162,7 @@ void lease_safety::advance_ballot() {
         granting_ = grant_state::granted;
         granted_at_ns_ = is_going_on() ? former_->granted_at_ns : now_ns_;
         has_news_ = true;
-        say(is_going_on() ? lease_event::grant_continued : lease_event::grant_obtained);
+        add_event(is_going_on() ? lease_event::grant_continued : lease_event::grant_obtained);
         former_.reset();
     }
 }

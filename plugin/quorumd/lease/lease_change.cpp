@@ -86,7 +86,7 @@ void lease_safety::become_joint() {
     prepared_ = 0;
     agreement_.become_joint();
     has_news_ = true;
-    say(lease_event::volumes_joint);
+    add_event(lease_event::volumes_joint);
 }
 
 // Follows the volume changes that other nodes made while we could not read or write. For example,
@@ -148,7 +148,7 @@ void lease_safety::begin_leaving() {
     leaving_known_ns_.fill(0);
     leaving_read_.fill(0);
     has_news_ = true;
-    say(lease_event::volumes_leaving);
+    add_event(lease_event::volumes_leaving);
 }
 
 // Completes the change when this is safe: every other node either uses the remaining set, too, or
@@ -178,7 +178,7 @@ void lease_safety::finish_leaving() {
     is_to_finish_ = is_to_take_back_ = false;
     leaving_sequence_ = 0;
     has_news_ = true;
-    say(lease_event::volumes_changed);
+    add_event(lease_event::volumes_changed);
 }
 
 // Whether the node in `slot` neither has nor can get a vote that is based only on the set being

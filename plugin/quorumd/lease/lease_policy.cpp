@@ -196,7 +196,7 @@ lease_concession lease_policy::concede(const lease_safety& safety) {
         waiting_since_ns_ = 0;
     } else if (safety.state() != quorum_state::starting &&
                safety.granting() != grant_state::granted) {
-        conceded.withdraws_vote_for = lose_patience(safety, *challenger);
+        conceded.withdraws_vote_for = check_concession_timeout(safety, *challenger);
     }
     return conceded;
 }
@@ -205,8 +205,8 @@ lease_concession lease_policy::concede(const lease_safety& safety) {
 // if we must withdraw our vote to let the ballot succeed. If no holder renews our vote, Corosync
 // usually reports a new ring soon, which ends the vote safely. We withdraw it only if this has not
 // happened within `settle`.
-std::optional<std::uint64_t> lease_policy::lose_patience(const lease_safety& safety,
-                                                         slot_index slot) {
+std::optional<std::uint64_t> lease_policy::check_concession_timeout(const lease_safety& safety,
+                                                                    slot_index slot) {
     const auto holder = incumbent(safety);
     if (holder && newest(safety, *holder)->value.ring == safety.ring() &&
         safety.now_ns() < safety.vote_end_ns()) {

@@ -23,10 +23,10 @@ struct lease_concession {
 struct ballot_is_wanted {};
 struct grant_is_abandoned {};
 struct grant_is_revoked {
-    ring_id successor;
+    membership_id successor;
 };
 struct successor_is_named {
-    ring_id ring;
+    membership_id ring;
 };
 using lease_decision = std::variant<std::monostate, ballot_is_wanted, grant_is_abandoned,
                                     grant_is_revoked, successor_is_named>;
@@ -45,7 +45,8 @@ class lease_policy {
 
   private:
     void forget_outdated(const lease_safety& safety) noexcept;
-    std::optional<std::uint64_t> lose_patience(const lease_safety& safety, slot_index slot);
+    std::optional<std::uint64_t> check_concession_timeout(const lease_safety& safety,
+                                                          slot_index slot);
     lease_decision choose_as_holder(const lease_safety& safety);
     lease_decision choose_after_holding(const lease_safety& safety);
     lease_decision choose_without_holder(const lease_safety& safety);
@@ -56,7 +57,7 @@ class lease_policy {
     std::uint32_t score_;
     // The value of lease_safety::endings() for which the times below are valid.
     std::uint64_t endings_ = 0;
-    ring_id ring_;  // the ring for which waiting_since_ns_ is valid
+    membership_id ring_;  // the ring for which waiting_since_ns_ is valid
     std::uint64_t retry_ns_ = 0;
     std::uint64_t free_since_ns_ = 0;  // when we noticed that no grant was in force; 0 if one is
     // When another partition became better than ours; 0 if none is better.

@@ -131,7 +131,7 @@ void lease_safety::begin(bool was_clean) {
         former_.reset();
     }
     has_news_ = true;
-    say(lease_event::joined_table);
+    add_event(lease_event::joined_table);
 }
 
 void lease_safety::end_quarantine() {
@@ -171,7 +171,7 @@ bool lease_safety::show(const volume_was_read& done) {
     // If our clock was stopped, the data that we read or wrote before that is older than it seems.
     if (missing_ns > times_.margin_ns) {
         ++counters_.clock_standstills;
-        say(lease_event::clock_stood_still);
+        add_event(lease_event::clock_stood_still);
         start_over();
     }
     yield_to_later_grants(done.table);
@@ -242,7 +242,7 @@ void lease_safety::look_at_own_slot(const volume_was_read& done) {
                          shown.stamp.sequence <= block_.sequence;
     if (!own_.show(done.volume, is_ours ? shown.stamp.sequence : 0, majority_)) {
         ++counters_.blocks_disappeared;
-        say(lease_event::block_disappeared);
+        add_event(lease_event::block_disappeared);
         leaving_known_ns_[done.volume] = 0;
         leaving_read_[done.volume] = 0;
     }
@@ -273,7 +273,7 @@ void lease_safety::confirm() {
 
 void lease_safety::change_ring(const ring_has_changed& change) {
     const bool is_ours = change.ring.known() && change.members.test(options_.slot);
-    const ring_id ring = is_ours ? change.ring : ring_id{};
+    const membership_id ring = is_ours ? change.ring : membership_id{};
     if (ring == ring_) {
         return;
     }

@@ -62,8 +62,8 @@ class lease_safety {
     // volumes in time; 0 if they do not.
     std::uint64_t chain_end_ns() const noexcept;
     bool is_ready() const noexcept { return now_ns_ < chain_end_ns(); }
-    const ring_id& ring() const noexcept { return ring_; }
-    const ring_id& last_ring() const noexcept { return last_ring_; }
+    const membership_id& ring() const noexcept { return ring_; }
+    const membership_id& last_ring() const noexcept { return last_ring_; }
     const slot_set& ring_members() const noexcept { return ring_members_; }
     std::uint64_t ring_since_ns() const noexcept { return ring_since_ns_; }
     // The epoch of the newest grant known when the ring changed.
@@ -73,7 +73,7 @@ class lease_safety {
     std::uint64_t joined_number() const noexcept { return joined_.number; }
     format::grant_state granting() const noexcept { return granting_; }
     const format::grant& value() const noexcept { return value_; }
-    const ring_id& successor() const noexcept { return successor_; }
+    const membership_id& successor() const noexcept { return successor_; }
     // Ballots and grants of this node that have ended: how many, when the last one ended, and the
     // grant state after that.
     std::uint64_t endings() const noexcept { return endings_; }
@@ -83,7 +83,7 @@ class lease_safety {
     std::uint64_t vote_end_ns() const noexcept { return vote_end_ns_; }
     // Whether votequorum may still be counting a vote of ours, or of our previous incarnation, in a
     // ring other than `ring`; if `ring` is unknown, in any ring.
-    bool may_have_vote_outside(const ring_id& ring) const noexcept;
+    bool may_have_vote_outside(const membership_id& ring) const noexcept;
     // How long the node in `slot` must be silent before we can be sure that none of its votes
     // counts any longer.
     std::uint64_t take_ns(slot_index slot) const noexcept;
@@ -144,8 +144,8 @@ class lease_safety {
     // Ends our ballot or grant.
     void abandon(lease_event why);
     // Gives our grant back. `successor`: the ring that should get the next grant; may be unknown.
-    void revoke(const ring_id& successor);
-    void name_successor(const ring_id& successor);
+    void revoke(const membership_id& successor);
+    void name_successor(const membership_id& successor);
     // Ends our vote. From then on, we do not vote under an epoch below `below_epoch`.
     void withdraw_vote(std::uint64_t below_epoch);
     // Sets the vote to report to votequorum: `yes` while we may vote, `undecided` while the answer
@@ -174,7 +174,7 @@ class lease_safety {
     void look_at_own_slot(const volume_was_read& done);
     void confirm();
     void start_over();
-    void say(lease_event event) { events_.push_back(event); }
+    void add_event(lease_event event) { events_.push_back(event); }
 
     // lease_change.cpp
     void become_joint();
@@ -196,7 +196,7 @@ class lease_safety {
 
     // lease_ballot.cpp
     void lapse();
-    void promise(const format::ballot& ballot, const ring_id& ring);
+    void promise(const format::ballot& ballot, const membership_id& ring);
     void end_grant(format::grant_state left, lease_event why);
     void yield_to_later_grants(std::span<const sighting> table);
     void yield_to(const format::quorum_block& block);
@@ -266,16 +266,16 @@ class lease_safety {
     std::uint64_t silent_until_ns_ = 0;
 
     // The membership, as reported by Corosync.
-    ring_id ring_;
+    membership_id ring_;
     slot_set ring_members_;
-    ring_id last_ring_;
+    membership_id last_ring_;
     std::uint64_t ring_since_ns_ = 0;
     std::uint64_t answer_by_ns_ = 0;
     std::uint64_t epoch_at_change_ = 0;
 
     // The ballot and the grant.
     format::ballot joined_;
-    ring_id joined_ring_;
+    membership_id joined_ring_;
     std::uint64_t accepted_ = 0;
     std::uint64_t highest_number_ = 0;  // the highest number of all ballots seen
     format::grant_state granting_ = format::grant_state::none;
@@ -288,7 +288,7 @@ class lease_safety {
     // Epoch of our vote at the start of our ballot, if this vote makes the consent of some nodes
     // unnecessary (see needs_no_leave_of()); 0 otherwise.
     std::uint64_t exempting_epoch_ = 0;
-    ring_id successor_;
+    membership_id successor_;
     std::uint64_t endings_ = 0;
     std::uint64_t ended_ns_ = 0;
     format::grant_state ended_as_ = format::grant_state::none;
@@ -298,7 +298,8 @@ class lease_safety {
     std::uint64_t vote_epoch_ = 0;
     std::uint64_t vote_end_ns_ = 0;    // we may vote in ring_ until this time
     std::uint64_t refused_below_ = 0;  // we must not vote under an epoch below this
-    ring_id standing_ring_;  // the ring in which our vote may still count; if unknown, any ring
+    membership_id
+        standing_ring_;  // the ring in which our vote may still count; if unknown, any ring
     // Our vote may count in standing_ring_ until this time; 0: no vote.
     std::uint64_t standing_end_ns_ = 0;
     // When the current "yes" was first accepted, and when it was last accepted.

@@ -63,7 +63,7 @@ struct volume_was_written {
 };
 // votequorum has a new membership. If `ring` is unknown, Corosync has exited.
 struct ring_has_changed {
-    ring_id ring;
+    membership_id ring;
     slot_set members;
     bool is_waiting = false;  // Corosync's sync phase is waiting for our poll
 };
@@ -92,7 +92,7 @@ struct withdrawal_took_effect {
 };
 // Corosync has reported which members of `ring` have a live quorum device.
 struct devices_were_counted {
-    ring_id ring;
+    membership_id ring;
     slot_set with_device;
 };
 // The administrator has requested a change from the current volumes to `new_volumes`
@@ -128,7 +128,7 @@ using lease_input =
 // of the previous incarnation.
 struct vote_order {
     std::uint64_t generation = 0;  // incremented when the ring or the vote changes
-    ring_id ring;
+    membership_id ring;
     format::vote_state vote = format::vote_state::no;
     std::uint64_t valid_until_ns = 0;  // used only if `vote` is yes
     bool operator==(const vote_order&) const = default;

@@ -77,7 +77,7 @@ void lease_safety::order_vote(bool waits) {
     } else if (may_vote && waits && agreement_.may_wait() && now_ns_ < answer_by_ns_) {
         wanted = vote_state::undecided;
     } else if (may_vote && answer_by_ns_ != 0 && now_ns_ >= answer_by_ns_) {
-        say(lease_event::said_no_in_time);
+        add_event(lease_event::said_no_in_time);
     }
     if (wanted != vote_state::undecided) {
         // Our answer ends Corosync's sync phase, so there is no deadline any more.
@@ -90,9 +90,9 @@ void lease_safety::order_vote(bool waits) {
     }
     if (wanted != vote_.vote || ring_ != vote_.ring) {
         if (wanted == vote_state::yes) {
-            say(lease_event::vote_cast);
+            add_event(lease_event::vote_cast);
         } else if (vote_.vote == vote_state::yes) {
-            say(lease_event::vote_withdrawn);
+            add_event(lease_event::vote_withdrawn);
         }
         if (wanted == vote_state::yes) {
             yes_since_ns_ = 0;
@@ -108,7 +108,7 @@ void lease_safety::order_vote(bool waits) {
     vote_.valid_until_ns = wanted == vote_state::yes ? vote_end_ns_ : 0;
 }
 
-bool lease_safety::may_have_vote_outside(const ring_id& ring) const noexcept {
+bool lease_safety::may_have_vote_outside(const membership_id& ring) const noexcept {
     return now_ns_ < standing_end_ns_ && (standing_ring_ != ring || !ring.known());
 }
 

@@ -54,7 +54,7 @@ bool is_better(const partition& left, const partition& right, const tie_breaker&
 
 }  // namespace
 
-std::string ring_text(const ring_id& ring) {
+std::string ring_text(const membership_id& ring) {
     return ring.known() ? fmt::format("{:x}.{:x}", ring.node_id, ring.sequence) : std::string();
 }
 

@@ -13,19 +13,19 @@
 
 namespace diskhb::quorumd {
 
-using format::ring_id;
+using format::membership_id;
 using format::slot_index;
 using format::slot_set;
 
 // Formats a ring id as Corosync does, e.g. "1.1c"; empty if the ring is unknown.
-std::string ring_text(const ring_id& ring);
+std::string ring_text(const membership_id& ring);
 // Returns the node ids for these slots, in ascending order.
 std::vector<std::uint32_t> nodes_of(const slot_set& slots);
 
 // A live node, with the ring and score that it publishes.
 struct candidate {
     slot_index slot = 0;
-    ring_id ring;
+    membership_id ring;
     std::uint32_t score = 0;
 };
 
@@ -38,7 +38,7 @@ struct tie_breaker {
 };
 
 struct partition {
-    ring_id ring;
+    membership_id ring;
     slot_set nodes;
     std::uint64_t score = 0;  // sum of its nodes' scores
 };

@@ -23,7 +23,7 @@ struct poll_plan_options {
 };
 
 struct poll_request {
-    ring_id ring;
+    membership_id ring;
     bool cast_vote = false;
     // Generation of the order that this poll carries out; unset if the poll withdraws the vote
     // without an order.
@@ -33,7 +33,7 @@ struct poll_request {
 
 // votequorum has a new membership.
 struct ring_was_seen {
-    ring_id ring;
+    membership_id ring;
 };
 // votequorum has answered a poll. issued_ns: when the poll was sent.
 struct poll_was_answered {
@@ -56,7 +56,7 @@ class poll_plan {
     poll_actions step(const poll_input& input, std::uint64_t now_ns);
 
     // The current ring, which every poll must name; unknown before the first membership.
-    const ring_id& ring() const noexcept { return ring_; }
+    const membership_id& ring() const noexcept { return ring_; }
 
   private:
     // The last poll, and whether votequorum accepted it.
@@ -77,7 +77,7 @@ class poll_plan {
 
     poll_plan_options options_;
     vote_order order_;
-    ring_id ring_;
+    membership_id ring_;
     std::uint64_t ring_since_ns_ = 0;
     std::optional<past_poll> last_;
 };

@@ -8,9 +8,9 @@
 
 namespace diskhb::quorumd {
 
-table_reader::table_reader(const format::geometry& geometry, const format::uuid& cluster)
+table_reader::table_reader(const format::geometry& geometry, const format::uuid& volume_uuid)
     : geometry_(geometry),
-      cluster_(cluster),
+      volume_uuid_(volume_uuid),
       bytes_(geometry.table_bytes()),
       blocks_(geometry.slots),
       sightings_(geometry.slots) {}
@@ -32,7 +32,7 @@ std::span<const sighting> table_reader::read(std::span<const std::byte> table) {
 }
 
 sighting table_reader::decode(format::slot_index slot, std::span<const std::byte> block) {
-    auto decoded = format::decode_quorum(block, geometry_, cluster_, slot);
+    auto decoded = format::decode_quorum(block, geometry_, volume_uuid_, slot);
     // The lease identifies nodes by slot, so a node's block must be in its own slot.
     if (decoded && format::slot_of(decoded->node_id) != slot) {
         decoded = errc::misplaced;

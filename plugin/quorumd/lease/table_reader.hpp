@@ -29,7 +29,7 @@ struct sighting {
 
 class table_reader {
   public:
-    table_reader(const format::geometry& geometry, const format::uuid& cluster);
+    table_reader(const format::geometry& geometry, const format::uuid& volume_uuid);
 
     std::size_t table_bytes() const noexcept { return bytes_.size(); }
     // Returns one sighting per slot; the blocks that they point to are valid until the next read. A
@@ -40,7 +40,7 @@ class table_reader {
     sighting decode(format::slot_index slot, std::span<const std::byte> block);
 
     format::geometry geometry_;
-    format::uuid cluster_;
+    format::uuid volume_uuid_;
     std::vector<std::byte> bytes_;  // the table as of the last read
     std::vector<format::quorum_block> blocks_;
     std::vector<sighting> sightings_;

@@ -24,7 +24,7 @@ milliseconds wait_in_sync(const timings& times) noexcept {
     return std::max(milliseconds(0), times.take + times.interval - times.detection);
 }
 
-void check_ranges(const timings& times, timing_report& report) {
+void check_ranges(const timings& times, timing_diagnostics& report) {
     if (times.interval < interval_min || times.interval > interval_max) {
         report.errors.push_back(
             fmt::format("interval = {} ms is out of range: it must be between {} and {} ms",
@@ -64,7 +64,7 @@ std::optional<std::string> check_bounds(const timings& times) {
     return std::nullopt;
 }
 
-void check_take(const timings& times, timing_report& report) {
+void check_take(const timings& times, timing_diagnostics& report) {
     const milliseconds least = take_min(linger(times), times.margin);
     if (times.take < least) {
         report.errors.push_back(fmt::format(
@@ -77,7 +77,7 @@ void check_take(const timings& times, timing_report& report) {
     }
 }
 
-void check_sync(const timings& times, timing_report& report) {
+void check_sync(const timings& times, timing_diagnostics& report) {
     const milliseconds quick = times.settle + decision(times);
     if (times.answer + answer_reserve_min > times.sync_timeout) {
         report.errors.push_back(fmt::format(
@@ -101,7 +101,7 @@ void check_sync(const timings& times, timing_report& report) {
     }
 }
 
-void check_watchdog(const timings& times, timing_report& report) {
+void check_watchdog(const timings& times, timing_diagnostics& report) {
     if (times.watchdog && times.sync_timeout > *times.watchdog) {
         report.errors.push_back(fmt::format(
             "quorum.device.sync_timeout = {} ms is longer than SBD_WATCHDOG_TIMEOUT = {} ms: SBD "
@@ -133,8 +133,8 @@ timings complete(timings times) noexcept {
     return times;
 }
 
-timing_report check(const timings& times) {
-    timing_report report;
+timing_diagnostics check(const timings& times) {
+    timing_diagnostics report;
     if (const auto error = check_bounds(times)) {
         report.errors.push_back(*error);
         return report;

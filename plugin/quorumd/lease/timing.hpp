@@ -67,14 +67,14 @@ milliseconds take_min(milliseconds lingering, milliseconds margin) noexcept;
 // Computes `take` and `answer` if they are 0.
 timings complete(timings times) noexcept;
 
-struct timing_report {
+struct timing_diagnostics {
     std::vector<std::string> errors;    // settings that prevent the daemon from starting
     std::vector<std::string> warnings;  // safe, but the administrator should know about them
     bool safe() const noexcept { return errors.empty(); }
 };
 // Returns one line per problem, with the values and the remedy. REQUIRES: `times` was returned by
 // complete().
-timing_report check(const timings& times);
+timing_diagnostics check(const timings& times);
 // Describes the constraints with their values, one per line. REQUIRES:
 // `times` was returned by complete().
 std::vector<std::string> explain(const timings& times);

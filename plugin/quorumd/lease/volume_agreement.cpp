@@ -298,7 +298,7 @@ void volume_agreement::look_at(slot_index slot, const quorum_block& block) {
     }
 }
 
-void volume_agreement::count_devices(const ring_id& ring, const slot_set& with_device) {
+void volume_agreement::count_devices(const membership_id& ring, const slot_set& with_device) {
     counted_ring_ = ring;
     with_device_ = with_device;
 }

@@ -53,7 +53,7 @@ class volume_agreement {
     // Input for judge(). takes_part: this node has created its first block, or is about to.
     struct situation {
         std::span<const neighbour> seen;
-        ring_id ring;
+        membership_id ring;
         slot_set members;
         bool takes_part = false;
         std::uint64_t now_ns = 0;
@@ -68,7 +68,7 @@ class volume_agreement {
     // Call with every intact block read from any volume, including old ones.
     void look_at(slot_index slot, const format::quorum_block& block);
     // Records which members of `ring` have a live quorum device, according to Corosync.
-    void count_devices(const ring_id& ring, const slot_set& with_device);
+    void count_devices(const membership_id& ring, const slot_set& with_device);
     void judge(const situation& now);
     // Sets how long a node must show no sign of life to count as silent.
     void raise_take(std::uint64_t take_ns) noexcept { options_.take_ns = take_ns; }
@@ -183,7 +183,7 @@ class volume_agreement {
     std::optional<std::uint64_t> begun_ns_;  // when we began to base our blocks on the set in force
     std::vector<node_view> nodes_;
     format::volume_set statement_;
-    ring_id counted_ring_;
+    membership_id counted_ring_;
     slot_set with_device_;
     bool has_voted_ = false;
     bool may_write_ = false;

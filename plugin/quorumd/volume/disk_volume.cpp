@@ -71,7 +71,7 @@ volume_step disk_volume::open_device() {
         return guard_.io_failed(opened.error(), clock_->now_ns());
     }
     const auto& found = opened->superblock;
-    reader_.emplace(found.geometry, found.cluster);
+    reader_.emplace(found.geometry, found.volume_uuid);
     table_bytes_.emplace(found.geometry.table_bytes());
     block_bytes_.emplace(found.geometry.block_bytes);
     device_ = std::move(opened->device);
@@ -104,7 +104,7 @@ void disk_volume::count_rejected(std::span<const sighting> shown) noexcept {
         }
         const auto block = std::as_const(*table_bytes_).span().subspan(slot * block_bytes);
         const auto content = format::decode_quorum(block.first(block_bytes), superblock.geometry,
-                                                   superblock.cluster, slot);
+                                                   superblock.volume_uuid, slot);
         blocks_rejected_ += content || content.error() != errc::torn ? 1 : 0;
     }
 }
@@ -129,7 +129,8 @@ volume_step disk_volume::write_block(const format::quorum_block& block) {
     const auto& superblock = guard_.superblock();
     format::quorum_block content = block;
     content.device = guard_.identity();
-    format::encode_quorum(block_bytes_->span(), superblock.geometry, superblock.cluster, content);
+    format::encode_quorum(block_bytes_->span(), superblock.geometry, superblock.volume_uuid,
+                          content);
     const auto error =
         device::transfer(*queue_,
                          {device::operation::write, superblock.geometry.quorum_offset(own_slot_),

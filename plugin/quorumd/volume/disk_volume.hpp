@@ -31,7 +31,7 @@ class disk_volume {
     bool write(const format::quorum_block& block) { return perform(volume_request::write, &block); }
     const std::optional<disk_failure>& failure() const noexcept { return guard_.failure(); }
 
-    const format::uuid& uuid() const noexcept { return guard_.superblock().cluster; }
+    const format::uuid& uuid() const noexcept { return guard_.superblock().volume_uuid; }
     // The result of the last read: slots_max entries, which are empty for slots
     // that this volume does not have.
     std::span<const sighting> table() const noexcept { return table_; }

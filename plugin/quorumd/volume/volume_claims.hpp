@@ -22,14 +22,14 @@ class volume_claims {
     // otherwise the reason for refusal: the uuid or the device already belongs to another index, or
     // `index` belongs to a volume with another uuid.
     std::optional<std::string> claim(std::size_t index, const std::string& path,
-                                     const format::uuid& cluster,
+                                     const format::uuid& volume_uuid,
                                      const format::device_identity& device);
 
   private:
     struct claim_record {
         bool known = false;
         std::string path;
-        format::uuid cluster{};
+        format::uuid volume_uuid{};
         format::device_identity device;
     };
 

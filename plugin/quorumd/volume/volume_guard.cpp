@@ -67,7 +67,7 @@ volume_step volume_guard::read_table(std::span<const sighting> table, std::uint6
 
 volume_step volume_guard::read_superblock(const format::superblock& found, std::uint64_t issued_ns,
                                           std::uint64_t now_ns) {
-    if (!is_open_ && found.cluster != superblock_.cluster) {
+    if (!is_open_ && found.volume_uuid != superblock_.volume_uuid) {
         return fail(
             {fmt::format(
                  "{}: was replaced by another volume while it was being opened; reopening it",
@@ -104,7 +104,8 @@ std::optional<volume_guard::refusal> volume_guard::check_superblock(
                                                 found.geometry.slots, options_.highest_node_id,
                                                 options_.highest_node_id)};
     }
-    if (const auto why = claims_->claim(options_.index, options_.path, found.cluster, identity_)) {
+    if (const auto why =
+            claims_->claim(options_.index, options_.path, found.volume_uuid, identity_)) {
         return refusal{exit_volume, *why};
     }
     if (found.geometry != superblock_.geometry) {

@@ -103,7 +103,7 @@ vote_session::vote_session(boost::asio::io_context& context, const vote_thread_o
       cmap_(context, {[on_settings = call.on_settings](const std::string&) { on_settings(); },
                       [on_lost = call.on_lost](const error_code&) { on_lost(lost_text); }}),
       votequorum_(context,
-                  {[this, on_nodelist = call.on_nodelist](const corosync::ring_id& ring,
+                  {[this, on_nodelist = call.on_nodelist](const corosync::membership_id& ring,
                                                           std::span<const std::uint32_t> node_ids) {
                        ring_ = {ring.node_id, ring.sequence};
                        members_.assign(node_ids.begin(), node_ids.end());
@@ -264,7 +264,7 @@ std::optional<session_failure> vote_session::register_device() {
     return std::nullopt;
 }
 
-error_code vote_session::poll(const ring_id& ring, bool cast_vote) {
+error_code vote_session::poll(const membership_id& ring, bool cast_vote) {
     return meter_.measure([&] {
         return votequorum_.poll_device(options_.device_name, cast_vote,
                                        {ring.node_id, ring.sequence});

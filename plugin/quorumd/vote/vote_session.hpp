@@ -58,7 +58,8 @@ struct session_failure {
 class vote_session {
   public:
     struct handlers {
-        std::function<void(const ring_id&, std::span<const std::uint32_t> node_ids)> on_nodelist;
+        std::function<void(const membership_id&, std::span<const std::uint32_t> node_ids)>
+            on_nodelist;
         std::function<void()> on_quorum;    // the votes were recounted
         std::function<void()> on_settings;  // the settings or the nodelist in cmap have changed
         std::function<void(std::uint64_t number)> on_marker;  // one of our markers has come back
@@ -76,7 +77,7 @@ class vote_session {
 
     // The device settings currently in force in Corosync.
     result<device_options> settings();
-    corosync::error_code poll(const ring_id& ring, bool cast_vote);
+    corosync::error_code poll(const membership_id& ring, bool cast_vote);
     result<quorum_news> news();
     // Sends a message to ourselves, which goes around the ring after all polls answered so far. On
     // error, nothing was sent, and a retry may succeed.
@@ -105,7 +106,7 @@ class vote_session {
     const std::function<void(std::uint64_t)> on_marker_;
     const std::uint64_t marker_key_;  // distinguishes our markers from those of other nodes
     bool has_joined_ = false;         // whether we are in the process group for markers
-    ring_id ring_;                    // the last ring reported by Corosync; members_ has its nodes
+    membership_id ring_;              // the last ring reported by Corosync; members_ has its nodes
     std::vector<std::uint32_t> members_;
     bool is_registered_ = false;
     // Members seen before registration; unchanged since joined_since_ns_.

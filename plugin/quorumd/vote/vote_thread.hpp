@@ -54,7 +54,7 @@ struct quorum_news {
     unsigned quorum = 0;       // votes needed for quorum
     bool is_device_alive = false;
     bool has_device_vote = false;
-    ring_id ring;
+    membership_id ring;
     slot_set with_device;  // members of `ring` whose device is registered and alive
 };
 
@@ -63,7 +63,7 @@ struct quorum_news {
 struct vote_listener {
     // A new membership, which always includes this node. is_waiting: Corosync's sync phase is
     // waiting for our poll. Node ids above slots_max are omitted.
-    std::function<void(const ring_id&, const slot_set& members, bool is_waiting)> on_ring;
+    std::function<void(const membership_id&, const slot_set& members, bool is_waiting)> on_ring;
     // The votes were recounted, or a poll was accepted.
     std::function<void(const quorum_news&)> on_quorum;
     // votequorum has accepted the latest poll for the order `generation`. Not called for polls that

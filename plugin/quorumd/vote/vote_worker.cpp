@@ -84,7 +84,7 @@ vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const c
       settings_timer_(loop_),
       marker_timer_(loop_),
       session_(loop_, options_, meter_,
-               {[this](const ring_id& ring, std::span<const std::uint32_t> node_ids) {
+               {[this](const membership_id& ring, std::span<const std::uint32_t> node_ids) {
                     handle_nodelist(ring, node_ids);
                 },
                 [this] { boost::asio::post(loop_, [this] { notify_quorum(); }); },
@@ -165,8 +165,8 @@ void vote_thread::worker::connect_later(const session_failure& failure) {
         fail(failure.what);
         return;
     }
-    if (!failure.is_expected && !std::exchange(has_told_wait_, true)) {
-        tell([&] { listener_.on_failure(failure.what, false); });
+    if (!failure.is_expected && !std::exchange(has_reported_wait_, true)) {
+        call_listener([&] { listener_.on_failure(failure.what, false); });
     }
     timer_.expires_after(failure.is_expected ? expected_interval : connect_interval);
     timer_.async_wait([this](const error_code& error) {
@@ -178,7 +178,7 @@ void vote_thread::worker::connect_later(const session_failure& failure) {
 
 // Called from the dispatch function of Corosync's library. No other call to Corosync may be made
 // until that function has returned, so the work is posted to the loop.
-void vote_thread::worker::handle_nodelist(const ring_id& ring,
+void vote_thread::worker::handle_nodelist(const membership_id& ring,
                                           std::span<const std::uint32_t> node_ids) {
     boost::asio::post(loop_, [this, ring, members = slots_of(node_ids)] {
         if (session_.is_registered()) {
@@ -187,17 +187,17 @@ void vote_thread::worker::handle_nodelist(const ring_id& ring,
     });
 }
 
-void vote_thread::worker::notify_ring(const ring_id& ring, const slot_set& members) {
+void vote_thread::worker::notify_ring(const membership_id& ring, const slot_set& members) {
     const result<quorum_news> news = session_.news();
     // votequorum_sync_init waits for a poll only if the device is alive, which depends only on
     // whether we have been polling. The first membership is reported by trackstart, not
     // necessarily during a sync phase.
     const bool is_waiting = std::exchange(has_ring_, true) && news && news->is_device_alive;
     drive(ring_was_seen{ring});
-    tell([&] { listener_.on_ring(ring, members, is_waiting); });
+    call_listener([&] { listener_.on_ring(ring, members, is_waiting); });
     // Report the vote count last, so that it does not delay our answer in the sync phase.
     if (news) {
-        tell([&] { listener_.on_quorum(*news); });
+        call_listener([&] { listener_.on_quorum(*news); });
     }
 }
 
@@ -207,7 +207,7 @@ void vote_thread::worker::notify_quorum() {
     }
     if (const result<quorum_news> news = session_.news()) {
         follow_withdrawal(vote_flag_was_seen{news->has_device_vote});
-        tell([&] { listener_.on_quorum(*news); });
+        call_listener([&] { listener_.on_quorum(*news); });
     }
 }
 
@@ -222,7 +222,7 @@ void vote_thread::worker::check_settings_soon() {
 
 void vote_thread::worker::check_settings() {
     if (const result<device_options> settings = session_.settings()) {
-        tell([&] { listener_.on_settings(*settings); });
+        call_listener([&] { listener_.on_settings(*settings); });
     } else {
         // Retry. If the connection was lost, on_lost reports that.
         check_settings_soon();
@@ -272,7 +272,7 @@ void vote_thread::worker::poll(const poll_request& request) {
         arm(next.wake_ns);
     }
     if (!error && request.generation) {
-        tell([&] { listener_.on_accepted(*request.generation); });
+        call_listener([&] { listener_.on_accepted(*request.generation); });
     }
     if (!error) {
         boost::asio::post(loop_, [this] { notify_quorum(); });
@@ -296,7 +296,7 @@ void vote_thread::worker::follow_withdrawal(const withdrawal_input& input) {
     }
     withdrawal_actions actions = withdrawal_.step(input, clock_->now_ns());
     if (actions.in_force) {
-        tell([&] { listener_.on_withdrawn(*actions.in_force); });
+        call_listener([&] { listener_.on_withdrawn(*actions.in_force); });
     }
     if (actions.poll_again) {
         boost::asio::post(loop_, [this] {
@@ -364,7 +364,7 @@ void vote_thread::worker::finish() {
 
 void vote_thread::worker::fail(const std::string& what) {
     finish();
-    tell([&] { listener_.on_failure(what, true); });
+    call_listener([&] { listener_.on_failure(what, true); });
 }
 
 void vote_thread::worker::end() {
@@ -379,7 +379,7 @@ void vote_thread::worker::end() {
 }
 
 template <class Call>
-void vote_thread::worker::tell(const Call& call) {
+void vote_thread::worker::call_listener(const Call& call) {
     const std::lock_guard lock(listener_mutex_);
     if (!is_silenced_) {
         call();

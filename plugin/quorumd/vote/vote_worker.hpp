@@ -34,8 +34,8 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     void run();
     void connect();
     void connect_later(const session_failure& failure);
-    void handle_nodelist(const ring_id& ring, std::span<const std::uint32_t> node_ids);
-    void notify_ring(const ring_id& ring, const slot_set& members);
+    void handle_nodelist(const membership_id& ring, std::span<const std::uint32_t> node_ids);
+    void notify_ring(const membership_id& ring, const slot_set& members);
     void notify_quorum();
     void check_settings_soon();
     void check_settings();
@@ -50,7 +50,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     void fail(const std::string& what);
     void end();
     template <class Call>
-    void tell(const Call& call);
+    void call_listener(const Call& call);
 
     const vote_thread_options options_;
     const std::shared_ptr<const clock> clock_;
@@ -69,7 +69,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     std::uint64_t started_ns_ = 0;
     bool has_ring_ = false;
     bool is_voting_ = false;  // whether the last accepted poll included the vote
-    bool has_told_wait_ = false;
+    bool has_reported_wait_ = false;
 
     std::thread thread_;  // used only by start() and stop()
     std::mutex mutex_;    // guards the members below; never held during a call to Corosync

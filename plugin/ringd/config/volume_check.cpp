@@ -62,13 +62,13 @@ std::string geometry_text(const format::geometry& geometry) {
 
 void check_receive_volume(const std::string& path, const format::superblock& found,
                           const std::string& send_path, const format::superblock& send) {
-    if (found.cluster == send.cluster) {
+    if (found.volume_uuid == send.volume_uuid) {
         throw setup_error(
             exit_config,
             fmt::format(
                 "{}: is the send volume {} under another name, or a copy of "
                 "it (uuid {}); a receive volume must be a copy of the other nodes' send volume",
-                path, send_path, format::to_string(send.cluster)));
+                path, send_path, format::to_string(send.volume_uuid)));
     }
     const auto& ours = send.geometry;
     const auto& theirs = found.geometry;
@@ -97,7 +97,7 @@ std::string check_receive_volumes(const daemon_config& config, const ring_config
             check_receive_volume(area.path, *found, ring.volume, *send);
         }
         text += fmt::format("ring {}: {} is a copy of volume {}\n", ring.interface, area.path,
-                            format::to_string(found->cluster));
+                            format::to_string(found->volume_uuid));
     }
     return text;
 }
@@ -105,7 +105,7 @@ std::string check_receive_volumes(const daemon_config& config, const ring_config
 // Refuses one volume under two names. `paths`: the volumes of the rings so far, by uuid.
 void refuse_twin(const ring_config& ring, const format::superblock& found,
                  std::map<std::string, std::string>& paths) {
-    const auto [other, is_new] = paths.emplace(format::to_string(found.cluster), ring.volume);
+    const auto [other, is_new] = paths.emplace(format::to_string(found.volume_uuid), ring.volume);
     if (!is_new) {
         throw setup_error(exit_config,
                           fmt::format("ring {}: {} and {} are the same volume; give each ring its "

@@ -110,11 +110,11 @@ void copy_command::on_ended(const run_outcome& outcome) {
     child_.reset();
     const auto before = runner_.status();
     runner_.on_ended(outcome, clock_ns());
-    tell(before);
+    log_change(before);
 }
 
 // Logs when the command starts to fail, fails with a different error, or succeeds again.
-void copy_command::tell(const copy_runner_status& before) {
+void copy_command::log_change(const copy_runner_status& before) {
     const auto& now = runner_.status();
     const auto& program = ring_.roles.copy.command.front();
     if (!now.error.empty() && now.error != before.error) {

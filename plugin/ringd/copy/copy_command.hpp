@@ -46,7 +46,7 @@ class copy_command {
     void arm();
     void run(const copy_runner::action& wanted);
     void on_ended(const run_outcome& outcome);
-    void tell(const copy_runner_status& before);
+    void log_change(const copy_runner_status& before);
 
     boost::asio::io_context& loop_;
     const ring_config& ring_;

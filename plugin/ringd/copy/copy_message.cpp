@@ -98,19 +98,19 @@ copy_request_gate::seen* copy_request_gate::seen_by_path::find(std::uint64_t tok
     return nullptr;
 }
 
-copy_request_gate::verdict copy_request_gate::judge(const copy_message& request, message_path path,
-                                                    std::uint64_t now_ns) {
+copy_request_gate::decision copy_request_gate::judge(const copy_message& request, message_path path,
+                                                     std::uint64_t now_ns) {
     auto& known = requests_[{request.from, request.link}];
     if (const seen* const same = known.find(request.token)) {
         const bool answers = same->is_done && may_answer(request.from, path, now_ns);
-        return answers ? verdict::answer_again : verdict::ignore;
+        return answers ? decision::answer_again : decision::ignore;
     }
     auto& last = known.last[static_cast<std::size_t>(path)];
     if (last && (!last->is_done || now_ns - last->at_ns < interval_ns)) {
-        return verdict::ignore;
+        return decision::ignore;
     }
     last = seen{request.token, now_ns, false, {}};
-    return verdict::act;
+    return decision::act;
 }
 
 void copy_request_gate::on_done(const copy_message& request, const std::string& error) {

@@ -76,10 +76,10 @@ class copy_request_gate {
     static constexpr unsigned answers_per_s = 16;
     static constexpr unsigned answers_at_once = 16;
 
-    enum class verdict { act, answer_again, ignore };
+    enum class decision { act, answer_again, ignore };
     // Judges a request that has just arrived. After `act`, on_done() must be called
     // with the same request.
-    verdict judge(const copy_message& request, message_path path, std::uint64_t now_ns);
+    decision judge(const copy_message& request, message_path path, std::uint64_t now_ns);
     // Stores the result of a request that was executed. `error` is empty on success.
     void on_done(const copy_message& request, const std::string& error);
     // Returns the error that on_done() has stored, for a reply after `answer_again`.

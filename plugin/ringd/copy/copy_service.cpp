@@ -411,13 +411,13 @@ void copy_service::on_request(const copy_message& message, message_path path) {
         }
         return;
     }
-    using verdict = copy_request_gate::verdict;
+    using decision = copy_request_gate::decision;
     const auto judged = gate_.judge(message, path, clock_ns());
-    if (judged == verdict::answer_again) {
+    if (judged == decision::answer_again) {
         reply.error = gate_.error_of(message);
         send(*ring, reply);
     }
-    if (judged != verdict::act) {
+    if (judged != decision::act) {
         return;
     }
     ++ring->peer_requests;

@@ -292,7 +292,7 @@ void change_log::observe_losses(const statistics& now, std::chrono::nanoseconds 
     // first.
     const bool is_cause_known = std::exchange(failed_before_, failures(now)) == failures(now) ||
                                 now.state != ring_state::running;
-    if (!is_cause_known || (losses_told_ && clock - *losses_told_ < loss_interval)) {
+    if (!is_cause_known || (losses_logged_ && clock - *losses_logged_ < loss_interval)) {
         return;
     }
     std::string text;
@@ -306,7 +306,7 @@ void change_log::observe_losses(const statistics& now, std::chrono::nanoseconds 
         return;
     }
     counters_ = now.counters;
-    losses_told_ = clock;
+    losses_logged_ = clock;
     lines.push_back({log_level::warning, text, daemon::message_id::frames_lost});
 }
 

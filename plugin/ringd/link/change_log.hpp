@@ -71,7 +71,7 @@ class change_log {
     std::uint64_t failed_before_stall_ = 0;  // failed reads and writes before the stall
     std::uint64_t restores_ = 0;
     std::chrono::nanoseconds our_delay_until_{0};
-    std::optional<std::chrono::nanoseconds> losses_told_;
+    std::optional<std::chrono::nanoseconds> losses_logged_;
     std::array<std::uint64_t, counter_count> counters_{};
 };
 

@@ -15,7 +15,7 @@ namespace diskhb::ringd {
 // The state of one route on a node that uses it.
 class route_policy {
   public:
-    struct settings {
+    struct options {
         unsigned down_after = 3;  // as in route_config
         unsigned up_after = 5;
         std::vector<std::uint32_t> carriers;  // in order of preference, without this node
@@ -31,7 +31,7 @@ class route_policy {
         bool operator==(const action&) const = default;
     };
 
-    explicit route_policy(settings chosen) : settings_(std::move(chosen)) {}
+    explicit route_policy(options chosen) : options_(std::move(chosen)) {}
 
     // Returns an action if anything has changed. `now`: the current time; since() returns a time by
     // the same clock.
@@ -60,7 +60,7 @@ class route_policy {
         in_a_row_ = answered == last_ ? in_a_row_ + 1 : 1;
         last_ = answered;
         if (answered != is_answering_ &&
-            in_a_row_ >= (answered ? settings_.up_after : settings_.down_after)) {
+            in_a_row_ >= (answered ? options_.up_after : options_.down_after)) {
             is_answering_ = answered;
         }
     }
@@ -74,11 +74,11 @@ class route_policy {
             return current_.carrier;
         }
         const auto found =
-            std::find_if(settings_.carriers.begin(), settings_.carriers.end(), is_usable);
-        return found == settings_.carriers.end() ? 0 : *found;
+            std::find_if(options_.carriers.begin(), options_.carriers.end(), is_usable);
+        return found == options_.carriers.end() ? 0 : *found;
     }
 
-    settings settings_;
+    options options_;
     bool is_answering_ = true;
     bool last_ = true;
     unsigned in_a_row_ = 0;
@@ -91,7 +91,7 @@ class route_policy {
 // the route's packets for the node, or an offer to carry ours.
 class route_word {
   public:
-    void say(bool yes, std::chrono::nanoseconds now, std::chrono::nanoseconds good_for) {
+    void update(bool yes, std::chrono::nanoseconds now, std::chrono::nanoseconds good_for) {
         until_ = yes ? std::optional(now + good_for) : std::nullopt;
     }
     bool holds(std::chrono::nanoseconds now) const noexcept { return until_ && now < *until_; }

@@ -40,10 +40,10 @@ bool reads_one(const char* path) {
     return file >> value && value == 1;
 }
 
-route_policy::settings policy_settings(const route_config& route, std::uint32_t own_id) {
-    route_policy::settings settings{route.down_after, route.up_after, route.carriers};
-    std::erase(settings.carriers, own_id);
-    return settings;
+route_policy::options policy_options(const route_config& route, std::uint32_t own_id) {
+    route_policy::options options{route.down_after, route.up_after, route.carriers};
+    std::erase(options.carriers, own_id);
+    return options;
 }
 
 std::string prefixes_text(const route_config& route) {
@@ -63,7 +63,7 @@ route_service::used_route::used_route(asio::io_context& loop, const route_config
       index(position),
       source(user.source),
       ring(&over),
-      policy(policy_settings(route, user.node_id)),
+      policy(policy_options(route, user.node_id)),
       probe(loop, route.probe, route.probe != route.gateway),
       interface(route.gateway_interface) {}
 
@@ -157,7 +157,7 @@ void route_service::step(used_route& route, nanoseconds now) {
     }
     if (route.policy.step(seen, now)) {
         apply(route, before);
-        tell(route, before);
+        log_change(route, before);
     }
 }
 
@@ -182,7 +182,7 @@ void route_service::apply(used_route& route, const route_policy::action& before)
     }
 }
 
-void route_service::tell(const used_route& route, const route_policy::action& before) {
+void route_service::log_change(const used_route& route, const route_policy::action& before) {
     const auto& now = route.policy.current();
     const auto& config = *route.config;
     if (now.carrier != 0) {
@@ -318,13 +318,13 @@ void route_service::on_message(const route_message& message) {
     };
     for (auto& route : used_) {
         if (route->config->is_carrier(message.from)) {
-            route->ready[message.from].say(names(message.carries, route->config->name), now,
-                                           word_is_good_for);
+            route->ready[message.from].update(names(message.carries, route->config->name), now,
+                                              word_is_good_for);
         }
     }
     for (auto& each : carried_) {
         if (each.user.node_id == message.from) {
-            each.wanted.say(names(message.uses, each.config->name), now, word_is_good_for);
+            each.wanted.update(names(message.uses, each.config->name), now, word_is_good_for);
         }
     }
     check_carried(now);

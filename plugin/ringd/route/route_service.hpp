@@ -82,7 +82,7 @@ class route_service {
     void tick();
     void step(used_route& route, nanoseconds now);
     void apply(used_route& route, const route_policy::action& before);
-    void tell(const used_route& route, const route_policy::action& before);
+    void log_change(const used_route& route, const route_policy::action& before);
     void add_use(control::route_status& report, const used_route& used, nanoseconds now) const;
     std::vector<std::uint32_t> usable_carriers(const used_route& route, nanoseconds now) const;
 

@@ -127,7 +127,7 @@ class receiver {
     std::future<void> ended() { return ended_.get_future(); }
 
     // Call only after ended() has become ready.
-    json verdict() {
+    json frame_action() {
         std::sort(latency_us_.begin(), latency_us_.end());
         const auto at = [&](double share) {
             return latency_us_.empty() ? 0.0F
@@ -259,7 +259,7 @@ int run(settings wanted) {
                 {"window_shut", outgoing.shut()}};
     end["statistics"] = json_of(channel.statistics());
     if (has_ended) {
-        end.update(incoming.verdict());
+        end.update(incoming.frame_action());
     }
     print(end);
     commands.join();

@@ -39,12 +39,12 @@ class probe {
   public:
     explicit probe(const vote_thread_options& options)
         : input_(loop_, ::dup(STDIN_FILENO)),
-          quorum_(loop_,
-                  {[this](bool is_quorate, const diskhb::corosync::ring_id& ring, const auto&) {
-                       print("quorum", {{"quorate", is_quorate},
-                                        {"ring", ring_text({ring.node_id, ring.sequence})}});
-                   },
-                   [](const error_code&) {}}),
+          quorum_(loop_, {[this](bool is_quorate, const diskhb::corosync::membership_id& ring,
+                                 const auto&) {
+                              print("quorum", {{"quorate", is_quorate},
+                                               {"ring", ring_text({ring.node_id, ring.sequence})}});
+                          },
+                          [](const error_code&) {}}),
           votes_(options, clock_, listener()) {}
 
     void run(bool with_quorum) {
@@ -65,7 +65,7 @@ class probe {
         // Corosync's events arrive on the vote thread and are passed to the loop.
         const auto hand_over = [this](auto action) { boost::asio::post(loop_, std::move(action)); };
         return {
-            [=, this](const ring_id& ring, const slot_set& members, bool is_waiting) {
+            [=, this](const membership_id& ring, const slot_set& members, bool is_waiting) {
                 hand_over([=, this] {
                     ring_ = ring;
                     print("ring", {{"ring", ring_text(ring)},
@@ -171,7 +171,7 @@ class probe {
     boost::asio::streambuf line_;
     diskhb::corosync::quorum quorum_;
     vote_thread votes_;
-    ring_id ring_;
+    membership_id ring_;
     std::uint64_t generation_ = 0;
 };
 

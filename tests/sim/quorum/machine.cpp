@@ -266,7 +266,7 @@ bool machine::may_have_old_vote(std::uint64_t now_ns) const noexcept {
                                                        own_.token_loss_ns + own_.poll_slow_ns;
 }
 
-void machine::change_ring(const quorumd::ring_id& ring, const quorumd::slot_set& members,
+void machine::change_ring(const quorumd::membership_id& ring, const quorumd::slot_set& members,
                           std::uint64_t now_ns) {
     const std::uint64_t local_ns = clock_.local(now_ns);
     corosync_.change_ring(ring, local_ns, random_.chance(0.5));

@@ -58,9 +58,9 @@ class machine {
     void run(std::uint64_t now_ns);
 
     // State and events of the simulated Corosync.
-    void change_ring(const quorumd::ring_id& ring, const quorumd::slot_set& members,
+    void change_ring(const quorumd::membership_id& ring, const quorumd::slot_set& members,
                      std::uint64_t now_ns);
-    const quorumd::ring_id& ring() const noexcept { return corosync_.ring(); }
+    const quorumd::membership_id& ring() const noexcept { return corosync_.ring(); }
     const quorumd::slot_set& members() const noexcept { return members_; }
     void set_token(bool has_token, std::uint64_t now_ns);
     bool has_token() const noexcept { return corosync_.has_token(); }

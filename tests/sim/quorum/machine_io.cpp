@@ -14,7 +14,7 @@ using test::sim_fault;
 
 format::superblock superblock_of(std::uint16_t slots, std::uint8_t uuid) {
     format::superblock made;
-    made.cluster = {uuid};
+    made.volume_uuid = {uuid};
     made.cluster_name = cluster_name;
     format::geometry any;
     any.block_bytes = format::block_bytes_min;
@@ -73,7 +73,7 @@ void machine::perform(unsigned index, volume_step next, std::uint64_t local_ns) 
             break;
         case volume_step::write_block: {
             const auto& superblock = volume.guard.superblock();
-            encode_quorum(volume.block->span(), superblock.geometry, superblock.cluster,
+            encode_quorum(volume.block->span(), superblock.geometry, superblock.volume_uuid,
                           volume.content);
             submit_step(index,
                         {device::operation::write,
@@ -138,7 +138,7 @@ volume_step machine::complete(unsigned index, int error, std::uint64_t local_ns)
                 }
                 return next;
             }
-            volume.reader.emplace(found->geometry, found->cluster);
+            volume.reader.emplace(found->geometry, found->volume_uuid);
             volume.table.emplace(found->geometry.table_bytes());
             return volume.guard.opened(*found, {});
         }
@@ -183,7 +183,7 @@ void machine::report(unsigned index, std::uint64_t local_ns) {
     const bool has_failed = volume.has_failed;
     const bool tells_news = volume.is_clean && issued_ns >= resumed_ns_;
     // The lease may start the next request in this step, which changes `volume`.
-    step(quorumd::volume_was_read{index, issued_ns, table, volume.guard.superblock().cluster},
+    step(quorumd::volume_was_read{index, issued_ns, table, volume.guard.superblock().volume_uuid},
          local_ns);
     if (daemon_ && !has_failed) {
         note_read(index, tells_news, local_ns);

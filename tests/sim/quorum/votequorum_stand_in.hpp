@@ -28,7 +28,7 @@ class votequorum_stand_in {
 
     // Begins the sync phase of a new ring, which waits for the device if it is alive. The messages
     // of the previous ring are delivered first; the vote is counted when the phase ends.
-    void change_ring(const quorumd::ring_id& ring, std::uint64_t now_ns, bool drops_markers) {
+    void change_ring(const quorumd::membership_id& ring, std::uint64_t now_ns, bool drops_markers) {
         has_token_ = true;
         if (drops_markers) {
             std::erase_if(sent_, [](const message& each) { return each.marker.has_value(); });
@@ -43,7 +43,7 @@ class votequorum_stand_in {
     }
     // Returns false if the poll is for another ring and is therefore refused. rotation_ns: time
     // until the message of the poll is delivered, unless the token is lost.
-    bool poll(const quorumd::ring_id& ring, bool casts, std::uint64_t now_ns,
+    bool poll(const quorumd::membership_id& ring, bool casts, std::uint64_t now_ns,
               std::uint64_t rotation_ns) {
         if (ring != ring_) {
             return false;
@@ -119,7 +119,7 @@ class votequorum_stand_in {
         return has_token_ && !sent_.empty() ? std::min(timer_ns_, sent_.front().due_ns) : timer_ns_;
     }
 
-    const quorumd::ring_id& ring() const noexcept { return ring_; }
+    const quorumd::membership_id& ring() const noexcept { return ring_; }
     bool is_waiting() const noexcept { return is_waiting_; }
     bool has_token() const noexcept { return has_token_; }
     // During the sync phase there is no partition in which the vote could count: quorum is
@@ -164,7 +164,7 @@ class votequorum_stand_in {
 
     std::uint64_t timeout_ns_;
     std::uint64_t sync_timeout_ns_;
-    quorumd::ring_id ring_;
+    quorumd::membership_id ring_;
     bool is_alive_ = false;  // the two flags, as of the last poll or message
     bool is_cast_ = false;
     bool is_counted_ = false;  // the vote was included in the last count

@@ -129,7 +129,7 @@ class world {
         unsigned volume = 0;
         unsigned tries = 0;
         std::uint64_t number = 0;
-        quorumd::ring_id ring;
+        quorumd::membership_id ring;
         quorumd::slot_set members;
         bool operator>(const event& other) const noexcept {
             return std::pair(time_ns, order) > std::pair(other.time_ns, other.order);

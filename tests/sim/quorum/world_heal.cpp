@@ -100,7 +100,7 @@ void world::start_daemons() {
 
 // Whether one ring has the vote, on all of its nodes.
 bool world::has_healed() const {
-    const quorumd::ring_id* holder = nullptr;
+    const quorumd::membership_id* holder = nullptr;
     for (const auto& each : machines_) {
         if (each->has_vote()) {
             holder = &each->ring();

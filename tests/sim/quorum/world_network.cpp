@@ -76,7 +76,7 @@ void world::form_rings(unsigned tries) {
                 members.set(static_cast<format::slot_index>(node));
             }
         }
-        quorumd::ring_id ring;
+        quorumd::membership_id ring;
         for (unsigned node = 0; node < nodes_; ++node) {
             if (members.test(static_cast<format::slot_index>(node))) {
                 is_new = is_new || machines_[node]->members() != members;

@@ -42,19 +42,19 @@ struct pair_of_sessions {
         }
         return frames;
     }
-    session::verdict hand(session& to, path which, const outgoing& frame) {
+    session::frame_action hand(session& to, path which, const outgoing& frame) {
         to.on_bytes(which, frame_header_bytes + frame.payload_bytes);
         const auto header = decode_header(frame.header);
         EXPECT_TRUE(header.has_value());
-        const auto verdict = to.on_frame(which, *header, now);
-        if (verdict == session::verdict::deliver && &to == &b) {
+        const auto frame_action = to.on_frame(which, *header, now);
+        if (frame_action == session::frame_action::deliver && &to == &b) {
             got_by_b.emplace_back(reinterpret_cast<const char*>(frame.payload.get()),
                                   frame.payload_bytes);
         }
-        if (verdict == session::verdict::deliver) {
+        if (frame_action == session::frame_action::deliver) {
             to.on_taken(frame.payload_bytes, to.counted().restarts);
         }
-        return verdict;
+        return frame_action;
     }
     void exchange(path which) {
         while (carry(a, b, which) + carry(b, a, which) > 0) {
@@ -152,7 +152,7 @@ TEST(channel_session, takes_messages_that_say_nothing_new_for_a_sign_that_the_pa
     }
     while (const auto frame = both.a.next_output(path::network)) {
         both.now += beat / 2;
-        EXPECT_EQ(both.hand(both.b, path::network, *frame), session::verdict::deliver);
+        EXPECT_EQ(both.hand(both.b, path::network, *frame), session::frame_action::deliver);
         EXPECT_FALSE(both.b.on_time(both.now)[0]);
     }
     EXPECT_EQ(both.got_by_b.size(), 20U);
@@ -185,7 +185,7 @@ TEST(channel_session, sends_again_on_the_other_path_what_was_not_taken) {
     const auto first = both.a.next_output(path::network);
     const auto lost = both.a.next_output(path::network);
     ASSERT_TRUE(first && lost);
-    EXPECT_EQ(both.hand(both.b, path::network, *first), session::verdict::deliver);
+    EXPECT_EQ(both.hand(both.b, path::network, *first), session::frame_action::deliver);
     both.a.on_closed(path::network);
     EXPECT_EQ(both.a.active(), path::volume);
     both.exchange(path::volume);
@@ -324,21 +324,21 @@ TEST(channel_session, calls_malformed_what_cannot_be) {
     frame_header sound;
     sound.kind = frame_kind::message;
     sound.received_bytes = frame_header_bytes;
-    EXPECT_EQ(verdict_on(sound), session::verdict::deliver);
+    EXPECT_EQ(verdict_on(sound), session::frame_action::deliver);
     auto frame = sound;
     frame.sequence = 1;  // a gap: message 0 is missing
-    EXPECT_EQ(verdict_on(frame), session::verdict::malformed);
+    EXPECT_EQ(verdict_on(frame), session::frame_action::malformed);
     frame = sound;
     frame.wanted = 1;  // acknowledges a message that was never sent
-    EXPECT_EQ(verdict_on(frame), session::verdict::malformed);
+    EXPECT_EQ(verdict_on(frame), session::frame_action::malformed);
     frame = sound;
     frame.received_bytes += 1;  // acknowledges more bytes than were sent
-    EXPECT_EQ(verdict_on(frame), session::verdict::malformed);
+    EXPECT_EQ(verdict_on(frame), session::frame_action::malformed);
     frame = sound;
     frame.received_bytes = 0;  // less than the peer acknowledged before
-    EXPECT_EQ(verdict_on(frame), session::verdict::malformed);
+    EXPECT_EQ(verdict_on(frame), session::frame_action::malformed);
     pair_of_sessions apart;
-    EXPECT_EQ(apart.b.on_frame(path::volume, sound, 0), session::verdict::malformed);
+    EXPECT_EQ(apart.b.on_frame(path::volume, sound, 0), session::frame_action::malformed);
 }
 
 // Until the sessions are connected, `large` does not know that its peer has a smaller window.
@@ -359,10 +359,10 @@ TEST(channel_session, sends_no_more_than_fits_in_the_window_of_the_other_side) {
     const auto receive_all = [&] {
         while (const auto frame = large.next_output(path::network)) {
             small.on_bytes(path::network, frame_header_bytes + frame->payload_bytes);
-            const auto verdict =
+            const auto frame_action =
                 small.on_frame(path::network, decode_header(frame->header).value(), 0);
-            ASSERT_NE(verdict, session::verdict::malformed);
-            delivered += verdict == session::verdict::deliver ? 1 : 0;
+            ASSERT_NE(frame_action, session::frame_action::malformed);
+            delivered += frame_action == session::frame_action::deliver ? 1 : 0;
         }
     };
     receive_all();
@@ -375,7 +375,7 @@ TEST(channel_session, sends_no_more_than_fits_in_the_window_of_the_other_side) {
     ASSERT_TRUE(told);
     large.on_bytes(path::network, frame_header_bytes);
     EXPECT_EQ(large.on_frame(path::network, decode_header(told->header).value(), 0),
-              session::verdict::nothing);
+              session::frame_action::nothing);
     receive_all();
     EXPECT_EQ(delivered, 6);
 }
@@ -388,7 +388,7 @@ TEST(channel_session, acknowledges_in_time_for_a_sender_with_a_smaller_window) {
     frame_header frame;
     frame.kind = frame_kind::message;
     frame.length_bytes = window_bytes_min / 4;
-    EXPECT_EQ(large.on_frame(path::network, frame, 0), session::verdict::deliver);
+    EXPECT_EQ(large.on_frame(path::network, frame, 0), session::frame_action::deliver);
     EXPECT_FALSE(large.has_output(path::network));
     large.on_taken(frame.length_bytes, 0);
     EXPECT_TRUE(large.has_output(path::network));
@@ -400,9 +400,9 @@ TEST(channel_session, refuses_more_than_the_window_that_it_has_named) {
     frame_header frame;
     frame.kind = frame_kind::message;
     frame.length_bytes = max_message_bytes;
-    EXPECT_EQ(both.b.on_frame(path::network, frame, 0), session::verdict::deliver);
+    EXPECT_EQ(both.b.on_frame(path::network, frame, 0), session::frame_action::deliver);
     frame.sequence = 1;
-    EXPECT_EQ(both.b.on_frame(path::network, frame, 0), session::verdict::malformed);
+    EXPECT_EQ(both.b.on_frame(path::network, frame, 0), session::frame_action::malformed);
 }
 
 TEST(channel_session, wants_to_be_called_in_time_and_not_all_the_time) {

@@ -136,7 +136,7 @@ class slot_writer {
         batch_length_ = format::batch_length_bytes(geometry(), used);
         placed_ = log_.place(batch_length_);
         has_placed_ = true;
-        format::batch_identity identity{on_.content().cluster, slot_, incarnation_,
+        format::batch_identity identity{on_.content().volume_uuid, slot_, incarnation_,
                                         placed_.position};
         const auto sealed =
             format::seal_batch(batch_.span(), geometry(), identity, sequence_, 1, used);
@@ -168,7 +168,8 @@ class slot_writer {
         header.head = log_.head();
         header.head_sequence = log_.head_sequence();
         const std::vector<format::acknowledgement> acks(geometry().slots);
-        format::encode_table(table_.span(), geometry(), on_.content().cluster, header, acks, {}, 0);
+        format::encode_table(table_.span(), geometry(), on_.content().volume_uuid, header, acks, {},
+                             0);
         tables_.insert(text_of(table_.span()));
         submit(geometry().table_offset(slot_), table_.span());
     }
@@ -212,7 +213,7 @@ class copy_bench {
           source_port(source.make_port(seed + 1)),
           target_port(target.make_port(seed + 2)) {
         options.geometry = source.content().geometry;
-        options.cluster = source.content().cluster;
+        options.volume_uuid = source.content().volume_uuid;
         options.slot = slot;
         options.piece_bytes = 16 * 1024;
         options.writes_most = 6;

@@ -49,7 +49,7 @@ class file_writer {
         std::size_t used = 0;
         ASSERT_TRUE(
             format::append_frame(std::span(buffer).subspan(format::batch_header_bytes), used, one));
-        const format::batch_identity identity{file_.content().cluster, slot, 77, head_};
+        const format::batch_identity identity{file_.content().volume_uuid, slot, 77, head_};
         const auto sealed = format::seal_batch(buffer, geometry, identity, sequence_, 1, used);
         file_.write(geometry.log_offset(slot, head_), {sealed.begin(), sealed.end()});
         head_ += sealed.size();
@@ -66,7 +66,7 @@ class file_writer {
         header.head_sequence = sequence_;
         std::vector<std::byte> block(geometry.block_bytes);
         const std::vector<format::acknowledgement> acks(geometry.slots);
-        format::encode_table(block, geometry, file_.content().cluster, header, acks, {}, 0);
+        format::encode_table(block, geometry, file_.content().volume_uuid, header, acks, {}, 0);
         file_.write(geometry.table_offset(slot), block);
     }
 
@@ -212,7 +212,7 @@ TEST(copy_job, copies_another_slot_of_the_target_at_the_same_time) {
 TEST(copy_job, refuses_a_target_that_is_another_volume) {
     volume_file source;
     auto other = test::small_superblock();
-    other.cluster[0] ^= 1;
+    other.volume_uuid[0] ^= 1;
     volume_file target(other);
     EXPECT_THAT(refusal(source, target.path()), HasSubstr("not a copy of the source volume"));
     EXPECT_EQ(table_of(target), std::vector<std::byte>(4096));

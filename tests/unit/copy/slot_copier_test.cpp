@@ -72,7 +72,7 @@ std::vector<replacement> replacements() {
     return {{"zeros", [](auto block, auto) { std::ranges::fill(block, std::byte{0}); }},
             {"a file system", [](auto block, auto) { std::ranges::fill(block, std::byte{0x53}); }},
             {"another volume", [](auto block, auto content) {
-                 content.cluster[0] ^= 1;
+                 content.volume_uuid[0] ^= 1;
                  format::encode_superblock(block, content, 0);
              }}};
 }
@@ -369,8 +369,8 @@ TEST(slot_copier, takes_no_block_that_is_not_intact_or_not_of_its_slot) {
     header.node_id = 1;
     header.incarnation = 5;
     std::vector<std::byte> foreign(4096);
-    format::encode_table(foreign, bench.options.geometry, bench.options.cluster, header, acks, {},
-                         0);
+    format::encode_table(foreign, bench.options.geometry, bench.options.volume_uuid, header, acks,
+                         {}, 0);
     std::ranges::copy(foreign, bench.source.block(bench.slot).begin());
     bench.run_for(100 * ms);
     EXPECT_EQ(bench.copier->rejected(), errc::misplaced);
@@ -394,8 +394,8 @@ TEST(slot_copier, takes_no_block_whose_numbers_jump_further_than_any_log_gets) {
         ++header.sequence;
         header.head += jump;
         header.tail = header.head;
-        format::encode_table(block, bench.options.geometry, bench.options.cluster, header, acks, {},
-                             0);
+        format::encode_table(block, bench.options.geometry, bench.options.volume_uuid, header, acks,
+                             {}, 0);
         bench.run_for(50 * ms);
         EXPECT_EQ(bench.copier->rejected(), errc::malformed) << jump;
         EXPECT_TRUE(std::ranges::equal(bench.target.block(bench.slot), whole)) << jump;

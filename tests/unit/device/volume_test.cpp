@@ -248,7 +248,7 @@ TEST(smallest_ring_bytes, grows_with_the_blocks) {
 }
 
 TEST(make_superblock, draws_a_version_4_uuid) {
-    const auto text = format::to_string(make(4096, 4 * mib).cluster);
+    const auto text = format::to_string(make(4096, 4 * mib).volume_uuid);
     EXPECT_EQ(text[14], '4');
     EXPECT_NE(std::string("89ab").find(text[19]), std::string::npos);
 }

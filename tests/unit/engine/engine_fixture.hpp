@@ -12,8 +12,8 @@ namespace diskhb::test {
 
 class engine_fixture : public testing::Test {
   protected:
-    engine::ring_context context() {
-        engine::ring_context made;
+    engine::ring_resources context() {
+        engine::ring_resources made;
         made.options = &options_;
         made.time = &clock_;
         made.queue = &queue_;

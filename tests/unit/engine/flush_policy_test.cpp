@@ -11,8 +11,8 @@ constexpr std::uint64_t now_ns = 1'000'000;
 constexpr flush_options at_once{true, 1000, 50, 10'000};
 constexpr flush_options gathering{false, 1000, 50, 10'000};
 
-flush_input input(std::size_t queued_bytes, std::uint64_t oldest_ns = now_ns) {
-    flush_input made;
+flush_facts input(std::size_t queued_bytes, std::uint64_t oldest_ns = now_ns) {
+    flush_facts made;
     made.queued_bytes = queued_bytes;
     made.oldest_ns = oldest_ns;
     made.last_write_ns = now_ns - 100;

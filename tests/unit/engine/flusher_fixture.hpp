@@ -54,7 +54,7 @@ class flusher_test : public testing::Test {
         outgoing_ = std::make_unique<send_queue>(1 << 20, settings.fill_bytes);
         flusher_options options;
         options.geometry = ring_.content().geometry;
-        options.cluster = ring_.content().cluster;
+        options.volume_uuid = ring_.content().volume_uuid;
         options.node_id = 2;
         options.batch_bytes = log::longest_batch_bytes(options.geometry);
         options.ttl_ns = 200 * ms;

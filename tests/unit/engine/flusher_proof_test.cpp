@@ -16,7 +16,7 @@ class flusher_proof_test : public flusher_test {
     }
     void format_again() {
         auto other = ring_.content();
-        other.cluster[0] ^= 0xff;
+        other.volume_uuid[0] ^= 0xff;
         std::vector<std::byte> block(other.geometry.block_bytes);
         format::encode_superblock(block, other, 0);
         ring_.replace(block);

@@ -46,7 +46,7 @@ TEST_F(flusher_test, keeps_inline_frames_until_a_batch_takes_them_over) {
     const auto& geometry = ring_.content().geometry;
     const auto batch = format::decode_batch(
         ring_.volume().bytes().subspan(geometry.log_offset(slot), geometry.log_bytes), geometry,
-        {ring_.content().cluster, slot, 77, 0});
+        {ring_.content().volume_uuid, slot, 77, 0});
     ASSERT_TRUE(batch.has_value()) << batch.error().message();
     EXPECT_EQ(batch->first_sequence, 0U);
     EXPECT_THAT(letters(batch->frames), ElementsAre('a', 'b', 'c'));
@@ -256,9 +256,9 @@ TEST_F(flusher_test, says_good_bye_after_the_write_that_is_in_flight) {
         submit(size);
         flusher_->step(ring_.now_ns());
         ASSERT_TRUE(flusher_->busy());
-        flusher_->say_farewell();
+        flusher_->request_farewell();
         run(5 * ms);
-        ASSERT_TRUE(flusher_->said_farewell());
+        ASSERT_TRUE(flusher_->has_written_farewell());
         EXPECT_EQ(ring_.table(slot)->state, format::node_state::stopped);
         const auto writes = queue_->writes;
         run(500 * ms);

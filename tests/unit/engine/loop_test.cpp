@@ -28,7 +28,7 @@ class loop_test : public test::engine_fixture {
         receiver_ = std::make_unique<receiver_loop>(context_of(receiver_waker_), 0, [] {});
         flusher_ = std::make_unique<flusher_loop>(context_of(flusher_waker_));
     }
-    loop_context context_of(const std::shared_ptr<noting_waker>& waker) {
+    loop_resources context_of(const std::shared_ptr<noting_waker>& waker) {
         return {engine_.get(), &opener_, waker, &clock_, &counts_};
     }
     // Runs both loops as their threads would: whenever a step is due or I/O has completed.
@@ -98,7 +98,7 @@ TEST_F(loop_test, gives_up_a_volume_that_is_another_and_goes_on_when_its_own_is_
     run(1000 * ms);
     const std::uint64_t life = engine_->incarnation();
     auto other = ring_.content();
-    other.cluster[0] ^= 0xff;
+    other.volume_uuid[0] ^= 0xff;
     std::vector<std::byte> block(other.geometry.block_bytes);
     format::encode_superblock(block, other, 0);
     ring_.replace(block);

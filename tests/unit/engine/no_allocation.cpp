@@ -22,7 +22,7 @@ struct variant {
 
 format::superblock superblock_of(std::uint8_t site) {
     auto content = test::small_superblock();
-    content.cluster[0] = site;
+    content.volume_uuid[0] = site;
     return content;
 }
 

@@ -20,7 +20,7 @@ using test::eventually;
 format::superblock superblock_of(std::uint8_t site, const std::string& cluster = "test",
                                  std::uint64_t log_bytes = 1 << 20) {
     auto content = test::small_superblock(cluster, log_bytes);
-    content.cluster[0] = site;
+    content.volume_uuid[0] = site;
     return content;
 }
 
@@ -51,8 +51,8 @@ class node_sites_test : public testing::TestWithParam<io_backend> {
         }
         ADD_FAILURE() << "node " << id << " answered no echo request";
     }
-    static receive_area_status area_of(const node& of) {
-        return of.statistics().receive_areas.at(0);
+    static receive_area_status area_of(const node& reader) {
+        return reader.statistics().receive_areas.at(0);
     }
 
     test::volume_file a_{superblock_of(1)};
@@ -107,7 +107,7 @@ TEST_P(node_sites_test, carry_datagrams_messages_and_echoes_within_and_between_s
     EXPECT_EQ(now.receive_areas[0].volume, b_.path());
     EXPECT_EQ(now.receive_areas[0].nodes, std::vector<std::uint32_t>{3});
     EXPECT_EQ(now.receive_areas[0].state, ring_state::running);
-    EXPECT_EQ(now.receive_areas[0].volume_uuid, format::to_string(b_.content().cluster));
+    EXPECT_EQ(now.receive_areas[0].volume_uuid, format::to_string(b_.content().volume_uuid));
     EXPECT_GT(now.receive_areas[0].read_latency_p50.count(), 0);
     EXPECT_EQ(now.ring_error, "");
     EXPECT_GT(three.statistics().peers.at(0).lag_p50.count(), 0);

@@ -41,7 +41,7 @@ class receiver_test : public testing::Test {
         }
         receiver_options options;
         options.geometry = ring_.content().geometry;
-        options.cluster = ring_.content().cluster;
+        options.volume_uuid = ring_.content().volume_uuid;
         options.node_id = 1;
         options.peers = {2, 3};
         options.read_bytes = log::longest_batch_bytes(options.geometry);
@@ -205,7 +205,7 @@ TEST_F(receiver_test, gives_up_a_device_that_shows_something_else) {
     const std::vector<std::byte> other(1 << 20, std::byte{0x77});
     for (const bool is_formatted : {true, false}) {
         auto content = ring_.content();
-        content.cluster[0] ^= 0xff;
+        content.volume_uuid[0] ^= 0xff;
         std::vector<std::byte> block(content.geometry.block_bytes);
         format::encode_superblock(block, content, 0);
         ring_.replace(is_formatted ? block : other);
@@ -387,7 +387,7 @@ class copy_receiver_test : public receiver_test {
         beats_.on_encoded(5, ring_.now_ns());
         receiver_options options;
         options.geometry = ring_.content().geometry;
-        options.cluster = ring_.content().cluster;
+        options.volume_uuid = ring_.content().volume_uuid;
         options.node_id = 1;
         options.peers = {2, 3};
         options.read_bytes = log::longest_batch_bytes(options.geometry);

@@ -39,7 +39,7 @@ class ring_engine_test : public test::engine_fixture {
         header.sequence = sequence;
         const std::vector<format::acknowledgement> none(ring_.content().geometry.slots);
         format::encode_table(ring_.block(own_slot), ring_.content().geometry,
-                             ring_.content().cluster, header, none, {}, 0);
+                             ring_.content().volume_uuid, header, none, {}, 0);
     }
     format::acknowledgement board_of(format::slot_index peer) {
         std::vector<format::acknowledgement> all(ring_.content().geometry.slots);

@@ -112,7 +112,7 @@ TEST(batch, tells_why_it_is_not_the_one_expected) {
     EXPECT_EQ(decoded(samples::with(sealed, 8, std::uint16_t{3})), "other_version");
 
     batch_identity expected = identity();
-    expected.cluster = samples::other_cluster;
+    expected.volume_uuid = samples::other_cluster;
     EXPECT_EQ(verdict_at(sealed, expected), "foreign");
     expected = identity();
     expected.slot = 2;

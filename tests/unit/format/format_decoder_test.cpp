@@ -25,7 +25,7 @@ class image {
         EXPECT_GE(descriptor_, 0);
         EXPECT_EQ(ftruncate(descriptor_, static_cast<off_t>(geometry_.volume_bytes)), 0);
         superblock content;
-        content.cluster = samples::cluster;
+        content.volume_uuid = samples::cluster;
         content.cluster_name = "production";
         content.geometry = geometry_;
         bytes block(geometry_.block_bytes);

@@ -19,7 +19,7 @@ void expect_bytes(const bytes& block, const std::string& golden) {
 
 TEST(golden_bytes, of_a_superblock) {
     superblock content;
-    content.cluster = samples::cluster;
+    content.volume_uuid = samples::cluster;
     content.cluster_name = "production";
     content.geometry = samples::geometry();
     content.formatted_at_s = 1700000000;

@@ -10,7 +10,7 @@ using samples::bytes;
 
 superblock sample_content() {
     superblock content;
-    content.cluster = samples::cluster;
+    content.volume_uuid = samples::cluster;
     content.cluster_name = "production";
     content.geometry = samples::geometry();
     content.formatted_at_s = 1700000000;

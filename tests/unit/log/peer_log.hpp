@@ -92,7 +92,7 @@ class peer_log {
         header.statement = statement;
         std::vector<format::acknowledgement> acks(volume_.geometry.slots);
         acks[acknowledged_slot] = acknowledged;
-        format::encode_table(table_, volume_.geometry, volume_.cluster, header, acks,
+        format::encode_table(table_, volume_.geometry, volume_.volume_uuid, header, acks,
                              std::span(area).first(bytes),
                              static_cast<std::uint32_t>(inline_texts.size()), extension);
         return table_;
@@ -134,7 +134,7 @@ class peer_log {
 
   private:
     format::batch_identity identity(std::uint64_t position) const {
-        return {volume_.cluster, slot_, incarnation_, position};
+        return {volume_.volume_uuid, slot_, incarnation_, position};
     }
     void append(std::span<std::byte> area, std::size_t& offset, const std::string& text) const {
         const format::frame frame{destination, kind, clock_ns, std::as_bytes(std::span(text))};

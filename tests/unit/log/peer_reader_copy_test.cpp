@@ -17,8 +17,8 @@ class copy_reader_test : public peer_reader_test {
 
     copy_reader_test() {
         beats_.begin(ours);
-        reader_ = peer_reader({volume_.geometry, volume_.cluster, 0, 1, ttl_ns, block_source::copy,
-                               silence_ns, &beats_},
+        reader_ = peer_reader({volume_.geometry, volume_.volume_uuid, 0, 1, ttl_ns,
+                               block_source::copy, silence_ns, &beats_},
                               counts_);
     }
     // Advances the time and then encodes a beat of ours, which the given incarnations acknowledge.
@@ -191,7 +191,7 @@ TEST_F(copy_reader_test, takes_its_own_blocks_and_those_of_other_slots_for_mispl
     EXPECT_EQ(show(mine.publish({"mine"})), news::rejected);
     EXPECT_EQ(count(counter::rejected_misplaced), 1U);
     auto other = volume_;
-    other.cluster[0] ^= 0xff;
+    other.volume_uuid[0] ^= 0xff;
     test::peer_log swapped(other, 1, 100);  // now a replica of another volume
     EXPECT_EQ(show(swapped.publish({"swapped"})), news::rejected);
     EXPECT_EQ(count(counter::rejected_foreign), 1U);

@@ -58,7 +58,7 @@ class peer_reader_test : public testing::Test {
     counters counts_;
     std::uint64_t now_ns_ = 50'000 * ms;
     test::peer_log log_{volume_, 1, 100};
-    peer_reader reader_{{volume_.geometry, volume_.cluster, 0, 1, ttl_ns}, counts_};
+    peer_reader reader_{{volume_.geometry, volume_.volume_uuid, 0, 1, ttl_ns}, counts_};
     test::note_sink sink_;
 };
 

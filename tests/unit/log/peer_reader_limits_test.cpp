@@ -55,7 +55,7 @@ class peer_reader_limits : public testing::TestWithParam<block_source> {
         EXPECT_TRUE(format::append_frame(
             area, bytes,
             {0, format::frame_kind::datagram, number(), std::as_bytes(std::span(text))}));
-        format::encode_table(block_, volume_.geometry, volume_.cluster, header, acks,
+        format::encode_table(block_, volume_.geometry, volume_.volume_uuid, header, acks,
                              std::span(area).first(bytes), 1);
         return block_;
     }
@@ -73,7 +73,7 @@ TEST_P(peer_reader_limits, are_survived_in_any_order) {
     std::uint64_t now_ns = 1000 * ms;
     for (int round = 0; round < 200; ++round) {
         peer_reader reader(
-            {volume_.geometry, volume_.cluster, 0, 1, 200 * ms, GetParam(), 500 * ms, &beats_},
+            {volume_.geometry, volume_.volume_uuid, 0, 1, 200 * ms, GetParam(), 500 * ms, &beats_},
             counts_);
         for (int block = 0; block < 50; ++block) {
             beats_.on_encoded(static_cast<std::uint64_t>(block), now_ns);

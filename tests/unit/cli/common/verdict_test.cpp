@@ -293,9 +293,9 @@ corosync::corosync_conf good_conf() {
         "corosync.conf");
 }
 
-setup_check_input good_setup() {
+setup_check_facts good_setup() {
     const view present{.peers = {well}};
-    setup_check_input input;
+    setup_check_facts input;
     input.conf = good_conf();
     input.ring_links = {1};
     input.status = present.status();
@@ -303,7 +303,7 @@ setup_check_input good_setup() {
     return input;
 }
 
-std::string first_error(const setup_check_input& input) {
+std::string first_error(const setup_check_facts& input) {
     const auto diagnostics = check_setup(input);
     return is_safe(diagnostics) ? std::string() : diagnostics.front().text;
 }

@@ -36,7 +36,7 @@ class quorum_check_of : public testing::Test {
     std::vector<std::string> ring_volumes;
     quorum_volume_facts volume{"/dev/disk/by-id/wwn-0x5000c500a1b2c3d4",
                                "",
-                               {.cluster = {1},
+                               {.volume_uuid = {1},
                                 .cluster_name = "tide",
                                 .geometry = *format::make_geometry(4096, 4, 256 * 1024, 4 << 20)},
                                {},
@@ -44,7 +44,7 @@ class quorum_check_of : public testing::Test {
                                {}};
     std::vector<quorum_volume_facts> more_volumes;
 
-    quorum_check_input input() const {
+    quorum_check_facts input() const {
         quorumd::quorum_host host;
         host.corosync_conf = [this](const std::string& path) {
             return corosync::parse_corosync_conf(conf_text, path);
@@ -54,7 +54,7 @@ class quorum_check_of : public testing::Test {
             return net::parse_ip_address(text);
         };
         host.sbd_watchdog = [this] { return quorumd::watchdog_of(sbd); };
-        quorum_check_input all;
+        quorum_check_facts all;
         all.config = quorumd::parse_quorum_config(toml_text, "d.toml", host);
         all.conf = corosync::parse_corosync_conf(conf_text, "c.conf");
         all.volumes = more_volumes;
@@ -190,7 +190,7 @@ TEST_F(quorum_check_of, a_copy_that_another_node_does_not_write_to_is_an_error) 
 TEST_F(quorum_check_of, two_volumes_with_one_uuid_are_no_majority) {
     more_volumes = {volume, volume};
     more_volumes[0].path = "/dev/b";
-    more_volumes[1].content.cluster = {2};
+    more_volumes[1].content.volume_uuid = {2};
     const auto errors = told(severity::error);
     ASSERT_EQ(errors.size(), 1U);
     EXPECT_THAT(errors[0], HasSubstr("and /dev/b are the same volume"));
@@ -207,7 +207,7 @@ TEST_F(quorum_check_of, a_node_that_states_other_volumes_is_an_error) {
     volume.slots[0].block.state = format::quorum_state::stopped;
     EXPECT_TRUE(told(severity::error).empty());
     volume.slots[0] = block;
-    const std::vector<format::uuid> ours{volume.content.cluster};
+    const std::vector<format::uuid> ours{volume.content.volume_uuid};
     volume.slots[0].block.volumes.digest =
         quorumd::volume_digest(quorumd::mode::last_man_standing, ours);
     EXPECT_TRUE(told(severity::error).empty());

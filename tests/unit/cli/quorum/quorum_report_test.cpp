@@ -15,7 +15,7 @@ using json = nlohmann::ordered_json;
 using testing::HasSubstr;
 using testing::Not;
 
-const format::superblock volume{.cluster = {1, 2, 3},
+const format::superblock volume{.volume_uuid = {1, 2, 3},
                                 .cluster_name = "c",
                                 .geometry = *format::make_geometry(4096, 4, 256 * 1024, 4 << 20)};
 
@@ -47,7 +47,7 @@ format::quorum_block holder() {
 
 std::vector<std::byte> encoded(const format::quorum_block& content) {
     std::vector<std::byte> block(volume.geometry.block_bytes);
-    format::encode_quorum(block, volume.geometry, volume.cluster, content);
+    format::encode_quorum(block, volume.geometry, volume.volume_uuid, content);
     return block;
 }
 

@@ -19,7 +19,7 @@ constexpr format::slot_index slot = 2;
 class capture_of : public testing::Test {
   protected:
     format::superblock volume{
-        .cluster = {1, 2, 3},
+        .volume_uuid = {1, 2, 3},
         .cluster_name = "c",
         .geometry = *format::make_geometry(block_bytes, 4, 256 * 1024, 4 << 20)};
     format::table_header header{.node_id = slot + 1,
@@ -66,13 +66,13 @@ class capture_of : public testing::Test {
     }
     std::span<std::byte> at_head() { return std::span(ring).subspan(header.head % ring.size()); }
     format::batch_identity identity() {
-        return {volume.cluster, slot, header.incarnation, header.head};
+        return {volume.volume_uuid, slot, header.incarnation, header.head};
     }
     std::vector<std::byte> table() {
         std::vector<std::byte> area(2000);
         const auto used = fill(area, header.head_sequence, inline_count, 64);
         std::vector<std::byte> block(block_bytes);
-        format::encode_table(block, volume.geometry, volume.cluster, header,
+        format::encode_table(block, volume.geometry, volume.volume_uuid, header,
                              std::vector<format::acknowledgement>(4), std::span(area).first(used),
                              inline_count);
         return block;
@@ -199,7 +199,7 @@ TEST_F(capture_of, blocks_of_others_are_not_taken) {
     const auto found = capture();
     EXPECT_TRUE(found.incarnations.at(0).frames.empty());
     EXPECT_EQ(found.unreadable.at("misplaced"), 1U);
-    volume.cluster = {9};
+    volume.volume_uuid = {9};
     ring = whole;
     EXPECT_EQ(capture_slot(std::vector<std::byte>(block_bytes), ring, volume, slot)
                   .unreadable.at("foreign"),

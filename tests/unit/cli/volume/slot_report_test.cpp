@@ -18,7 +18,7 @@ constexpr std::uint64_t incarnation = 77;
 class slot_report_of : public testing::Test {
   protected:
     format::superblock volume{
-        .cluster = {1, 2, 3},
+        .volume_uuid = {1, 2, 3},
         .cluster_name = "c",
         .geometry = *format::make_geometry(block_bytes, 4, 256 * 1024, 4 << 20)};
     format::table_header header{.node_id = slot + 1,
@@ -32,7 +32,9 @@ class slot_report_of : public testing::Test {
     std::vector<std::byte> ring = std::vector<std::byte>(256 * 1024);
 
     std::span<std::byte> at_head() { return std::span(ring).subspan(header.head % ring.size()); }
-    format::batch_identity identity() { return {volume.cluster, slot, incarnation, header.head}; }
+    format::batch_identity identity() {
+        return {volume.volume_uuid, slot, incarnation, header.head};
+    }
     void append_batch(std::uint32_t frames, std::size_t payload_bytes) {
         const std::vector<std::byte> payload(payload_bytes, std::byte{5});
         const auto area = at_head().subspan(format::batch_header_bytes);
@@ -53,7 +55,7 @@ class slot_report_of : public testing::Test {
         std::vector<std::byte> block(block_bytes);
         std::vector<format::acknowledgement> acknowledgements(4);
         acknowledgements[0] = {11, 12, 13};
-        format::encode_table(block, volume.geometry, volume.cluster, header, acknowledgements,
+        format::encode_table(block, volume.geometry, volume.volume_uuid, header, acknowledgements,
                              inline_frames, count);
         auto made = report_table(block, volume, slot);
         EXPECT_FALSE(made.table_error);

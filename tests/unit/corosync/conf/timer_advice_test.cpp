@@ -38,8 +38,8 @@ std::string conf_text(const timers& advised, unsigned nodes) {
 }
 
 // Checks the advised corosync.conf after `old_line` has been replaced with `new_line`.
-std::vector<timer_warning> check_with(const std::string& old_line, const std::string& new_line,
-                                      const ring_times& times = fast) {
+std::vector<timer_diagnostic> check_with(const std::string& old_line, const std::string& new_line,
+                                         const ring_times& times = fast) {
     const auto advised = advise_timers(fast, 3);
     std::string text = conf_text(advised, 3);
     const auto at = text.find(old_line);
@@ -48,7 +48,7 @@ std::vector<timer_warning> check_with(const std::string& old_line, const std::st
     return check_timers(parse_corosync_conf(text, "c.conf"), 1, times, advise_timers(times, 3));
 }
 
-void expect_one(const std::vector<timer_warning>& found, timer_warning::severity how_bad,
+void expect_one(const std::vector<timer_diagnostic>& found, timer_diagnostic::severity how_bad,
                 const std::string& key) {
     ASSERT_EQ(found.size(), 1U) << (found.empty() ? key : found.back().key);
     EXPECT_EQ(found[0].key, key);
@@ -57,8 +57,8 @@ void expect_one(const std::vector<timer_warning>& found, timer_warning::severity
     EXPECT_FALSE(found[0].fix.empty());
 }
 
-constexpr auto unsafe = timer_warning::severity::unsafe;
-constexpr auto advice = timer_warning::severity::advice;
+constexpr auto unsafe = timer_diagnostic::severity::unsafe;
+constexpr auto advice = timer_diagnostic::severity::advice;
 
 TEST(timer_advice, adds_up_one_way_from_its_parts) {
     EXPECT_EQ(one_way_us(100, 50, 10'000), 10'200U);

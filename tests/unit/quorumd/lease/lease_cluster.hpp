@@ -46,7 +46,7 @@ class small_cluster {
         options.incarnation = ++incarnations_;
         options.times = times_;
         options.former = former;
-        const ring_id ring = each.ring;
+        const membership_id ring = each.ring;
         const slot_set members = each.members;
         each = {};
         each.decides = std::make_unique<lease>(options);
@@ -62,7 +62,7 @@ class small_cluster {
     // Restarts a killed daemon with the grant that it has kept. The daemon registers with Corosync,
     // and so learns its ring, only after it has written its first block.
     void restart(unsigned index) {
-        const ring_id ring = std::exchange(nodes_[index].ring, {});
+        const membership_id ring = std::exchange(nodes_[index].ring, {});
         const auto former = nodes_[index].kept;
         const slot_set members = nodes_[index].members;
         start(index, former);
@@ -98,7 +98,7 @@ class small_cluster {
         for (const unsigned index : members) {
             slots.set(static_cast<slot_index>(index));
         }
-        const ring_id ring{members.front() + 1U, ++rings_};
+        const membership_id ring{members.front() + 1U, ++rings_};
         for (const unsigned index : members) {
             nodes_[index].ring = ring;
             nodes_[index].members = slots;
@@ -141,7 +141,7 @@ class small_cluster {
         std::unique_ptr<lease> decides;
         std::unique_ptr<table_reader> reader;
         std::optional<kept_grant> kept;
-        ring_id ring;
+        membership_id ring;
         slot_set members;
         bool registers = false;
         bool disk_hangs = false;
@@ -157,7 +157,7 @@ class small_cluster {
         bool is_counted = true;      // votequorum has also counted the vote that it last accepted
     };
 
-    void notify_ring(unsigned index, const ring_id& ring, const slot_set& members,
+    void notify_ring(unsigned index, const membership_id& ring, const slot_set& members,
                      bool is_waiting) {
         step(index, ring_has_changed{ring, members, is_waiting});
     }

@@ -20,12 +20,12 @@ using format::vote_state;
 
 constexpr std::uint64_t ms = 1'000'000;
 constexpr slot_index slots = 4;
-constexpr ring_id old_ring{1, 10};
-constexpr ring_id other_ring{3, 20};
+constexpr membership_id old_ring{1, 10};
+constexpr membership_id other_ring{3, 20};
 
-slot_set members(std::initializer_list<slot_index> of) {
+slot_set members(std::initializer_list<slot_index> elements) {
     slot_set set;
-    for (const slot_index slot : of) {
+    for (const slot_index slot : elements) {
         set.set(slot);
     }
     return set;
@@ -33,7 +33,7 @@ slot_set members(std::initializer_list<slot_index> of) {
 
 class lease_promise : public testing::Test {
   protected:
-    void start(slot_index slot, const ring_id& ring, const slot_set& ring_members) {
+    void start(slot_index slot, const membership_id& ring, const slot_set& ring_members) {
         lease_options options;
         options.slot = slot;
         options.slots = slots;
@@ -45,7 +45,7 @@ class lease_promise : public testing::Test {
     }
 
     // Writes a new block of another node, which is in `ring`.
-    quorum_block& write(slot_index slot, const ring_id& ring, const slot_set& ring_members,
+    quorum_block& write(slot_index slot, const membership_id& ring, const slot_set& ring_members,
                         std::uint64_t incarnation) {
         auto& block = blocks_[slot].emplace(blocks_[slot].value_or(quorum_block{}));
         block.sequence = block.incarnation == incarnation ? block.sequence + 1 : 1;

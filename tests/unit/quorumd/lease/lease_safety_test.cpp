@@ -20,8 +20,8 @@ constexpr std::uint64_t ms = 1'000'000;
 constexpr slot_index slots = 3;
 constexpr slot_index own = 0;
 constexpr slot_index other = 1;
-constexpr ring_id own_ring{1, 10};
-constexpr ring_id other_ring{2, 20};
+constexpr membership_id own_ring{1, 10};
+constexpr membership_id other_ring{2, 20};
 
 slot_set only(slot_index slot) {
     slot_set set;

@@ -22,7 +22,7 @@ using reason = volume_objection::reason;
 constexpr std::uint64_t ms = 1'000'000;
 constexpr slot_index slots = 2;
 constexpr uuid our_volume{1}, their_volume{2};
-constexpr ring_id ring{1, 10};
+constexpr membership_id ring{1, 10};
 
 volume_set on(const uuid& volume) {
     volume_set stated;

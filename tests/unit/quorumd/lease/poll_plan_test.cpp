@@ -23,10 +23,10 @@ using format::vote_state;
 constexpr std::uint64_t interval_ns = 5000;
 constexpr std::uint64_t retry_ns = 200;
 constexpr std::uint64_t answer_ns = 20000;
-constexpr ring_id first_ring{1, 4};
-constexpr ring_id second_ring{1, 8};
+constexpr membership_id first_ring{1, 4};
+constexpr membership_id second_ring{1, 8};
 
-vote_order order(std::uint64_t generation, const ring_id& ring, vote_state vote,
+vote_order order(std::uint64_t generation, const membership_id& ring, vote_state vote,
                  std::uint64_t valid_until_ns = 0) {
     vote_order made;
     made.generation = generation;
@@ -36,9 +36,13 @@ vote_order order(std::uint64_t generation, const ring_id& ring, vote_state vote,
     return made;
 }
 
-poll_request yes(const ring_id& ring, std::uint64_t generation) { return {ring, true, generation}; }
-poll_request no(const ring_id& ring, std::uint64_t generation) { return {ring, false, generation}; }
-poll_request withdrawal(const ring_id& ring) { return {ring, false, std::nullopt}; }
+poll_request yes(const membership_id& ring, std::uint64_t generation) {
+    return {ring, true, generation};
+}
+poll_request no(const membership_id& ring, std::uint64_t generation) {
+    return {ring, false, generation};
+}
+poll_request withdrawal(const membership_id& ring) { return {ring, false, std::nullopt}; }
 
 class poll_plan_test : public testing::Test {
   protected:
@@ -203,7 +207,7 @@ TEST_F(poll_plan_test, random_inputs_never_make_it_vote_wrongly) {
         const auto draw = [&](std::uint64_t below) { return random() % below; };
         poll_plan plan({interval_ns, retry_ns, answer_ns});
         vote_order newest;
-        ring_id ring;
+        membership_id ring;
         std::uint64_t now_ns = 1;
         unsigned votes = 0;
         for (int round = 0; round < 400; ++round) {

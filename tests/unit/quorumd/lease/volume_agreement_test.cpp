@@ -20,26 +20,26 @@ using reason = volume_objection::reason;
 constexpr std::uint64_t ms = 1'000'000;
 constexpr std::uint64_t interval_ns = 500 * ms, drop_ns = 3000 * ms, take_ns = 13763 * ms;
 constexpr uuid a{1}, b{2}, c{3}, d{4}, e{5};
-constexpr ring_id ring{1, 10};
+constexpr membership_id ring{1, 10};
 using volumes = std::vector<uuid>;
 
-slot_set nodes(std::initializer_list<slot_index> of) {
+slot_set nodes(std::initializer_list<slot_index> elements) {
     slot_set set;
-    for (const slot_index slot : of) {
+    for (const slot_index slot : elements) {
         set.set(slot);
     }
     return set;
 }
 
-volume_set statement(std::initializer_list<uuid> of, std::uint64_t generation = 0,
+volume_set statement(std::initializer_list<uuid> elements, std::uint64_t generation = 0,
                      mode how = mode::last_man_standing) {
     volume_set stated;
     stated.phase = volume_set_phase::stable;
     stated.mode = how == mode::tie_breaker ? 2 : 1;
     stated.generation = generation;
-    stated.digest = volume_digest(how, of);
-    stated.count = static_cast<std::uint16_t>(of.size());
-    std::copy(of.begin(), of.end(), stated.uuids.begin());
+    stated.digest = volume_digest(how, elements);
+    stated.count = static_cast<std::uint16_t>(elements.size());
+    std::copy(elements.begin(), elements.end(), stated.uuids.begin());
     return stated;
 }
 

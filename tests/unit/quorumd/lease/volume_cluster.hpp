@@ -234,7 +234,7 @@ class volume_cluster : public testing::Test {
     timings times_ = complete(timings{});
     std::uint64_t now_ns_ = 1000 * one_ms;
     std::uint64_t incarnations_ = 100;
-    ring_id ring_{1, 8};
+    membership_id ring_{1, 8};
     slot_set members_;
 };
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t retry_ns = 100;
 constexpr std::uint64_t resend_ns = 1000;
-constexpr ring_id ring{1, 4};
+constexpr membership_id ring{1, 4};
 
 class withdrawal_test : public testing::Test {
   protected:

@@ -193,7 +193,7 @@ class disk_thread_on_file : public testing::Test {
     // Writes `block` to the volume in the name of another node.
     void put(quorum_block block) {
         std::vector<std::byte> bytes(file_.content().geometry.block_bytes);
-        format::encode_quorum(bytes, file_.content().geometry, file_.content().cluster, block);
+        format::encode_quorum(bytes, file_.content().geometry, file_.content().volume_uuid, block);
         file_.write(
             file_.content().geometry.quorum_offset(static_cast<slot_index>(block.node_id - 1)),
             bytes);
@@ -201,7 +201,7 @@ class disk_thread_on_file : public testing::Test {
     // Formats the same file again, with another uuid.
     void format_anew() {
         auto fresh = file_.content();
-        fresh.cluster = {99};
+        fresh.volume_uuid = {99};
         std::vector<std::byte> block(fresh.geometry.block_bytes);
         for (const std::uint64_t offset :
              {std::uint64_t{0}, fresh.geometry.superblock_copy_offset()}) {
@@ -388,7 +388,7 @@ TEST_F(disk_thread_on_file, takes_no_offence_at_blocks_that_cannot_tell_or_have_
 }
 
 TEST_F(disk_thread_on_file, refuses_two_volumes_with_one_uuid) {
-    ASSERT_FALSE(claims_->claim(1, "/dev/other", file_.content().cluster, {7, 71}));
+    ASSERT_FALSE(claims_->claim(1, "/dev/other", file_.content().volume_uuid, {7, 71}));
     open();
     EXPECT_THAT(failure_text(), HasSubstr("has the same uuid"));
     EXPECT_THAT(failure_text(), HasSubstr("as /dev/other"));
@@ -441,7 +441,7 @@ TEST_F(disk_thread_on_file, does_not_write_where_something_else_took_the_superbl
         EXPECT_FALSE(write(2).succeeded);
         const auto& geometry = file_.content().geometry;
         const auto block = file_.read(geometry.quorum_offset(), 4096);
-        const auto found = format::decode_quorum(block, geometry, file_.content().cluster, 0);
+        const auto found = format::decode_quorum(block, geometry, file_.content().volume_uuid, 0);
         ASSERT_TRUE(found);
         EXPECT_EQ(found->sequence, 1U);
         file_.write(0, superblock);

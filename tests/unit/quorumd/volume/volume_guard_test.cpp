@@ -18,11 +18,11 @@ constexpr std::uint64_t our_incarnation = 0x1111;
 class volume_guard_test : public testing::Test {
   protected:
     volume_guard_test() {
-        ours_.cluster = {1};
+        ours_.volume_uuid = {1};
         ours_.cluster_name = "test";
         ours_.geometry = format::make_geometry(4096, 4, 256 * 1024, 64 << 20).value();
         foreign_ = ours_;
-        foreign_.cluster = {2};
+        foreign_.volume_uuid = {2};
     }
     static disk_options options() {
         disk_options made;
@@ -116,7 +116,7 @@ TEST_F(volume_guard_test, opens_again_what_became_another_volume_while_it_was_be
                 HasSubstr("was replaced by another volume while it was being opened"));
     EXPECT_FALSE(guard_.failure()->is_lasting);
     open_at(1502 * ms);
-    EXPECT_EQ(guard_.superblock().cluster, ours_.cluster);
+    EXPECT_EQ(guard_.superblock().volume_uuid, ours_.volume_uuid);
 }
 
 TEST_F(volume_guard_test, refuses_the_volume_of_another_cluster) {

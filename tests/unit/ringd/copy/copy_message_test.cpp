@@ -78,13 +78,13 @@ TEST(copy_message, has_the_same_meaning_when_it_is_encoded_again) {
 }
 
 constexpr std::uint64_t s = 1'000'000'000;
-using verdict = copy_request_gate::verdict;
+using decision = copy_request_gate::decision;
 
 TEST(copy_request_gate, lets_one_request_a_node_and_link_pass_in_a_second) {
     copy_request_gate gate;
     auto message = request();
     const auto act = [&](std::uint64_t now_ns) {
-        const bool passes = gate.judge(message, message_path::ring, now_ns) == verdict::act;
+        const bool passes = gate.judge(message, message_path::ring, now_ns) == decision::act;
         if (passes) {
             gate.on_done(message, {});
         }
@@ -95,7 +95,7 @@ TEST(copy_request_gate, lets_one_request_a_node_and_link_pass_in_a_second) {
     message.token = 2;
     EXPECT_TRUE(act(16 * s));
     message.token = 3;
-    EXPECT_EQ(gate.judge(message, message_path::ring, 16 * s + s / 2), verdict::ignore);
+    EXPECT_EQ(gate.judge(message, message_path::ring, 16 * s + s / 2), decision::ignore);
     message.link = 2;
     EXPECT_TRUE(act(16 * s + s / 2));
     message.from = 4;
@@ -108,11 +108,11 @@ TEST(copy_request_gate, lets_one_request_a_node_and_link_pass_in_a_second) {
 TEST(copy_request_gate, gives_a_repeated_request_the_answer_of_the_first) {
     copy_request_gate gate;
     auto message = request();
-    EXPECT_EQ(gate.judge(message, message_path::network, 1000), verdict::act);
-    EXPECT_EQ(gate.judge(message, message_path::ring, 1001), verdict::ignore)
+    EXPECT_EQ(gate.judge(message, message_path::network, 1000), decision::act);
+    EXPECT_EQ(gate.judge(message, message_path::ring, 1001), decision::ignore)
         << "nothing is known yet";
     gate.on_done(message, "no path to array 7");
-    EXPECT_EQ(gate.judge(message, message_path::ring, 1002), verdict::answer_again);
+    EXPECT_EQ(gate.judge(message, message_path::ring, 1002), decision::answer_again);
     EXPECT_EQ(gate.error_of(message), "no path to array 7");
 }
 
@@ -120,12 +120,12 @@ TEST(copy_request_gate, acts_on_no_further_request_while_one_is_under_way) {
     copy_request_gate gate;
     auto message = request();
     const auto first = message;
-    EXPECT_EQ(gate.judge(message, message_path::ring, 1000), verdict::act);
+    EXPECT_EQ(gate.judge(message, message_path::ring, 1000), decision::act);
     message.token = 2;
     constexpr std::uint64_t later_ns = 5 * copy_request_gate::interval_ns;
-    EXPECT_EQ(gate.judge(message, message_path::ring, later_ns), verdict::ignore);
+    EXPECT_EQ(gate.judge(message, message_path::ring, later_ns), decision::ignore);
     gate.on_done(first, {});
-    EXPECT_EQ(gate.judge(message, message_path::ring, later_ns), verdict::act);
+    EXPECT_EQ(gate.judge(message, message_path::ring, later_ns), decision::act);
 }
 
 TEST(copy_request_gate, limits_what_is_answered_to_a_node_and_to_all) {
@@ -154,15 +154,15 @@ TEST(copy_request_gate, limits_what_is_answered_to_a_node_and_to_all) {
 TEST(copy_request_gate, forged_datagrams_hold_up_no_request_that_came_over_the_ring) {
     copy_request_gate gate;
     auto forged = request();
-    EXPECT_EQ(gate.judge(forged, message_path::network, 10 * s), verdict::act);
+    EXPECT_EQ(gate.judge(forged, message_path::network, 10 * s), decision::act);
     for (std::uint64_t token = 100; token < 1100; ++token) {
         forged.token = token;
-        EXPECT_EQ(gate.judge(forged, message_path::network, 10 * s + token), verdict::ignore);
+        EXPECT_EQ(gate.judge(forged, message_path::network, 10 * s + token), decision::ignore);
     }
     auto asked = request();
     asked.token = 7;
-    EXPECT_EQ(gate.judge(asked, message_path::ring, 10 * s + 2000), verdict::act);
-    EXPECT_EQ(gate.judge(asked, message_path::network, 10 * s + 2001), verdict::ignore);
+    EXPECT_EQ(gate.judge(asked, message_path::ring, 10 * s + 2000), decision::act);
+    EXPECT_EQ(gate.judge(asked, message_path::network, 10 * s + 2001), decision::ignore);
 }
 
 }  // namespace

@@ -28,19 +28,19 @@ class two_nodes : public testing::Test {
         }
     }
 
-    void set_up(node& of, std::uint32_t id) {
-        of.config.cluster_name = "tide";
-        of.config.node_id = id;
-        of.config.copy_socket = "/nowhere/copyd.sock";
+    void set_up(node& one, std::uint32_t id) {
+        one.config.cluster_name = "tide";
+        one.config.node_id = id;
+        one.config.copy_socket = "/nowhere/copyd.sock";
         ring_config ring;
         ring.interface = "dhb0";
         ring.link = 1;
         ring.roles.is_shared = false;
         ring.roles.receive_from = {{"/nowhere/volume", {3 - id}}};
         ring.roles.copy.mode = copy_mode::builtin;
-        of.config.rings.push_back(ring);
+        one.config.rings.push_back(ring);
         ring_access access;
-        access.config = &of.config.rings.front();
+        access.config = &one.config.rings.front();
         access.statistics = [] { return diskhb::statistics(); };
         // Delivers each message twice, because copy_service sends each message over the ring and
         // the network.
@@ -51,14 +51,14 @@ class two_nodes : public testing::Test {
             nodes_[to - 1].service->on_ring_message(id, bytes);
             nodes_[to - 1].service->on_ring_message(id, bytes);
         };
-        of.service = std::make_unique<copy_service>(loop_, of.config,
-                                                    std::vector<ring_access>{access}, log_);
+        one.service = std::make_unique<copy_service>(loop_, one.config,
+                                                     std::vector<ring_access>{access}, log_);
     }
 
-    json ask(std::uint32_t of) {
+    json ask(std::uint32_t node_id) {
         control::control_request request;
         request.verb = control::request_verb::copy;
-        request.node_id = of;
+        request.node_id = node_id;
         request.timeout = 2000ms;
         std::string reply;
         nodes_[0].service->handle(request, [&](const std::string& line) { reply = line; });

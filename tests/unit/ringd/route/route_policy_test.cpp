@@ -86,12 +86,12 @@ TEST_F(route_policy_test, takes_no_node_that_is_not_its_carrier) {
 TEST(route_word, holds_until_taken_back_or_too_old) {
     route_word word;
     EXPECT_FALSE(word.holds(5s));
-    word.say(true, 5s, 3s);
+    word.update(true, 5s, 3s);
     EXPECT_TRUE(word.holds(5s));
     EXPECT_TRUE(word.holds(7999ms));
     EXPECT_FALSE(word.holds(8s));
-    word.say(true, 8s, 3s);
-    word.say(false, 9s, 3s);
+    word.update(true, 8s, 3s);
+    word.update(false, 9s, 3s);
     EXPECT_FALSE(word.holds(9s));
 }
 

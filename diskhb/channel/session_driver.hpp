@@ -26,16 +26,16 @@ struct connection {
     path which;
     frame_buffer in;   // used only on the host's thread
     frame_writer out;  // used only by the thread that has set is_writing
-    // Guarded by core::lock_; is_open changes on the host's thread only.
+    // Guarded by session_driver::lock_; is_open changes on the host's thread only.
     bool is_open = true;
     bool is_writing = false;   // a thread is writing; when done, it closes the socket if !is_open
     bool write_waits = false;  // waiting until the socket accepts more data
     bool abort = false;        // whether closing resets the connection
 };
 
-class core : public std::enable_shared_from_this<core> {
+class session_driver : public std::enable_shared_from_this<session_driver> {
   public:
-    core(channel_host::implementation& host, channel_options options);
+    session_driver(channel_host::implementation& host, channel_options options);
     // Call once, after construction.
     void start();
     // No callback runs after this returns. Must not be called on the host's thread.
@@ -102,9 +102,9 @@ class core : public std::enable_shared_from_this<core> {
 
 namespace diskhb {
 
-class channel::implementation : public channels::core {
+class channel::implementation : public channels::session_driver {
   public:
-    using core::core;
+    using session_driver::session_driver;
 };
 
 }  // namespace diskhb

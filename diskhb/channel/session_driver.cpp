@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "channel/core.hpp"
+#include "channel/session_driver.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
@@ -36,7 +36,7 @@ session_options session_of(const channel_options& options) {
 
 }  // namespace
 
-core::core(channel_host::implementation& host, channel_options options)
+session_driver::session_driver(channel_host::implementation& host, channel_options options)
     : host_(host),
       options_(std::move(options)),
       key_{options_.name, {options_.peer.node_id, options_.peer_name}},
@@ -45,7 +45,7 @@ core::core(channel_host::implementation& host, channel_options options)
     connects_ = key_.peer < endpoint{host_.options().node_id, options_.name};
 }
 
-hello core::our_hello(path which) const {
+hello session_driver::our_hello(path which) const {
     hello ours;
     ours.cluster_name = host_.options().cluster_name;
     ours.from = {host_.options().node_id, options_.name};
@@ -55,7 +55,7 @@ hello core::our_hello(path which) const {
     return ours;
 }
 
-void core::make_connectors() {
+void session_driver::make_connectors() {
     const std::string* const addresses[] = {&options_.peer.network_address,
                                             &options_.peer.volume_address};
     for (const path which : {path::network, path::volume}) {
@@ -84,7 +84,7 @@ void core::make_connectors() {
     }
 }
 
-void core::start() {
+void session_driver::start() {
     if (connects_) {
         make_connectors();
     }
@@ -99,7 +99,7 @@ void core::start() {
     });
 }
 
-void core::stop() {
+void session_driver::stop() {
     host_.remove(key_);
     std::promise<void> stopped;
     boost::asio::post(host_.context(), [this, &stopped] {
@@ -130,7 +130,7 @@ void core::stop() {
 
 // -- connections
 
-bool core::answer(path which, tcp::socket& socket) {
+bool session_driver::answer(path which, tcp::socket& socket) {
     const auto& expected =
         which == path::network ? options_.peer.network_address : options_.peer.volume_address;
     boost::system::error_code error;
@@ -143,11 +143,11 @@ bool core::answer(path which, tcp::socket& socket) {
     return send_hello(socket, our_hello(which));
 }
 
-bool core::welcome(path which, tcp::socket& socket, const hello& theirs) {
+bool session_driver::welcome(path which, tcp::socket& socket, const hello& theirs) {
     return attach(which, socket, theirs);
 }
 
-bool core::attach(path which, tcp::socket& socket, const hello& theirs) {
+bool session_driver::attach(path which, tcp::socket& socket, const hello& theirs) {
     locked guard(lock_);
     if (is_closed_ || (!connects_ && !session_.is_answer(theirs))) {
         return false;
@@ -180,7 +180,7 @@ bool core::attach(path which, tcp::socket& socket, const hello& theirs) {
     return true;
 }
 
-void core::close_connection(path which, bool abort) {
+void session_driver::close_connection(path which, bool abort) {
     auto& one = connections_[index_of(which)];
     if (one) {
         one->is_open = false;
@@ -193,13 +193,13 @@ void core::close_connection(path which, bool abort) {
     }
 }
 
-void core::connect_again(path which) {
+void session_driver::connect_again(path which) {
     if (const auto& again = connectors_[index_of(which)]) {
         boost::asio::post(host_.context(), [again] { again->start(); });
     }
 }
 
-void core::lose(path which) {
+void session_driver::lose(path which) {
     close_connection(which, true);
     session_.on_closed(which);
     connect_again(which);
@@ -209,7 +209,7 @@ void core::lose(path which) {
 
 // Keeps a receive pending. Waiting until the socket is readable would cost an epoll_ctl(2) per
 // message, and wake-ups that merely report that the socket is writable.
-void core::expect_bytes(const std::shared_ptr<connection>& from) {
+void session_driver::expect_bytes(const std::shared_ptr<connection>& from) {
     const auto room = from->in.room();
     from->socket.async_receive(
         boost::asio::buffer(room.data(), room.size()),
@@ -221,7 +221,7 @@ void core::expect_bytes(const std::shared_ptr<connection>& from) {
 }
 
 // `got` is the number of bytes received; 0 if the connection has ended.
-void core::on_bytes(const std::shared_ptr<connection>& from, std::size_t got) {
+void session_driver::on_bytes(const std::shared_ptr<connection>& from, std::size_t got) {
     locked guard(lock_);
     bool is_sound = got > 0;
     if (is_sound) {
@@ -239,7 +239,7 @@ void core::on_bytes(const std::shared_ptr<connection>& from, std::size_t got) {
     }
 }
 
-bool core::take_frames(connection& from, locked& guard) {
+bool session_driver::take_frames(connection& from, locked& guard) {
     while (from.is_open) {
         const auto next = from.in.next();
         if (!next) {
@@ -253,19 +253,19 @@ bool core::take_frames(connection& from, locked& guard) {
             return true;
         }
         const auto& [header, payload] = **next;
-        const auto verdict = session_.on_frame(from.which, header, now_ns());
-        if (verdict == session::verdict::malformed) {
+        const auto action = session_.on_frame(from.which, header, now_ns());
+        if (action == session::frame_action::malformed) {
             ++malformed_;
             return false;
         }
-        if (verdict == session::verdict::deliver) {
+        if (action == session::frame_action::deliver) {
             deliver(payload, guard);
         }
     }
     return true;
 }
 
-void core::deliver(std::span<const std::byte> message, locked& guard) {
+void session_driver::deliver(std::span<const std::byte> message, locked& guard) {
     const auto restarts = session_.counted().restarts;
     if (!options_.on_message) {
         inbox_.push_back({{message.begin(), message.end()}, restarts});
@@ -280,7 +280,7 @@ void core::deliver(std::span<const std::byte> message, locked& guard) {
 
 // -- output
 
-void core::pump(path which, locked& guard) {
+void session_driver::pump(path which, locked& guard) {
     const auto to = connections_[index_of(which)];
     if (!to || !to->is_open || to->write_waits || to->is_writing) {
         return;
@@ -311,7 +311,7 @@ void core::pump(path which, locked& guard) {
     }
 }
 
-void core::expect_room(const std::shared_ptr<connection>& to) {
+void session_driver::expect_room(const std::shared_ptr<connection>& to) {
     to->socket.async_wait(tcp::socket::wait_write,
                           [self = shared_from_this(), to](const boost::system::error_code& error) {
                               locked guard(self->lock_);
@@ -322,7 +322,7 @@ void core::expect_room(const std::shared_ptr<connection>& to) {
                           });
 }
 
-void core::settle(locked& guard) {
+void session_driver::settle(locked& guard) {
     pump(path::network, guard);
     pump(path::volume, guard);
     if (outbox_waiters_ > 0) {
@@ -351,7 +351,7 @@ void core::settle(locked& guard) {
 
 // -- time
 
-void core::arm_timer() {
+void session_driver::arm_timer() {
     const std::lock_guard guard(lock_);
     if (is_closed_) {
         return;
@@ -365,7 +365,7 @@ void core::arm_timer() {
     });
 }
 
-void core::on_timer() {
+void session_driver::on_timer() {
     locked guard(lock_);
     const auto given_up = session_.on_time(now_ns());
     for (const path which : {path::network, path::volume}) {
@@ -380,7 +380,8 @@ void core::on_timer() {
 
 // -- the application
 
-boost::system::error_code core::send(std::span<const std::byte> message, nanoseconds timeout) {
+boost::system::error_code session_driver::send(std::span<const std::byte> message,
+                                               nanoseconds timeout) {
     locked guard(lock_);
     const bool may_wait = timeout > nanoseconds::zero() && !host_.is_our_thread();
     const auto deadline = deadline_after(timeout);
@@ -407,7 +408,7 @@ boost::system::error_code core::send(std::span<const std::byte> message, nanosec
     }
 }
 
-result<std::size_t> core::receive(std::span<std::byte> buffer, nanoseconds timeout) {
+result<std::size_t> session_driver::receive(std::span<std::byte> buffer, nanoseconds timeout) {
     locked guard(lock_);
     const auto deadline = deadline_after(timeout);
     const bool came =
@@ -432,7 +433,7 @@ result<std::size_t> core::receive(std::span<std::byte> buffer, nanoseconds timeo
     return size;
 }
 
-boost::system::error_code core::flush(nanoseconds timeout) {
+boost::system::error_code session_driver::flush(nanoseconds timeout) {
     locked guard(lock_);
     const auto restarts = session_.counted().restarts;
     const auto deadline = deadline_after(timeout);
@@ -450,7 +451,7 @@ boost::system::error_code core::flush(nanoseconds timeout) {
     return ended ? errc::closed : errc::timed_out;
 }
 
-channel_statistics core::statistics() const {
+channel_statistics session_driver::statistics() const {
     const std::lock_guard guard(lock_);
     const auto& counted = session_.counted();
     channel_statistics all;

@@ -6,7 +6,7 @@
 
 namespace diskhb::corosync {
 
-struct ring_id {
+struct membership_id {
     std::uint32_t node_id = 0;  // id of the membership's representative
     std::uint64_t sequence = 0;
 };
