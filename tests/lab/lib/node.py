@@ -278,7 +278,7 @@ class Node:
                 from None
 
     def ring_counters(self):
-        """The counters of diskhbd, named as in diskhb/include/diskhb/statistics.hpp."""
+        """The counters of diskhbd, named as in diskhb/include/diskhb/counters.hpp."""
         return json.loads(self.run([self.lab.binary("bin/diskhb"), "status",
                                     "--json"]).stdout)["rings"][0]["counters"]
 

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The options of a node (node.hpp): its peers, timeouts, buffer sizes and callbacks.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace diskhb {
+
+// What a daemon message is about. On-disk format: do not change the values.
+enum class daemon_topic : std::uint16_t {
+    copy = 1,    // requests to copy a volume now
+    routes = 2,  // which node carries which routes
+};
+
+// automatic: io_uring for block devices if available, otherwise pread/pwrite.
+enum class io_backend { automatic, uring, posix };
+
+// A copy of the volume that some peers write to. This node reads those peers' data from the copy.
+struct receive_volume {
+    std::string path;
+    std::vector<std::uint32_t> nodes;
+};
+
+struct node_options {
+    std::uint32_t node_id = 0;         // our node id, 1 .. number of slots
+    std::vector<std::uint32_t> peers;  // node ids of the peers; other nodes are ignored
+    // The data of peers not listed here is read from the send volume.
+    std::vector<receive_volume> receive_from;
+    std::string cluster_name;  // must match the name on the volume; empty: any
+    io_backend backend = io_backend::automatic;
+
+    // Sender and receiver drop frames older than this. 1 ms .. 10 s.
+    std::chrono::nanoseconds ttl = std::chrono::milliseconds(200);
+    // Maximum time between two writes of our table block (beats). 5 ms .. 10 s.
+    std::chrono::nanoseconds beat_interval = std::chrono::milliseconds(100);
+    // A peer is considered silent after this long without a new beat. 3 beat intervals .. 60 s.
+    std::chrono::nanoseconds peer_timeout = std::chrono::milliseconds(1000);
+    // A peer is considered late if it takes longer than this to read our frames. 1 ms .. 60 s, or 0
+    // for no deadline.
+    std::chrono::nanoseconds read_deadline{0};
+    // Interval between reads of the node table when idle. 100 us .. 1 s, at most peer_timeout / 8.
+    std::chrono::nanoseconds poll_idle = std::chrono::milliseconds(10);
+    // Minimum interval between reads while data is flowing, and for hot_time after the last frame.
+    // If a read takes longer, or if this is 0, the next read starts immediately.
+    std::chrono::nanoseconds poll_hot = std::chrono::microseconds(30);
+    std::chrono::nanoseconds hot_time = std::chrono::milliseconds(2);
+    // Whether to flush as soon as no write is in flight. If false, frames are collected until they
+    // reach fill_bytes or the oldest one is flush_deadline old.
+    bool flush_when_idle = true;
+    std::size_t fill_bytes = 256 * 1024;
+    std::chrono::nanoseconds flush_deadline = std::chrono::milliseconds(1);
+
+    // Buffer sizes. All buffers are allocated at startup.
+    std::size_t queue_bytes = 8 << 20;  // two buffers of this size per type, except routed
+    // Two buffers of this size hold routed frames. 0: submit() refuses routed frames with
+    // errc::full.
+    std::size_t routed_queue_bytes = 0;
+    std::size_t routed_flush_bytes = 128 << 10;  // maximum routed data per write; at least 80 KiB
+    std::size_t batch_bytes = 1 << 20;           // largest single write
+    std::size_t receive_bytes = 8 << 20;         // queue for receive(); unused with on_datagram
+    std::size_t message_window_bytes = 4 << 20;  // undelivered data per peer; 0: disables messages
+
+    // If set, called for each datagram, which is then not queued for receive(). Runs on a receiver
+    // thread, one call at a time; must not block or throw.
+    std::function<void(std::uint32_t from, std::span<const std::byte> payload)> on_datagram;
+    // Called for each daemon message, under the same rules as on_datagram. If not set, daemon
+    // messages are dropped.
+    std::function<void(std::uint32_t from, daemon_topic topic, std::span<const std::byte> payload)>
+        on_daemon_message;
+};
+
+}  // namespace diskhb
