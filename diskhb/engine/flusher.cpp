@@ -170,15 +170,8 @@ void flusher::on_io_ended(const io_group::outcome& ended, std::uint64_t now_ns) 
 
 // Checks the superblock that has just been read.
 std::optional<volume_loss> flusher::check_identity() noexcept {
-    const auto shown = std::as_const(superblock_).span();
-    if (identity_.matches(shown)) {
-        proof_->confirm(write_proof::reader::flusher, identity_.place(), proof_blocks_,
-                        identity_read_ns_);
-        return std::nullopt;
-    }
-    proof_->revoke();
-    return volume_loss{device::operation::read, errc::volume_changed,
-                       identity_.describe_change(shown)};
+    return identity_.verify(std::as_const(superblock_).span(), *proof_,
+                            write_proof::reader::flusher, proof_blocks_, identity_read_ns_);
 }
 
 // Our incarnation ended during a write. The frames of that write may or may not be on the volume;

@@ -223,14 +223,8 @@ std::optional<volume_loss> receiver::check_identity(std::uint64_t now_ns) noexce
         return std::nullopt;
     }
     const auto first_block = std::as_const(table_).span().first(options_.geometry.block_bytes);
-    if (identity_.matches(first_block)) {
-        options_.proof->confirm(write_proof::reader::receiver, identity_.place(), proof_blocks_,
-                                now_ns);
-        return std::nullopt;
-    }
-    options_.proof->revoke();
-    return volume_loss{device::operation::read, errc::volume_changed,
-                       identity_.describe_change(first_block)};
+    return identity_.verify(first_block, *options_.proof, write_proof::reader::receiver,
+                            proof_blocks_, now_ns);
 }
 
 void receiver::on_lost(volume_loss loss, std::uint64_t now_ns) noexcept {

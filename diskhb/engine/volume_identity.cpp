@@ -39,6 +39,18 @@ std::string volume_identity::describe_change(std::span<const std::byte> first_bl
                        format::to_string(uuid_), found.error().message());
 }
 
+std::optional<volume_loss> volume_identity::verify(std::span<const std::byte> first_block,
+                                                   write_proof& proof, write_proof::reader by,
+                                                   std::uint64_t blocks_begun_before,
+                                                   std::uint64_t read_done_ns) {
+    if (matches(first_block)) {
+        proof.confirm(by, place_, blocks_begun_before, read_done_ns);
+        return std::nullopt;
+    }
+    proof.revoke();
+    return volume_loss{device::operation::read, errc::volume_changed, describe_change(first_block)};
+}
+
 std::string describe_other_volume(const format::uuid& expected, const format::superblock& found) {
     return fmt::format("expected the volume with uuid {}, found uuid {} of cluster '{}'",
                        format::to_string(expected), format::to_string(found.volume_uuid),

@@ -4,11 +4,15 @@
 // thread-safe.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "device/block_device.hpp"
+#include "engine/volume_loss.hpp"
+#include "engine/write_proof.hpp"
 #include "format/superblock.hpp"
 
 namespace diskhb::engine {
@@ -33,6 +37,11 @@ class volume_identity {
     // Error text that contains the expected uuid and what was found instead. Call after matches()
     // has returned false.
     std::string describe_change(std::span<const std::byte> first_block) const;
+    // Confirms `proof` if the bytes match; the last three arguments are those of
+    // write_proof::confirm(). Otherwise revokes it, and returns why the volume is lost.
+    std::optional<volume_loss> verify(std::span<const std::byte> first_block, write_proof& proof,
+                                      write_proof::reader by, std::uint64_t blocks_begun_before,
+                                      std::uint64_t read_done_ns);
 
     const device::device_place& place() const noexcept { return place_; }
 
