@@ -18,6 +18,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/write_all.hpp"
 #include "plugin/drill/network_cut.hpp"
 
 namespace diskhb::drill {
@@ -31,17 +32,6 @@ constexpr std::chrono::seconds nft_timeout{3};
 // table did not exist.
 constexpr const char* remove_script =
     "add table inet diskhb_drill\ndelete table inet diskhb_drill\n";
-
-void write_all(int fd, const std::string& text) {
-    std::size_t done = 0;
-    while (done < text.size()) {
-        const auto count = write(fd, text.data() + done, text.size() - done);
-        if (count <= 0 && errno != EINTR) {
-            return;
-        }
-        done += count > 0 ? static_cast<std::size_t>(count) : 0;
-    }
-}
 
 // Reads a child's output until the child closes the pipe. Returns nullopt if the pipe is still open
 // at `end`.

@@ -16,6 +16,7 @@
 #include <optional>
 
 #include "base/owned_fd.hpp"
+#include "base/write_all.hpp"
 #include "diskhb/error.hpp"
 
 namespace diskhb::cli {
@@ -51,17 +52,6 @@ fs::path target_of(fs::path path) {
         path = path.parent_path() / fs::read_symlink(path, error);
     }
     return path;
-}
-
-bool write_all(int fd, std::string_view content) {
-    while (!content.empty()) {
-        const ssize_t written = write(fd, content.data(), content.size());
-        if (written < 0 && errno != EINTR) {
-            return false;
-        }
-        content.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
-    }
-    return true;
 }
 
 // Copies ACLs, the SELinux label and all other extended attributes. Not every file system supports

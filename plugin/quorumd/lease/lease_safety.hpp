@@ -68,8 +68,6 @@ class lease_safety {
     std::uint64_t ring_since_ns() const noexcept { return ring_since_ns_; }
     // The epoch of the newest grant known when the ring changed.
     std::uint64_t epoch_at_change() const noexcept { return epoch_at_change_; }
-    // The deadline for our answer to Corosync's sync phase; 0 if Corosync is not waiting for it.
-    std::uint64_t answer_by_ns() const noexcept { return answer_by_ns_; }
     std::uint64_t joined_number() const noexcept { return joined_.number; }
     format::grant_state granting() const noexcept { return granting_; }
     const format::grant& value() const noexcept { return value_; }
@@ -270,6 +268,7 @@ class lease_safety {
     slot_set ring_members_;
     membership_id last_ring_;
     std::uint64_t ring_since_ns_ = 0;
+    // The deadline for our answer to Corosync's sync phase; 0 if Corosync is not waiting for it.
     std::uint64_t answer_by_ns_ = 0;
     std::uint64_t epoch_at_change_ = 0;
 
