@@ -145,46 +145,69 @@ bool read_integer(const json& from, Number& to) {
 // has another type or is out of range. Inside a struct, members that are missing or invalid keep
 // their values; inside a list, invalid elements are left out.
 template <class Value>
+bool read_json(const json& from, Value& to);
+
+template <class Value>
+bool read_record(const json& from, Value& to) {
+    if (!from.is_object()) {
+        return false;
+    }
+    boost::mp11::mp_for_each<members_of<Value>>([&](const auto member) {
+        if (const auto found = from.find(member.name); found != from.end()) {
+            read_json(*found, to.*member.pointer);
+        }
+    });
+    return true;
+}
+
+template <class Value>
+bool read_optional(const json& from, Value& to) {
+    if (is_kind<nullable, Value> && from.is_null()) {
+        to.reset();
+        return true;
+    }
+    typename Value::value_type value{};
+    return read_json(from, value) && (to = std::move(value), true);
+}
+
+template <class Value>
+bool read_named(const json& from, Value& to) {
+    if (!from.is_object()) {
+        return false;
+    }
+    to.clear();
+    for (const auto& [name, each] : from.items()) {
+        if (typename Value::value_type::second_type value{}; read_json(each, value)) {
+            to.emplace_back(name, std::move(value));
+        }
+    }
+    return true;
+}
+
+template <class Value>
+bool read_list(const json& from, Value& to) {
+    if (!from.is_array()) {
+        return false;
+    }
+    to.clear();
+    for (const auto& each : from) {
+        if (typename Value::value_type value{}; read_json(each, value)) {
+            to.push_back(std::move(value));
+        }
+    }
+    return true;
+}
+
+template <class Value>
 bool read_json(const json& from, Value& to) {
     if constexpr (is_record<Value>) {
-        if (!from.is_object()) {
-            return false;
-        }
-        boost::mp11::mp_for_each<members_of<Value>>([&](const auto member) {
-            if (const auto found = from.find(member.name); found != from.end()) {
-                read_json(*found, to.*member.pointer);
-            }
-        });
-        return true;
+        return read_record(from, to);
     } else if constexpr (is_kind<nullable, Value> || is_kind<std::optional, Value>) {
-        if (is_kind<nullable, Value> && from.is_null()) {
-            to.reset();
-            return true;
-        }
-        typename Value::value_type value{};
-        return read_json(from, value) && (to = std::move(value), true);
+        return read_optional(from, to);
     } else if constexpr (is_named<Value>) {
-        if (!from.is_object()) {
-            return false;
-        }
-        to.clear();
-        for (const auto& [name, each] : from.items()) {
-            if (typename Value::value_type::second_type value{}; read_json(each, value)) {
-                to.emplace_back(name, std::move(value));
-            }
-        }
-        return true;
+        return read_named(from, to);
     } else if constexpr (is_kind<std::vector, Value>) {
-        if (!from.is_array()) {
-            return false;
-        }
-        to.clear();
-        for (const auto& each : from) {
-            if (typename Value::value_type value{}; read_json(each, value)) {
-                to.push_back(std::move(value));
-            }
-        }
-        return true;
+        return read_list(from, to);
     } else if constexpr (std::is_same_v<Value, bool>) {
         return from.is_boolean() && (to = from.get<bool>(), true);
     } else if constexpr (std::is_integral_v<Value>) {
