@@ -213,6 +213,11 @@ TEST_P(block_device_on, can_be_destroyed_with_requests_in_flight) {
         queue_->submit({operation::read, 0, buffer.span().subspan(i * page_bytes, page_bytes), i});
     }
     queue_.reset();
+
+    // The device remains usable, and a new queue gets no completion of the old one.
+    queue_ = device_->make_queue(4);
+    aligned_buffer page(page_bytes);
+    EXPECT_EQ(run(operation::read, 0, page.span()), 0);
 }
 
 TEST_P(block_device_on, transfers_from_start_to_end) {

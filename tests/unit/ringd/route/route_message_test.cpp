@@ -61,14 +61,21 @@ TEST(route_message, is_dropped_when_a_member_is_missing_or_of_another_kind) {
 TEST(route_message, survives_bytes_that_mean_nothing) {
     test::sim_random random(7);
     const auto good = encode(message());
+    int accepted = 0;
     for (int round = 0; round < 20000; ++round) {
         auto text = good;
         for (std::uint64_t changes = random.below(6); changes-- > 0;) {
             text[random.below(text.size())] = static_cast<char>(random.below(256));
         }
-        text.resize(random.below(text.size() + 1));
-        (void)parse_route_message(bytes_of(text));
+        if (round % 2 == 0) {
+            text.resize(random.below(text.size() + 1));
+        }
+        if (const auto parsed = parse_route_message(bytes_of(text))) {
+            accepted += text != good ? 1 : 0;
+            EXPECT_EQ(parse_route_message(bytes_of(encode(*parsed))), parsed) << text;
+        }
     }
+    EXPECT_GT(accepted, 0);
 }
 
 }  // namespace
