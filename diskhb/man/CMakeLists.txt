@@ -2,12 +2,12 @@
 # NAME.SECTION.scd becomes the manual page NAME.SECTION.
 find_program(SCDOC scdoc REQUIRED)
 find_program(GZIP gzip REQUIRED)
-set(pages
-    diskhb-alert.8 diskhb-copyd.8 diskhb-quorumd.8 diskhb.8 diskhb.toml.5 diskhbd.8
-    ocf_diskhb_copy.7 ocf_diskhb_quorum.7 ocf_diskhb_ring.7)
-foreach(page ${pages})
+set(program_pages diskhb-copyd.8 diskhb-quorumd.8 diskhb.8 diskhb.toml.5 diskhbd.8)
+set(agent_pages diskhb-alert.8 ocf_diskhb_copy.7 ocf_diskhb_quorum.7 ocf_diskhb_ring.7)
+foreach(page ${program_pages} ${agent_pages})
     set(source ${CMAKE_CURRENT_SOURCE_DIR}/${page}.scd)
-    string(REGEX MATCH "[0-9]$" section ${page})
+    cmake_path(GET page EXTENSION LAST_ONLY extension)
+    string(SUBSTRING ${extension} 1 -1 section)
     set(built ${CMAKE_CURRENT_BINARY_DIR}/${page})
     # Compressed, as Debian packages require. Without a time stamp (-n), so that each build gives
     # the same file.
@@ -17,7 +17,7 @@ foreach(page ${pages})
         COMMAND ${CMAKE_COMMAND} -E rename ${built}.new ${built}
         DEPENDS ${source} VERBATIM)
     list(APPEND man_pages ${built})
-    if(page MATCHES "^(ocf_|diskhb-alert)")
+    if(page IN_LIST agent_pages)
         set(component resource-agents)
     else()
         set(component diskhb)
