@@ -12,6 +12,10 @@ struct description {
     const char* sentence;
 };
 
+constexpr const char* format_1_sentence =
+    "The volume has format 1, which diskhb " DISKHB_VERSION
+    " does not support: stop diskhb on all nodes and format it again (diskhb format --force).";
+
 // No default case, so that the compiler reports a missing enumerator.
 description describe(errc code) noexcept {
     switch (code) {
@@ -74,11 +78,7 @@ description describe(errc code) noexcept {
                     "The number or size of the slots, logs or blocks differs from that of the send "
                     "volume."};
         case errc::format_1:
-            return {
-                "format_1",
-                "The volume has format 1, which diskhb " DISKHB_VERSION
-                " does not support: stop diskhb on all nodes and format it again (diskhb format "
-                "--force)."};
+            return {"format_1", format_1_sentence};
         case errc::unknown_incompatible_feature:
         case errc::unknown_read_only_feature:
             break;
