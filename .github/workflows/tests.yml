@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: BSD-3-Clause
+name: tests
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  tests:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    container:
+      image: debian:12
+      # The cluster tests need namespaces, TUN, FUSE and loop devices.
+      options: --privileged --init
+    steps:
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends git ca-certificates
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # the test of an upgrade builds an earlier commit
+      - name: Build and test
+        run: .ci/run
