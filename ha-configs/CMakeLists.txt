@@ -34,7 +34,7 @@ foreach(document ${documents})
     install(FILES ${PROJECT_SOURCE_DIR}/diskhb/doc/${document}.md DESTINATION share/doc/diskhb COMPONENT diskhb)
 endforeach()
 foreach(record 0001-format-2 0002-age-bound 0003-lease-on-the-volume 0004-channel
-        0005-typed-json 0006-ip-addresses)
+        0005-typed-json 0006-ip-addresses 0007-folders-and-words)
     install(FILES ${PROJECT_SOURCE_DIR}/diskhb/doc/adr/${record}.md DESTINATION share/doc/diskhb/adr COMPONENT diskhb)
 endforeach()
 
