@@ -15,3 +15,8 @@ set_tests_properties(style PROPERTIES LABELS unit TIMEOUT 300 ${DISKHB_COMPUTES}
 add_test(NAME style.call_depth COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/style/call_depth)
 set_tests_properties(style.call_depth PROPERTIES LABELS admin TIMEOUT 120 ${DISKHB_COMPUTES}
     ENVIRONMENT "DISKHB_BUILD=${PROJECT_BINARY_DIR}")
+add_test(NAME style.planted COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/style/planted)
+set_tests_properties(style.planted PROPERTIES LABELS admin TIMEOUT 120 ${DISKHB_COMPUTES})
+add_test(NAME style.tidy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/style/tidy)
+set_tests_properties(style.tidy PROPERTIES LABELS admin TIMEOUT 1800 ${DISKHB_COMPUTES}
+    ENVIRONMENT "DISKHB_BUILD=${PROJECT_BINARY_DIR}")
