@@ -14,7 +14,7 @@ std::uint64_t seeds() { return seeds_of(250); }
 
 class channel_part : public testing::TestWithParam<std::uint64_t> {};
 
-TEST_P(channel_part, delivers_all_once_and_in_order) {
+TEST_P(channel_part, delivers_every_message_once_and_in_order) {
     const std::uint64_t first = 1 + GetParam() * 1'000'000;
     channel_outcome total;
     for (std::uint64_t seed = first; seed < first + seeds(); ++seed) {
@@ -48,7 +48,7 @@ TEST_P(channel_part, is_not_held_up_for_longer_than_three_heartbeats_by_a_cut) {
 
 INSTANTIATE_TEST_SUITE_P(seeds, channel_part, testing::Values(0, 1, 2, 3));
 
-TEST(channel_simulation, is_the_same_again_for_the_same_seed) {
+TEST(channel_simulation, is_deterministic_for_a_given_seed) {
     for (std::uint64_t seed = 1; seed <= std::min<std::uint64_t>(10, seeds()); ++seed) {
         EXPECT_EQ(simulate_channel(seed).trace_hash, simulate_channel(seed).trace_hash) << seed;
     }

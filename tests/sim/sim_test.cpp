@@ -42,7 +42,7 @@ TEST_P(simulation_part, delivers_nothing_wrong_and_recovers) {
 
 INSTANTIATE_TEST_SUITE_P(seeds, simulation_part, testing::Values(0, 1, 2, 3));
 
-TEST(simulation, loses_no_datagram_where_nothing_fails) {
+TEST(simulation, loses_no_datagram_without_faults) {
     for (std::uint64_t seed = 1; seed <= std::min<std::uint64_t>(100, seeds()); ++seed) {
         const outcome one = simulate_health(seed);
         for (const auto& violation : one.violations) {
@@ -51,7 +51,7 @@ TEST(simulation, loses_no_datagram_where_nothing_fails) {
     }
 }
 
-TEST(simulation, delivers_nothing_too_old_where_others_show_that_a_clock_stood_still) {
+TEST(simulation, delivers_no_expired_frame_if_peers_reveal_a_clock_standstill) {
     outcome total;
     for (std::uint64_t seed = 1; seed <= std::min<std::uint64_t>(100, seeds()); ++seed) {
         const outcome one = simulate_standstills(seed);
@@ -65,7 +65,7 @@ TEST(simulation, delivers_nothing_too_old_where_others_show_that_a_clock_stood_s
     EXPECT_EQ(total.excused.in_flight, 0U);
 }
 
-TEST(simulation, is_the_same_again_for_the_same_seed) {
+TEST(simulation, is_deterministic_for_a_given_seed) {
     for (std::uint64_t seed = 1; seed <= std::min<std::uint64_t>(10, seeds()); ++seed) {
         const auto first = simulate(seed);
         const auto again = simulate(seed);

@@ -48,7 +48,7 @@ TEST_P(sites_part, deliver_nothing_wrong_and_recover) {
 
 INSTANTIATE_TEST_SUITE_P(seeds, sites_part, testing::Values(0, 1));
 
-TEST(sites, lose_no_datagram_where_nothing_fails) {
+TEST(sites, lose_no_datagram_without_faults) {
     for (std::uint64_t seed = 1; seed <= std::min<std::uint64_t>(50, seeds()); ++seed) {
         for (const auto& violation : simulate_healthy_sites(seed).violations) {
             ADD_FAILURE() << "seed " << seed << ": " << violation;
@@ -56,7 +56,7 @@ TEST(sites, lose_no_datagram_where_nothing_fails) {
     }
 }
 
-TEST(sites, are_the_same_again_for_the_same_seed) {
+TEST(sites, are_deterministic_for_a_given_seed) {
     for (std::uint64_t seed = 1; seed <= std::min<std::uint64_t>(5, seeds()); ++seed) {
         EXPECT_EQ(simulate_sites(seed).trace_hash, simulate_sites(seed).trace_hash) << seed;
     }
@@ -88,7 +88,7 @@ class calm_sites_test : public testing::Test {
     std::unique_ptr<two_sites> world_;
 };
 
-TEST_F(calm_sites_test, name_a_copy_that_fails_one_way) {
+TEST_F(calm_sites_test, report_replication_that_fails_in_one_direction) {
     meet(calm_sites(5 * ms));
     EXPECT_TRUE(world_->status(1, 3).hears_us);
     world_->copier_from(0).set_cut(true);
@@ -102,7 +102,7 @@ TEST_F(calm_sites_test, name_a_copy_that_fails_one_way) {
     world_->find_together(second);
 }
 
-TEST_F(calm_sites_test, measure_the_lag_of_both_ways_together) {
+TEST_F(calm_sites_test, measure_the_round_trip_lag) {
     auto plan = calm_sites(20 * ms);
     plan.options.read_deadline = std::chrono::milliseconds(80);
     meet(plan);
@@ -141,7 +141,7 @@ TEST_F(calm_sites_test, report_a_breach_of_the_deadline_within_a_second_and_its_
     EXPECT_EQ(world_->status(1, 3).deadline_breaches, breaches);
 }
 
-TEST_F(calm_sites_test, go_on_within_a_site_while_its_copy_hangs) {
+TEST_F(calm_sites_test, keep_working_within_a_site_while_replication_hangs) {
     meet(calm_sites(5 * ms));
     const auto before = world_->judge().datagrams_from_to(2, 1);
     world_->node(1).port(1).set_hanging(true);
@@ -154,7 +154,7 @@ TEST_F(calm_sites_test, go_on_within_a_site_while_its_copy_hangs) {
     world_->find_together(second);
 }
 
-TEST_F(calm_sites_test, write_no_more_for_acknowledging_than_the_frames_ask_for) {
+TEST_F(calm_sites_test, write_no_more_acknowledgements_than_the_frames_require) {
     meet(calm_sites(5 * ms));
     std::array<std::uint64_t, 5> writes{};
     for (std::uint32_t id = 1; id <= 4; ++id) {
@@ -193,7 +193,7 @@ class paused_sites_test : public calm_sites_test {
     const excused_frames& excused() { return world_->judge().excused(); }
 };
 
-TEST_F(paused_sites_test, cannot_know_the_age_of_what_waited_while_all_clocks_stood_still) {
+TEST_F(paused_sites_test, cannot_bound_the_age_of_frames_if_all_clocks_stood_still) {
     meet(calm_sites(5 * ms));
     talk(second);
     pause({5 * second, 5 * second + 50 * ms, 5 * second, 5 * second + 50 * ms});
@@ -202,7 +202,7 @@ TEST_F(paused_sites_test, cannot_know_the_age_of_what_waited_while_all_clocks_st
     EXPECT_EQ(excused().in_flight, 0U);
 }
 
-TEST_F(paused_sites_test, know_it_where_one_clock_has_gone_on) {
+TEST_F(paused_sites_test, bound_the_age_if_one_clock_kept_running) {
     meet(calm_sites(5 * ms));
     talk(second);
     pause({5 * second, 5 * second + 50 * ms, 5 * second, 0});
@@ -211,7 +211,7 @@ TEST_F(paused_sites_test, know_it_where_one_clock_has_gone_on) {
     EXPECT_EQ(excused().in_flight, 0U);
 }
 
-TEST_F(paused_sites_test, cannot_know_the_age_of_a_block_that_was_in_flight_when_they_went_on) {
+TEST_F(paused_sites_test, cannot_bound_the_age_of_a_block_in_flight_at_resume) {
     meet(calm_sites(5 * ms));
     talk(second);
     test::sim_latency slow;

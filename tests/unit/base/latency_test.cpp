@@ -9,7 +9,7 @@ namespace {
 constexpr std::uint64_t ms = 1'000'000;
 constexpr std::uint64_t minute = 60'000 * ms;
 
-TEST(recent_latency, forgets_after_twenty_minutes_what_was_slow) {
+TEST(recent_latency, forgets_slow_samples_after_twenty_minutes) {
     recent_latency latency;
     std::uint64_t now_ns = 77 * minute;
     for (int count = 0; count < 100; ++count) {

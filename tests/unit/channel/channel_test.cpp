@@ -107,7 +107,7 @@ TEST(channel, keeps_the_order_of_every_thread_in_both_directions) {
     EXPECT_TRUE(test::eventually([&] { return one.path() == channel_path::network; }));
 }
 
-TEST(channel, shuts_the_window_and_says_when_there_is_room) {
+TEST(channel, closes_the_window_and_signals_when_it_reopens) {
     two_hosts hosts;
     std::atomic<int> rooms{0};
     auto options = to_node(2, hosts.port);
@@ -133,7 +133,7 @@ TEST(channel, shuts_the_window_and_says_when_there_is_room) {
     EXPECT_EQ(rooms, 1);
 }
 
-TEST(channel, tells_that_the_other_process_is_a_new_one) {
+TEST(channel, reports_a_restart_of_the_peer) {
     two_hosts hosts;
     std::promise<std::uint64_t> restarted;
     auto options = to_node(2, hosts.port);
@@ -157,7 +157,7 @@ TEST(channel, tells_that_the_other_process_is_a_new_one) {
 
 // One end of a channel is destroyed while a thread writes to the other end: the sockets must stay
 // open until the write has ended.
-TEST(channel, lets_an_end_go_while_the_other_one_writes) {
+TEST(channel, can_be_closed_while_the_peer_is_sending) {
     two_hosts hosts;
     channel one(*hosts.first, to_node(2, hosts.port));
     std::atomic<bool> is_over{false};

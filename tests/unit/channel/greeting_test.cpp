@@ -58,7 +58,7 @@ class channel_greeting : public testing::Test {
     std::optional<result<hello>> outcome_;
 };
 
-TEST_F(channel_greeting, reads_a_hello_and_nothing_behind_it) {
+TEST_F(channel_greeting, does_not_read_past_the_hello) {
     say(encode_hello(some_hello()));
     say(std::vector(10, std::byte{5}));
     run();
@@ -74,14 +74,14 @@ TEST_F(channel_greeting, reads_a_hello_that_comes_byte_by_byte) {
     EXPECT_TRUE(greeted_.is_open());
 }
 
-TEST_F(channel_greeting, ends_at_bytes_that_are_no_hello) {
+TEST_F(channel_greeting, fails_on_an_invalid_hello) {
     say(std::as_bytes(std::span("GET / HTTP/1.1\r\n\r\n")));
     run();
     EXPECT_EQ(outcome_->error(), errc::bad_magic);
     EXPECT_FALSE(greeted_.is_open());
 }
 
-TEST_F(channel_greeting, ends_when_the_other_side_goes_before_it_has_said_all) {
+TEST_F(channel_greeting, fails_if_the_peer_closes_during_the_hello) {
     const auto all = encode_hello(some_hello());
     say(std::span(all).first(all.size() - 1));
     theirs_.shutdown(tcp::socket::shutdown_send);
@@ -90,7 +90,7 @@ TEST_F(channel_greeting, ends_when_the_other_side_goes_before_it_has_said_all) {
     EXPECT_FALSE(greeted_.is_open());
 }
 
-TEST_F(channel_greeting, ends_when_its_patience_does) {
+TEST_F(channel_greeting, fails_on_timeout) {
     const auto all = encode_hello(some_hello());
     say(std::span(all).first(all.size() - 1));
     run(2ms);

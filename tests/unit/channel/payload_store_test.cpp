@@ -25,7 +25,7 @@ bool holds(const payload_store::kept& kept, const std::vector<std::byte>& messag
            std::equal(message.begin(), message.end(), kept.bytes.get());
 }
 
-TEST(channel_payload_store, keeps_what_is_needed_whatever_goes_and_comes) {
+TEST(channel_payload_store, preserves_live_payloads_while_others_are_added_and_released) {
     payload_store store;
     test::sim_random random(1);
     std::deque<std::pair<payload_store::kept, std::vector<std::byte>>> kept;
@@ -45,7 +45,7 @@ TEST(channel_payload_store, keeps_what_is_needed_whatever_goes_and_comes) {
     }
 }
 
-TEST(channel_payload_store, uses_the_same_memory_again) {
+TEST(channel_payload_store, reuses_its_memory) {
     payload_store store;
     const auto message = message_of(300'000, 1);
     std::deque<payload_store::kept> kept;
@@ -65,7 +65,7 @@ TEST(channel_payload_store, uses_the_same_memory_again) {
     EXPECT_EQ(store.copy(message).bytes.get(), first);
 }
 
-TEST(channel_payload_store, takes_empty_messages_and_the_largest) {
+TEST(channel_payload_store, accepts_empty_and_maximum_size_messages) {
     payload_store store;
     const auto large = message_of(max_message_bytes, 2);
     const auto first = store.copy({});

@@ -82,7 +82,7 @@ struct pair_of_sessions {
     }
 };
 
-TEST(channel_session, keeps_what_was_sent_before_there_was_a_path) {
+TEST(channel_session, queues_messages_until_a_path_is_connected) {
     pair_of_sessions both;
     EXPECT_FALSE(both.a.add(bytes_of("one")));
     EXPECT_FALSE(both.a.add(bytes_of("")));
@@ -120,7 +120,7 @@ TEST(channel_session, moves_to_the_volume_within_three_heartbeats_of_silence) {
 
 // The network is so slow that a message takes longer to arrive than a path may be silent before the
 // session gives up the path.
-TEST(channel_session, takes_a_message_that_is_coming_for_a_sign_that_the_path_carries) {
+TEST(channel_session, treats_a_partly_received_message_as_path_activity) {
     pair_of_sessions both;
     both.connect(path::network);
     both.pass(3 * beat, true, true);
@@ -143,7 +143,7 @@ TEST(channel_session, takes_a_message_that_is_coming_for_a_sign_that_the_path_ca
 
 // Messages that were passed to TCP at the same time all carry the same acknowledgement. They still
 // prove that the path works.
-TEST(channel_session, takes_messages_that_say_nothing_new_for_a_sign_that_the_path_carries) {
+TEST(channel_session, treats_messages_without_a_new_acknowledgement_as_activity) {
     pair_of_sessions both;
     both.connect(path::network);
     both.pass(3 * beat, true, true);
@@ -161,7 +161,7 @@ TEST(channel_session, takes_messages_that_say_nothing_new_for_a_sign_that_the_pa
 
 // Heartbeats can keep arriving although nothing that we send gets through. They then acknowledge
 // nothing new, and the path counts as silent.
-TEST(channel_session, takes_beats_that_say_nothing_new_for_silence) {
+TEST(channel_session, treats_stale_beats_as_silence) {
     pair_of_sessions both;
     both.connect(path::network);
     both.pass(3 * beat, true, true);
@@ -175,7 +175,7 @@ TEST(channel_session, takes_beats_that_say_nothing_new_for_silence) {
     EXPECT_TRUE(is_given_up);
 }
 
-TEST(channel_session, sends_again_on_the_other_path_what_was_not_taken) {
+TEST(channel_session, resends_unacknowledged_messages_on_the_other_path) {
     pair_of_sessions both;
     both.connect(path::network);
     both.connect(path::volume);
@@ -194,7 +194,7 @@ TEST(channel_session, sends_again_on_the_other_path_what_was_not_taken) {
     EXPECT_EQ(both.b.counted().duplicates, 1U);
 }
 
-TEST(channel_session, returns_to_the_network_only_when_that_has_been_steady) {
+TEST(channel_session, returns_to_the_network_only_once_it_is_stable) {
     pair_of_sessions both;
     both.connect(path::network);
     both.connect(path::volume);
@@ -209,7 +209,7 @@ TEST(channel_session, returns_to_the_network_only_when_that_has_been_steady) {
     EXPECT_EQ(both.a.active(), path::network);
 }
 
-TEST(channel_session, keeps_a_volume_that_hesitates_when_there_is_nothing_else) {
+TEST(channel_session, keeps_a_stalled_volume_if_it_is_the_only_path) {
     pair_of_sessions both;
     both.connect(path::volume);
     both.pass(3 * beat, false, true);
@@ -219,7 +219,7 @@ TEST(channel_session, keeps_a_volume_that_hesitates_when_there_is_nothing_else) 
     EXPECT_EQ(both.a.active(), std::nullopt);
 }
 
-TEST(channel_session, does_not_take_its_own_sleep_for_silence) {
+TEST(channel_session, does_not_mistake_its_own_pause_for_silence) {
     pair_of_sessions both;
     both.connect(path::network);
     both.pass(3 * beat, true, true);
@@ -228,7 +228,7 @@ TEST(channel_session, does_not_take_its_own_sleep_for_silence) {
     EXPECT_EQ(both.a.active(), path::network);
 }
 
-TEST(channel_session, shuts_the_window_until_the_other_application_has_taken) {
+TEST(channel_session, closes_the_window_until_the_peer_application_has_received) {
     pair_of_sessions both;
     both.connect(path::network);
     const std::string large(max_message_bytes, 'x');
@@ -252,7 +252,7 @@ TEST(channel_session, counts_empty_messages_against_the_window) {
     EXPECT_EQ(accepted, window_bytes_min / message_overhead_bytes);
 }
 
-TEST(channel_session, gives_up_at_a_restart_what_the_former_process_may_have_taken) {
+TEST(channel_session, drops_possibly_delivered_messages_when_the_peer_restarts) {
     pair_of_sessions both;
     both.connect(path::network);
     both.connect(path::volume);
@@ -275,7 +275,7 @@ TEST(channel_session, gives_up_at_a_restart_what_the_former_process_may_have_tak
 
 // A process that has just started cannot have received any messages, so a hello that claims
 // otherwise is refused.
-TEST(channel_session, gives_nothing_up_for_a_hello_that_cannot_be) {
+TEST(channel_session, drops_nothing_on_an_invalid_hello) {
     pair_of_sessions both;
     both.connect(path::network);
     EXPECT_FALSE(both.a.add(bytes_of("kept")));
@@ -294,7 +294,7 @@ TEST(channel_session, gives_nothing_up_for_a_hello_that_cannot_be) {
     EXPECT_EQ(both.got_by_b, std::vector<std::string>{"kept"});
 }
 
-TEST(channel_session, knows_an_answer_to_its_hello_from_a_hello_that_waited_in_a_backlog) {
+TEST(channel_session, distinguishes_a_reply_to_its_hello_from_a_backlogged_hello) {
     pair_of_sessions both;
     EXPECT_FALSE(both.b.is_answer(pair_of_sessions::hello_of(both.a)));
     EXPECT_EQ(both.a.on_connected(path::network, pair_of_sessions::hello_of(both.b), 0),
@@ -302,13 +302,13 @@ TEST(channel_session, knows_an_answer_to_its_hello_from_a_hello_that_waited_in_a
     EXPECT_TRUE(both.b.is_answer(pair_of_sessions::hello_of(both.a)));
 }
 
-TEST(channel_session, refuses_itself) {
+TEST(channel_session, refuses_a_connection_to_itself) {
     pair_of_sessions both;
     EXPECT_EQ(both.a.on_connected(path::volume, pair_of_sessions::hello_of(both.a), both.now),
               session::welcome::refused);
 }
 
-TEST(channel_session, calls_malformed_what_cannot_be) {
+TEST(channel_session, reports_protocol_violations_as_malformed) {
     // Returns the verdict on a frame that arrives after each side has sent a frame and received an
     // acknowledgement.
     const auto verdict_on = [](const frame_header& frame) {
@@ -394,7 +394,7 @@ TEST(channel_session, acknowledges_in_time_for_a_sender_with_a_smaller_window) {
     EXPECT_TRUE(large.has_output(path::network));
 }
 
-TEST(channel_session, refuses_more_than_the_window_that_it_has_named) {
+TEST(channel_session, refuses_data_beyond_its_advertised_window) {
     pair_of_sessions both;
     both.connect(path::network);
     frame_header frame;
@@ -405,7 +405,7 @@ TEST(channel_session, refuses_more_than_the_window_that_it_has_named) {
     EXPECT_EQ(both.b.on_frame(path::network, frame, 0), session::frame_action::malformed);
 }
 
-TEST(channel_session, wants_to_be_called_in_time_and_not_all_the_time) {
+TEST(channel_session, schedules_timely_wakeups_without_spinning) {
     pair_of_sessions both;
     both.connect(path::network);
     for (int i = 0; i < 1000; ++i) {

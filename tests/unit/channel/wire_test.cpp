@@ -42,7 +42,7 @@ TEST(channel_wire, refuses_a_hello_with_any_bit_changed) {
     }
 }
 
-TEST(channel_wire, refuses_a_hello_that_is_cut_short_or_goes_on) {
+TEST(channel_wire, refuses_a_truncated_or_overlong_hello) {
     auto bytes = encode_hello(some_hello());
     for (std::size_t size = 0; size < bytes.size(); ++size) {
         ASSERT_FALSE(decode_hello(std::span(bytes).first(size)).has_value()) << size;
@@ -79,7 +79,7 @@ TEST(channel_wire, refuses_a_header_with_any_bit_changed) {
     }
 }
 
-TEST(channel_wire, refuses_a_header_that_is_intact_and_makes_no_sense) {
+TEST(channel_wire, refuses_an_intact_header_with_invalid_fields) {
     frame_header header;
     header.kind = frame_kind::message;
     header.length_bytes = max_message_bytes + 1;
@@ -122,7 +122,7 @@ std::vector<std::vector<std::byte>> feed(frame_buffer& buffer, std::span<const s
     return found;
 }
 
-TEST(channel_frame_buffer, cuts_a_stream_into_frames_wherever_it_is_broken) {
+TEST(channel_frame_buffer, reassembles_frames_wherever_the_stream_is_split) {
     std::vector<std::byte> stream;
     std::vector<std::vector<std::byte>> sent;
     for (const std::size_t size : {std::size_t{0}, std::size_t{1}, std::size_t{70'000},
@@ -137,7 +137,7 @@ TEST(channel_frame_buffer, cuts_a_stream_into_frames_wherever_it_is_broken) {
     }
 }
 
-TEST(channel_frame_buffer, knows_that_a_message_has_begun) {
+TEST(channel_frame_buffer, detects_a_partly_received_message) {
     const auto bytes = frame_of(frame_kind::message, 0, std::vector<std::byte>(100));
     frame_buffer buffer;
     for (const std::byte& each : bytes) {
@@ -151,7 +151,7 @@ TEST(channel_frame_buffer, knows_that_a_message_has_begun) {
     EXPECT_FALSE(buffer.has_part_of_message());
 }
 
-TEST(channel_frame_buffer, ends_at_a_payload_that_is_damaged) {
+TEST(channel_frame_buffer, fails_on_a_damaged_payload) {
     auto bytes = frame_of(frame_kind::message, 0, std::vector<std::byte>(100));
     bytes.back() ^= std::byte{1};
     frame_buffer buffer;
@@ -160,7 +160,7 @@ TEST(channel_frame_buffer, ends_at_a_payload_that_is_damaged) {
     EXPECT_EQ(buffer.next().error(), errc::torn);
 }
 
-TEST(channel_frame_buffer, refuses_a_length_before_the_payload_comes) {
+TEST(channel_frame_buffer, refuses_a_bad_length_before_the_payload_arrives) {
     frame_header header;
     header.kind = frame_kind::message;
     header.length_bytes = 0xffffffff;

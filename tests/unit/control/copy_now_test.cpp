@@ -74,7 +74,7 @@ copy_request request_to(const std::string& path) {
     return request;
 }
 
-TEST(copy_now, asks_for_all_rings_and_does_not_wait_unless_told_to) {
+TEST(copy_now, requests_all_rings_and_does_not_wait_by_default) {
     stand_in daemon(R"({"ok":true,"copied":false,"took_ms":0.25})");
     const auto done = copy_now(request_to(stand_in::path()));
     EXPECT_FALSE(done.was_copied);
@@ -97,7 +97,7 @@ TEST(copy_now, asks_another_node_about_one_ring_and_waits) {
         json::parse(R"({"verb":"copy","wait":true,"timeout_ms":700,"ring":"dhb1","node":3})"));
 }
 
-TEST(copy_now, throws_what_the_daemon_says) {
+TEST(copy_now, throws_the_error_returned_by_the_daemon) {
     const stand_in daemon(R"({"ok":false,"error":"no ring dhb7","exit_code":2})");
     try {
         copy_now(request_to(stand_in::path()));
@@ -108,7 +108,7 @@ TEST(copy_now, throws_what_the_daemon_says) {
     }
 }
 
-TEST(copy_now, says_that_no_daemon_answers) {
+TEST(copy_now, reports_that_no_daemon_answers) {
     try {
         copy_now(request_to("/nowhere/diskhbd.sock"));
         FAIL() << "nothing was thrown";
@@ -118,7 +118,7 @@ TEST(copy_now, says_that_no_daemon_answers) {
     }
 }
 
-TEST(copy_now, takes_an_answer_that_says_less_for_not_copied) {
+TEST(copy_now, treats_an_incomplete_reply_as_not_copied) {
     const stand_in daemon(R"({"ok":true,"copied":"yes"})");
     EXPECT_FALSE(copy_now(request_to(stand_in::path())).was_copied);
 }

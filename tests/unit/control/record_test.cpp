@@ -56,7 +56,7 @@ TEST(record, is_written_in_the_order_of_its_members) {
     EXPECT_EQ(find_count(record.counts, "other"), std::nullopt);
 }
 
-TEST(record, keeps_what_another_version_lacks_or_writes_otherwise) {
+TEST(record, keeps_defaults_for_missing_or_mistyped_members) {
     const std::string before = as_json(whole()).dump();
     for (const char* const text :
          {"{}", R"({"newer":{"number":1}})",
@@ -88,7 +88,7 @@ struct outer {
 };
 BOOST_DESCRIBE_STRUCT(outer, (), (time_ns, first_ns, part, omitted))
 
-TEST(record, has_merged_members_and_a_text_beside_wide_numbers) {
+TEST(record, flattens_merged_members_and_adds_a_string_for_wide_numbers) {
     outer record;
     record.time_ns = {18446744073709551615U};
     EXPECT_EQ(as_json(record).dump(),
@@ -101,7 +101,7 @@ TEST(record, has_merged_members_and_a_text_beside_wide_numbers) {
               R"("first_ns":5,"first_ns_text":"5","node":7})");
 }
 
-TEST(json_schema, requires_what_is_always_written) {
+TEST(json_schema, requires_the_members_that_are_always_written) {
     const auto schema = schema_of<outer>();
     EXPECT_EQ(schema.at("required"),
               json({"time_ns", "time_ns_text", "first_ns", "first_ns_text"}));
@@ -114,7 +114,7 @@ TEST(json_schema, requires_what_is_always_written) {
               R"({"type":"object","additionalProperties":{"type":"integer","minimum":0}})");
 }
 
-TEST(record, is_read_from_objects_alone) {
+TEST(record, is_read_only_from_objects) {
     whole record;
     for (const char* const text : {"1", "null", "[]", "\"x\""}) {
         EXPECT_FALSE(read_json(json::parse(text), record)) << text;

@@ -44,7 +44,7 @@ void expect_read_whole(const std::string& name) {
     expect_kept(earlier, as_json(status), name);
 }
 
-TEST(earlier_reply, is_read_whole) {
+TEST(earlier_reply, is_parsed_completely) {
     expect_read_whole<ring_daemon_status>("diskhbd");
     expect_read_whole<ring_daemon_status>("diskhbd-sites");
     expect_read_whole<copy_daemon_status>("diskhb-copyd");

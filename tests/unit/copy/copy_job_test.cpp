@@ -102,7 +102,7 @@ std::string refusal(volume_file& source, const std::string& target) {
     return job.status().error;
 }
 
-TEST(copy_job, copies_ring_and_table_between_files) {
+TEST(copy_job, copies_log_and_table_between_files) {
     volume_file source;
     volume_file target;
     file_writer writer(source);
@@ -127,7 +127,7 @@ TEST(copy_job, copies_ring_and_table_between_files) {
     EXPECT_EQ(status.behind.count(), 0);
 }
 
-TEST(copy_job, copies_what_came_last_before_it_ends) {
+TEST(copy_job, copies_the_last_writes_before_it_stops) {
     volume_file source;
     volume_file target;
     file_writer writer(source);
@@ -142,7 +142,7 @@ TEST(copy_job, copies_what_came_last_before_it_ends) {
     EXPECT_EQ(table_of(target), table_of(source));
 }
 
-TEST(copy_job, settles_a_request) {
+TEST(copy_job, completes_a_request) {
     volume_file source;
     volume_file target;
     file_writer writer(source);
@@ -155,7 +155,7 @@ TEST(copy_job, settles_a_request) {
     EXPECT_EQ(table_of(target), table_of(source));
 }
 
-TEST(copy_job, waits_for_a_target_that_comes_later) {
+TEST(copy_job, waits_for_the_target_to_appear) {
     volume_file source;
     volume_file target;
     const std::string later = target.path() + "-later";
@@ -170,7 +170,7 @@ TEST(copy_job, waits_for_a_target_that_comes_later) {
     ::unlink(later.c_str());
 }
 
-TEST(copy_job, waits_until_nobody_else_writes_the_slot) {
+TEST(copy_job, waits_until_the_slot_has_no_other_writer) {
     volume_file source;
     volume_file target;
     file_writer writer(source);
@@ -218,13 +218,13 @@ TEST(copy_job, refuses_a_target_that_is_another_volume) {
     EXPECT_EQ(table_of(target), std::vector<std::byte>(4096));
 }
 
-TEST(copy_job, refuses_a_target_with_other_measures) {
+TEST(copy_job, refuses_a_target_with_a_different_geometry) {
     volume_file source;
     volume_file target(test::small_superblock("test", 2 << 20));
     EXPECT_THAT(refusal(source, target.path()), HasSubstr("a different geometry"));
 }
 
-TEST(copy_job, refuses_a_target_that_is_no_volume) {
+TEST(copy_job, refuses_a_target_that_is_not_a_volume) {
     volume_file source;
     volume_file target;
     target.write(0, std::vector<std::byte>(4096));

@@ -31,7 +31,7 @@ void settle(copy_bench& bench) {
     bench.check_target();
 }
 
-TEST(slot_copier, brings_ring_and_table_to_the_target) {
+TEST(slot_copier, copies_log_and_table_to_the_target) {
     copy_bench bench(1);
     bench.run_for(500 * ms);
     settle(bench);
@@ -109,14 +109,14 @@ void expect_few_writes_after(const replacement& by, bool flood, std::uint64_t pa
     EXPECT_LE(bench.to->writes - writes, pause_ns == 0 ? 64U : 0U) << by.name;
 }
 
-TEST(slot_copier, stops_writing_when_another_device_has_taken_the_targets_place) {
+TEST(slot_copier, stops_writing_when_another_device_replaces_the_target) {
     for (const auto& by : replacements()) {
         expect_few_writes_after(by, true, 0);
         expect_few_writes_after(by, false, 0);
     }
 }
 
-TEST(slot_copier, writes_nothing_to_a_target_that_was_replaced_while_it_stood_still) {
+TEST(slot_copier, writes_nothing_to_a_target_replaced_during_a_pause) {
     for (const auto& by : replacements()) {
         expect_few_writes_after(by, true, 2000 * ms);
         expect_few_writes_after(by, false, 2000 * ms);
@@ -125,7 +125,7 @@ TEST(slot_copier, writes_nothing_to_a_target_that_was_replaced_while_it_stood_st
 
 // The clock of a paused virtual machine stops. The permission to write then ends only when the
 // copier has written the permitted number of bytes.
-TEST(target_proof, ends_with_its_bytes_where_the_clock_stands_still) {
+TEST(target_proof, expires_by_byte_count_if_the_clock_stands_still) {
     target_proof proof({1000 * ms, 100});
     EXPECT_FALSE(proof.allows(1, 5));
     EXPECT_TRUE(proof.wants_read(5));
@@ -147,7 +147,7 @@ TEST(target_proof, ends_with_its_bytes_where_the_clock_stands_still) {
     EXPECT_FALSE(proof.allows(1, 2000 * ms));
 }
 
-TEST(slot_copier, writes_over_nothing_that_is_not_of_its_volume) {
+TEST(slot_copier, never_overwrites_foreign_data) {
     copy_bench bench(9);
     std::ranges::fill(bench.target.block(copy_bench::slot), std::byte{0x42});
     bench.run_for(500 * ms);
@@ -159,7 +159,7 @@ TEST(slot_copier, writes_over_nothing_that_is_not_of_its_volume) {
     EXPECT_EQ(bench.copier->state(), copier_state::copying);
 }
 
-TEST(slot_copier, begins_anew_after_it_was_killed) {
+TEST(slot_copier, starts_over_after_being_killed) {
     copy_bench bench(4);
     bench.run_for(200 * ms);
     bench.kill_copier(true);
@@ -172,7 +172,7 @@ TEST(slot_copier, begins_anew_after_it_was_killed) {
     expect_clean(bench);
 }
 
-TEST(slot_copier, follows_the_writer_into_its_next_life) {
+TEST(slot_copier, follows_the_writer_into_its_next_incarnation) {
     copy_bench bench(5);
     bench.run_for(100 * ms);
     bench.writer.is_stopped = true;
@@ -205,7 +205,7 @@ TEST(slot_copier, catches_up_with_a_writer_that_laps_it) {
     expect_clean(bench);
 }
 
-TEST(slot_copier, owes_its_rate_no_more_than_one_burst_after_many_acknowledgements) {
+TEST(slot_copier, limits_its_rate_debt_to_one_burst_after_many_acknowledgements) {
     copy_bench bench(7);
     bench.options.rate_bytes_per_s = 100'000;
     bench.start_copier();
@@ -227,7 +227,7 @@ TEST(slot_copier, owes_its_rate_no_more_than_one_burst_after_many_acknowledgemen
     expect_clean(bench);
 }
 
-TEST(slot_copier, writes_no_faster_than_it_may) {
+TEST(slot_copier, respects_its_rate_limit) {
     copy_bench bench(7);
     bench.options.rate_bytes_per_s = 1 << 20;
     bench.start_copier();
@@ -243,7 +243,7 @@ TEST(slot_copier, writes_no_faster_than_it_may) {
     expect_clean(bench);
 }
 
-TEST(slot_copier, writes_ring_pieces_side_by_side) {
+TEST(slot_copier, writes_log_chunks_in_parallel) {
     copy_bench bench(8);
     bench.options.writes_most = 16;
     bench.start_copier();
@@ -277,7 +277,7 @@ TEST(slot_copier, measures_its_lag_by_the_writers_clock) {
     EXPECT_EQ(bench.copier->behind_ns(bench.source.now_ns()), 0U);
 }
 
-TEST(slot_copier, settles_a_request_when_its_block_is_on_the_target) {
+TEST(slot_copier, completes_a_request_when_its_block_is_on_the_target) {
     copy_bench bench(10);
     bench.run_for(100 * ms);
     const auto ticket = bench.copier->request_copy(bench.source.now_ns());
@@ -338,7 +338,7 @@ TEST(slot_copier, writes_nothing_to_an_alias_while_the_writer_is_quiet) {
     EXPECT_EQ(bench.copier->state(), copier_state::proving);
 }
 
-TEST(slot_copier, goes_on_with_a_target_whose_block_is_torn_for_good) {
+TEST(slot_copier, continues_with_a_target_whose_block_stays_torn) {
     copy_bench bench(14);
     bench.run_for(100 * ms);
     bench.kill_copier(false);
@@ -352,7 +352,7 @@ TEST(slot_copier, goes_on_with_a_target_whose_block_is_torn_for_good) {
     expect_clean(bench);
 }
 
-TEST(slot_copier, takes_no_block_that_is_not_intact_or_not_of_its_slot) {
+TEST(slot_copier, rejects_damaged_or_misplaced_blocks) {
     copy_bench bench(15);
     bench.run_for(50 * ms);
     settle(bench);
@@ -378,7 +378,7 @@ TEST(slot_copier, takes_no_block_that_is_not_intact_or_not_of_its_slot) {
 }
 
 // Positions are compared by their signed distance, whose sign is wrong after too large a jump.
-TEST(slot_copier, takes_no_block_whose_numbers_jump_further_than_any_log_gets) {
+TEST(slot_copier, rejects_a_block_whose_numbers_jump_implausibly_far) {
     copy_bench bench(16);
     bench.run_for(50 * ms);
     settle(bench);

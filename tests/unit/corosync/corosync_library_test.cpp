@@ -25,12 +25,12 @@ using corosync::error_code;
 using corosync::to_error;
 using testing::HasSubstr;
 
-TEST(cs_error, ok_is_no_error) {
+TEST(cs_error, ok_is_not_an_error) {
     EXPECT_FALSE(to_error(CS_OK));
     EXPECT_EQ(to_error(CS_OK), error_code{});
 }
 
-TEST(cs_error, says_what_happened_with_corosyncs_name_for_it) {
+TEST(cs_error, message_includes_the_corosync_error_name) {
     const error_code error = to_error(CS_ERR_MESSAGE_ERROR);
     EXPECT_EQ(error.message(),
               "Corosync rejected the message: it belongs to an earlier membership "
@@ -38,7 +38,7 @@ TEST(cs_error, says_what_happened_with_corosyncs_name_for_it) {
     EXPECT_STREQ(error.category().name(), "corosync");
 }
 
-TEST(cs_error, has_a_sentence_for_every_value) {
+TEST(cs_error, has_a_message_for_every_value) {
     for (int value = 2; value <= 100; ++value) {
         const std::string text = corosync::cs_category().message(value);
         EXPECT_GT(text.size(), 20u) << value;
@@ -46,7 +46,7 @@ TEST(cs_error, has_a_sentence_for_every_value) {
     }
 }
 
-TEST(cs_error, is_of_a_category_of_its_own) {
+TEST(cs_error, has_its_own_category) {
     EXPECT_NE(to_error(CS_ERR_LIBRARY),
               error_code(static_cast<int>(CS_ERR_LIBRARY), boost::system::system_category()));
 }
@@ -90,7 +90,7 @@ TEST_F(dispatcher_test, dispatches_each_time_the_descriptor_is_readable) {
     EXPECT_EQ(lost_, 0);
 }
 
-TEST_F(dispatcher_test, tells_a_loss_once) {
+TEST_F(dispatcher_test, reports_a_lost_connection_once) {
     corosync::dispatcher dispatcher(context_);
     dispatcher.watch(
         descriptor_, [] { return to_error(CS_ERR_LIBRARY); },
@@ -114,7 +114,7 @@ TEST_F(dispatcher_test, leaves_the_descriptor_open) {
     drain();
 }
 
-TEST_F(dispatcher_test, may_be_gone_before_its_handlers_run) {
+TEST_F(dispatcher_test, may_be_destroyed_before_its_handlers_run) {
     auto dispatcher = std::make_unique<corosync::dispatcher>(context_);
     dispatcher->watch(
         descriptor_,
@@ -129,7 +129,7 @@ TEST_F(dispatcher_test, may_be_gone_before_its_handlers_run) {
     EXPECT_EQ(dispatched_, 0);
 }
 
-TEST_F(dispatcher_test, may_be_ended_by_what_it_calls) {
+TEST_F(dispatcher_test, may_be_destroyed_from_its_own_callback) {
     auto dispatcher = std::make_unique<corosync::dispatcher>(context_);
     dispatcher->watch(
         descriptor_,
@@ -167,7 +167,7 @@ class difference_test : public testing::Test {
     quorumd::device_options in_force_ = expected_;
 };
 
-TEST_F(difference_test, is_nothing_between_equal_settings) {
+TEST_F(difference_test, is_empty_for_equal_settings) {
     EXPECT_EQ(difference(in_force_, expected_), "");
 }
 
@@ -187,7 +187,7 @@ TEST_F(difference_test, names_the_key_and_both_values) {
     EXPECT_THAT(difference(in_force_, expected_), HasSubstr("model = net, but"));
 }
 
-TEST_F(difference_test, says_when_there_is_no_device_at_all) {
+TEST_F(difference_test, reports_a_missing_device) {
     in_force_ = {};
     EXPECT_EQ(difference(in_force_, expected_), "Corosync has no quorum device");
 }

@@ -44,7 +44,7 @@ TEST_F(children, report_their_exit_code_and_last_line_on_stderr) {
     EXPECT_EQ(ended->last_line, "to array");
 }
 
-TEST_F(children, report_a_line_that_has_no_end_and_nothing_unprintable) {
+TEST_F(children, report_an_unterminated_line_without_unprintable_bytes) {
     start("printf 'a\\033[1mb' >&2");
     run_to_end();
     ASSERT_TRUE(ended);
@@ -59,7 +59,7 @@ TEST_F(children, may_write_more_than_is_kept) {
     EXPECT_EQ(ended->last_line, std::string(child_process::line_bytes_max, 'x'));
 }
 
-TEST_F(children, see_the_environment_they_are_given_beside_ours) {
+TEST_F(children, see_the_given_environment_in_addition_to_ours) {
     ::setenv("DISKHB_TEST_REASON", "old", 1);
     start("echo \"$DISKHB_TEST_REASON $DISKHB_TEST_RING ${PATH:+path}\" >&2",
           {"DISKHB_TEST_REASON=flush", "DISKHB_TEST_RING=dhb0"});
@@ -69,7 +69,7 @@ TEST_F(children, see_the_environment_they_are_given_beside_ours) {
     EXPECT_EQ(ended->last_line, "flush dhb0 path");
 }
 
-TEST_F(children, are_killed_with_all_they_have_started) {
+TEST_F(children, are_killed_with_their_descendants) {
     const auto file = testing::TempDir() + "/diskhb-grandchild";
     ::unlink(file.c_str());
     auto child =
@@ -95,7 +95,7 @@ TEST_F(children, are_killed_with_all_they_have_started) {
     ::unlink(file.c_str());
 }
 
-TEST_F(children, do_not_hold_us_up_by_a_grandchild_with_their_stderr) {
+TEST_F(children, do_not_block_us_if_a_grandchild_keeps_stderr_open) {
     start("sleep 1000 & echo done >&2");
     const auto begun = std::chrono::steady_clock::now();
     run_to_end();
@@ -110,7 +110,7 @@ TEST_F(children, report_nothing_once_they_are_abandoned) {
     EXPECT_FALSE(ended);
 }
 
-TEST_F(children, are_not_scheduled_in_real_time_where_we_are) {
+TEST_F(children, do_not_inherit_real_time_scheduling) {
     const sched_param high{1};
     if (sched_setscheduler(0, SCHED_RR, &high) != 0) {
         GTEST_SKIP() << "this process may not be scheduled in real time";
@@ -123,7 +123,7 @@ TEST_F(children, are_not_scheduled_in_real_time_where_we_are) {
     EXPECT_EQ(ended->last_line, "policy 0");  // 0 is SCHED_OTHER
 }
 
-TEST_F(children, are_no_safer_from_the_oom_killer_than_others_where_we_are) {
+TEST_F(children, do_not_inherit_oom_killer_protection) {
     const auto write_own = [](int score) {
         std::ofstream("/proc/self/oom_score_adj") << score << std::flush;
     };
@@ -139,7 +139,7 @@ TEST_F(children, are_no_safer_from_the_oom_killer_than_others_where_we_are) {
     EXPECT_EQ(ended->last_line, "score 0");
 }
 
-TEST_F(children, say_why_they_could_not_be_started) {
+TEST_F(children, report_why_they_could_not_be_started) {
     auto child = std::make_shared<child_process>(loop);
     EXPECT_EQ(child->start({"/nonexistent/copy"}, {}, [](const outcome&) { FAIL(); }),
               "No such file or directory");

@@ -31,27 +31,27 @@ class service_account : public testing::Test {
     char path_[32] = "/tmp/diskhb-account-XXXXXX";
 };
 
-TEST_F(service_account, is_refused_what_is_only_for_root) {
+TEST_F(service_account, is_denied_access_to_a_root_only_volume) {
     EXPECT_THAT(why(0600, volume_access::read), HasSubstr("is not allowed to open it"));
     EXPECT_THAT(why(0660, volume_access::write), HasSubstr("change its group to nobody"));
 }
 
-TEST_F(service_account, needs_to_write_only_where_it_writes) {
+TEST_F(service_account, needs_write_permission_only_for_writing) {
     EXPECT_THAT(why(0644, volume_access::read), IsEmpty());
     EXPECT_THAT(why(0644, volume_access::write), HasSubstr("is not allowed to open it"));
     EXPECT_THAT(why(0666, volume_access::write), IsEmpty());
 }
 
-TEST_F(service_account, has_its_groups) {
+TEST_F(service_account, gets_access_through_its_groups) {
     ASSERT_EQ(chown(path_, 0, 65534), 0);  // nogroup, the group of user nobody
     EXPECT_THAT(why(0660, volume_access::write), IsEmpty());
 }
 
-TEST_F(service_account, is_no_matter_where_there_is_none) {
+TEST_F(service_account, is_not_checked_if_it_does_not_exist) {
     EXPECT_THAT(why(0600, volume_access::write, "no-such-account"), IsEmpty());
 }
 
-TEST_F(service_account, finds_out_by_itself_what_is_not_there) {
+TEST_F(service_account, is_not_checked_against_a_missing_path) {
     unlink(path_);
     EXPECT_THAT(why_closed_to_service(path_, volume_access::write, "nobody"), IsEmpty());
 }

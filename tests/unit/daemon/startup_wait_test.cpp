@@ -29,7 +29,7 @@ using time_point = startup_wait::time_point;
 
 constexpr time_point start{1000s};
 
-TEST(startup_wait, begins_at_once_and_reports_nothing_when_all_is_there) {
+TEST(startup_wait, starts_at_once_and_silently_when_everything_is_available) {
     startup_wait machine;
     const auto first = machine.step({}, start);
     EXPECT_TRUE(first.begin_attempt);
@@ -63,7 +63,7 @@ TEST(startup_wait, reports_ready_before_the_first_wait_and_tries_again_every_sec
     EXPECT_EQ(machine.waits_for(), "");
 }
 
-TEST(startup_wait, reports_ready_when_a_resolver_takes_its_time) {
+TEST(startup_wait, reports_ready_when_a_resolver_is_slow) {
     startup_wait machine;
     const auto first = machine.step({}, start);
     ASSERT_TRUE(first.wake);
@@ -75,7 +75,7 @@ TEST(startup_wait, reports_ready_when_a_resolver_takes_its_time) {
     EXPECT_NE(machine.waits_for(), "");
 }
 
-TEST(startup_wait, ends_with_what_cannot_pass_also_after_a_wait) {
+TEST(startup_wait, fails_on_a_permanent_error_even_after_waiting) {
     startup_wait machine;
     (void)machine.step({}, start);
     (void)machine.step(result{outcome::not_yet, "no such name"}, start);
@@ -125,7 +125,7 @@ class waiting_daemon : public testing::Test {
     spdlog::logger log_{"test", std::make_shared<spdlog::sinks::ostream_sink_st>(text_)};
 };
 
-TEST_F(waiting_daemon, answers_what_it_waits_for_and_goes_on_when_it_is_there) {
+TEST_F(waiting_daemon, reports_what_it_waits_for_and_continues_once_available) {
     std::atomic<int> attempts{0};
     std::string reply;
     std::string ready;
@@ -151,7 +151,7 @@ TEST_F(waiting_daemon, answers_what_it_waits_for_and_goes_on_when_it_is_there) {
     EXPECT_FALSE(std::filesystem::exists(control_path())) << "the socket is free for the daemon";
 }
 
-TEST_F(waiting_daemon, ends_with_the_error_of_what_cannot_pass) {
+TEST_F(waiting_daemon, exits_on_a_permanent_error) {
     try {
         (void)wait_for_config(
             options(), []() -> int { throw setup_error(exit_config, "no such key"); }, log_);
@@ -163,7 +163,7 @@ TEST_F(waiting_daemon, ends_with_the_error_of_what_cannot_pass) {
     EXPECT_EQ(notified(), "") << "systemd learns of the failure, not of a READY before it";
 }
 
-TEST_F(waiting_daemon, ends_at_once_when_it_is_told_to) {
+TEST_F(waiting_daemon, exits_at_once_on_request) {
     std::atomic<int> attempts{0};
     const auto config = wait_for_config(
         options(),

@@ -103,7 +103,7 @@ TEST_P(block_device_on, keeps_several_requests_in_flight_apart) {
     }
 }
 
-TEST_P(block_device_on, hands_out_completions_no_faster_than_they_are_asked_for) {
+TEST_P(block_device_on, returns_no_more_completions_than_requested) {
     aligned_buffer buffer(2 * page_bytes);
     queue_->submit({operation::read, 0, buffer.span().first(page_bytes), 1});
     queue_->submit({operation::read, 0, buffer.span().last(page_bytes), 2});
@@ -119,7 +119,7 @@ TEST_P(block_device_on, hands_out_completions_no_faster_than_they_are_asked_for)
     EXPECT_EQ(queue_->reap(first), 0U);
 }
 
-TEST_P(block_device_on, refuses_what_is_not_aligned) {
+TEST_P(block_device_on, refuses_unaligned_requests) {
     aligned_buffer buffer(2 * page_bytes);
     const std::size_t half = device_->block_bytes() / 2;
     EXPECT_EQ(run(operation::write, half, buffer.span().first(page_bytes)), EINVAL);
@@ -158,7 +158,7 @@ TEST_P(block_device_on, returns_at_once_when_it_was_woken_before_the_wait) {
     EXPECT_GE(clock::now() - again, 5ms);
 }
 
-TEST_P(block_device_on, loses_no_wake_of_another_thread) {
+TEST_P(block_device_on, loses_no_wakeup_from_another_thread) {
     constexpr int rounds = 2000;
     std::atomic<int> seen{0};
     std::atomic<int> sent{0};
@@ -180,7 +180,7 @@ TEST_P(block_device_on, loses_no_wake_of_another_thread) {
     EXPECT_LT(clock::now() - start, 20s);
 }
 
-TEST_P(block_device_on, returns_at_once_while_a_completion_is_there) {
+TEST_P(block_device_on, returns_at_once_while_a_completion_is_pending) {
     aligned_buffer buffer(page_bytes);
     queue_->submit({operation::read, 0, buffer.span(), 5});
     const auto start = clock::now();
@@ -191,13 +191,13 @@ TEST_P(block_device_on, returns_at_once_while_a_completion_is_there) {
     EXPECT_EQ(queue_->reap(done), 1U);
 }
 
-TEST_P(block_device_on, channel_outlives_its_device) {
+TEST_P(block_device_on, queue_outlives_its_device) {
     device_.reset();
     aligned_buffer buffer(page_bytes);
     EXPECT_EQ(run(operation::read, 0, buffer.span()), 0);
 }
 
-TEST_P(block_device_on, may_be_used_first_by_another_thread_than_its_maker) {
+TEST_P(block_device_on, may_be_first_used_by_a_thread_other_than_its_creator) {
     int error = -1;
     std::jthread([&] {
         aligned_buffer buffer(page_bytes);
@@ -243,7 +243,7 @@ INSTANTIATE_TEST_SUITE_P(, block_device_on,
                                          variant{"uring_on_disk", "/var/tmp", backend::uring}),
                          [](const auto& which) { return std::string(which.param.name); });
 
-TEST(path_source, tells_why_it_cannot_open) {
+TEST(path_source, reports_why_it_cannot_open) {
     EXPECT_EQ(path_source("/nonexistent", path_source::access::read_only).open().error().value(),
               ENOENT);
     EXPECT_EQ(path_source("/dev/null", path_source::access::read_only).open().error().value(),

@@ -29,7 +29,7 @@ TEST(io_error, names_the_cause_and_what_to_do) {
               make_error_code(errc::volume_changed).message());
 }
 
-TEST(io_error, tells_causes_apart) {
+TEST(io_error, distinguishes_causes) {
     EXPECT_EQ(cause_of(device(EBADE)), io_cause::reservation);
     EXPECT_EQ(cause_of(device(ENOSPC)), io_cause::no_space);
     EXPECT_EQ(cause_of(device(EROFS)), io_cause::read_only);
@@ -39,13 +39,13 @@ TEST(io_error, tells_causes_apart) {
     EXPECT_EQ(cause_of({}), io_cause::none);
 }
 
-TEST(io_error, takes_a_write_that_is_not_permitted_for_one_to_a_read_only_device) {
+TEST(io_error, treats_a_denied_write_as_a_read_only_device) {
     EXPECT_EQ(error_of_write(EPERM), EROFS);
     EXPECT_EQ(error_of_write(ENOSPC), ENOSPC);
 }
 
 // A real reservation conflict needs a SCSI target, so the test makes up the error code.
-TEST(io_error, is_named_to_the_administrator_by_every_program) {
+TEST(io_error, is_reported_to_the_administrator_by_every_program) {
     const std::string text = volume_error("/dev/x", device(EBADE)).what();
     EXPECT_TRUE(
         text.starts_with("/dev/x: SCSI reservation conflict (another host holds a SCSI "

@@ -71,7 +71,7 @@ TEST_P(volume_on, is_found_without_its_copy) {
     EXPECT_EQ(pair.copy.error(), errc::torn);
 }
 
-TEST_P(volume_on, is_not_found_without_either) {
+TEST_P(volume_on, is_not_found_without_either_superblock) {
     EXPECT_EQ(open_volume(source, "", 1s).error(), errc::empty_block);
     ASSERT_FALSE(write());
     damage(0);
@@ -80,7 +80,7 @@ TEST_P(volume_on, is_not_found_without_either) {
 }
 
 // Both superblocks are as a later version of diskhb would write them, with a correct checksum.
-TEST_P(volume_on, that_needs_an_unknown_feature_is_refused_by_the_number_of_its_bit) {
+TEST_P(volume_on, that_needs_an_unknown_feature_is_refused_with_the_bit_number) {
     content.incompatible_features = std::uint64_t{1} << 5;
     for (const std::uint64_t offset :
          {std::uint64_t{0}, content.geometry.superblock_copy_offset()}) {
@@ -145,7 +145,7 @@ TEST_P(volume_on, refuses_another_cluster_name) {
     EXPECT_EQ(open_volume(source, "east", 1s).error(), errc::wrong_cluster);
 }
 
-TEST_P(volume_on, clears_what_lay_there_before) {
+TEST_P(volume_on, clears_previous_contents) {
     std::ranges::fill(memory->bytes(), std::byte{0xee});
     ASSERT_FALSE(write());
     const auto& geometry = content.geometry;
@@ -160,7 +160,7 @@ TEST_P(volume_on, clears_what_lay_there_before) {
     EXPECT_TRUE(is_zero(geometry.superblock_copy_offset() - 64 * 1024, 64 * 1024));
 }
 
-TEST_P(volume_on, is_none_when_formatting_stops_half_way) {
+TEST_P(volume_on, is_invalid_after_an_interrupted_format) {
     ASSERT_FALSE(write());
     format_options options;
     int steps = 0;
@@ -174,7 +174,7 @@ TEST_P(volume_on, is_none_when_formatting_stops_half_way) {
     EXPECT_FALSE(read_superblocks(**source.open(), 1s).first);
 }
 
-TEST_P(volume_on, is_not_called_done_when_it_reads_back_otherwise) {
+TEST_P(volume_on, fails_to_format_if_the_read_back_differs) {
     std::ranges::fill(memory->bytes(), std::byte{0xee});
     port->set_rate(test::sim_fault::lost, 1);
     EXPECT_EQ(write(), errc::io_failed);
@@ -201,7 +201,7 @@ TEST_P(volume_on, reports_a_device_that_fails_or_hangs) {
     EXPECT_EQ(open_volume(source, "", 1s).error().value(), ENXIO);
 }
 
-TEST_P(volume_on, tells_its_progress_up_to_the_end) {
+TEST_P(volume_on, reports_progress_until_completion) {
     format_options options;
     options.fill_rings = true;
     std::uint64_t last = 0;
@@ -247,7 +247,7 @@ TEST(smallest_ring_bytes, grows_with_the_blocks) {
     EXPECT_EQ(smallest_ring_bytes(65536), 512U * 1024);
 }
 
-TEST(make_superblock, draws_a_version_4_uuid) {
+TEST(make_superblock, generates_a_version_4_uuid) {
     const auto text = format::to_string(make(4096, 4 * mib).volume_uuid);
     EXPECT_EQ(text[14], '4');
     EXPECT_NE(std::string("89ab").find(text[19]), std::string::npos);

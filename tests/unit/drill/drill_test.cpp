@@ -153,7 +153,7 @@ class drill_test : public testing::Test {
     std::optional<watch::steady_time> cut_since_;
 };
 
-TEST_F(drill_test, passes_when_the_ring_carries) {
+TEST_F(drill_test, passes_when_the_ring_carries_the_traffic) {
     begin({});
     run_until_done();
     const auto result = script_->result();
@@ -173,7 +173,7 @@ TEST_F(drill_test, passes_when_the_ring_carries) {
     EXPECT_EQ(cli::output_of(result, {}).nodes.size(), 3U);
 }
 
-TEST_F(drill_test, takes_the_network_of_every_node_and_gives_it_back) {
+TEST_F(drill_test, cuts_and_restores_the_network_of_every_node) {
     drill_plan plan;
     plan.for_all = true;
     begin(plan);
@@ -189,7 +189,7 @@ TEST_F(drill_test, takes_the_network_of_every_node_and_gives_it_back) {
     }
 }
 
-TEST_F(drill_test, every_node_gives_its_network_back_by_itself_when_nothing_comes) {
+TEST_F(drill_test, every_node_restores_its_own_network_when_no_message_arrives) {
     drill_plan plan;
     plan.for_all = true;
     begin(plan);
@@ -209,7 +209,7 @@ TEST_F(drill_test, every_node_gives_its_network_back_by_itself_when_nothing_come
     EXPECT_GE(script_->stage(), drill_stage::after);
 }
 
-TEST_F(drill_test, fails_and_gives_back_at_once_when_quorum_is_lost) {
+TEST_F(drill_test, fails_and_restores_the_network_at_once_when_quorum_is_lost) {
     begin({});
     run_to(drill_stage::during);
     run_a_step();
@@ -224,7 +224,7 @@ TEST_F(drill_test, fails_and_gives_back_at_once_when_quorum_is_lost) {
     EXPECT_THAT(result.failures, Contains(HasSubstr("quorum was lost")));
 }
 
-TEST_F(drill_test, a_node_that_is_left_alone_gives_its_network_back) {
+TEST_F(drill_test, an_isolated_node_restores_its_network) {
     drill_plan plan;
     plan.for_all = true;
     begin(plan);
@@ -248,7 +248,7 @@ TEST_F(drill_test, fails_when_the_cut_ends_early) {
     EXPECT_THAT(script_->result().failures, Contains(HasSubstr("came back during the cut")));
 }
 
-TEST_F(drill_test, sees_a_lost_message) {
+TEST_F(drill_test, detects_a_lost_message) {
     begin({});
     run_a_step();
     run_a_step();
@@ -300,7 +300,7 @@ TEST_F(drill_test, fails_when_the_ring_is_too_slow) {
     EXPECT_THAT(result.failures, Contains(HasSubstr("too slow on the ring")));
 }
 
-TEST_F(drill_test, an_interrupted_one_gives_the_network_back_first) {
+TEST_F(drill_test, an_interrupted_drill_restores_the_network_first) {
     begin({});
     run_to(drill_stage::during);
     run_a_step();
@@ -311,7 +311,7 @@ TEST_F(drill_test, an_interrupted_one_gives_the_network_back_first) {
     EXPECT_THAT(script_->result().failures, Contains("drill aborted: interrupted"));
 }
 
-TEST_F(drill_test, nobody_takes_part_in_one_that_asks_for_too_much) {
+TEST_F(drill_test, no_node_joins_a_drill_that_exceeds_the_limits) {
     begin({});
     deliver();
     drill_participant other(102, "n2");
@@ -339,7 +339,7 @@ TEST_F(drill_test, nobody_takes_part_in_one_that_asks_for_too_much) {
     EXPECT_FALSE(other.is_active());
 }
 
-TEST_F(drill_test, of_two_at_once_the_first_goes_on_alone) {
+TEST_F(drill_test, only_the_first_of_two_concurrent_drills_continues) {
     begin({});
     deliver();
     // Node 1 starts a drill in which another process on n2 takes part. `watching`, also on n2,
@@ -374,7 +374,7 @@ TEST_F(drill_test, of_two_at_once_the_first_goes_on_alone) {
     EXPECT_TRUE(watching.is_active());
 }
 
-TEST(cut_script, names_addresses_ports_and_the_time_in_the_kernel) {
+TEST(cut_script, contains_addresses_ports_and_the_kernel_timeout) {
     const auto script =
         cut_script({{"10.0.0.1", "10.0.0.2", 5405}, {"fd00::1", "fd00::2", 5405}}, 9s);
     EXPECT_THAT(script, HasSubstr("10.0.0.2 . 10.0.0.1 . 5405 timeout 9000ms"));
@@ -382,7 +382,7 @@ TEST(cut_script, names_addresses_ports_and_the_time_in_the_kernel) {
     EXPECT_THAT(script, HasSubstr("add table inet diskhb_drill\ndelete table inet diskhb_drill\n"));
 }
 
-TEST(network_paths, leave_out_rings_and_what_is_no_address) {
+TEST(network_paths, omit_rings_and_invalid_addresses) {
     corosync::link_report report;
     report.others.resize(1);
     auto& links = report.others[0].links;

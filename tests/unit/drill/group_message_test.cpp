@@ -48,7 +48,7 @@ std::vector<group_message> one_of_each() {
             some_report()};
 }
 
-TEST(group_message, comes_out_as_it_went_in) {
+TEST(group_message, survives_a_round_trip) {
     for (const auto& message : one_of_each()) {
         const auto bytes = encode(message);
         const auto decoded = decode(bytes);
@@ -68,7 +68,7 @@ TEST(group_message, comes_out_as_it_went_in) {
     EXPECT_EQ(report.senders[0].longest_gap_us, 1'400'000U);
 }
 
-TEST(group_message, is_none_when_it_is_cut_short_or_has_more) {
+TEST(group_message, is_rejected_if_truncated_or_overlong) {
     for (const auto& message : one_of_each()) {
         auto bytes = encode(message);
         for (std::size_t length = 0; length < bytes.size(); ++length) {
@@ -79,7 +79,7 @@ TEST(group_message, is_none_when_it_is_cut_short_or_has_more) {
     }
 }
 
-TEST(group_message, of_another_version_is_none) {
+TEST(group_message, of_another_version_is_rejected) {
     auto bytes = encode(view_request{1});
     bytes[0] ^= std::byte{1};
     EXPECT_FALSE(decode(bytes).has_value());
@@ -88,7 +88,7 @@ TEST(group_message, of_another_version_is_none) {
     EXPECT_FALSE(decode(bytes).has_value());
 }
 
-TEST(group_message, does_not_trust_counts_and_choices) {
+TEST(group_message, validates_counts_and_enum_values) {
     // In the encoded message, the number of participants comes after the fields magic, kind, drill,
     // rate, bytes, life and silence.
     auto bytes = encode(drill_begin{5, 100, 1024, 60'000, 2'000, {{1, 100}}});
@@ -101,7 +101,7 @@ TEST(group_message, does_not_trust_counts_and_choices) {
     EXPECT_FALSE(decode(bytes).has_value());
 }
 
-TEST(group_message, of_any_bytes_is_decoded_without_harm) {
+TEST(group_message, decodes_arbitrary_bytes_safely) {
     std::mt19937_64 random(20260101);
     const auto messages = one_of_each();
     for (int round = 0; round < 20'000; ++round) {
@@ -116,7 +116,7 @@ TEST(group_message, of_any_bytes_is_decoded_without_harm) {
     }
 }
 
-TEST(group_message, cuts_what_is_too_long) {
+TEST(group_message, truncates_overlong_fields) {
     view seen = some_view();
     seen.name = std::string(10'000, 'x');
     seen.members.assign(1000, 1);

@@ -31,7 +31,7 @@ class echo_deadline_test : public testing::Test {
     echo_deadline watch_{50 * ms};
 };
 
-TEST_F(echo_deadline_test, measures_from_the_write_to_the_block_that_says_read) {
+TEST_F(echo_deadline_test, measures_from_the_write_to_its_acknowledgement) {
     for (std::uint64_t number = 1; number <= 100; ++number) {
         write(number, number * 100);
         echo(number - 1, number * 100 + 5);  // the peer has not read this write yet
@@ -77,7 +77,7 @@ TEST_F(echo_deadline_test, is_late_until_an_answer_comes_in_time_again) {
     EXPECT_EQ(breaches(400), 3U);
 }
 
-TEST_F(echo_deadline_test, stays_late_while_a_part_is_outstanding) {
+TEST_F(echo_deadline_test, stays_late_while_an_overdue_write_is_outstanding) {
     write(1, 0);
     write(2, 5);
     watch_.step(begin + 60 * ms);
@@ -87,7 +87,7 @@ TEST_F(echo_deadline_test, stays_late_while_a_part_is_outstanding) {
     EXPECT_EQ(breaches(61), 2U);
 }
 
-TEST_F(echo_deadline_test, is_in_time_again_by_beats_alone_when_nothing_is_sent) {
+TEST_F(echo_deadline_test, recovers_through_beats_alone_when_idle) {
     write(1, 0);
     echo(1, 60);
     watch_.on_echo(1, begin + 20 * ms, begin + 100 * ms);
@@ -96,7 +96,7 @@ TEST_F(echo_deadline_test, is_in_time_again_by_beats_alone_when_nothing_is_sent)
     EXPECT_FALSE(is_late(140));
 }
 
-TEST_F(echo_deadline_test, asks_nothing_of_a_peer_that_is_away) {
+TEST_F(echo_deadline_test, sets_no_deadline_for_an_absent_peer) {
     write(1, 0);
     watch_.step(begin + 60 * ms);
     watch_.restart();
@@ -113,7 +113,7 @@ TEST_F(echo_deadline_test, follows_sequences_across_their_wrap) {
     EXPECT_FALSE(is_late(1000));
 }
 
-TEST_F(echo_deadline_test, keeps_to_its_memory_however_much_is_outstanding) {
+TEST_F(echo_deadline_test, uses_bounded_memory_however_much_is_outstanding) {
     for (std::uint64_t number = 1; number <= 5000; ++number) {
         write(number, number / 1000);
     }

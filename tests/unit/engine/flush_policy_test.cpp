@@ -23,7 +23,7 @@ TEST(flush_policy, writes_at_once_when_the_device_is_idle) {
     EXPECT_EQ(decide_flush(at_once, input(1), now_ns).reason, counter::wakes_idle_device);
 }
 
-TEST(flush_policy, writes_after_a_write_what_has_gathered_meanwhile) {
+TEST(flush_policy, flushes_frames_that_accumulated_during_a_write) {
     auto after = input(1);
     after.after_write = true;
     EXPECT_EQ(decide_flush(at_once, after, now_ns).reason, counter::wakes_write_done);
@@ -56,7 +56,7 @@ TEST(flush_policy, acknowledges_in_time_before_the_beat) {
     EXPECT_EQ(decide_flush(at_once, owing, now_ns + 20).reason, counter::wakes_acknowledge);
 }
 
-TEST(flush_policy, names_one_reason_when_several_hold) {
+TEST(flush_policy, reports_one_reason_when_several_apply) {
     auto all = input(2000, 0);
     all.acknowledge_by_ns = 0;
     all.last_write_ns = 0;

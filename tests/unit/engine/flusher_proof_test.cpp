@@ -24,7 +24,7 @@ class flusher_proof_test : public flusher_test {
     std::uint64_t flush_blocks_ = 0;
 };
 
-TEST_F(flusher_proof_test, reads_the_superblock_before_it_writes_what_nobody_has_looked_at) {
+TEST_F(flusher_proof_test, reads_the_superblock_before_writing_to_an_unverified_volume) {
     start();
     run(1000 * ms);
     const auto writes = more(counter::table_writes);
@@ -45,7 +45,7 @@ TEST_F(flusher_proof_test, reads_nothing_while_the_receiver_reads) {
     EXPECT_GE(more(counter::table_writes), 100U);
 }
 
-TEST_F(flusher_proof_test, writes_nothing_to_a_volume_that_was_formatted_again_while_it_was_idle) {
+TEST_F(flusher_proof_test, writes_nothing_to_a_volume_reformatted_while_it_was_idle) {
     start();
     run(50 * ms);
     format_again();
@@ -62,7 +62,7 @@ TEST_F(flusher_proof_test, writes_nothing_to_a_volume_that_was_formatted_again_w
     EXPECT_EQ(count(counter::write_errors), 0U);
 }
 
-TEST_F(flusher_proof_test, writes_no_more_than_two_flushes_to_it_however_much_is_to_be_sent) {
+TEST_F(flusher_proof_test, flushes_at_most_twice_to_a_reformatted_volume_under_load) {
     for (const std::uint64_t stands_still : {0U, 1U}) {
         make({true, 64 * 1024, 1 * ms, 100 * ms}, {}, {10 * ms, 2 * flush_blocks_});
         tally_ = {};
@@ -102,7 +102,7 @@ TEST_F(flusher_proof_test, writes_no_more_than_two_flushes_to_it_however_much_is
     }
 }
 
-TEST_F(flusher_proof_test, does_not_take_the_reads_of_another_device_for_a_proof) {
+TEST_F(flusher_proof_test, does_not_accept_reads_of_another_device_as_proof) {
     start();
     run(50 * ms);
     format_again();
@@ -114,7 +114,7 @@ TEST_F(flusher_proof_test, does_not_take_the_reads_of_another_device_for_a_proof
     EXPECT_EQ(tally_.foreign_blocks, 0U);
 }
 
-TEST_F(flusher_proof_test, writes_nothing_after_it_stood_still) {
+TEST_F(flusher_proof_test, writes_nothing_to_a_volume_reformatted_during_a_pause) {
     start();
     run(50 * ms);
     confirm();
@@ -126,7 +126,7 @@ TEST_F(flusher_proof_test, writes_nothing_after_it_stood_still) {
     EXPECT_EQ(tally_.foreign_blocks, 0U);
 }
 
-TEST_F(flusher_proof_test, says_what_the_device_said) {
+TEST_F(flusher_proof_test, reports_the_device_error) {
     start();
     for (const bool on_write : {true, false}) {
         confirm();

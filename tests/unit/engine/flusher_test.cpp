@@ -10,7 +10,7 @@ namespace {
 
 using testing::ElementsAre;
 
-TEST_F(flusher_test, writes_nothing_before_it_may) {
+TEST_F(flusher_test, writes_nothing_until_permitted) {
     submit(10);
     run(300 * ms);
     EXPECT_EQ(queue_->writes, 0U);
@@ -134,7 +134,7 @@ TEST_F(flusher_test, acknowledges_when_a_peer_waits) {
               (format::acknowledgement{5, 6, 7, 8}));
 }
 
-TEST_F(flusher_test, says_for_whom_it_writes_and_remembers_when_it_encoded) {
+TEST_F(flusher_test, reports_destinations_and_records_the_encoding_time) {
     start();
     EXPECT_TRUE(observer_.destinations.none());  // beats have no destination
     const std::uint64_t begun_ns = ring_.now_ns();
@@ -221,7 +221,7 @@ TEST_F(flusher_test, does_not_announce_a_batch_from_before_its_clock_stood_still
     EXPECT_EQ(count(counter::frames_written), 0U);
 }
 
-TEST_F(flusher_test, gives_its_block_a_clock_not_before_any_frame_in_it) {
+TEST_F(flusher_test, stamps_its_block_no_earlier_than_any_frame_in_it) {
     start();
     // The flusher's thread reads the clock. Then a client submits a frame, before the thread
     // continues.
@@ -234,7 +234,7 @@ TEST_F(flusher_test, gives_its_block_a_clock_not_before_any_frame_in_it) {
     EXPECT_GE(block->clock_ns, format::frame_reader(block->inline_frames).next()->submitted_ns);
 }
 
-TEST_F(flusher_test, gives_its_block_a_clock_not_before_a_beat_that_it_echoes) {
+TEST_F(flusher_test, stamps_its_block_no_earlier_than_a_beat_that_it_echoes) {
     start();
     // The flusher's thread reads the clock and is then delayed. Meanwhile a peer's beat arrives,
     // which the next block echoes. A reader concludes from the echo that the block was encoded
@@ -250,7 +250,7 @@ TEST_F(flusher_test, gives_its_block_a_clock_not_before_a_beat_that_it_echoes) {
     EXPECT_GE(block->clock_ns, taken_ns + 2000 * ms);
 }
 
-TEST_F(flusher_test, says_good_bye_after_the_write_that_is_in_flight) {
+TEST_F(flusher_test, writes_its_farewell_after_the_write_in_flight) {
     start();
     for (const std::size_t size : {10, 5000}) {
         submit(size);
@@ -269,7 +269,7 @@ TEST_F(flusher_test, says_good_bye_after_the_write_that_is_in_flight) {
     }
 }
 
-TEST_F(flusher_test, counts_the_frames_of_a_failed_write_and_goes_on_behind_them) {
+TEST_F(flusher_test, counts_the_frames_of_a_failed_write_and_continues_after_them) {
     start();
     submit(5000, 'a');
     run(5 * ms);
@@ -294,7 +294,7 @@ TEST_F(flusher_test, counts_the_frames_of_a_failed_write_and_goes_on_behind_them
     EXPECT_THAT(letters(block->inline_frames), ElementsAre('d'));
 }
 
-TEST_F(flusher_test, ends_a_life_at_once_and_begins_the_next_when_the_write_has_ended) {
+TEST_F(flusher_test, ends_an_incarnation_at_once_and_starts_the_next_after_the_write) {
     start();
     submit(5000);
     flusher_->step(ring_.now_ns());
@@ -317,7 +317,7 @@ TEST_F(flusher_test, ends_a_life_at_once_and_begins_the_next_when_the_write_has_
     EXPECT_THAT(letters(block->inline_frames), ElementsAre('q'));
 }
 
-TEST_F(flusher_test, writes_only_its_own_table_block_and_ring_however_often_it_laps) {
+TEST_F(flusher_test, writes_only_its_own_table_block_and_log_however_often_it_laps) {
     const auto geometry = ring_.content().geometry;
     const std::uint64_t last_lap = UINT64_MAX - geometry.log_bytes + 1;
     make({true, 64 * 1024, 1 * ms, 100 * ms}, {last_lap, UINT64_MAX - 100});

@@ -77,7 +77,7 @@ TEST_F(loop_test, ends_after_the_farewell_with_nothing_in_flight) {
 }
 
 // The device accesses the buffers until the I/O completes, so they must exist until then.
-TEST_F(loop_test, does_not_end_while_the_device_has_its_buffers) {
+TEST_F(loop_test, does_not_stop_while_the_device_holds_its_buffers) {
     run(1000 * ms);
     port_->set_hanging(true);
     run(200 * ms);  // now a read and the write of a beat hang
@@ -94,7 +94,7 @@ TEST_F(loop_test, does_not_end_while_the_device_has_its_buffers) {
     EXPECT_EQ(port_->misuses(), 0U);
 }
 
-TEST_F(loop_test, gives_up_a_volume_that_is_another_and_goes_on_when_its_own_is_back) {
+TEST_F(loop_test, abandons_a_foreign_volume_and_resumes_when_its_own_is_back) {
     run(1000 * ms);
     const std::uint64_t life = engine_->incarnation();
     auto other = ring_.content();
@@ -118,7 +118,7 @@ TEST_F(loop_test, gives_up_a_volume_that_is_another_and_goes_on_when_its_own_is_
     EXPECT_EQ(engine_->incarnation(), life);
 }
 
-TEST_F(loop_test, does_not_believe_the_copy_of_a_superblock_that_was_written_over) {
+TEST_F(loop_test, does_not_trust_the_copy_of_an_overwritten_superblock) {
     run(1000 * ms);
     const std::vector<std::byte> file_system(64 * 1024, std::byte{0x42});
     ring_.replace(file_system);  // the copy of the superblock remains intact
@@ -138,7 +138,7 @@ TEST_F(loop_test, uses_a_volume_with_unknown_compatible_features_and_counts_them
     EXPECT_EQ(count(counter::skipped_unknown_features), 2U);
 }
 
-TEST_F(loop_test, tells_what_the_device_said) {
+TEST_F(loop_test, reports_the_device_error) {
     run(1000 * ms);
     port_->set_rate(test::sim_fault::write_error, 1);
     run(300 * ms);

@@ -87,7 +87,7 @@ TEST_F(message_service_test, delivers_messages_of_every_size_whole_and_in_order)
     EXPECT_EQ(one_.counts.get(counter::message_frames_resent), 0U);
 }
 
-TEST_F(message_service_test, repeats_what_was_lost_and_delivers_it_once) {
+TEST_F(message_service_test, resends_lost_data_and_delivers_it_once) {
     one_.send("a");
     one_.send("b");
     one_.send("c");
@@ -97,7 +97,7 @@ TEST_F(message_service_test, repeats_what_was_lost_and_delivers_it_once) {
     EXPECT_EQ(one_.counts.get(counter::message_frames_resent), 2U);
 }
 
-TEST_F(message_service_test, shuts_the_window_until_the_peer_has_read) {
+TEST_F(message_service_test, closes_the_window_until_the_peer_has_read) {
     const std::string half(max_message_bytes, 'x');
     boost::system::error_code error;
     int accepted = 0;
@@ -113,7 +113,7 @@ TEST_F(message_service_test, shuts_the_window_until_the_peer_has_read) {
     EXPECT_FALSE(one_.send(half));
 }
 
-TEST_F(message_service_test, holds_back_while_the_receivers_client_takes_nothing) {
+TEST_F(message_service_test, applies_backpressure_while_the_receiving_client_does_not_read) {
     const std::string big(max_message_bytes, 'x');
     std::size_t accepted = 0;
     for (int round = 0; round < 60; ++round) {
@@ -129,7 +129,7 @@ TEST_F(message_service_test, holds_back_while_the_receivers_client_takes_nothing
     EXPECT_EQ(delivered, accepted);
 }
 
-TEST_F(message_service_test, takes_no_piece_of_a_former_life_of_either_side) {
+TEST_F(message_service_test, rejects_pieces_from_a_previous_incarnation_of_either_side) {
     one_.send("for the former receiver");
     two_.service.restart(201);
     carry();
@@ -153,7 +153,7 @@ TEST_F(message_service_test, accepts_nothing_before_both_sides_have_joined) {
     EXPECT_EQ(lonely.service.send(200, {}), errc::no_such_node);
 }
 
-TEST_F(message_service_test, survives_pieces_that_make_no_sense) {
+TEST_F(message_service_test, survives_malformed_pieces) {
     std::vector<std::byte> piece(100, std::byte{0xff});
     for (std::size_t size = 0; size <= piece.size(); ++size) {
         EXPECT_FALSE(two_.service.on_piece(0, std::span(piece).first(size)));

@@ -30,7 +30,7 @@ class message_window_test : public testing::Test {
     send_window window_;
 };
 
-TEST_F(message_window_test, releases_what_the_peer_has_taken) {
+TEST_F(message_window_test, releases_acknowledged_pieces) {
     write();
     const auto two = window_.on_acknowledgement(ack(12, 2));
     EXPECT_EQ(two.released, 2U);
@@ -41,7 +41,7 @@ TEST_F(message_window_test, releases_what_the_peer_has_taken) {
     EXPECT_EQ(window_.base(), window_.next());
 }
 
-TEST_F(message_window_test, finds_pieces_lost_when_their_frames_were_read_without_them) {
+TEST_F(message_window_test, detects_loss_when_frames_are_acknowledged_without_their_pieces) {
     write();
     EXPECT_FALSE(window_.on_acknowledgement(ack(12, 0)).lost);
     EXPECT_TRUE(window_.on_acknowledgement(ack(13, 0)).lost);
@@ -50,7 +50,7 @@ TEST_F(message_window_test, finds_pieces_lost_when_their_frames_were_read_withou
     EXPECT_FALSE(window_.on_acknowledgement(ack(99, 0)).lost);  // nothing is in flight
 }
 
-TEST_F(message_window_test, repeats_nothing_while_a_copy_waits_in_the_queue) {
+TEST_F(message_window_test, resends_nothing_while_a_copy_is_still_queued) {
     window_.on_written(10);
     EXPECT_FALSE(window_.on_acknowledgement(ack(50, 0)).lost);
     window_.on_left_queue();
@@ -63,7 +63,7 @@ TEST_F(message_window_test, repeats_nothing_while_a_copy_waits_in_the_queue) {
 }
 
 // The client may send further messages before the first one is acknowledged.
-TEST_F(message_window_test, finds_old_pieces_lost_while_new_ones_are_sent_all_the_time) {
+TEST_F(message_window_test, detects_lost_old_pieces_while_new_ones_keep_being_sent) {
     write();
     for (std::uint64_t piece = 1; piece <= 5; ++piece) {
         window_.add();
@@ -77,7 +77,7 @@ TEST_F(message_window_test, finds_old_pieces_lost_while_new_ones_are_sent_all_th
     EXPECT_EQ(window_.sent(), 0U);
 }
 
-TEST_F(message_window_test, asks_of_newer_pieces_what_came_of_them_when_the_older_ones_arrived) {
+TEST_F(message_window_test, checks_newer_pieces_for_loss_once_older_ones_are_acknowledged) {
     write();
     window_.add();
     window_.on_sent();
@@ -88,7 +88,7 @@ TEST_F(message_window_test, asks_of_newer_pieces_what_came_of_them_when_the_olde
     EXPECT_TRUE(window_.on_acknowledgement(ack(14, 3)).lost);
 }
 
-TEST_F(message_window_test, believes_no_acknowledgement_of_what_was_never_there) {
+TEST_F(message_window_test, ignores_acknowledgements_of_pieces_never_sent) {
     write();
     EXPECT_EQ(window_.on_acknowledgement(ack(13, 4)).released, 0U);
     EXPECT_EQ(window_.on_acknowledgement(ack(13, UINT64_MAX)).released, 0U);
@@ -97,7 +97,7 @@ TEST_F(message_window_test, believes_no_acknowledgement_of_what_was_never_there)
     EXPECT_EQ(window_.on_acknowledgement(ack(13, 1)).released, 0U);
 }
 
-TEST_F(message_window_test, takes_back_what_arrived_after_it_had_gone_back) {
+TEST_F(message_window_test, does_not_resend_pieces_acknowledged_after_a_rewind) {
     write();
     window_.go_back();
     EXPECT_EQ(window_.on_acknowledgement(ack(13, 2)).released, 2U);

@@ -99,7 +99,7 @@ TEST_P(no_allocation, happens_while_data_flows) {
     EXPECT_EQ(two_.statistics()[counter::messages_delivered], 30U);
 }
 
-TEST_P(no_allocation, is_seen_when_it_happens) {
+TEST_P(no_allocation, check_detects_an_allocation) {
     test::begin_counting();
     const auto made = std::make_unique<std::vector<int>>(10);
     EXPECT_EQ(test::end_counting(), 2U);

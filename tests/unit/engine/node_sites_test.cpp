@@ -113,7 +113,7 @@ TEST_P(node_sites_test, carry_datagrams_messages_and_echoes_within_and_between_s
     EXPECT_GT(three.statistics().peers.at(0).lag_p50.count(), 0);
 }
 
-TEST_P(node_sites_test, refuse_a_copy_of_their_own_send_volume) {
+TEST_P(node_sites_test, refuse_a_replica_of_their_own_send_volume) {
     const test::volume_file copy(superblock_of(1));
     node one(a_.path(), options(1, {2, 3}, {{copy.path(), {3}}}));
     one.start();
@@ -126,7 +126,7 @@ TEST_P(node_sites_test, refuse_a_copy_of_their_own_send_volume) {
     EXPECT_EQ(one.statistics().peers.at(1).state, peer_state::unknown);
 }
 
-TEST_P(node_sites_test, refuse_a_copy_of_other_measures_or_of_another_cluster) {
+TEST_P(node_sites_test, refuse_a_replica_with_a_different_geometry_or_cluster) {
     for (const auto& content :
          {superblock_of(2, "test", 512 * 1024), superblock_of(2, "another")}) {
         const test::volume_file copy(content);
@@ -138,7 +138,7 @@ TEST_P(node_sites_test, refuse_a_copy_of_other_measures_or_of_another_cluster) {
     }
 }
 
-TEST_P(node_sites_test, go_on_without_a_copy_and_take_it_when_it_comes) {
+TEST_P(node_sites_test, run_without_a_replica_and_use_it_when_it_appears) {
     const std::string path = b_.path() + "-link";
     node one(a_.path(), options(1, {2, 3}, {{path, {3}}}));
     node two(a_.path(), options(2, {1}, {}));
@@ -158,7 +158,7 @@ TEST_P(node_sites_test, go_on_without_a_copy_and_take_it_when_it_comes) {
     ::unlink(path.c_str());
 }
 
-TEST_P(node_sites_test, refuse_receive_volumes_that_make_no_sense) {
+TEST_P(node_sites_test, refuse_invalid_receive_volumes) {
     const auto refused = [&](std::vector<receive_volume> from) {
         EXPECT_THROW(node(a_.path(), options(1, {2, 3}, std::move(from))), setup_error);
     };

@@ -65,7 +65,7 @@ TEST_P(node_test, carries_datagrams_of_every_size_in_order) {
               0U + 1 + 256 + 1500 + 4000 + 9000 + 40000 + 65536);
 }
 
-TEST_P(node_test, delivers_daemon_messages_apart_from_datagrams) {
+TEST_P(node_test, delivers_daemon_messages_separately_from_datagrams) {
     std::promise<std::string> arrived;
     auto listening = options(2, {1});
     listening.on_daemon_message = [&](std::uint32_t from, daemon_topic topic,
@@ -93,7 +93,7 @@ TEST_P(node_test, delivers_daemon_messages_apart_from_datagrams) {
 }
 
 // Node 3 is added and removed while node 1 sends to node 2.
-TEST_P(node_test, takes_other_peers_while_it_runs_and_loses_nothing) {
+TEST_P(node_test, changes_peers_at_run_time_without_loss) {
     node one(volume_.path(), options(1, {2}));
     std::atomic<std::uint64_t> got{0};
     auto counting = options(2, {1});
@@ -232,7 +232,7 @@ TEST_P(node_test, counts_every_frame_that_it_refuses) {
     EXPECT_EQ(one.submit(2, packet_type::cluster, big), errc::closed);
 }
 
-TEST_P(node_test, keeps_out_of_a_slot_in_use_until_its_daemon_says_good_bye) {
+TEST_P(node_test, stays_out_of_a_used_slot_until_its_daemon_writes_a_farewell) {
     node first(volume_.path(), options(1, {2}));
     first.start();
     // The first node must have taken the slot before the second one starts, because otherwise both

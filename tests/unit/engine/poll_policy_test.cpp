@@ -33,7 +33,7 @@ TEST(poll_policy, backs_off_to_the_idle_interval_and_stays_there) {
     EXPECT_TRUE(poll.is_idle());
 }
 
-TEST(poll_policy, counts_idle_intervals_from_issue_to_issue_whatever_a_read_takes) {
+TEST(poll_policy, measures_idle_intervals_between_issues_regardless_of_read_latency) {
     poll_policy poll(settings);
     std::uint64_t at = 5000 * us;
     for (int round = 0; round < 12; ++round) {

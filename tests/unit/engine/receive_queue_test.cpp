@@ -25,7 +25,7 @@ std::string take(receive_queue& queue, std::uint32_t from) {
     return into;
 }
 
-TEST(receive_queue, gives_out_what_came_in_order_with_its_sender) {
+TEST(receive_queue, returns_entries_in_order_with_their_sender) {
     receive_queue queue(1000);
     EXPECT_TRUE(queue.put(3, bytes("first")));
     EXPECT_TRUE(queue.put(4, {}));
@@ -47,7 +47,7 @@ TEST(receive_queue, refuses_when_full_and_goes_on_after_a_take) {
     EXPECT_FALSE(queue.put(1, bytes("0123456789")));
 }
 
-TEST(receive_queue, survives_many_times_round) {
+TEST(receive_queue, survives_many_wraparounds) {
     receive_queue queue(77);
     for (int round = 0; round < 1000; ++round) {
         const std::string text(static_cast<std::size_t>(round % 30), 'x');
@@ -58,7 +58,7 @@ TEST(receive_queue, survives_many_times_round) {
     }
 }
 
-TEST(receive_queue, keeps_what_is_too_long_for_the_callers_buffer) {
+TEST(receive_queue, keeps_an_entry_too_long_for_the_callers_buffer) {
     receive_queue queue(100);
     queue.put(1, bytes("0123456789"));
     std::array<std::byte, 5> small{};
@@ -72,7 +72,7 @@ TEST(receive_queue, waits_no_longer_than_asked) {
     EXPECT_EQ(queue.take(small, 1ms).error(), errc::timed_out);
 }
 
-TEST(receive_queue, wakes_who_waits_when_something_comes) {
+TEST(receive_queue, wakes_a_waiter_when_data_arrives) {
     receive_queue queue(100);
     std::string got;
     std::thread taker([&] {
@@ -85,7 +85,7 @@ TEST(receive_queue, wakes_who_waits_when_something_comes) {
     EXPECT_EQ(got, "hello");
 }
 
-TEST(receive_queue, lets_go_of_who_waits_when_it_is_closed) {
+TEST(receive_queue, releases_waiters_when_closed) {
     receive_queue queue(100);
     boost::system::error_code error;
     std::thread taker([&] {
@@ -98,7 +98,7 @@ TEST(receive_queue, lets_go_of_who_waits_when_it_is_closed) {
     EXPECT_FALSE(queue.put(1, bytes("late")));
 }
 
-TEST(receive_queue, gives_out_what_was_there_before_it_was_closed) {
+TEST(receive_queue, returns_entries_queued_before_it_was_closed) {
     receive_queue queue(100);
     queue.put(1, bytes("early"));
     queue.close();
@@ -106,7 +106,7 @@ TEST(receive_queue, gives_out_what_was_there_before_it_was_closed) {
     EXPECT_EQ(take(queue, 1), make_error_code(errc::closed).message());
 }
 
-TEST(receive_queue, without_memory_refuses_everything) {
+TEST(receive_queue, refuses_everything_with_zero_capacity) {
     receive_queue queue(0);
     EXPECT_FALSE(queue.put(1, {}));
     EXPECT_EQ(take(queue, 1), make_error_code(errc::closed).message());

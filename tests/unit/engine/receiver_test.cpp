@@ -95,7 +95,7 @@ class receiver_test : public testing::Test {
     std::unique_ptr<receiver> receiver_;
 };
 
-TEST_F(receiver_test, hands_out_frames_of_all_peers_from_ring_and_table) {
+TEST_F(receiver_test, delivers_frames_of_all_peers_from_log_and_table) {
     meet();
     two_.clock_ns = three_.clock_ns = ring_.now_ns();
     two_.write_batch({"a", "b"});
@@ -139,7 +139,7 @@ TEST_F(receiver_test, polls_hot_after_frames_and_after_we_have_sent) {
     EXPECT_GE(count(counter::table_reads) - idle_reads, 8U);
 }
 
-TEST_F(receiver_test, writes_down_what_it_has_read_for_the_next_table_block) {
+TEST_F(receiver_test, records_acknowledgements_for_the_next_table_block) {
     meet();
     publish(two_, {"a", "b"});
     run(20 * ms);
@@ -150,7 +150,7 @@ TEST_F(receiver_test, writes_down_what_it_has_read_for_the_next_table_block) {
     EXPECT_EQ(acks[0], format::acknowledgement{});
 }
 
-TEST_F(receiver_test, knows_which_peers_live) {
+TEST_F(receiver_test, tracks_which_peers_are_alive) {
     EXPECT_EQ(status(0).state, peer_state::unknown);
     meet();
     EXPECT_EQ(status(0).state, peer_state::alive);
@@ -200,7 +200,7 @@ TEST_F(receiver_test, allows_writes_while_its_reads_show_our_superblock) {
     EXPECT_FALSE(proof_.allows(place, 41, ring_.now_ns()));
 }
 
-TEST_F(receiver_test, gives_up_a_device_that_shows_something_else) {
+TEST_F(receiver_test, abandons_a_device_with_foreign_contents) {
     meet();
     const std::vector<std::byte> other(1 << 20, std::byte{0x77});
     for (const bool is_formatted : {true, false}) {
@@ -245,7 +245,7 @@ TEST_F(receiver_test, waits_for_a_hanging_read_when_it_stops_and_reads_no_more) 
     EXPECT_EQ(port_->misuses(), 0U);
 }
 
-TEST_F(receiver_test, says_unseen_while_a_read_hangs_and_while_the_volume_is_away) {
+TEST_F(receiver_test, reports_unseen_while_a_read_hangs_or_the_volume_is_unavailable) {
     meet();
     port_->set_hanging(true);
     run(500 * ms);
@@ -273,7 +273,7 @@ TEST_F(receiver_test, says_unseen_while_a_read_hangs_and_while_the_volume_is_awa
     EXPECT_EQ(status(0).state, peer_state::alive);
 }
 
-TEST_F(receiver_test, takes_a_read_that_fails_for_no_latency_of_the_volume) {
+TEST_F(receiver_test, excludes_failed_reads_from_the_volume_latency) {
     meet();
     port_->set_latency({5 * ms, 5 * ms});
     port_->set_rate(test::sim_fault::read_error, 1);
@@ -313,8 +313,7 @@ TEST_F(receiver_test, delivers_nothing_that_came_while_we_were_frozen_longer_tha
 
 // Node 2 died while our clock was stopped, like that of a paused virtual machine. Its last block
 // looks young by our clock and by its own. The block of node 3 in the same read shows the pause.
-TEST_F(receiver_test,
-       delivers_nothing_of_a_read_of_which_one_block_shows_that_our_clock_stood_still) {
+TEST_F(receiver_test, discards_a_whole_read_if_one_block_reveals_our_clock_standstill) {
     meet();
     publish(two_, {"a minute old"});
     three_.clock_ns = ring_.now_ns() + 60'000 * ms;
@@ -336,7 +335,7 @@ TEST_F(receiver_test,
     EXPECT_THAT(observer_.texts, ElementsAre("3:new", "3:new"));
 }
 
-TEST_F(receiver_test, heeds_what_another_area_has_found_of_our_clock) {
+TEST_F(receiver_test, honours_a_clock_standstill_detected_on_another_volume) {
     meet();
     publish(two_, {"old"});
     watch_.on_testimony(5, ring_.now_ns() + ms);
@@ -363,7 +362,7 @@ TEST_F(receiver_test, finds_its_slot_free_or_taken) {
     EXPECT_EQ(receiver_->slot(), slot_state::free);
 }
 
-TEST_F(receiver_test, watches_the_slot_anew_when_the_volume_was_away_meanwhile) {
+TEST_F(receiver_test, restarts_the_slot_watch_after_a_volume_outage) {
     test::peer_log other(ring_.content(), 0, 666);
     publish(other);
     run(500 * ms);
@@ -410,7 +409,7 @@ class copy_receiver_test : public receiver_test {
     log::beat_log beats_;
 };
 
-TEST_F(copy_receiver_test, looks_at_no_slot_but_the_peers) {
+TEST_F(copy_receiver_test, examines_only_the_slots_of_its_peers) {
     run(100 * ms);
     const auto reads = count(counter::table_reads);
     const auto bytes = count(counter::bytes_read);
@@ -425,7 +424,7 @@ TEST_F(copy_receiver_test, looks_at_no_slot_but_the_peers) {
     EXPECT_EQ(receiver_->slot(), slot_state::watching);
 }
 
-TEST_F(copy_receiver_test, asks_to_acknowledge_frames_at_once_and_nothing_else) {
+TEST_F(copy_receiver_test, requests_immediate_acknowledgement_only_for_frames) {
     meet();
     EXPECT_FALSE(board_.wanted_by_ns());
     publish(two_, {"a"});
@@ -440,7 +439,7 @@ TEST_F(copy_receiver_test, asks_to_acknowledge_frames_at_once_and_nothing_else) 
     EXPECT_FALSE(board_.wanted_by_ns());
 }
 
-TEST_F(copy_receiver_test, says_who_hears_us_and_for_how_long_it_takes) {
+TEST_F(copy_receiver_test, reports_which_peers_hear_us_and_their_lag) {
     meet();
     EXPECT_TRUE(status(0).hears_us);
     EXPECT_EQ(status(0).state, peer_state::alive);

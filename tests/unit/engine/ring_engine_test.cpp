@@ -52,7 +52,7 @@ class ring_engine_test : public test::engine_fixture {
     std::unique_ptr<ring_engine> engine_;
 };
 
-TEST_F(ring_engine_test, a_new_life_acknowledges_nothing_that_an_earlier_one_has_read) {
+TEST_F(ring_engine_test, a_new_incarnation_does_not_acknowledge_reads_of_a_previous_one) {
     ASSERT_EQ(watch(), ring_engine::slot_change::joined);
     // The receiver that reads the replica has read messages from node 3. That receiver no longer
     // runs, as if the replica hung.
@@ -111,7 +111,7 @@ TEST_F(restored_engine_test, ends_its_incarnation_if_a_peer_follows_a_later_one)
     EXPECT_EQ(acknowledge(ours_ + 1000, 1), ring_engine::slot_change::restored);
 }
 
-TEST_F(ring_engine_test, takes_a_write_that_fails_for_no_latency_of_the_volume) {
+TEST_F(ring_engine_test, excludes_failed_writes_from_the_volume_latency) {
     ASSERT_EQ(watch(), ring_engine::slot_change::joined);
     const auto writes = ring_.open(port_, own_slot, flusher::queue_depth);
     auto& own = engine_->flusher();

@@ -48,7 +48,7 @@ class send_queue_test : public testing::Test {
     int expired_ = 0;
 };
 
-TEST_F(send_queue_test, gives_frames_out_in_order_control_before_cluster_before_bulk) {
+TEST_F(send_queue_test, drains_in_order_control_before_cluster_before_bulk) {
     submit("bulk 1", packet_type::bulk);
     submit("cluster 1");
     submit("control 1", packet_type::control);
@@ -58,7 +58,7 @@ TEST_F(send_queue_test, gives_frames_out_in_order_control_before_cluster_before_
     EXPECT_EQ(queue_.filled().bytes, 0U);
 }
 
-TEST_F(send_queue_test, gives_routed_frames_out_last_and_no_more_than_their_share_at_once) {
+TEST_F(send_queue_test, drains_routed_frames_last_and_only_up_to_their_share) {
     for (int number = 1; number <= 4; ++number) {
         submit("route " + std::to_string(number), packet_type::routed);
     }
@@ -69,14 +69,14 @@ TEST_F(send_queue_test, gives_routed_frames_out_last_and_no_more_than_their_shar
     EXPECT_EQ(queue_.filled().bytes, 0U);
 }
 
-TEST_F(send_queue_test, refuses_routed_frames_beyond_their_queue_and_no_others) {
+TEST_F(send_queue_test, refuses_only_routed_frames_when_their_queue_is_full) {
     const std::string half(capacity / 4, 'r');
     EXPECT_FALSE(submit(half, packet_type::routed));
     EXPECT_TRUE(submit(half, packet_type::routed));
     EXPECT_FALSE(submit(half, packet_type::bulk));
 }
 
-TEST_F(send_queue_test, takes_no_routed_frames_unless_asked_to) {
+TEST_F(send_queue_test, accepts_no_routed_frames_unless_enabled) {
     send_queue plain(capacity, 1);
     EXPECT_EQ(plain.submit(packet_type::routed, {1, format::frame_kind::datagram, 1, {}}),
               errc::full);
@@ -93,7 +93,7 @@ TEST_F(send_queue_test, fills_one_buffer_while_the_other_is_drained) {
     EXPECT_THAT(drain(), ElementsAre("b", "c"));
 }
 
-TEST_F(send_queue_test, refuses_what_exceeds_a_buffer_and_takes_it_once_drained) {
+TEST_F(send_queue_test, refuses_frames_when_full_and_accepts_them_once_drained) {
     std::size_t taken = 0;
     while (!submit("12345678")) {
         ++taken;
@@ -108,7 +108,7 @@ TEST_F(send_queue_test, refuses_what_exceeds_a_buffer_and_takes_it_once_drained)
     EXPECT_EQ(drain().size(), taken + 1);
 }
 
-TEST_F(send_queue_test, drops_what_is_too_old) {
+TEST_F(send_queue_test, drops_expired_frames) {
     submit("old", packet_type::cluster, 10);
     submit("new", packet_type::cluster, 20);
     EXPECT_THAT(drain(1 << 20, 20), ElementsAre("new"));
@@ -143,7 +143,7 @@ TEST_F(send_queue_test, wakes_the_flusher_once_at_the_fill_point) {
     EXPECT_EQ(waker_->wakes, 1);
 }
 
-TEST_F(send_queue_test, wakes_nobody_who_did_not_ask) {
+TEST_F(send_queue_test, does_not_wake_the_flusher_unless_requested) {
     queue_.arm(wake_when::any_frame, waker_);
     queue_.arm(wake_when::never, nullptr);
     submit("a");
@@ -151,7 +151,7 @@ TEST_F(send_queue_test, wakes_nobody_who_did_not_ask) {
     EXPECT_EQ(waker_.use_count(), 1);
 }
 
-TEST_F(send_queue_test, leaves_what_does_not_fit_and_all_behind_it) {
+TEST_F(send_queue_test, stops_draining_at_the_first_frame_that_does_not_fit) {
     submit(std::string(500, 'x'));
     submit("small", packet_type::bulk);
     EXPECT_THAT(drain(100), IsEmpty());

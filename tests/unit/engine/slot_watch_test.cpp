@@ -11,7 +11,7 @@ using format::block_stamp;
 constexpr std::uint64_t watch_ns = 1000;
 constexpr std::uint64_t ours = 77;
 
-TEST(slot_watch, joins_at_once_where_nobody_is) {
+TEST(slot_watch, joins_an_unused_slot_at_once) {
     slot_watch watch(watch_ns);
     EXPECT_EQ(watch.before_join({}, true, 1), slot_state::free);
 }
@@ -23,7 +23,7 @@ TEST(slot_watch, waits_while_a_block_may_still_be_alive) {
     EXPECT_EQ(watch.before_join({5, 9}, false, 1001), slot_state::free);
 }
 
-TEST(slot_watch, is_taken_when_the_block_changes_and_free_when_that_ends) {
+TEST(slot_watch, is_taken_while_the_block_changes_and_free_afterwards) {
     slot_watch watch(watch_ns);
     watch.before_join({5, 9}, false, 1);
     EXPECT_EQ(watch.before_join({5, 10}, false, 500), slot_state::taken);
@@ -31,7 +31,7 @@ TEST(slot_watch, is_taken_when_the_block_changes_and_free_when_that_ends) {
     EXPECT_EQ(watch.before_join({5, 10}, false, 1500), slot_state::free);
 }
 
-TEST(slot_watch, joins_when_the_other_says_good_bye) {
+TEST(slot_watch, joins_after_the_farewell_of_the_other_daemon) {
     slot_watch watch(watch_ns);
     watch.before_join({5, 9}, false, 1);
     EXPECT_EQ(watch.before_join({5, 10}, false, 500), slot_state::taken);
@@ -57,7 +57,7 @@ TEST(slot_watch, is_stolen_when_another_incarnation_advances) {
     EXPECT_EQ(watch.after_join({6, 2}, ours), slot_state::taken);
 }
 
-TEST(slot_watch, is_not_stolen_by_an_old_copy_put_back) {
+TEST(slot_watch, is_not_stolen_by_a_restored_old_block) {
     slot_watch watch(watch_ns);
     watch.before_join({5, 9}, true, 1);
     watch.after_join({ours, 1}, ours);
@@ -67,7 +67,7 @@ TEST(slot_watch, is_not_stolen_by_an_old_copy_put_back) {
     EXPECT_EQ(watch.after_join({}, ours), slot_state::free);
 }
 
-TEST(slot_watch, takes_its_own_last_block_for_no_other_daemon) {
+TEST(slot_watch, does_not_mistake_its_own_last_block_for_another_daemon) {
     slot_watch watch(watch_ns);
     watch.before_join({}, true, 1);
     watch.after_join({ours, 8}, ours);
@@ -78,7 +78,7 @@ TEST(slot_watch, takes_its_own_last_block_for_no_other_daemon) {
     EXPECT_EQ(watch.before_join({6, 1}, false, 1030), slot_state::taken);
 }
 
-TEST(slot_watch, starts_anew_after_a_reset) {
+TEST(slot_watch, starts_over_after_a_reset) {
     slot_watch watch(watch_ns);
     watch.before_join({5, 9}, false, 1);
     watch.before_join({5, 10}, false, 2);

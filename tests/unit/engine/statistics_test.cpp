@@ -22,7 +22,7 @@ TEST(statistics, name_and_explain_every_counter) {
     EXPECT_STREQ(counter_name(static_cast<counter>(counter_count)), "unknown");
 }
 
-TEST(statistics, count_every_way_in_which_a_block_is_rejected) {
+TEST(statistics, count_every_reason_for_rejecting_a_block) {
     const auto first = static_cast<std::size_t>(counter::rejected_empty_block);
     for (int value = static_cast<int>(errc::empty_block); value <= static_cast<int>(errc::lapped);
          ++value) {

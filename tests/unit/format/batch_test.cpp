@@ -34,7 +34,7 @@ bytes padding(const batch_identity& who, std::uint64_t next_sequence = 503) {
     return buffer;
 }
 
-TEST(batch, comes_back_as_it_was_sealed) {
+TEST(batch, survives_a_round_trip) {
     for (const std::size_t size : {0U, 1U, 3952U, 3953U, 16000U, max_payload_bytes}) {
         const bytes content = samples::frames({size});
         const bytes sealed = samples::batch(volume, identity(), content, 1234);
@@ -88,7 +88,7 @@ TEST(batch, rejects_every_truncation) {
     EXPECT_EQ(samples::truncate_everywhere(sealed, decoded), (samples::tally{{"truncated", 8192}}));
 }
 
-TEST(batch, rejects_every_mixture_with_what_lay_there_before) {
+TEST(batch, rejects_every_mixture_with_the_previous_contents) {
     const bytes newer = samples::batch(volume, identity(), samples::frames({5000}));
     bytes older = samples::batch(volume, identity(8192 - log_bytes_min), samples::frames({40}));
     older.resize(newer.size(), std::byte{0xee});
@@ -103,7 +103,7 @@ TEST(batch, rejects_every_mixture_with_what_lay_there_before) {
     }
 }
 
-TEST(batch, tells_why_it_is_not_the_one_expected) {
+TEST(batch, reports_the_reason_for_a_mismatch) {
     const bytes sealed = sample_batch();
     EXPECT_EQ(decoded(sealed), "accepted");
     EXPECT_EQ(decoded(bytes(4096)), "empty_block");
@@ -186,7 +186,7 @@ TEST(batch_of_padding, may_be_the_last_before_positions_wrap) {
     EXPECT_EQ(position + view->advance_bytes, 0U);
 }
 
-TEST(batch_of_padding, may_not_claim_another_advance) {
+TEST(batch_of_padding, may_not_claim_a_different_advance) {
     const bytes sealed = padding(identity());
     for (const std::uint64_t advance :
          {std::uint64_t{0}, std::uint64_t{4096}, log_bytes_min, ~std::uint64_t{0}}) {
@@ -221,7 +221,7 @@ TEST(batch, refuses_fields_that_contradict_each_other) {
 
 // A batch as a later version of diskhb might write it, with records between the header and the
 // frames.
-TEST(batch, skips_the_records_of_its_extension_and_counts_those_it_does_not_know) {
+TEST(batch, skips_extension_records_and_counts_unknown_ones) {
     const bytes content = samples::frames({5, 0, 32});
     for (const std::size_t size : {0U, 5U, 4000U}) {
         bytes extension = samples::unknown_record(size);
@@ -246,7 +246,7 @@ TEST(batch, skips_the_records_of_its_extension_and_counts_those_it_does_not_know
     }
 }
 
-TEST(batch, takes_no_length_on_trust) {
+TEST(batch, validates_every_length) {
     for (const std::uint32_t length : {96U, 100U, 127U, 128U, 216U, 512U, 4095U}) {
         bytes sealed = sample_batch();
         sealed.resize(length);
@@ -275,7 +275,7 @@ TEST(batch, survives_every_value_in_every_field) {
     }
 }
 
-TEST(batch, that_was_intact_once_is_never_accepted_after_an_edit) {
+TEST(batch, is_never_accepted_after_modification) {
     samples::random_edits random;
     SCOPED_TRACE(random.seed_line());
     const bytes sealed = samples::batch(volume, identity(), samples::frames({300, 6000, 1}));
@@ -284,7 +284,7 @@ TEST(batch, that_was_intact_once_is_never_accepted_after_an_edit) {
     }
 }
 
-TEST(batch, edited_by_a_writer_that_lies_is_refused_or_harmless) {
+TEST(batch, forged_by_its_writer_is_refused_or_harmless) {
     samples::random_edits random;
     SCOPED_TRACE(random.seed_line());
     const bytes sealed = sample_batch();
@@ -295,7 +295,7 @@ TEST(batch, edited_by_a_writer_that_lies_is_refused_or_harmless) {
     }
 }
 
-TEST(batch_death, is_not_sealed_across_the_end_of_the_ring) {
+TEST(batch_death, is_not_sealed_across_the_end_of_the_log) {
     bytes buffer(8192);
     EXPECT_DEATH(seal_batch(buffer, volume, identity(log_bytes_min - 4096), 1, 1, 6000),
                  "assertion failed");

@@ -43,7 +43,7 @@ TEST(crc32c, gives_the_published_check_values) {
     EXPECT_EQ(rising.value(), 0x46dd794eU);
 }
 
-TEST(crc32c, gives_the_same_however_the_bytes_are_cut) {
+TEST(crc32c, is_the_same_however_the_input_is_split) {
     const bytes whole = samples::payload(300);
     crc32c once;
     once.update(whole);
@@ -55,7 +55,7 @@ TEST(crc32c, gives_the_same_however_the_bytes_are_cut) {
     }
 }
 
-TEST(envelope, comes_back_as_it_was_sealed) {
+TEST(envelope, survives_a_round_trip) {
     for (const auto kind :
          {block_kind::superblock, block_kind::table, block_kind::quorum, block_kind::batch}) {
         envelope fields = sample_fields();
@@ -70,13 +70,13 @@ TEST(envelope, comes_back_as_it_was_sealed) {
     }
 }
 
-TEST(envelope, may_lie_in_a_longer_buffer) {
+TEST(envelope, may_be_in_a_longer_buffer) {
     bytes block = sample_block();
     block.resize(4096, std::byte{0xff});
     EXPECT_EQ(unsealed(block), "accepted");
 }
 
-TEST(envelope, is_never_taken_for_another_kind) {
+TEST(envelope, is_never_mistaken_for_another_kind) {
     const block_kind kinds[] = {block_kind::superblock, block_kind::table, block_kind::quorum,
                                 block_kind::batch};
     for (const auto written : kinds) {
@@ -91,7 +91,7 @@ TEST(envelope, is_never_taken_for_another_kind) {
     }
 }
 
-TEST(envelope, tells_a_block_that_was_never_written) {
+TEST(envelope, detects_a_block_that_was_never_written) {
     EXPECT_EQ(unsealed(bytes(4096)), "empty_block");
     EXPECT_EQ(unsealed(bytes(envelope_bytes)), "empty_block");
     EXPECT_EQ(unsealed(bytes(envelope_bytes - 1)), "truncated");
@@ -115,7 +115,7 @@ TEST(envelope, rejects_every_truncation) {
     EXPECT_EQ(counted, (samples::tally{{"truncated", 512}}));
 }
 
-TEST(envelope, tells_another_version_even_with_a_right_checksum) {
+TEST(envelope, detects_another_version_even_with_a_valid_checksum) {
     for (const std::uint16_t version : std::vector<std::uint16_t>{0, 1, 3, 256, 65535}) {
         const bytes block = samples::with(sample_block(), 8, version);
         EXPECT_EQ(unsealed(block), "other_version");
@@ -126,7 +126,7 @@ TEST(envelope, tells_another_version_even_with_a_right_checksum) {
     EXPECT_EQ(peek_version(bytes(envelope_bytes - 1), block_kind::table), 0U);
 }
 
-TEST(envelope, takes_no_length_on_trust) {
+TEST(envelope, validates_every_length) {
     bytes block = sample_block();
     for (const std::uint32_t length : {0U, 1U, 8U, 64U, 95U}) {
         EXPECT_EQ(unsealed(samples::with(block, 12, length)), "malformed") << length;
@@ -141,7 +141,7 @@ TEST(envelope, takes_no_length_on_trust) {
 
 // Key id, reserved bytes, nonce and tag have no meaning without a seal, but the checksum covers
 // them, so that tools without the key can tell a torn block from a forged one.
-TEST(envelope, ignores_the_room_for_a_seal_but_covers_it_by_the_checksum) {
+TEST(envelope, ignores_the_seal_field_but_includes_it_in_the_checksum) {
     for (std::size_t at = 56; at < envelope_bytes; ++at) {
         if (at >= samples::checksum_at && at < samples::checksum_at + 4) {
             continue;
@@ -154,7 +154,7 @@ TEST(envelope, ignores_the_room_for_a_seal_but_covers_it_by_the_checksum) {
     }
 }
 
-TEST(envelope, tells_foreign_from_misplaced) {
+TEST(envelope, distinguishes_foreign_from_misplaced) {
     const auto found = unseal(sample_block(), block_kind::table);
     ASSERT_TRUE(found);
     const std::uint64_t place = found->place;
@@ -165,7 +165,7 @@ TEST(envelope, tells_foreign_from_misplaced) {
     EXPECT_EQ(check_identity(*found, samples::other_cluster, 2, 0), errc::foreign);
 }
 
-TEST(envelope, shows_its_stamp_unchecked) {
+TEST(envelope, exposes_its_stamp_without_validation) {
     bytes block = sample_block();
     block.back() ^= std::byte{1};
     EXPECT_EQ(peek_stamp(block), (block_stamp{0x1122334455667788, 0x99aabbccddeeff00}));

@@ -45,7 +45,7 @@ TEST(error, keeps_its_name_and_number) {
     }
 }
 
-TEST(error, says_one_sentence_of_its_own) {
+TEST(error, has_a_unique_one_sentence_message) {
     std::map<std::string, std::string> seen;
     for (const auto& [name, value] : every_error) {
         const boost::system::error_code code = value.first;
@@ -58,14 +58,14 @@ TEST(error, says_one_sentence_of_its_own) {
     }
 }
 
-TEST(error, that_is_not_known_is_called_so) {
+TEST(error, with_an_unknown_value_is_reported_as_unknown) {
     for (const int value : {0, 11, 19, 28, 48, 255, 384, -1}) {
         EXPECT_STREQ(error_name(static_cast<errc>(value)), "unknown") << value;
         EXPECT_EQ(error_category().message(value), "Unknown error.");
     }
 }
 
-TEST(error, names_the_bit_of_a_feature_that_is_not_known) {
+TEST(error, names_the_bit_of_an_unknown_feature) {
     for (const unsigned bit : {0U, 63U}) {
         const auto text = "feature bit " + std::to_string(bit);
         for (const auto kind :
@@ -83,7 +83,7 @@ TEST(error, names_the_bit_of_a_feature_that_is_not_known) {
     EXPECT_FALSE(unknown_feature_bit({256, boost::system::system_category()}));
 }
 
-TEST(setup_error, carries_its_line_and_exit_code) {
+TEST(setup_error, carries_its_message_and_exit_code) {
     const setup_error error(exit_in_use, "the volume is mounted");
     EXPECT_EQ(error.exit_code(), 7);
     EXPECT_STREQ(error.what(), "the volume is mounted");

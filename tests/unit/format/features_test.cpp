@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t version = pack_version("0.2.0");
 
-TEST(features, are_usable_while_every_living_node_understands_them) {
+TEST(features, are_usable_while_every_live_node_understands_them) {
     const std::vector<feature_voice> all = {{1, true, version, 0b111}, {2, true, version, 0b101}};
     EXPECT_EQ(usable_features(0b1111, all), 0b101U);
     EXPECT_EQ(usable_features(0b10, all), 0U);
@@ -37,7 +37,7 @@ TEST(features, have_names) {
     EXPECT_EQ(feature_name(63), "test");
 }
 
-TEST(program_version, is_one_number_that_reads_as_text) {
+TEST(program_version, is_one_number_with_a_text_form) {
     EXPECT_EQ(pack_version("1.2.3"), 0x0001000200030000U);
     EXPECT_EQ(pack_version("0.1.0"), 0x0000000100000000U);
     EXPECT_EQ(pack_version("1.2"), 0x0001000200000000U);

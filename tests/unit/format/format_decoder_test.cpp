@@ -79,7 +79,7 @@ bytes table_of(const geometry& geometry, slot_index slot, table_header header,
     return block;
 }
 
-TEST(format_decoder, reads_a_log_that_goes_over_the_end_of_the_ring) {
+TEST(format_decoder, reads_a_log_that_wraps_around) {
     image volume(3);
     const geometry& geometry = volume.geometry();
     const slot_index slot = samples::slot;
@@ -127,7 +127,7 @@ TEST(format_decoder, reads_a_log_that_goes_over_the_end_of_the_ring) {
 }
 
 // format_decoder.py is never changed, so it must skip what a later version of diskhb might write.
-TEST(format_decoder, skips_what_it_does_not_know) {
+TEST(format_decoder, skips_unknown_elements) {
     image volume(3);
     const geometry& geometry = volume.geometry();
     bytes frames = samples::frames({5, 8});

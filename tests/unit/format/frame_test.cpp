@@ -8,7 +8,7 @@ namespace {
 
 using samples::bytes;
 
-TEST(frame, comes_back_as_it_was_appended) {
+TEST(frame, survives_a_round_trip) {
     bytes area(1 << 18, std::byte{0xee});
     std::size_t offset = 0;
     const std::vector<std::size_t> sizes = {0, 1, 7, 8, 9, 15, 16, 1500, max_payload_bytes};
@@ -71,7 +71,7 @@ TEST(frame_reader, finds_nothing_in_an_empty_area) {
     EXPECT_EQ(count_frames({}).value(), 0U);
 }
 
-TEST(frame_reader, stays_at_an_error) {
+TEST(frame_reader, does_not_advance_past_an_error) {
     bytes area = samples::frames({8, 8});
     area[frame_bytes(8)] = std::byte{99};
     frame_reader reader(area);
@@ -82,7 +82,7 @@ TEST(frame_reader, stays_at_an_error) {
     }
 }
 
-TEST(frame_reader, lets_no_length_leave_the_area) {
+TEST(frame_reader, rejects_lengths_beyond_the_area) {
     const bytes area = samples::frames({8});
     for (const std::uint32_t size : {9U, 16U, 0x7ffffff0U, 0xfffffff0U, 0xffffffffU}) {
         bytes edited = area;
@@ -97,7 +97,7 @@ TEST(frame_reader, lets_no_length_leave_the_area) {
 }
 
 // The format defines frame kind 5, but diskhb does not support that kind.
-TEST(frame_reader, walks_over_frames_of_every_kind_and_knows_five) {
+TEST(frame_reader, iterates_over_frames_of_every_kind_and_recognises_five) {
     for (unsigned kind = 0; kind < 256; ++kind) {
         bytes area = samples::frames({8, 5});
         area[6] = static_cast<std::byte>(kind);

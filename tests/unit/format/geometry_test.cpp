@@ -36,7 +36,7 @@ TEST(geometry, rounds_the_volume_down_to_whole_blocks) {
     EXPECT_EQ(made->volume_bytes, 64 * mib);
 }
 
-TEST(geometry, takes_a_volume_of_exactly_the_needed_size_and_none_smaller) {
+TEST(geometry, accepts_exactly_the_minimum_volume_size_but_no_less) {
     const auto roomy = make_geometry(4096, 3, mib, 64 * mib);
     ASSERT_TRUE(roomy);
     const std::uint64_t needed = roomy->needed_bytes();
@@ -46,7 +46,7 @@ TEST(geometry, takes_a_volume_of_exactly_the_needed_size_and_none_smaller) {
     EXPECT_EQ(make_geometry(4096, 3, mib, 0).error(), errc::malformed);
 }
 
-TEST(geometry, refuses_measures_out_of_range) {
+TEST(geometry, refuses_sizes_out_of_range) {
     const std::uint64_t volume = 1ULL << 40;
     ASSERT_TRUE(make_geometry(4096, 2, mib, volume));
     for (const std::uint32_t block_bytes : {0U, 1U, 512U, 2048U, 4095U, 4097U, 6144U, 131072U}) {
@@ -64,7 +64,7 @@ TEST(geometry, refuses_measures_out_of_range) {
     EXPECT_FALSE(make_geometry(4096, 2, mib, std::uint64_t{1} << 63));
 }
 
-TEST(geometry, leaves_room_in_a_ring_for_three_of_the_longest_batches) {
+TEST(geometry, leaves_room_in_a_log_for_three_of_the_longest_batches) {
     for (const std::uint32_t block_bytes : {4096U, 8192U, 16384U}) {
         EXPECT_TRUE(make_geometry(block_bytes, 2, log_bytes_min, 64 * mib)) << block_bytes;
     }
@@ -74,18 +74,18 @@ TEST(geometry, leaves_room_in_a_ring_for_three_of_the_longest_batches) {
     }
 }
 
-TEST(geometry, leaves_room_for_frames_beside_an_acknowledgement_a_slot) {
+TEST(geometry, leaves_room_for_frames_besides_one_acknowledgement_per_slot) {
     EXPECT_TRUE(make_geometry(4096, 96, mib, 1024 * mib));
     EXPECT_FALSE(make_geometry(4096, 97, mib, 1024 * mib));
     EXPECT_TRUE(make_geometry(8192, slots_max, mib, 1024 * mib));
 }
 
-TEST(geometry, takes_the_extremes) {
+TEST(geometry, accepts_the_extreme_values) {
     EXPECT_TRUE(make_geometry(block_bytes_max, slots_max, log_bytes_max, 1ULL << 38));
     EXPECT_TRUE(make_geometry(block_bytes_min, slots_min, log_bytes_min, 2 * mib));
 }
 
-TEST(geometry, folds_positions_into_the_ring_and_across_the_wrap) {
+TEST(geometry, maps_positions_into_the_log_across_the_wrap) {
     const auto made = make_geometry(4096, 4, mib, 64 * mib);
     ASSERT_TRUE(made);
     const std::uint64_t ring = made->log_offset(2);

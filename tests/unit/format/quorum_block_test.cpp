@@ -35,7 +35,7 @@ std::string verdict_of(const Edit& edit) {
     return decoded(block);
 }
 
-TEST(quorum_block, comes_back_as_it_was_written) {
+TEST(quorum_block, survives_a_round_trip) {
     for (const std::uint32_t block_bytes : {4096U, 65536U}) {
         for (const std::uint16_t slots : {std::uint16_t{4}, slots_most(block_bytes)}) {
             const geometry other = samples::geometry(block_bytes, slots);
@@ -51,7 +51,7 @@ TEST(quorum_block, comes_back_as_it_was_written) {
     }
 }
 
-TEST(quorum_block, comes_back_in_every_state_that_a_node_can_be_in) {
+TEST(quorum_block, survives_a_round_trip_in_every_node_state) {
     quorum_block content;
     content.node_id = samples::slot + 1;
     content.incarnation = 1;
@@ -87,7 +87,7 @@ TEST(quorum_block, rejects_every_truncation) {
     EXPECT_EQ(counted, (samples::tally{{"truncated", 4096}}));
 }
 
-TEST(quorum_block, keeps_its_promises_whatever_a_byte_is_set_to) {
+TEST(quorum_block, keeps_its_invariants_for_every_value_of_every_byte) {
     const auto counted = samples::set_every_value(sample_block(), 96, 384, decoded);
     EXPECT_GT(counted.at("accepted"), 0);
     EXPECT_GT(counted.at("malformed"), 0);
@@ -111,7 +111,7 @@ TEST(quorum_block, rejects_every_mixture_of_two_writes) {
     }
 }
 
-TEST(quorum_block, tells_why_it_is_not_the_one_expected) {
+TEST(quorum_block, reports_the_reason_for_a_mismatch) {
     const bytes block = sample_block();
     const auto verdict = [&](const bytes& from, const uuid& cluster, slot_index slot) {
         return samples::verdict(decode_quorum(from, volume, cluster, slot));
@@ -126,7 +126,7 @@ TEST(quorum_block, tells_why_it_is_not_the_one_expected) {
     EXPECT_EQ(decoded(samples::with(block, 48, volume.table_offset(samples::slot))), "misplaced");
 }
 
-TEST(quorum_block, refuses_fields_that_do_not_fit_together) {
+TEST(quorum_block, refuses_inconsistent_fields) {
     const auto with = [](std::size_t at, auto value) {
         return verdict_of([&](bytes& block) { store(std::span(block), at, value); });
     };
@@ -145,7 +145,7 @@ TEST(quorum_block, refuses_fields_that_do_not_fit_together) {
     EXPECT_EQ(with(144, std::uint64_t{641 + slots_max}), "malformed");  // joined a higher ballot
 }
 
-TEST(quorum_block, ignores_reserved_bytes_and_any_value_of_what_a_node_states) {
+TEST(quorum_block, ignores_reserved_bytes_and_accepts_any_advertised_value) {
     for (std::size_t at = 272; at < 384; ++at) {
         if (at < 304 || at >= 308) {
             EXPECT_EQ(decoded(samples::with(sample_block(), at, std::uint8_t{0xff})), "accepted")
@@ -154,7 +154,7 @@ TEST(quorum_block, ignores_reserved_bytes_and_any_value_of_what_a_node_states) {
     }
 }
 
-TEST(quorum_block, takes_every_node_id_but_0) {
+TEST(quorum_block, accepts_every_node_id_except_0) {
     quorum_block content = samples::quorum();
     content.granting = grant_state::none;
     content.value = {};
@@ -169,7 +169,7 @@ TEST(quorum_block, takes_every_node_id_but_0) {
 
 // If a block holds the highest permitted ballot number, the next number that a node draws must not
 // overflow. The block that this node writes is then malformed, which costs the node only its vote.
-TEST(quorum_block, refuses_numbers_of_ballots_from_which_none_could_be_drawn) {
+TEST(quorum_block, refuses_ballot_numbers_above_the_maximum) {
     quorum_block content;
     content.node_id = samples::slot + 1;
     content.incarnation = content.sequence = 1;
@@ -184,7 +184,7 @@ TEST(quorum_block, refuses_numbers_of_ballots_from_which_none_could_be_drawn) {
 
 // Other nodes wait for a dead node for as long as the field linger_ms in its last block specifies,
 // so the value of this field is limited.
-TEST(quorum_block, refuses_a_vote_that_outlives_its_block_for_longer_than_it_can) {
+TEST(quorum_block, refuses_an_excessive_linger) {
     const bytes block = sample_block();
     constexpr std::uint32_t three_days_ms = 3 * 24 * 3600 * 1000;
     EXPECT_EQ(decoded(samples::with(block, 220, std::uint32_t{0})), "accepted");
@@ -193,7 +193,7 @@ TEST(quorum_block, refuses_a_vote_that_outlives_its_block_for_longer_than_it_can
     EXPECT_EQ(decoded(samples::with(block, 220, ~std::uint32_t{0})), "malformed");
 }
 
-TEST(quorum_block, skips_records_that_it_does_not_know_and_counts_them) {
+TEST(quorum_block, skips_and_counts_unknown_records) {
     for (const bool has_volumes : {false, true}) {
         quorum_block content = samples::quorum();
         content.volumes = has_volumes ? content.volumes : volume_set{};
@@ -207,7 +207,7 @@ TEST(quorum_block, skips_records_that_it_does_not_know_and_counts_them) {
     }
 }
 
-TEST(quorum_block, refuses_a_set_of_volumes_that_cannot_be) {
+TEST(quorum_block, refuses_an_invalid_volume_set) {
     const std::size_t value_at = 384 + 4 * 16 + record_header_bytes;
     const bytes block = sample_block();
     // The phase must be 1 to 3, and the number of volumes at most 5. Any mode is accepted.

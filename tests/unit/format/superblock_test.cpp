@@ -26,7 +26,7 @@ bytes sample_block(const superblock& content = sample_content(), std::uint64_t o
 
 std::string decoded(const bytes& block) { return samples::verdict(decode_superblock(block, 0)); }
 
-TEST(superblock, comes_back_as_it_was_written) {
+TEST(superblock, survives_a_round_trip) {
     for (const std::uint32_t block_bytes : {4096U, 8192U, 65536U}) {
         superblock content = sample_content();
         content.geometry = samples::geometry(block_bytes, slots_most(block_bytes));
@@ -46,7 +46,7 @@ TEST(superblock, holds_names_of_every_length) {
     }
 }
 
-TEST(superblock, has_a_copy_that_knows_its_place) {
+TEST(superblock, has_a_copy_that_records_its_location) {
     const superblock content = sample_content();
     const std::uint64_t end = content.geometry.superblock_copy_offset();
     const bytes copy = sample_block(content, end);
@@ -57,7 +57,7 @@ TEST(superblock, has_a_copy_that_knows_its_place) {
     EXPECT_EQ(samples::verdict(decode_superblock(elsewhere, 8192)), "misplaced");
 }
 
-TEST(superblock, may_be_read_with_more_than_its_block) {
+TEST(superblock, may_be_decoded_from_a_longer_buffer) {
     bytes block = sample_block();
     block.resize(block_bytes_max, std::byte{0xff});
     EXPECT_EQ(decoded(block), "accepted");
@@ -114,7 +114,7 @@ TEST(superblock, keeps_unknown_compatible_features) {
     }
 }
 
-TEST(superblock, skips_records_that_it_does_not_know_and_counts_them) {
+TEST(superblock, skips_and_counts_unknown_records) {
     bytes block = sample_block();
     const bytes record = samples::unknown_record(100);
     std::copy(record.begin(), record.end(), block.begin() + 512);
@@ -133,7 +133,7 @@ TEST(superblock, ignores_reserved_bytes) {
     }
 }
 
-TEST(superblock, names_no_kind_of_seal_without_the_feature) {
+TEST(superblock, refuses_a_seal_kind_without_the_feature) {
     EXPECT_EQ(decoded(samples::with(sample_block(), 160, std::uint32_t{1})), "malformed");
     // Without a seal, the key id is ignored.
     EXPECT_EQ(decoded(samples::with(sample_block(), 164, std::uint32_t{1})), "accepted");
@@ -144,7 +144,7 @@ TEST(superblock, of_format_1_is_recognised_and_refused) {
     EXPECT_EQ(decoded(samples::with(sample_block(), 8, std::uint16_t{3})), "other_version");
 }
 
-TEST(superblock, refuses_measures_that_cannot_be) {
+TEST(superblock, refuses_an_invalid_geometry) {
     const bytes block = sample_block();
     const auto volume = sample_content().geometry.volume_bytes;
     EXPECT_EQ(decoded(samples::with(block, 96, std::uint32_t{8192})), "malformed");
@@ -175,7 +175,7 @@ TEST(superblock, survives_every_value_in_every_field) {
     }
 }
 
-TEST(superblock, that_was_intact_once_is_never_accepted_after_an_edit) {
+TEST(superblock, is_never_accepted_after_modification) {
     samples::random_edits random;
     SCOPED_TRACE(random.seed_line());
     const bytes block = sample_block();

@@ -32,7 +32,7 @@ std::string decoded(const bytes& block) {
     return samples::verdict(view);
 }
 
-TEST(table_block, comes_back_as_it_was_written) {
+TEST(table_block, survives_a_round_trip) {
     for (const std::uint32_t block_bytes : {4096U, 65536U}) {
         for (const std::uint16_t slots :
              std::vector<std::uint16_t>{2, 5, slots_most(block_bytes)}) {
@@ -70,13 +70,13 @@ TEST(table_block, carries_no_frames_or_as_many_bytes_as_fit) {
     EXPECT_EQ(inline_capacity_bytes(samples::geometry(4096, 96)), 512U);
 }
 
-TEST(table_block, leaves_no_old_bytes_behind_its_frames) {
+TEST(table_block, leaves_no_old_bytes_after_its_frames) {
     const bytes block = sample_block();
     const std::size_t used = 256 + 4 * 32 + samples::frames({5, 0, 32}).size();
     EXPECT_TRUE(all_zero(std::span(block).subspan(used)));
 }
 
-TEST(table_block, knows_both_states) {
+TEST(table_block, encodes_both_states) {
     table_header header = samples::table();
     header.state = node_state::stopped;
     const bytes stopped = samples::table_block(volume, header);
@@ -121,7 +121,7 @@ TEST(table_block, rejects_every_mixture_of_two_writes) {
     }
 }
 
-TEST(table_block, tells_why_it_is_not_the_one_expected) {
+TEST(table_block, reports_the_reason_for_a_mismatch) {
     const bytes block = sample_block();
     const auto verdict = [&](const bytes& from, const uuid& cluster, slot_index slot) {
         return samples::verdict(decode_table(from, volume, cluster, slot));
@@ -158,7 +158,7 @@ TEST(table_block, refuses_fields_that_contradict_each_other) {
 }
 
 // The offset of a block determines its slot; the node id does not matter.
-TEST(table_block, takes_every_node_id_but_0) {
+TEST(table_block, accepts_every_node_id_except_0) {
     for (const std::uint32_t node_id : {1U, 3U, 129U, 65537U, 0xffffffffU}) {
         const auto view = decode(samples::with(sample_block(), 96, node_id));
         ASSERT_TRUE(view) << node_id;
@@ -166,7 +166,7 @@ TEST(table_block, takes_every_node_id_but_0) {
     }
 }
 
-TEST(table_block, states_nothing_if_its_node_does_not) {
+TEST(table_block, advertises_nothing_unless_its_node_does) {
     table_header header = samples::table();
     header.statement = {};
     const bytes block = samples::table_block(volume, header);
@@ -175,7 +175,7 @@ TEST(table_block, states_nothing_if_its_node_does_not) {
     EXPECT_EQ(decode(block)->statement, node_statement{});
 }
 
-TEST(table_block, ignores_reserved_bytes_and_any_value_of_what_a_node_states) {
+TEST(table_block, ignores_reserved_bytes_and_accepts_any_advertised_value) {
     for (std::size_t at = 152; at < 256; ++at) {
         if (at < 184 || at >= 188) {
             EXPECT_EQ(decoded(samples::with(sample_block(), at, std::uint8_t{0xff})), "accepted")
@@ -184,7 +184,7 @@ TEST(table_block, ignores_reserved_bytes_and_any_value_of_what_a_node_states) {
     }
 }
 
-TEST(table_block, skips_records_that_it_does_not_know_and_counts_them) {
+TEST(table_block, skips_and_counts_unknown_records) {
     bytes extension = samples::unknown_record(5);
     for (const std::size_t size : {0U, 8U}) {
         const bytes more = samples::unknown_record(size, 0);
@@ -202,7 +202,7 @@ TEST(table_block, skips_records_that_it_does_not_know_and_counts_them) {
     EXPECT_FALSE(find_record(view->extension, static_cast<record_type>(0x7778)));
 }
 
-TEST(table_block, takes_no_length_of_its_extension_on_trust) {
+TEST(table_block, validates_the_length_of_its_extension) {
     const bytes block =
         samples::table_block(volume, samples::table(), {}, samples::unknown_record(16));
     for (const std::uint32_t size : {1U, 4U, 8U, 12U, 20U, 3713U, 0x7ffffff8U, 0xffffffffU}) {
@@ -216,7 +216,7 @@ TEST(table_block, takes_no_length_of_its_extension_on_trust) {
     }
 }
 
-TEST(table_block, takes_no_length_of_its_frames_on_trust) {
+TEST(table_block, validates_the_length_of_its_frames) {
     const bytes block = sample_block();
     const auto capacity =
         static_cast<std::uint32_t>(inline_capacity_bytes(volume) + table_extension_bytes_max);
@@ -247,7 +247,7 @@ TEST(table_block, survives_every_value_in_every_field) {
     }
 }
 
-TEST(table_block, that_was_intact_once_is_never_accepted_after_an_edit) {
+TEST(table_block, is_never_accepted_after_modification) {
     samples::random_edits random;
     SCOPED_TRACE(random.seed_line());
     const bytes block = sample_block();
@@ -256,7 +256,7 @@ TEST(table_block, that_was_intact_once_is_never_accepted_after_an_edit) {
     }
 }
 
-TEST(table_block, edited_by_a_writer_that_lies_is_refused_or_harmless) {
+TEST(table_block, forged_by_its_writer_is_refused_or_harmless) {
     samples::random_edits random;
     SCOPED_TRACE(random.seed_line());
     const bytes block = samples::table_block(volume, samples::table(), samples::frames({3400}));

@@ -37,7 +37,7 @@ class age_bound_test : public testing::Test {
     age_bound age_;
 };
 
-TEST_F(age_bound_test, adds_the_wait_at_the_writer_to_the_wait_for_us) {
+TEST_F(age_bound_test, adds_the_writer_delay_to_the_reader_delay) {
     first_block(1000, 999.9, 1000.1);
     next_block(1000.3, 1000.2, 1000.4);
     next_block(1010, 1009, 1010.1);
@@ -55,7 +55,7 @@ TEST_F(age_bound_test, is_never_less_than_the_true_age) {
 }
 
 // In each gap of 400 ms between two blocks, a clock can stop for 16 ms unnoticed.
-TEST_F(age_bound_test, adds_what_all_long_gaps_since_a_frame_can_hide) {
+TEST_F(age_bound_test, adds_the_delay_that_long_gaps_since_a_frame_can_hide) {
     first_block(1000, 999, 1000.5);
     for (double at = 1400; at <= 9000; at += 400) {
         next_block(at, at - 1, at + 0.5);
@@ -64,7 +64,7 @@ TEST_F(age_bound_test, adds_what_all_long_gaps_since_a_frame_can_hide) {
     EXPECT_GE(age_ms(5010, 9001), 3991 + 10 * 16 - 1e-3);
 }
 
-TEST_F(age_bound_test, sees_that_a_write_hung_though_no_clocks_are_compared) {
+TEST_F(age_bound_test, detects_a_hung_write_without_comparing_clocks) {
     first_block(1000, 999, 1001);
     next_block(1100, 1099, 1101);
     // The block is encoded at 1200, and then the device hangs for ten seconds.
@@ -79,7 +79,7 @@ TEST_F(age_bound_test, sees_that_a_write_hung_though_no_clocks_are_compared) {
     EXPECT_LT(age_ms(11214, 11217), 10);
 }
 
-TEST_F(age_bound_test, does_not_take_the_first_delay_for_none) {
+TEST_F(age_bound_test, does_not_assume_that_the_first_delay_is_zero) {
     // The first block became visible after 10 s, the second one after 9 s. They were encoded 10 s
     // apart and seen 9 s apart, so comparing the two intervals reveals no delay.
     first_block(0, 9'999, 10'000);
@@ -116,13 +116,13 @@ TEST_F(age_bound_test, finds_frames_fresh_when_clocks_run_at_rates_two_percent_a
     }
 }
 
-TEST_F(age_bound_test, finds_a_frame_from_the_writers_future_infinitely_old) {
+TEST_F(age_bound_test, treats_a_frame_with_a_future_timestamp_as_infinitely_old) {
     first_block(1000, 999, 1001);
     next_block(1002, 1001, 1003);
     EXPECT_EQ(age_.of(theirs(1003), ours(1004)), UINT64_MAX);
 }
 
-TEST_F(age_bound_test, survives_any_clock_on_a_volume) {
+TEST_F(age_bound_test, survives_any_clock_value_on_a_volume) {
     for (const std::uint64_t clock : {std::uint64_t{0}, std::uint64_t{1}, UINT64_MAX / 2,
                                       UINT64_MAX / 2 + 1, UINT64_MAX - 1, UINT64_MAX}) {
         age_.restart(clock, second, second + ms);
@@ -185,7 +185,7 @@ TEST_F(copied_age_test, does_not_let_a_constant_lag_fade) {
     EXPECT_GE(age_ms(999'900, 1'000'900), 1'000);
 }
 
-TEST_F(copied_age_test, keeps_the_best_echo_of_a_life_less_what_clocks_may_differ) {
+TEST_F(copied_age_test, keeps_the_best_echo_of_an_incarnation_allowing_for_drift) {
     first_block(1000, 999, 1001);
     next_block(1002, 1001, 1003);
     echo(1001);
@@ -200,7 +200,7 @@ TEST_F(copied_age_test, keeps_the_best_echo_of_a_life_less_what_clocks_may_diffe
     EXPECT_GT(age_ms(12'000, 12'001), 1e9);
 }
 
-TEST_F(copied_age_test, takes_no_block_to_be_encoded_after_it_was_seen) {
+TEST_F(copied_age_test, never_dates_a_block_later_than_it_was_seen) {
     first_block(1000, 999, 1001);
     next_block(1002, 1001, 1003);
     echo(1002);
@@ -212,7 +212,7 @@ TEST_F(copied_age_test, takes_no_block_to_be_encoded_after_it_was_seen) {
     EXPECT_EQ(age_.encoded_after_ns(), ours(1005));
 }
 
-TEST_F(age_bound_test, takes_the_lesser_of_both_bounds_on_a_shared_volume) {
+TEST_F(age_bound_test, uses_the_lower_of_the_two_bounds_on_a_shared_volume) {
     age_.restart(theirs(0), 0, ours(10'000));
     next_block(100, 10'005, 10'010);
     EXPECT_GT(age_ms(101, 10'010), 1e9);
@@ -255,7 +255,7 @@ class standstill_test : public testing::TestWithParam<block_source> {
     age_bound age_{GetParam()};
 };
 
-TEST_P(standstill_test, shows_in_a_block_that_is_younger_than_can_be) {
+TEST_P(standstill_test, is_detected_from_an_impossibly_young_block) {
     meet();
     EXPECT_TRUE(block(2010, paused_ms));
     // The block may have been encoded, and its frames submitted, at any time during the pause.
@@ -266,7 +266,7 @@ TEST_P(standstill_test, shows_in_a_block_that_is_younger_than_can_be) {
     EXPECT_LT(age_ms(2029, 2031, paused_ms), 30);
 }
 
-TEST_P(standstill_test, makes_what_another_peer_has_shown_before_worthless) {
+TEST_P(standstill_test, invalidates_earlier_evidence_from_other_peers) {
     meet();
     age_.forget_before(time(2005));
     // This block may have been encoded right after the previous one, and its write may have taken
@@ -279,7 +279,7 @@ TEST_P(standstill_test, makes_what_another_peer_has_shown_before_worthless) {
     EXPECT_LT(age_ms(2019, 2021, 0), 30);
 }
 
-TEST_P(standstill_test, shows_again_in_the_very_next_block) {
+TEST_P(standstill_test, is_detected_again_in_the_next_block) {
     meet();
     EXPECT_TRUE(block(2010, paused_ms));
     EXPECT_TRUE(block(2020, 2 * paused_ms));
@@ -291,7 +291,7 @@ TEST_P(standstill_test, shows_again_in_the_very_next_block) {
     EXPECT_GT(age_ms(2029, 2031, 3 * paused_ms), 1e9);
 }
 
-TEST_P(standstill_test, lets_no_echo_or_read_from_before_prove_anything) {
+TEST_P(standstill_test, invalidates_earlier_echoes_and_reads) {
     meet();
     age_.forget_before(time(2005));
     for (double at = 2010; at < 2050; at += 10) {
@@ -301,7 +301,7 @@ TEST_P(standstill_test, lets_no_echo_or_read_from_before_prove_anything) {
     }
 }
 
-TEST_P(standstill_test, is_not_seen_in_clocks_two_percent_apart) {
+TEST_P(standstill_test, is_not_triggered_by_two_percent_clock_drift) {
     for (const double rate : {0.981, 1.019}) {
         for (const double beat_ms : {1.0, 100.0, 10'000.0}) {
             age_ = age_bound(GetParam());
@@ -316,7 +316,7 @@ TEST_P(standstill_test, is_not_seen_in_clocks_two_percent_apart) {
     }
 }
 
-TEST_P(standstill_test, is_not_seen_in_a_device_that_is_slow_at_times) {
+TEST_P(standstill_test, is_not_triggered_by_an_occasionally_slow_device) {
     age_.restart(time(0), time(0), time(1));
     double seen = 1;
     for (int beat = 1; beat < 1000; ++beat) {
@@ -331,7 +331,7 @@ TEST_P(standstill_test, is_not_seen_in_a_device_that_is_slow_at_times) {
     EXPECT_EQ(age_.peer_standstills(), 0U);
 }
 
-TEST_P(standstill_test, of_the_writer_shows_as_soon_as_it_hears_us_again) {
+TEST_P(standstill_test, of_the_writer_is_detected_as_soon_as_it_hears_us_again) {
     meet();
     // The writer has been paused for a minute. It first writes a block without having read ours ...
     const auto writer_block = [&](double at_ms, double echoed_ms) {
@@ -352,7 +352,7 @@ TEST_P(standstill_test, of_the_writer_shows_as_soon_as_it_hears_us_again) {
     EXPECT_EQ(age_.peer_standstills(), 1U);
 }
 
-TEST_P(standstill_test, of_the_writer_before_we_knew_it_leaves_no_frame_young) {
+TEST_P(standstill_test, of_the_writer_before_first_contact_expires_earlier_frames) {
     // The writer is first seen while it is paused, one millisecond before it resumes.
     age_.restart(time(1000), 0, time(62'000));
     std::ignore = age_.advance(time(1001), time(62'001), time(62'002));
@@ -364,7 +364,7 @@ TEST_P(standstill_test, of_the_writer_before_we_knew_it_leaves_no_frame_young) {
     EXPECT_LT(age_.of(time(1002), time(62'004)), time(10));
 }
 
-TEST_P(standstill_test, of_the_writer_is_reckoned_with_where_rates_may_hide_it) {
+TEST_P(standstill_test, of_the_writer_is_assumed_if_drift_could_hide_it) {
     meet();
     // For ten minutes no block arrives, and in that time the writer's clock stops for 3 s.
     const double behind = -3'000;

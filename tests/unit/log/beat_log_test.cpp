@@ -19,7 +19,7 @@ void write(beat_log& log, std::uint64_t first, std::uint64_t last) {
     }
 }
 
-TEST(beat_log, knows_the_last_beats_exactly) {
+TEST(beat_log, returns_exact_times_for_recent_beats) {
     beat_log log;
     log.begin(incarnation);
     write(log, 1, 10'000);
@@ -29,7 +29,7 @@ TEST(beat_log, knows_the_last_beats_exactly) {
     }
 }
 
-TEST(beat_log, knows_of_older_beats_a_time_before_them) {
+TEST(beat_log, returns_a_lower_bound_for_older_beats) {
     beat_log log;
     log.begin(incarnation);
     const std::uint64_t last = 300'000;
@@ -44,7 +44,7 @@ TEST(beat_log, knows_of_older_beats_a_time_before_them) {
     EXPECT_FALSE(log.encoded_ns(incarnation, 1));
 }
 
-TEST(beat_log, knows_nothing_of_beats_that_never_were_and_of_other_lives) {
+TEST(beat_log, returns_nothing_for_unwritten_beats_or_other_incarnations) {
     beat_log log;
     EXPECT_FALSE(log.encoded_ns(0, 0));
     EXPECT_FALSE(log.encoded_ns(incarnation, 1));
@@ -62,7 +62,7 @@ TEST(beat_log, knows_nothing_of_beats_that_never_were_and_of_other_lives) {
     EXPECT_FALSE(log.encoded_ns(incarnation + 1, 5000));
 }
 
-TEST(beat_log, may_be_asked_while_it_is_written) {
+TEST(beat_log, may_be_read_while_it_is_written) {
     beat_log log;
     log.begin(incarnation);
     std::thread writer([&] { write(log, 1, 20'000); });

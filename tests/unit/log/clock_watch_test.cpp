@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::uint64_t second = 1'000'000'000;
 
-TEST(clock_watch, raises_the_floor_to_the_last_testimony) {
+TEST(clock_watch, raises_the_floor_to_the_latest_evidence) {
     clock_watch watch;
     EXPECT_EQ(watch.floor_ns(), 0U);
     EXPECT_TRUE(watch.on_testimony(1, 5 * second));
@@ -19,7 +19,7 @@ TEST(clock_watch, raises_the_floor_to_the_last_testimony) {
     EXPECT_EQ(watch.floor_ns(), 5 * second);
 }
 
-TEST(clock_watch, lets_a_clock_that_jumps_all_the_time_cost_only_a_few_reads_a_minute) {
+TEST(clock_watch, limits_the_cost_of_a_jumping_clock_to_a_few_reads_per_minute) {
     clock_watch watch;
     std::uint64_t believed = 0;
     for (std::uint64_t beat = 1; beat <= 6000; ++beat) {  // ten minutes with ten beats a second

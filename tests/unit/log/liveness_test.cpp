@@ -29,7 +29,7 @@ TEST_F(liveness_test, knows_nothing_of_a_peer_that_never_beat) {
     EXPECT_EQ(see(observation::unreadable, 90'000), peer_state::unknown);
 }
 
-TEST_F(liveness_test, is_silent_only_after_the_whole_timeout_was_watched) {
+TEST_F(liveness_test, is_silent_only_after_being_observed_for_the_whole_timeout) {
     EXPECT_EQ(see(observation::beat, 5000), peer_state::alive);
     EXPECT_EQ(life_.heard_ns(), 5000 * ms);
     EXPECT_EQ(watch(5010, 5990), peer_state::alive);
@@ -37,7 +37,7 @@ TEST_F(liveness_test, is_silent_only_after_the_whole_timeout_was_watched) {
     EXPECT_EQ(see(observation::beat, 6010), peer_state::alive);
 }
 
-TEST_F(liveness_test, forgives_a_gap_in_our_own_reading) {
+TEST_F(liveness_test, tolerates_a_gap_in_our_own_reads) {
     see(observation::beat, 5000);
     // We did not read for a minute. Whatever paused us may have paused the peer, too.
     EXPECT_EQ(see(observation::nothing_new, 65'000), peer_state::alive);
@@ -52,13 +52,13 @@ TEST_F(liveness_test, counts_at_most_a_quarter_of_the_timeout_for_a_gap) {
     EXPECT_EQ(watch(6650, 6650), peer_state::silent);
 }
 
-TEST_F(liveness_test, finds_out_a_dead_peer_though_every_read_is_slow) {
+TEST_F(liveness_test, detects_a_dead_peer_even_if_every_read_is_slow) {
     see(observation::beat, 5000);
     EXPECT_EQ(watch(5400, 6400, 400), peer_state::alive);
     EXPECT_EQ(watch(6600, 6600), peer_state::silent);
 }
 
-TEST_F(liveness_test, says_unseen_and_not_silent_while_the_volume_cannot_be_read) {
+TEST_F(liveness_test, reports_unseen_rather_than_silent_while_the_volume_is_unreadable) {
     see(observation::beat, 5000);
     EXPECT_EQ(see(observation::unreadable, 5500), peer_state::alive);
     EXPECT_EQ(see(observation::unreadable, 6000), peer_state::unseen);
@@ -77,7 +77,7 @@ TEST_F(liveness_test, remembers_a_farewell) {
     EXPECT_EQ(see(observation::beat, 99'010), peer_state::alive);
 }
 
-TEST_F(liveness_test, says_unseen_of_a_state_that_grows_old_while_a_read_hangs) {
+TEST_F(liveness_test, reports_unseen_when_the_state_goes_stale_during_a_hung_read) {
     EXPECT_EQ(state_unread(peer_state::alive, timeout_ns - 1, timeout_ns), peer_state::alive);
     EXPECT_EQ(state_unread(peer_state::alive, timeout_ns, timeout_ns), peer_state::unseen);
     EXPECT_EQ(state_unread(peer_state::silent, timeout_ns, timeout_ns), peer_state::unseen);

@@ -46,7 +46,7 @@ class copy_reader_test : public peer_reader_test {
     std::uint64_t beat_ = 0;
 };
 
-TEST_F(copy_reader_test, delivers_what_is_young_by_its_echo) {
+TEST_F(copy_reader_test, delivers_frames_that_an_echo_proves_fresh) {
     meet_and_hear();
     pass_with_beat(10 * ms, {&log_});
     log_.write_batch({"a"});
@@ -55,7 +55,7 @@ TEST_F(copy_reader_test, delivers_what_is_young_by_its_echo) {
     EXPECT_THAT(taken(), ElementsAre("a", "b"));
 }
 
-TEST_F(copy_reader_test, delivers_nothing_without_an_echo_or_with_one_of_another_life) {
+TEST_F(copy_reader_test, delivers_nothing_without_an_echo_of_our_current_incarnation) {
     for (const std::uint64_t life_named : {std::uint64_t{0}, ours + 1}) {
         for (int beat = 0; beat < 20; ++beat) {
             pass_with_beat(ms, {});
@@ -68,7 +68,7 @@ TEST_F(copy_reader_test, delivers_nothing_without_an_echo_or_with_one_of_another
     EXPECT_EQ(count(counter::dropped_expired_receive), 39U);
 }
 
-TEST_F(copy_reader_test, delivers_nothing_that_was_on_its_way_for_too_long) {
+TEST_F(copy_reader_test, delivers_nothing_that_was_in_transit_for_too_long) {
     meet_and_hear();
     // A constant lag does not change the time between two blocks. Only the echoes reveal it.
     for (int beat = 0; beat < 20; ++beat) {
@@ -83,7 +83,7 @@ TEST_F(copy_reader_test, delivers_nothing_that_was_on_its_way_for_too_long) {
     EXPECT_EQ(count(counter::dropped_expired_receive), 20U);
 }
 
-TEST_F(copy_reader_test, follows_a_new_life_as_soon_as_it_proves_to_be_newer) {
+TEST_F(copy_reader_test, follows_a_new_incarnation_as_soon_as_it_proves_to_be_newer) {
     meet_and_hear();
     auto reborn = life(200);
     pass_with_beat(ms, {});
@@ -105,8 +105,7 @@ TEST_F(copy_reader_test, follows_a_new_life_as_soon_as_it_proves_to_be_newer) {
     EXPECT_THAT(taken(), ElementsAre("after"));
 }
 
-TEST_F(copy_reader_test,
-       lets_no_former_life_come_after_its_successor_in_whatever_order_it_is_copied) {
+TEST_F(copy_reader_test, never_returns_to_a_previous_incarnation_in_any_copy_order) {
     // Incarnation 50 has read our last beat. These are its last blocks; incarnation 100 follows at
     // once.
     auto former = life(50);
@@ -128,7 +127,7 @@ TEST_F(copy_reader_test,
     EXPECT_THAT(taken(), ElementsAre("present"));
 }
 
-TEST_F(copy_reader_test, comes_back_to_the_living_after_a_replayed_past) {
+TEST_F(copy_reader_test, returns_to_the_live_incarnation_after_a_replay) {
     auto ghost = life(50);
     pass_with_beat(ms, {&ghost});
     meet_and_hear();
@@ -154,7 +153,7 @@ TEST_F(copy_reader_test, comes_back_to_the_living_after_a_replayed_past) {
     EXPECT_THAT(taken(), IsEmpty());
 }
 
-TEST_F(copy_reader_test, follows_a_new_life_that_cannot_hear_us_but_delivers_nothing_of_it) {
+TEST_F(copy_reader_test, follows_a_new_incarnation_that_cannot_hear_us_without_delivering) {
     meet_and_hear();
     auto reborn = life(200);
     for (std::uint64_t passed_ns = 0; passed_ns <= 2 * silence_ns; passed_ns += 100 * ms) {
@@ -185,7 +184,7 @@ TEST_F(copy_reader_test, waits_for_a_batch_that_comes_after_the_block_that_annou
     EXPECT_EQ(reader_.frames_lost(), 0U);
 }
 
-TEST_F(copy_reader_test, takes_its_own_blocks_and_those_of_other_slots_for_misplaced) {
+TEST_F(copy_reader_test, treats_its_own_blocks_and_those_of_other_slots_as_misplaced) {
     meet_and_hear();
     test::peer_log mine(volume_, 0, ours);
     EXPECT_EQ(show(mine.publish({"mine"})), news::rejected);

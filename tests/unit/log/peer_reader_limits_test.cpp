@@ -68,7 +68,7 @@ class peer_reader_limits : public testing::TestWithParam<block_source> {
     test::note_sink sink_;
 };
 
-TEST_P(peer_reader_limits, are_survived_in_any_order) {
+TEST_P(peer_reader_limits, extreme_values_are_survived_in_any_order) {
     beats_.begin(7);
     std::uint64_t now_ns = 1000 * ms;
     for (int round = 0; round < 200; ++round) {

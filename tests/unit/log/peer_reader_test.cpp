@@ -11,7 +11,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-TEST_F(peer_reader_test, hands_out_batches_and_inline_frames_in_order_and_once) {
+TEST_F(peer_reader_test, delivers_batches_and_inline_frames_once_and_in_order) {
     meet();
     log_.write_batch({"a", "b"});
     log_.write_batch({"c"});
@@ -26,7 +26,7 @@ TEST_F(peer_reader_test, hands_out_batches_and_inline_frames_in_order_and_once) 
 
 // A later version of diskhb might send frames of unknown kinds. The frames before and after them
 // must not be lost.
-TEST_F(peer_reader_test, skips_frames_of_kinds_that_it_does_not_know_and_counts_them) {
+TEST_F(peer_reader_test, skips_and_counts_frames_of_unknown_kinds) {
     meet();
     log_.kind = static_cast<format::frame_kind>(77);
     log_.write_batch({"from the future", "and more of it"});
@@ -42,7 +42,7 @@ TEST_F(peer_reader_test, skips_frames_of_kinds_that_it_does_not_know_and_counts_
     EXPECT_EQ(reader_.frames_read(), 2U);
 }
 
-TEST_F(peer_reader_test, skips_records_of_types_that_it_does_not_know_and_counts_them) {
+TEST_F(peer_reader_test, skips_and_counts_records_of_unknown_types) {
     meet();
     log_.extension.resize(2 * format::record_bytes(5));
     std::size_t offset = 0;
@@ -57,13 +57,13 @@ TEST_F(peer_reader_test, skips_records_of_types_that_it_does_not_know_and_counts
     EXPECT_EQ(count(counter::rejected_malformed), 0U);
 }
 
-TEST_F(peer_reader_test, knows_what_the_peer_states) {
+TEST_F(peer_reader_test, records_what_the_peer_advertises) {
     log_.statement = {0x0001000200030000, 5, 20000, 10000, 77};
     meet();
     EXPECT_EQ(reader_.statement(), log_.statement);
 }
 
-TEST_F(peer_reader_test, takes_frames_that_moved_from_inline_into_the_ring_once) {
+TEST_F(peer_reader_test, delivers_inline_frames_once_after_they_move_to_the_log) {
     meet();
     read(log_, log_.publish({"a", "b"}));
     log_.write_batch({"a", "b", "c"});
@@ -79,7 +79,7 @@ TEST_F(peer_reader_test, delivers_nothing_old_at_the_first_sight_of_an_incarnati
     EXPECT_EQ(reader_.frames_lost(), 0U);
 }
 
-TEST_F(peer_reader_test, passes_over_frames_for_others) {
+TEST_F(peer_reader_test, skips_frames_for_other_nodes) {
     meet();
     log_.destination = 3;
     log_.write_batch({"not ours"});
@@ -113,7 +113,7 @@ TEST_F(peer_reader_test, follows_a_new_incarnation_from_its_second_block_on) {
     EXPECT_EQ(reader_.frames_lost(), 0U);
 }
 
-TEST_F(peer_reader_test, sees_in_the_first_block_of_a_new_life_that_our_clock_stood_still) {
+TEST_F(peer_reader_test, detects_our_clock_standstill_in_the_first_block_of_an_incarnation) {
     meet();
     auto reborn = life(200);
     reborn.clock_ns = log_.clock_ns + 2 * ms;
@@ -132,7 +132,7 @@ TEST_F(peer_reader_test, sees_in_the_first_block_of_a_new_life_that_our_clock_st
     EXPECT_FALSE(reader_.clock_stood_still());
 }
 
-TEST_F(peer_reader_test, finds_an_incarnation_stale_that_has_ended) {
+TEST_F(peer_reader_test, treats_an_ended_incarnation_as_stale) {
     meet();
     auto reborn = life(200);
     show(reborn.publish());
@@ -145,7 +145,7 @@ TEST_F(peer_reader_test, finds_an_incarnation_stale_that_has_ended) {
     EXPECT_THAT(taken(), IsEmpty());
 }
 
-TEST_F(peer_reader_test, lets_no_old_copy_end_the_life_that_goes_on) {
+TEST_F(peer_reader_test, does_not_let_an_old_block_end_the_current_incarnation) {
     // We have never seen incarnation 50; a restored snapshot shows its block for a while.
     meet();
     auto ghost = life(50);
@@ -164,7 +164,7 @@ TEST_F(peer_reader_test, lets_no_old_copy_end_the_life_that_goes_on) {
     EXPECT_EQ(reader_.frames_lost(), 0U);
 }
 
-TEST_F(peer_reader_test, finds_a_block_stale_that_goes_backwards) {
+TEST_F(peer_reader_test, treats_a_block_that_goes_backwards_as_stale) {
     meet();
     const auto earlier = log_.publish({"a"});
     const std::vector<std::byte> kept(earlier.begin(), earlier.end());
@@ -175,7 +175,7 @@ TEST_F(peer_reader_test, finds_a_block_stale_that_goes_backwards) {
     EXPECT_THAT(taken(), ElementsAre("a", "b"));
 }
 
-TEST_F(peer_reader_test, takes_a_block_whose_numbers_are_out_of_reach_for_malformed) {
+TEST_F(peer_reader_test, treats_a_block_with_implausible_numbers_as_malformed) {
     constexpr std::uint64_t limits[] = {(std::uint64_t{1} << 62) + 1,
                                         (std::uint64_t{1} << 63) - 4096,
                                         (std::uint64_t{1} << 62) + (std::uint64_t{1} << 61)};
@@ -198,7 +198,7 @@ TEST_F(peer_reader_test, takes_a_block_whose_numbers_are_out_of_reach_for_malfor
     }
 }
 
-TEST_F(peer_reader_test, tells_a_farewell) {
+TEST_F(peer_reader_test, reports_a_farewell) {
     meet();
     log_.state = format::node_state::stopped;
     EXPECT_EQ(read(log_, log_.publish({"last words"})), news::farewell);
@@ -280,7 +280,7 @@ TEST_F(peer_reader_test, drops_a_frame_older_than_the_ttl) {
     EXPECT_EQ(count(counter::dropped_expired_receive), 1U);
 }
 
-TEST_F(peer_reader_test, drops_what_was_written_by_a_write_that_hung) {
+TEST_F(peer_reader_test, drops_the_frames_of_a_hung_write) {
     meet();
     log_.write_batch({"hung"});
     const auto block = log_.publish({"hung inline"});  // encoded now ...
@@ -295,7 +295,7 @@ TEST_F(peer_reader_test, drops_what_was_written_by_a_write_that_hung) {
     EXPECT_EQ(count(counter::dropped_expired_receive), 2U);
 }
 
-TEST_F(peer_reader_test, reads_again_what_is_damaged_and_gives_it_up_after_the_ttl) {
+TEST_F(peer_reader_test, rereads_damaged_data_and_skips_it_after_the_ttl) {
     meet();
     log_.write_batch({"a"});
     log_.write_batch({"b", "c"});
@@ -325,7 +325,7 @@ TEST_F(peer_reader_test, reads_again_what_is_damaged_and_gives_it_up_after_the_t
 
 // The writer continues, but none of its batches can be read: the log's tail overtakes the reader
 // again and again, and each time the reader waits for another missing batch.
-TEST_F(peer_reader_test, gives_damage_up_though_it_is_lapped_meanwhile) {
+TEST_F(peer_reader_test, skips_damaged_data_even_if_lapped_meanwhile) {
     meet();
     const test::peer_log lost = log_;
     bool is_through = false;
@@ -344,7 +344,7 @@ TEST_F(peer_reader_test, gives_damage_up_though_it_is_lapped_meanwhile) {
     EXPECT_THAT(taken(), ElementsAre("after"));
 }
 
-TEST_F(peer_reader_test, reads_damage_that_heals_in_time) {
+TEST_F(peer_reader_test, delivers_damaged_data_that_is_repaired_in_time) {
     meet();
     log_.write_batch({"a"});
     log_.ring_byte(log_.last_position + 200) ^= std::byte{1};
@@ -392,7 +392,7 @@ TEST_F(peer_reader_test, refuses_a_batch_that_goes_beyond_what_is_announced) {
     EXPECT_THAT(taken(), ElementsAre("after"));
 }
 
-TEST_F(peer_reader_test, reads_a_long_batch_whole_after_a_read_that_cut_it) {
+TEST_F(peer_reader_test, rereads_a_long_batch_in_full_after_a_partial_read) {
     meet();
     log_.write_batch({"a"});
     log_.write_batch({std::string(8000, 'x')});

@@ -17,7 +17,7 @@ constexpr std::uint32_t block = 4096;
 constexpr std::uint64_t log_bytes = 256 * 1024;
 const format::geometry geometry = test::small_superblock("test", log_bytes).geometry;
 
-TEST(send_log, puts_batches_behind_one_another) {
+TEST(send_log, places_batches_consecutively) {
     send_log log(geometry, 4 * block);
     EXPECT_EQ(log.tail(), log.head());
     const auto first = log.place(2 * block);
@@ -31,7 +31,7 @@ TEST(send_log, puts_batches_behind_one_another) {
     EXPECT_EQ(log.place(block).position, 2 * block);
 }
 
-TEST(send_log, never_crosses_the_end_of_the_ring) {
+TEST(send_log, never_crosses_the_end_of_the_log) {
     send_log log(geometry, 3 * block);
     std::uint64_t sequence = 0;
     for (int round = 0; round < 21; ++round) {
@@ -54,7 +54,7 @@ TEST(send_log, leaves_a_gap_for_a_write_that_failed) {
     EXPECT_EQ(log.head_sequence(), 9U);
 }
 
-TEST(send_log, forgets_the_ring_but_not_the_numbers) {
+TEST(send_log, forgets_its_batches_but_keeps_position_and_sequence) {
     send_log log(geometry, 3 * block);
     log.commit(log.place(block), block, 0, 2);
     log.forget(5);
@@ -66,7 +66,7 @@ TEST(send_log, forgets_the_ring_but_not_the_numbers) {
 
 // Writes random batches over many laps, including laps in which positions wrap. The next write,
 // including its padding, must never touch a part of the log that peers may still read.
-TEST(send_log, never_lets_the_next_write_touch_what_is_announced) {
+TEST(send_log, never_lets_the_next_write_overlap_announced_batches) {
     test::sim_random random(7);
     for (const std::uint64_t start : {std::uint64_t{0}, UINT64_MAX - 3 * log_bytes + 1}) {
         constexpr std::uint32_t longest_blocks = 21;

@@ -11,7 +11,7 @@ namespace {
 
 const std::vector<std::byte> bytes(3, std::byte{7});
 
-TEST(datagram_inbox, hands_over_what_another_thread_put_in_order) {
+TEST(datagram_inbox, delivers_datagrams_from_another_thread_in_order) {
     boost::asio::io_context loop;
     std::vector<std::uint32_t> from;
     datagram_inbox inbox(loop, 8, [&](std::uint32_t node_id, std::span<const std::byte> taken) {
@@ -27,7 +27,7 @@ TEST(datagram_inbox, hands_over_what_another_thread_put_in_order) {
     EXPECT_EQ(from, (std::vector<std::uint32_t>{2, 3}));
 }
 
-TEST(datagram_inbox, drops_what_is_more_than_may_wait_and_takes_again_afterwards) {
+TEST(datagram_inbox, drops_datagrams_when_full_and_accepts_them_again_later) {
     boost::asio::io_context loop;
     int taken = 0;
     datagram_inbox inbox(loop, 2, [&](std::uint32_t, std::span<const std::byte>) { ++taken; });

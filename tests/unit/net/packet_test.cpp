@@ -85,7 +85,7 @@ TEST(packet, from_us_to_a_peer_goes_to_its_node_in_both_versions) {
     EXPECT_EQ(v6.node_id, 2U);
 }
 
-TEST(packet, to_a_group_to_a_stranger_or_from_a_stranger_is_told_apart) {
+TEST(packet, to_a_group_or_to_or_from_an_unknown_address_is_classified_as_such) {
     const auto fault = [](const char* from, const char* to, const address_table& table) {
         return decide_outbound(ip(from, to, 17, udp(1, 2, {})), table, plain).fault;
     };
@@ -138,7 +138,7 @@ TEST(packet, that_is_an_ip_fragment_is_bulk_whatever_its_bytes_look_like) {
     EXPECT_EQ(type_of(packet), packet_type::control);
 }
 
-TEST(packet, with_ip_options_is_read_past_them) {
+TEST(packet, with_ip_options_is_parsed_past_them) {
     auto packet = ip("10.9.1.1", "10.9.1.2", 17, udp(5406, 5406, {1, 0x82}));
     packet.insert(packet.begin() + 20, 8, std::byte{0});
     packet[0] = std::byte{0x47};
@@ -159,7 +159,7 @@ TEST(packet, of_any_wrong_length_is_malformed) {
     }
 }
 
-TEST(packet, with_a_header_length_outside_itself_is_malformed) {
+TEST(packet, with_a_header_length_beyond_its_end_is_malformed) {
     auto packet = ip("10.9.1.1", "10.9.1.2", 17, bytes(8));
     for (const int words : {0, 4, 8, 15}) {
         packet[0] = static_cast<std::byte>(0x40 | words);
@@ -167,7 +167,7 @@ TEST(packet, with_a_header_length_outside_itself_is_malformed) {
     }
 }
 
-TEST(packet, of_random_bytes_never_leaves_its_bounds) {
+TEST(packet, of_random_bytes_is_never_read_out_of_bounds) {
     std::mt19937 random(20);
     std::size_t accepted = 0;
     for (int round = 0; round < 200000; ++round) {
@@ -193,7 +193,7 @@ TEST(packet, of_random_bytes_never_leaves_its_bounds) {
     EXPECT_GT(accepted, 1000U);
 }
 
-TEST(inbound_packet, is_taken_only_from_the_senders_address_to_ours) {
+TEST(inbound_packet, is_accepted_only_from_the_senders_address_to_ours) {
     const auto decide = [](std::uint32_t from, const char* source, const char* destination) {
         return decide_inbound(from, ip(source, destination, 17, udp(1, 2, {})), table_v4());
     };

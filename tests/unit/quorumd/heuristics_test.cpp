@@ -64,7 +64,7 @@ TEST_F(heuristics_run, passes_when_all_commands_do) {
     EXPECT_EQ(why_, "");
 }
 
-TEST_F(heuristics_run, fails_when_one_command_does_and_says_which) {
+TEST_F(heuristics_run, fails_when_one_command_fails_and_names_it) {
     command("fine", {"/bin/true"});
     command("broken", {"/bin/sh", "-c", "exit 3"});
     start();
@@ -72,7 +72,7 @@ TEST_F(heuristics_run, fails_when_one_command_does_and_says_which) {
     EXPECT_EQ(why_, "broken: exit status 3");
 }
 
-TEST_F(heuristics_run, fails_for_a_program_that_is_not_there) {
+TEST_F(heuristics_run, fails_for_a_missing_program) {
     command("ghost", {"/nonexistent/program"});
     start();
     EXPECT_EQ(results_, 1);
@@ -87,7 +87,7 @@ TEST_F(heuristics_run, fails_for_a_command_that_dies) {
     EXPECT_EQ(why_, "mortal: ended by signal 15");
 }
 
-TEST_F(heuristics_run, kills_a_command_and_its_children_when_the_time_is_over) {
+TEST_F(heuristics_run, kills_a_command_and_its_children_on_timeout) {
     std::string file = "/dev/shm/diskhb-heuristics-XXXXXX";
     const int fd = mkstemp(file.data());
     ASSERT_GE(fd, 0);
@@ -117,7 +117,7 @@ TEST_F(heuristics_run, kills_a_command_and_its_children_when_the_time_is_over) {
     unlink(file.c_str());
 }
 
-TEST_F(heuristics_run, begins_anew_when_the_ring_changes) {
+TEST_F(heuristics_run, restarts_when_the_membership_changes) {
     command("slow", {"/bin/sleep", "1000"});
     config_.sync_timeout = milliseconds(100);
     start().ring_has_changed();
@@ -126,7 +126,7 @@ TEST_F(heuristics_run, begins_anew_when_the_ring_changes) {
     EXPECT_EQ(results_, 1);
 }
 
-TEST_F(heuristics_run, runs_again_and_again_when_it_is_on) {
+TEST_F(heuristics_run, runs_periodically_when_on) {
     command("quick", {"/bin/true"});
     config_.mode = when::on;
     config_.interval = milliseconds(1);

@@ -139,7 +139,7 @@ TEST(quorum_status, shows_no_vote_and_no_grant_before_there_is_one) {
     EXPECT_EQ(reply["state"], "starting");
 }
 
-TEST(quorum_status, puts_the_state_in_one_line_of_words) {
+TEST(quorum_status, summarises_the_state_in_one_line) {
     const auto config = two_nodes();
     const voting_lease state(config);
     EXPECT_THAT(
@@ -149,7 +149,7 @@ TEST(quorum_status, puts_the_state_in_one_line_of_words) {
               "no vote: Corosync has no membership");
 }
 
-TEST(quorum_status, writes_rings_and_nodes_as_corosync_does) {
+TEST(quorum_status, formats_memberships_and_nodes_as_corosync_does) {
     EXPECT_EQ(ring_text({1, 0x1c}), "1.1c");
     EXPECT_EQ(ring_text({}), "");
     slot_set slots;
@@ -158,7 +158,7 @@ TEST(quorum_status, writes_rings_and_nodes_as_corosync_does) {
     EXPECT_THAT(nodes_of(slots), ElementsAre(1, 128));
 }
 
-TEST(quorum_status, understands_its_requests_only) {
+TEST(quorum_status, accepts_only_its_own_requests) {
     EXPECT_EQ(parse_quorum_request(R"({"verb":"status"})").verb, quorum_verb::status);
     EXPECT_EQ(parse_quorum_request(R"({"verb":"version"})").verb, quorum_verb::version);
     EXPECT_THAT(parse_quorum_request(R"({"verb":"stop"})").error, HasSubstr("unknown verb"));

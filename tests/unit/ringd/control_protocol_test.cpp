@@ -180,7 +180,7 @@ TEST_F(control_server_test, closes_a_connection_whose_line_never_ends) {
     close(client);
 }
 
-TEST_F(control_server_test, refuses_more_connections_than_it_serves) {
+TEST_F(control_server_test, refuses_connections_beyond_its_limit) {
     start();
     std::vector<int> clients;
     for (std::size_t index = 0; index < daemon::control_server::connections_max; ++index) {
@@ -226,7 +226,7 @@ TEST_F(control_server_test, replaces_a_dead_socket_but_not_a_live_one) {
         daemon::control_server(other, "diskhbd", path_, [](const auto&, const auto&) {}));
 }
 
-TEST_F(control_server_test, does_not_remove_a_file_that_is_no_socket) {
+TEST_F(control_server_test, does_not_remove_a_file_that_is_not_a_socket) {
     mkdir((folder_ + "/run").c_str(), 0755);
     std::ofstream(path_) << "precious";
     EXPECT_THROW(start(), setup_error);

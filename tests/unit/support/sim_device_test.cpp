@@ -68,7 +68,7 @@ TEST_F(sim_device_on, shows_one_node_what_another_wrote) {
     EXPECT_EQ(values(2 * page_bytes), std::set<int>{0});
 }
 
-TEST_F(sim_device_on, ends_requests_only_when_virtual_time_has_passed) {
+TEST_F(sim_device_on, completes_requests_only_when_virtual_time_has_passed) {
     const std::uint64_t start_ns = clock.now_ns();
     writing->submit({operation::write, 0, written.span().first(page_bytes), 5});
     EXPECT_FALSE(has_completion(*writing));
@@ -81,7 +81,7 @@ TEST_F(sim_device_on, ends_requests_only_when_virtual_time_has_passed) {
     EXPECT_EQ(volume->next_event_ns(), test::sim_never_ns);
 }
 
-TEST_F(sim_device_on, applies_a_write_in_time_even_if_its_writer_does_not_look) {
+TEST_F(sim_device_on, applies_a_write_on_time_even_if_its_writer_does_not_poll) {
     std::ranges::fill(written.span(), std::byte{9});
     writing->submit({operation::write, 0, written.span().first(page_bytes), 5});
     clock.advance_to(volume->next_event_ns());
@@ -89,7 +89,7 @@ TEST_F(sim_device_on, applies_a_write_in_time_even_if_its_writer_does_not_look) 
     EXPECT_TRUE(has_completion(*writing));
 }
 
-TEST_F(sim_device_on, ends_requests_in_flight_in_any_order) {
+TEST_F(sim_device_on, completes_requests_in_flight_in_any_order) {
     std::set<std::vector<std::uint64_t>> orders;
     for (int round = 0; round < 50; ++round) {
         for (std::uint64_t tag = 0; tag < 3; ++tag) {
@@ -136,7 +136,7 @@ TEST_F(sim_device_on, fails_reads_and_writes) {
     EXPECT_EQ(values(), values());
 }
 
-TEST_F(sim_device_on, leaves_a_failed_write_undone_done_or_half_done) {
+TEST_F(sim_device_on, applies_a_failed_write_fully_partly_or_not_at_all) {
     std::set<std::set<int>> outcomes;
     for (int round = 0; round < 30; ++round) {
         writer->set_all_rates(0);
@@ -229,7 +229,7 @@ TEST_F(sim_device_on, hangs_until_it_is_released) {
     EXPECT_EQ(values(), std::set<int>{3});
 }
 
-TEST_F(sim_device_on, hangs_with_what_is_in_flight_when_the_port_does) {
+TEST_F(sim_device_on, stalls_requests_in_flight_when_the_port_hangs) {
     reading->submit({operation::read, 0, read.span().first(page_bytes), 5});
     reader->set_hanging(true);
     clock.advance_to(clock.now_ns() + 60'000'000'000);
@@ -249,7 +249,7 @@ TEST_F(sim_device_on, rolls_the_volume_back) {
     EXPECT_EQ(values(), std::set<int>{1});
 }
 
-TEST_F(sim_device_on, lands_a_write_whose_channel_is_gone) {
+TEST_F(sim_device_on, applies_a_write_whose_queue_was_destroyed) {
     std::ranges::fill(written.span(), std::byte{6});
     writing->submit({operation::write, 0, written.span().first(page_bytes), 5});
     writing.reset();
@@ -259,7 +259,7 @@ TEST_F(sim_device_on, lands_a_write_whose_channel_is_gone) {
     EXPECT_EQ(values(), std::set<int>{6});
 }
 
-TEST_F(sim_device_on, counts_broken_contracts) {
+TEST_F(sim_device_on, counts_contract_violations) {
     EXPECT_EQ(run(*reading, operation::read, 512, read.span()), EINVAL);
     EXPECT_EQ(run(*reading, operation::read, volume_bytes, read.span()), EIO);
     EXPECT_EQ(reader->misuses(), 2U);

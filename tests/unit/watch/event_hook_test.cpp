@@ -59,7 +59,7 @@ TEST_F(event_hook_test, runs_the_program_for_each_event_in_order) {
     EXPECT_TRUE(hook->is_idle());
 }
 
-TEST_F(event_hook_test, leaves_out_the_oldest_when_too_many_wait) {
+TEST_F(event_hook_test, drops_the_oldest_event_when_too_many_are_queued) {
     const auto hook = make(program("echo \"$DISKHB_EVENT\" >>out"), 10s);
     for (unsigned i = 0; i < event_hook::waiting_max + 3; ++i) {
         hook->run({"DISKHB_EVENT=" + std::to_string(i)});
@@ -71,7 +71,7 @@ TEST_F(event_hook_test, leaves_out_the_oldest_when_too_many_wait) {
     EXPECT_THAT(problems_[0], HasSubstr("DISKHB_EVENT=1"));
 }
 
-TEST_F(event_hook_test, kills_one_that_does_not_end_and_goes_on) {
+TEST_F(event_hook_test, kills_a_hung_hook_and_continues) {
     const auto hook = make(program("[ $DISKHB_EVENT = 2 ] && echo 2 >out || sleep 1000"), 50ms);
     hook->run({"DISKHB_EVENT=1"});
     hook->run({"DISKHB_EVENT=2"});
@@ -80,7 +80,7 @@ TEST_F(event_hook_test, kills_one_that_does_not_end_and_goes_on) {
     EXPECT_THAT(problems_[0], HasSubstr("killed after 50 ms"));
 }
 
-TEST_F(event_hook_test, says_why_one_failed) {
+TEST_F(event_hook_test, reports_why_a_hook_failed) {
     const auto hook = make(program("echo 'no mail' >&2; exit 3"), 10s);
     hook->run({});
     loop_.run();
@@ -88,7 +88,7 @@ TEST_F(event_hook_test, says_why_one_failed) {
     EXPECT_THAT(problems_[0], HasSubstr("exit status 3: no mail"));
 }
 
-TEST_F(event_hook_test, says_that_there_is_none) {
+TEST_F(event_hook_test, reports_a_missing_program) {
     const auto hook = make(folder_ + "/missing", 10s);
     hook->run({});
     loop_.run();

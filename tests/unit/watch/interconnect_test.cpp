@@ -67,7 +67,7 @@ TEST_F(interconnect_test, starts_when_links_and_quorum_are_known) {
     EXPECT_EQ(machine_.state().runs_on, carrier::network);
 }
 
-TEST_F(interconnect_test, tells_the_loss_of_the_network_and_what_the_cluster_runs_on) {
+TEST_F(interconnect_test, reports_network_loss_and_the_path_in_use) {
     begin();
     EXPECT_EQ(step(links({{2, false, true}, {3, false, true}})),
               (texts{"network-lost 2 3", "on-ring 2 3"}));
@@ -77,7 +77,7 @@ TEST_F(interconnect_test, tells_the_loss_of_the_network_and_what_the_cluster_run
     EXPECT_EQ(machine_.state().runs_on, carrier::network);
 }
 
-TEST_F(interconnect_test, runs_on_both_while_the_most_are_on_the_network) {
+TEST_F(interconnect_test, runs_on_both_while_a_majority_is_on_the_network) {
     step(quorum_report{true, {1, 2, 3, 4}});
     step(links({{2, true, true}, {3, true, true}, {4, true, true}}));
     EXPECT_EQ(step(links({{2, true, true}, {3, true, true}, {4, false, true}})),
@@ -87,14 +87,14 @@ TEST_F(interconnect_test, runs_on_both_while_the_most_are_on_the_network) {
     EXPECT_EQ(machine_.state().runs_on, carrier::ring);
 }
 
-TEST_F(interconnect_test, tells_the_loss_of_the_ring_while_the_network_is_there) {
+TEST_F(interconnect_test, reports_ring_loss_while_the_network_is_up) {
     begin();
     EXPECT_EQ(step(links({{2, true, false}, {3, true, true}})), texts{"ring-lost 2"});
     EXPECT_EQ(machine_.state().runs_on, carrier::network);
     EXPECT_EQ(step(links({{2, true, true}, {3, true, true}})), texts{"ring-back 2"});
 }
 
-TEST_F(interconnect_test, tells_that_nobody_is_reached) {
+TEST_F(interconnect_test, reports_that_no_peer_is_reachable) {
     begin();
     EXPECT_EQ(step(links({{2, false, false}, {3, false, false}})),
               (texts{"network-lost 2 3", "ring-lost 2 3", "cut-off"}));
@@ -103,7 +103,7 @@ TEST_F(interconnect_test, tells_that_nobody_is_reached) {
     EXPECT_EQ(step(quorum_report{true, {1, 2, 3}}), (texts{"members 1 2 3", "quorate"}));
 }
 
-TEST_F(interconnect_test, knows_that_the_ring_carries_when_it_comes_after_the_network_went) {
+TEST_F(interconnect_test, detects_failover_to_a_ring_that_comes_up_after_network_loss) {
     begin();
     step(links({{2, true, false}, {3, true, true}}));
     EXPECT_EQ(step(links({{2, false, false}, {3, true, true}})), texts{"network-lost 2"});
@@ -111,7 +111,7 @@ TEST_F(interconnect_test, knows_that_the_ring_carries_when_it_comes_after_the_ne
               (texts{"ring-back 2", "on-ring 2"}));
 }
 
-TEST_F(interconnect_test, a_node_that_has_left_has_no_network_to_lose) {
+TEST_F(interconnect_test, reports_no_network_loss_for_a_node_that_has_left) {
     begin();
     EXPECT_EQ(step(quorum_report{true, {1, 2}}), texts{"members 1 2"});
     EXPECT_EQ(step(links({{2, true, true}, {3, false, false}})), texts{});
@@ -127,7 +127,7 @@ TEST_F(interconnect_test, a_new_member_has_time_to_connect_its_ring) {
     EXPECT_EQ(step(links({{2, true, true}, {3, true, false}})), texts{"ring-lost 3"});
 }
 
-TEST_F(interconnect_test, a_new_member_whose_ring_does_not_come_is_told) {
+TEST_F(interconnect_test, reports_a_new_member_whose_ring_stays_down) {
     begin();
     step(quorum_report{true, {1, 2}});
     step(links({{2, true, true}, {3, false, false}}));
@@ -138,14 +138,14 @@ TEST_F(interconnect_test, a_new_member_whose_ring_does_not_come_is_told) {
     EXPECT_EQ(step(links({{2, true, true}, {3, true, false}})), texts{});
 }
 
-TEST_F(interconnect_test, a_start_on_the_ring_is_no_news_but_its_end_is) {
+TEST_F(interconnect_test, reports_network_recovery_but_no_loss_after_a_start_on_the_ring) {
     step(quorum_report{true, {1, 2, 3}});
     EXPECT_EQ(step(links({{2, false, true}, {3, false, true}})), texts{"started 1 2 3"});
     EXPECT_EQ(machine_.state().runs_on, carrier::ring);
     EXPECT_EQ(step(links({{2, true, true}, {3, true, true}})), texts{"network-back 2 3"});
 }
 
-TEST_F(interconnect_test, tells_once_that_corosync_does_not_answer) {
+TEST_F(interconnect_test, reports_once_that_corosync_does_not_answer) {
     begin();
     for (unsigned i = 1; i < interconnect::silence_ticks; ++i) {
         now_ += 200ms;
@@ -157,7 +157,7 @@ TEST_F(interconnect_test, tells_once_that_corosync_does_not_answer) {
     EXPECT_EQ(step(links({{2, true, true}, {3, true, true}})), texts{"corosync-back"});
 }
 
-TEST_F(interconnect_test, corosync_is_not_silent_before_others_would_give_it_up) {
+TEST_F(interconnect_test, corosync_is_not_silent_before_peers_would_time_it_out) {
     step(totem_report{5650ms});
     begin();
     for (const auto began = now_; now_ - began < 5400ms;) {
@@ -171,7 +171,7 @@ TEST_F(interconnect_test, corosync_is_not_silent_before_others_would_give_it_up)
     EXPECT_EQ(machine_.silence(), interconnect::silence_least);
 }
 
-TEST_F(interconnect_test, any_sign_of_life_breaks_the_silence) {
+TEST_F(interconnect_test, any_activity_ends_the_silence) {
     begin();
     for (unsigned i = 0; i < 100; ++i) {
         EXPECT_EQ(step(tick{}), texts{});
@@ -187,14 +187,14 @@ TEST_F(interconnect_test, any_sign_of_life_breaks_the_silence) {
     EXPECT_EQ(step(links({{2, true, true}, {3, true, true}})), texts{"corosync-back"});
 }
 
-TEST_F(interconnect_test, a_host_that_stood_still_says_nothing_of_corosync) {
+TEST_F(interconnect_test, does_not_blame_corosync_for_a_host_pause) {
     begin();
     now_ += 10 * interconnect::silence_least;
     EXPECT_EQ(step(tick{}), texts{});
     EXPECT_EQ(step(links({{2, true, true}, {3, true, true}})), texts{});
 }
 
-TEST_F(interconnect_test, knows_nothing_when_corosync_has_gone) {
+TEST_F(interconnect_test, resets_its_state_when_corosync_exits) {
     EXPECT_EQ(step(corosync_gone{}), texts{"corosync-gone"});
     EXPECT_EQ(step(corosync_gone{}), texts{});
     begin();
@@ -207,7 +207,7 @@ TEST_F(interconnect_test, knows_nothing_when_corosync_has_gone) {
     EXPECT_EQ(step(links({{2, true, true}, {3, true, true}})), (texts{"corosync-back", "quorate"}));
 }
 
-TEST(event_text, has_the_worst_hour_among_the_warnings_of_the_journal) {
+TEST(event_text, logs_failures_at_warning_priority_or_above) {
     for (const auto each : {kind::network_lost, kind::cut_off, kind::inquorate}) {
         EXPECT_EQ(priority_of(each), LOG_ERR) << name_of(each);
     }
@@ -219,7 +219,7 @@ TEST(event_text, has_the_worst_hour_among_the_warnings_of_the_journal) {
     }
 }
 
-TEST(event_text, says_who_is_concerned_and_what_the_cluster_runs_on) {
+TEST(event_text, names_the_affected_nodes_and_the_path_in_use) {
     interconnect_state state;
     state.corosync = corosync_state::running;
     state.is_quorate = true;

@@ -23,7 +23,7 @@ TEST(stream_record, finds_nothing_wrong_with_all_messages_in_order) {
     EXPECT_EQ(record.longest_gap_ns(), ms);
 }
 
-TEST(stream_record, counts_each_lost_message_also_at_the_end) {
+TEST(stream_record, counts_each_lost_message_including_trailing_ones) {
     sender_record record;
     record.accept(0, ms);
     record.accept(3, ms);
@@ -32,7 +32,7 @@ TEST(stream_record, counts_each_lost_message_also_at_the_end) {
     EXPECT_EQ(record.lost(), 8U);
 }
 
-TEST(stream_record, tells_a_doubled_message_from_one_out_of_order) {
+TEST(stream_record, distinguishes_duplicate_from_reordered_messages) {
     sender_record record;
     for (const std::uint64_t sequence : {0U, 1U, 1U, 3U, 2U, 2U}) {
         record.accept(sequence, ms);
@@ -54,7 +54,7 @@ TEST(stream_record, finds_the_longest_gap_and_one_that_lasts_to_the_end) {
     EXPECT_EQ(record.longest_gap_ns(), 100 * ms);
 }
 
-TEST(stream_record, does_not_grow_for_a_sequence_that_nobody_sends) {
+TEST(stream_record, does_not_grow_for_an_implausible_sequence_number) {
     sender_record record(100);
     record.accept(100, ms);
     record.accept_last(101, ms);
@@ -66,7 +66,7 @@ TEST(stream_record, does_not_grow_for_a_sequence_that_nobody_sends) {
     EXPECT_FALSE(record.sent().has_value());
 }
 
-TEST(latency_histogram, names_percentiles_within_three_percent) {
+TEST(latency_histogram, estimates_percentiles_within_three_percent) {
     latency_histogram latency;
     for (std::int64_t us = 1; us <= 100'000; ++us) {
         latency.add(us * 1000);

@@ -22,7 +22,7 @@ TEST(pacemaker_health, names_failed_and_blocked_resources_and_nodes_to_be_fenced
               "node n2 is waiting to be fenced, resource web has failed");
 }
 
-TEST(pacemaker_health, is_not_known_when_nothing_was_answered) {
+TEST(pacemaker_health, is_unknown_without_a_reply) {
     constexpr const char* well = "<summary></summary><resource id=\"ip\" failed=\"false\"/>";
     EXPECT_EQ(health_of(0, well).is_well, answer::yes);
     EXPECT_EQ(health_of(0, "<summary></summary><resource id=\"a\" failed=\"true\">").is_well,
@@ -93,13 +93,13 @@ class drill_check_test : public testing::Test {
     drill_facts facts_;
 };
 
-TEST_F(drill_check_test, a_whole_cluster_is_safe) {
+TEST_F(drill_check_test, a_healthy_cluster_is_safe) {
     EXPECT_EQ(wrong(), "");
     EXPECT_TRUE(is_safe(check_drill(facts_)));
     EXPECT_TRUE(facts_.limits.leave_room());
 }
 
-TEST_F(drill_check_test, says_what_is_unsafe) {
+TEST_F(drill_check_test, reports_unsafe_conditions) {
     auto whole = facts_;
     facts_.views[2].others[0].on_ring = false;
     EXPECT_THAT(wrong(), HasSubstr("ring: not connected: n2 to n1"));
@@ -152,14 +152,14 @@ TEST_F(drill_check_test, a_check_that_could_not_be_made_is_not_safe) {
     EXPECT_EQ(answer_of("volume"), answer::unknown);
 }
 
-TEST_F(drill_check_test, only_those_need_be_able_to_cut_that_are_cut) {
+TEST_F(drill_check_test, only_affected_nodes_must_be_able_to_cut_their_network) {
     facts_.views[2].cut_refusal = "must not cut its network";
     EXPECT_EQ(wrong(), "");
     facts_.for_all = true;
     EXPECT_THAT(wrong(), HasSubstr("cut: n2: must not cut its network"));
 }
 
-TEST_F(drill_check_test, timers_that_leave_no_way_back_are_unsafe) {
+TEST_F(drill_check_test, timers_that_leave_no_time_to_recover_are_unsafe) {
     facts_.conf.totem.token_ms = 3000;
     facts_.limits = limits_of(facts_.conf, facts_.ring_links);
     EXPECT_FALSE(facts_.limits.leave_room());

@@ -29,7 +29,7 @@ control::ring_daemon_status status_of_two_sites() {
     return status;
 }
 
-TEST(copy_lag, is_that_of_the_slowest_node_that_is_read_from_a_copy) {
+TEST(copy_lag, is_that_of_the_slowest_node_read_from_a_replica) {
     const auto lag = find_copy_lag(status_of_two_sites(), "/dev/send");
     ASSERT_TRUE(lag);
     EXPECT_EQ(lag->ring, "dhb1");
@@ -54,11 +54,11 @@ TEST(copy_lag, names_nodes_that_have_acknowledged_nothing) {
     EXPECT_EQ(lag->us_max, 30000U);
 }
 
-TEST(copy_lag, is_unknown_where_no_daemon_answers) {
+TEST(copy_lag, is_unknown_if_no_daemon_answers) {
     EXPECT_FALSE(ask_copy_lag("/nowhere/diskhbd.sock", "/dev/send"));
 }
 
-TEST(copy_lag, bears_an_answer_of_another_version) {
+TEST(copy_lag, tolerates_a_reply_from_another_version) {
     control::ring_daemon_status status;
     control::read_json(control::json::parse(R"({"rings": [{"volume": "/dev/send",
         "receive": [{"nodes": "all"}, 7], "peers": [{"node": "n2"}, 5]}]})"),

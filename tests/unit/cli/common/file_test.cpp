@@ -76,7 +76,7 @@ TEST_F(file_test, an_existing_file_keeps_its_mode_and_attributes) {
     EXPECT_EQ(files(), 2U);
 }
 
-TEST_F(file_test, follows_symbolic_links_also_to_a_missing_file) {
+TEST_F(file_test, follows_symbolic_links_even_if_dangling) {
     fs::create_directory(folder_ / "to");
     fs::create_symlink("to/file", folder_ / "link");
     for (const auto* const text : {"first", "second"}) {

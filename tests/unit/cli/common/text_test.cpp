@@ -11,7 +11,7 @@
 namespace diskhb::cli {
 namespace {
 
-TEST(size_text, takes_the_largest_unit_that_leaves_a_whole_number) {
+TEST(size_text, uses_the_largest_unit_that_gives_a_whole_number) {
     EXPECT_EQ(size_text(0), "0 B");
     EXPECT_EQ(size_text(1000), "1000 B");
     EXPECT_EQ(size_text(1024), "1 KiB");
@@ -44,13 +44,13 @@ TEST(parse_size, refuses_anything_else_and_names_the_option) {
     }
 }
 
-TEST(printable, keeps_strangers_bytes_off_the_terminal) {
+TEST(printable, keeps_untrusted_bytes_off_the_terminal) {
     EXPECT_EQ(printable("plain ~text"), "plain ~text");
     EXPECT_EQ(printable("\x1b[31m\n\xc3\xa4\x7f"), "?[31m????");
     EXPECT_EQ(printable(""), "");
 }
 
-TEST(table, leaves_out_what_matters_least_where_there_is_no_room) {
+TEST(table, omits_the_least_important_columns_if_too_wide) {
     table rows({{"node", 0, true}, {"address", 2, true}, {"lost", 1}});
     rows.add({"1 (n1)", "\x1b[31m10.9.1.1\x1b[0m", "7"});
     EXPECT_EQ(rows.text(0), "  node    address   lost\n  1 (n1)  \x1b[31m10.9.1.1\x1b[0m     7\n");
@@ -59,7 +59,7 @@ TEST(table, leaves_out_what_matters_least_where_there_is_no_room) {
     EXPECT_EQ(rows.text(3), "  node\n  1 (n1)\n  (hidden columns: address, lost)\n");
 }
 
-TEST(clipped, cuts_lines_and_not_colours) {
+TEST(clipped, truncates_lines_but_keeps_colour_codes) {
     EXPECT_EQ(clipped("abcd\nef\n", 3), "abc\nef\n");
     EXPECT_EQ(clipped("\x1b[1mabcd\x1b[0m\n", 3), "\x1b[1mabc\x1b[0m\n");
     EXPECT_EQ(clipped("abcd", 0), "abcd");

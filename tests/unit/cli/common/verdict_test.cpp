@@ -78,7 +78,7 @@ constexpr peer_view silent{true, false};
 constexpr peer_view gone{false, false};
 constexpr peer_view late{true, true, true};
 
-TEST(verdict, is_ok_when_everybody_is_there_both_ways) {
+TEST(verdict, is_ok_when_all_peers_are_reachable_on_network_and_ring) {
     const auto report = view{.peers = {well, well}}.judged();
     EXPECT_EQ(report.how, verdict::ok);
     EXPECT_TRUE(report.spare);
@@ -101,25 +101,25 @@ TEST(verdict, is_network_lost_on_both_of_two_nodes) {
     EXPECT_EQ((view{.peers = {cut}}.judged().how), verdict::network_lost);
 }
 
-TEST(verdict, is_network_lost_in_the_smaller_part_and_in_both_halves) {
+TEST(verdict, is_network_lost_in_a_minority_and_in_both_equal_halves) {
     EXPECT_EQ((view{.peers = {well, cut, cut, cut}}.judged().how), verdict::network_lost);
     EXPECT_EQ((view{.peers = {well, well, cut, cut}}.judged().how), verdict::ok);
     EXPECT_EQ((view{.peers = {well, cut, cut}}.judged().how), verdict::network_lost);
 }
 
-TEST(verdict, says_nothing_of_the_network_by_nodes_that_may_be_dead) {
+TEST(verdict, does_not_judge_the_network_by_nodes_that_may_be_dead) {
     EXPECT_EQ((view{.peers = {gone, gone}}.judged().how), verdict::ok);
     EXPECT_EQ((view{.peers = {well, gone}}.judged().how), verdict::ok);
     EXPECT_FALSE((view{.peers = {well, gone}}.judged().is_degraded()));
 }
 
-TEST(verdict, is_storage_lost_when_the_ring_does_not_work_and_somebody_is_on_the_network) {
+TEST(verdict, is_storage_lost_when_the_ring_is_down_and_a_peer_is_on_the_network) {
     EXPECT_EQ((view{.ring_state = "volume_lost", .peers = {silent, gone}}.judged().how),
               verdict::storage_lost);
     EXPECT_EQ((view{.interface_up = false, .peers = {silent}}.judged().how), verdict::storage_lost);
 }
 
-TEST(verdict, takes_a_volume_that_hangs_for_lost_after_two_seconds) {
+TEST(verdict, treats_a_hung_volume_as_lost_after_two_seconds) {
     EXPECT_EQ((view{.io_pending_ms = 1999, .peers = {well}}.judged().how), verdict::ok);
     const auto report = view{.io_pending_ms = 2000, .peers = {well}}.judged();
     EXPECT_EQ(report.how, verdict::storage_lost);
@@ -127,7 +127,7 @@ TEST(verdict, takes_a_volume_that_hangs_for_lost_after_two_seconds) {
               "this node has no spare link: volume /dev/x has not answered for 2.0 s");
 }
 
-TEST(verdict, is_isolated_when_neither_way_reaches_anybody) {
+TEST(verdict, is_isolated_when_neither_path_reaches_a_peer) {
     const auto report = view{.ring_state = "volume_lost", .peers = {gone, gone}}.judged();
     EXPECT_EQ(report.how, verdict::isolated);
     EXPECT_STREQ(report.health(), "red");
@@ -135,7 +135,7 @@ TEST(verdict, is_isolated_when_neither_way_reaches_anybody) {
     EXPECT_FALSE(report.storage);
 }
 
-TEST(verdict, misses_the_spare_when_somebody_is_not_heard) {
+TEST(verdict, reports_no_spare_path_when_a_peer_is_silent_on_the_ring) {
     const auto report = view{.peers = {well, silent}}.judged();
     EXPECT_EQ(report.how, verdict::ok);
     EXPECT_FALSE(report.spare);
@@ -158,7 +158,7 @@ TEST(verdict, blames_no_other_node_for_its_own_volume) {
               "no other node is reachable: the state of the network is unknown");
 }
 
-TEST(verdict, takes_a_late_node_for_heard_and_is_degraded) {
+TEST(verdict, counts_a_late_node_as_heard_and_is_degraded) {
     const auto report = view{.peers = {well, late}}.judged();
     EXPECT_EQ(report.how, verdict::ok);
     EXPECT_TRUE(report.spare);
@@ -172,7 +172,7 @@ TEST(verdict, takes_a_late_node_for_heard_and_is_degraded) {
     EXPECT_EQ((view{.peers = {peer_view{false, true, true}}}.judged().how), verdict::network_lost);
 }
 
-TEST(verdict, takes_a_node_for_late_that_is_late_on_all_rings) {
+TEST(verdict, treats_a_node_as_late_if_it_is_late_on_all_rings) {
     for (const bool is_first : {true, false}) {
         auto status = view{.peers = {is_first ? late : well}}.status();
         auto second = view{.peers = {is_first ? well : late}}.status().rings[0];
@@ -186,7 +186,7 @@ TEST(verdict, takes_a_node_for_late_that_is_late_on_all_rings) {
     }
 }
 
-TEST(verdict, without_the_daemon_knows_the_network_alone) {
+TEST(verdict, judges_only_the_network_without_the_daemon) {
     const view present{.peers = {well}};
     ring_facts ring;
     ring.interface = "dhb0";
@@ -197,7 +197,7 @@ TEST(verdict, without_the_daemon_knows_the_network_alone) {
     EXPECT_EQ(report.reason, "this node has no spare link: diskhbd is not answering");
 }
 
-TEST(verdict, does_not_take_another_ring_for_the_network) {
+TEST(verdict, does_not_mistake_another_ring_for_the_network) {
     auto status = view{.peers = {cut}}.status();
     auto second = status.rings[0];
     second.interface = "dhb1";
@@ -209,7 +209,7 @@ TEST(verdict, does_not_take_another_ring_for_the_network) {
     EXPECT_EQ(judge(facts_of(status, links, "")).how, verdict::network_lost);
 }
 
-TEST(verdict, refuses_a_ring_that_is_not_there) {
+TEST(verdict, refuses_an_unknown_ring) {
     const view present{.peers = {well}};
     try {
         (void)facts_of(present.status(), present.links(), "dhb9");
@@ -256,7 +256,7 @@ control::quorum_daemon_status quorum_status() {
     return status;
 }
 
-TEST(quorum_attributes, are_those_of_the_status) {
+TEST(quorum_attributes, match_the_status) {
     EXPECT_EQ(quorum_attributes(quorum_status()),
               "state=running\nvote=yes\nready=1\nholder=2\nvolumes=1\nnodes=1\ndegraded=0\n"
               "reason=\n");
@@ -274,7 +274,7 @@ TEST(quorum_attributes, name_a_volume_that_is_lost_or_silent) {
     EXPECT_NE(quorum_attributes(status).find("volume /dev/q is silent"), std::string::npos);
 }
 
-TEST(quorum_attributes, are_there_when_nobody_answers) {
+TEST(quorum_attributes, are_set_when_no_daemon_answers) {
     EXPECT_EQ(quorum_attributes_without_daemon("nobody"),
               "state=unreachable\nvote=no\nready=0\nholder=0\nvolumes=0\nnodes=0\ndegraded=1\n"
               "reason=nobody\n");
@@ -313,7 +313,7 @@ TEST(setup_check, finds_nothing_unsafe_in_a_good_cluster) {
     EXPECT_NE(setup_check_text(check_setup(good_setup())).find("safe"), std::string::npos);
 }
 
-TEST(setup_check, names_what_is_unsafe) {
+TEST(setup_check, reports_unsafe_settings) {
     auto input = good_setup();
     input.conf.links[1].priority = 20;
     EXPECT_NE(first_error(input).find("takes precedence over the network"), std::string::npos);
@@ -361,7 +361,7 @@ TEST(setup_check, names_what_is_unsafe) {
     EXPECT_NE(setup_check_text(check_setup(input)).find("diskhb-qdevice-shim"), std::string::npos);
 }
 
-TEST(setup_check, holds_the_silence_of_a_lost_path_against_the_timeout_of_the_link) {
+TEST(setup_check, compares_the_path_failover_time_with_the_link_timeout) {
     // Link 1 of good_conf() tolerates 3 s of silence: its ping timeout of 4 s less its ping
     // interval of 1 s.
     const auto says = [](std::vector<path_silence> paths) {
@@ -386,7 +386,7 @@ TEST(setup_check, holds_the_silence_of_a_lost_path_against_the_timeout_of_the_li
     EXPECT_EQ(says({path, path}).find("advice: "), 0U) << says({path, path});
 }
 
-TEST(setup_check, names_what_needs_the_network_besides_corosync) {
+TEST(setup_check, lists_network_dependencies_besides_corosync) {
     path_silence path;
     path.longest_ms = 1000;
     path.target = "192.0.2.9";
@@ -413,7 +413,7 @@ TEST(setup_check, names_what_needs_the_network_besides_corosync) {
     EXPECT_NE(text.find("Pacemaker Remote"), std::string::npos);
 }
 
-TEST(setup_check, does_not_take_what_is_not_known_for_safe) {
+TEST(setup_check, does_not_treat_unknown_as_safe) {
     auto input = good_setup();
     input.unseen = {"/dev/x: Permission denied"};
     auto diagnostics = check_setup(input);

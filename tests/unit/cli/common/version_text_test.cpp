@@ -18,7 +18,7 @@ control::ring_peer_status peer(std::uint32_t id, const char* name, std::uint64_t
     return node;
 }
 
-TEST(version_lines, show_the_versions_and_what_waits_for_whom) {
+TEST(version_lines, show_the_versions_and_the_nodes_that_features_wait_for) {
     control::ring_status ring;
     ring.peers = {peer(1, "n1", 0x0001000200000000), peer(2, "n2", 0x0001000100000000),
                   peer(3, "n3", 0)};
@@ -35,7 +35,7 @@ TEST(version_lines, show_the_versions_and_what_waits_for_whom) {
               " feature set_datagrams is off until these nodes support it: 2 (n2), 3 (n3)\n");
 }
 
-TEST(version_lines, say_nothing_of_a_daemon_that_says_nothing) {
+TEST(version_lines, omit_a_daemon_that_reports_no_version) {
     control::ring_status ring;
     EXPECT_EQ(version_lines(ring, ring.peers, ""), "");
     ring.peers.resize(1);

@@ -91,7 +91,7 @@ TEST_F(quorum_check_of, the_example_files_finds_nothing_wrong) {
     EXPECT_THAT(to_text(input(), check_quorum(input())), HasSubstr("within 20207 ms"));
 }
 
-TEST_F(quorum_check_of, the_example_files_reads_what_is_commented_out_too) {
+TEST_F(quorum_check_of, the_example_files_also_reads_commented_out_settings) {
     std::string all;
     std::istringstream lines(toml_text);
     for (std::string line; std::getline(lines, line);) {
@@ -104,7 +104,7 @@ TEST_F(quorum_check_of, the_example_files_reads_what_is_commented_out_too) {
     EXPECT_TRUE(told(severity::error).empty()) << told(severity::error).front();
 }
 
-TEST_F(quorum_check_of, what_corosync_refuses_beside_a_device_names_each_key) {
+TEST_F(quorum_check_of, options_that_conflict_with_a_device_names_each_key) {
     for (const std::string key :
          {"two_node", "auto_tie_breaker", "last_man_standing", "allow_downscale"}) {
         conf_text =
@@ -113,7 +113,7 @@ TEST_F(quorum_check_of, what_corosync_refuses_beside_a_device_names_each_key) {
     }
 }
 
-TEST_F(quorum_check_of, votes_tells_the_right_number) {
+TEST_F(quorum_check_of, wrong_votes_reports_the_correct_number) {
     conf_text = replaced(conf_text, "votes: 1", "votes: 2");
     EXPECT_THAT(told(severity::error), Contains(HasSubstr("needs quorum.device.votes = 1, not 2")));
 }
@@ -128,14 +128,14 @@ TEST_F(quorum_check_of, a_missing_provider_names_it) {
     EXPECT_THAT(told(severity::error), Contains(HasSubstr("quorum.provider")));
 }
 
-TEST_F(quorum_check_of, sbd_wants_a_sync_phase_that_ends_before_its_watchdog) {
+TEST_F(quorum_check_of, sbd_requires_a_sync_phase_shorter_than_its_watchdog_timeout) {
     sbd = "SBD_WATCHDOG_TIMEOUT=5\n";
     EXPECT_THAT(told(severity::error), Contains(HasSubstr("SBD_WATCHDOG_TIMEOUT = 5000 ms")));
     sbd = "SBD_WATCHDOG_TIMEOUT=15\n";
     EXPECT_TRUE(told(severity::error).empty());
 }
 
-TEST_F(quorum_check_of, times_that_break_a_relation_are_errors_and_slow_ones_advice) {
+TEST_F(quorum_check_of, times_gives_errors_if_inconsistent_and_advice_if_slow) {
     toml_text = replaced(file("diskhb-quorum.toml"), "#score = 0", "take_ms = 7000");
     EXPECT_THAT(told(severity::error), Contains(HasSubstr("take = 7000 ms is too short")));
     toml_text = file("diskhb-quorum.toml");
@@ -145,21 +145,21 @@ TEST_F(quorum_check_of, times_that_break_a_relation_are_errors_and_slow_ones_adv
                 Contains(HasSubstr("may lack the device's vote for up to")));
 }
 
-TEST_F(quorum_check_of, a_take_shorter_than_systemd_needs_for_a_daemon_that_hangs_is_advice) {
+TEST_F(quorum_check_of, a_take_shorter_than_the_systemd_watchdog_needs_gives_advice) {
     conf_text = replaced(conf_text, "timeout: 5000", "timeout: 2000");
     conf_text = replaced(conf_text, "totem {", "totem {\n    token: 1000");
     EXPECT_TRUE(told(severity::error).empty());
     EXPECT_THAT(told(severity::advice), Contains(HasSubstr("WatchdogSec")));
 }
 
-TEST_F(quorum_check_of, wait_for_all_is_explained_both_ways) {
+TEST_F(quorum_check_of, wait_for_all_explains_both_settings) {
     EXPECT_THAT(told(severity::note), Contains(HasSubstr("wait_for_all is not set")));
     conf_text = replaced(conf_text, "    device {", "wait_for_all: 1\n    device {");
     EXPECT_THAT(told(severity::advice),
                 Contains(HasSubstr("the last surviving node stays without quorum")));
 }
 
-TEST_F(quorum_check_of, a_volume_passes_on_why_it_cannot_be_used) {
+TEST_F(quorum_check_of, an_unusable_volume_reports_the_reason) {
     volume.error = "/dev/x: belongs to cluster other";
     EXPECT_THAT(told(severity::error), Contains(volume.error));
     volume.error.clear();
@@ -172,7 +172,7 @@ TEST_F(quorum_check_of, a_volume_without_a_slot_for_a_node_names_the_node) {
     EXPECT_THAT(told(severity::error), Contains(HasSubstr("corosync.conf has node 9")));
 }
 
-TEST_F(quorum_check_of, a_copy_that_another_node_does_not_write_to_is_an_error) {
+TEST_F(quorum_check_of, a_replica_that_another_node_does_not_write_to_is_an_error) {
     volume.device.identity = {7, 8};
     auto block = block_of(2, 9000);
     block.block.device = {7, 9};
@@ -187,7 +187,7 @@ TEST_F(quorum_check_of, a_copy_that_another_node_does_not_write_to_is_an_error) 
     EXPECT_TRUE(told(severity::error).empty());
 }
 
-TEST_F(quorum_check_of, two_volumes_with_one_uuid_are_no_majority) {
+TEST_F(quorum_check_of, two_volumes_with_one_uuid_gives_an_error) {
     more_volumes = {volume, volume};
     more_volumes[0].path = "/dev/b";
     more_volumes[1].content.volume_uuid = {2};
@@ -196,7 +196,7 @@ TEST_F(quorum_check_of, two_volumes_with_one_uuid_are_no_majority) {
     EXPECT_THAT(errors[0], HasSubstr("and /dev/b are the same volume"));
 }
 
-TEST_F(quorum_check_of, a_node_that_states_other_volumes_is_an_error) {
+TEST_F(quorum_check_of, a_node_with_different_volumes_is_an_error) {
     auto block = block_of(2, 9000);
     block.block.volumes.phase = format::volume_set_phase::stable;
     block.block.volumes.count = 1;
@@ -213,7 +213,7 @@ TEST_F(quorum_check_of, a_node_that_states_other_volumes_is_an_error) {
     EXPECT_TRUE(told(severity::error).empty());
 }
 
-TEST_F(quorum_check_of, a_path_whose_loss_outlasts_a_vote_is_advice) {
+TEST_F(quorum_check_of, a_path_whose_failover_outlasts_a_vote_gives_advice) {
     volume.paths.resize(2);
     volume.paths[0].longest_ms = volume.paths[1].longest_ms = 2000;
     volume.paths[0].transport = "FC";
@@ -223,7 +223,7 @@ TEST_F(quorum_check_of, a_path_whose_loss_outlasts_a_vote_is_advice) {
                 Contains(HasSubstr("can block its I/O for up to 13 s (FC")));
 }
 
-TEST_F(quorum_check_of, a_block_that_cannot_be_read_says_nothing_good) {
+TEST_F(quorum_check_of, an_unreadable_block_reports_unknown) {
     quorum_slot_report torn;
     torn.slot = 1;
     torn.error = errc::torn;
@@ -237,20 +237,20 @@ TEST_F(quorum_check_of, a_block_that_cannot_be_read_says_nothing_good) {
     EXPECT_THAT(told(severity::unknown), testing::IsEmpty());
 }
 
-TEST_F(quorum_check_of, other_times_of_another_node_are_advice) {
+TEST_F(quorum_check_of, a_node_with_different_times_gives_advice) {
     volume.slots = {block_of(1, 14600), block_of(2, 19600)};
     const auto advice = told(severity::advice);
     ASSERT_EQ(advice.size(), 1U);
     EXPECT_THAT(advice[0], HasSubstr("node 2's vote may outlive its block by 19600"));
 }
 
-TEST_F(quorum_check_of, what_hangs_on_one_volume_is_noted) {
+TEST_F(quorum_check_of, a_single_volume_notes_what_depends_on_it) {
     EXPECT_THAT(told(severity::note), Contains(HasSubstr("only one volume")));
     ring_volumes = {volume.path};
     EXPECT_THAT(told(severity::note), Contains(HasSubstr("also carries a ring")));
 }
 
-TEST_F(quorum_check_of, mistakes_lists_errors_first_and_says_so_in_json) {
+TEST_F(quorum_check_of, mistakes_lists_errors_first_and_reports_them_in_json) {
     conf_text = replaced(conf_text, "    device {", "two_node: 1\nwait_for_all: 1\n    device {");
     const auto diagnostics = check_quorum(input());
     EXPECT_TRUE(std::is_sorted(

@@ -72,7 +72,7 @@ TEST(quorum_slot_report, shows_vote_grant_and_what_was_read) {
     EXPECT_THAT(text, HasSubstr("has read  node 1 block 66\n"));
 }
 
-TEST(quorum_slot_report, shows_a_grant_that_was_given_up_and_to_whom) {
+TEST(quorum_slot_report, shows_a_revoked_grant_and_its_successor) {
     auto block = holder();
     block.granting = format::grant_state::revoked;
     block.successor = {2, 0x20};
@@ -86,7 +86,7 @@ TEST(quorum_slot_report, shows_a_grant_that_was_given_up_and_to_whom) {
     EXPECT_THAT(text, Not(HasSubstr("held for")));
 }
 
-TEST(quorum_slot_report, says_why_a_slot_cannot_be_read) {
+TEST(quorum_slot_report, reports_why_a_slot_cannot_be_read) {
     auto block = encoded(holder());
     EXPECT_THAT(text_of(report_quorum_slot(block, volume, 1)), HasSubstr("misplaced"));
     block[200] ^= std::byte{1};
@@ -137,7 +137,7 @@ control::quorum_daemon_status read(const json& reply) {
     return read_status<control::quorum_daemon_status>(reply);
 }
 
-TEST(quorum_status, says_who_votes_who_holds_the_grant_and_how_the_volumes_are) {
+TEST(quorum_status, shows_voters_holder_and_volume_states) {
     const auto text = quorum_status_text(read(json::parse(status)));
     EXPECT_THAT(text, HasSubstr("node 1 (n1) of cluster lab, diskhb-quorumd 0.1.0, up 73 s\n"));
     EXPECT_THAT(text,
@@ -151,7 +151,7 @@ TEST(quorum_status, says_who_votes_who_holds_the_grant_and_how_the_volumes_are) 
     EXPECT_THAT(text, HasSubstr("    never  yes\n"));
 }
 
-TEST(quorum_status, stays_plain_when_nobody_holds_a_grant) {
+TEST(quorum_status, stays_plain_when_no_node_holds_a_grant) {
     auto reply = json::parse(status);
     reply["grant"] = nullptr;
     reply["vote"] = {{"state", "no"}, {"since_ms", 3000}};

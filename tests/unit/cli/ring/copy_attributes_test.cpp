@@ -29,17 +29,17 @@ std::string attributes_of(std::vector<control::copied_ring> rings, double behind
     return copy_attributes(status_of(std::move(rings)), behind_ms_max);
 }
 
-TEST(copy_attributes, are_well_while_all_is_copied_in_time) {
+TEST(copy_attributes, are_healthy_while_replication_keeps_up) {
     EXPECT_EQ(attributes_of({ring("copying")}),
               "state=copying\nready=1\nbehind-ms=5\ndegraded=0\nreason=\n");
 }
 
-TEST(copy_attributes, take_a_target_that_is_being_proven_for_well) {
+TEST(copy_attributes, treat_a_target_under_verification_as_healthy) {
     EXPECT_EQ(attributes_of({ring("proving", 0)}),
               "state=proving\nready=1\nbehind-ms=0\ndegraded=0\nreason=\n");
 }
 
-TEST(copy_attributes, name_what_keeps_a_ring_from_being_copied) {
+TEST(copy_attributes, report_why_a_ring_is_not_replicated) {
     EXPECT_EQ(attributes_of({ring("refused", 0, "/dev/b: is not a copy of /dev/a")}),
               "state=refused\nready=0\nbehind-ms=0\ndegraded=1\n"
               "reason=ring dhb0 is not being copied: refused: /dev/b: is not a copy of /dev/a\n");
@@ -55,7 +55,7 @@ TEST(copy_attributes, are_degraded_when_a_copy_is_too_far_behind) {
               "state=copying\nready=1\nbehind-ms=10000000\ndegraded=0\nreason=\n");
 }
 
-TEST(copy_attributes, are_those_of_the_worst_of_several_rings) {
+TEST(copy_attributes, reflect_the_worst_of_several_rings) {
     EXPECT_EQ(attributes_of({ring("copying", 700), ring("waiting_for_target"), ring("proving")}),
               "state=waiting_for_target\nready=0\nbehind-ms=1000\ndegraded=1\n"
               "reason=ring dhb0 is not being copied: waiting_for_target\n");
@@ -63,19 +63,19 @@ TEST(copy_attributes, are_those_of_the_worst_of_several_rings) {
         attributes_of({ring("waiting_for_source"), ring("refused")}).rfind("state=refused", 0), 0U);
 }
 
-TEST(copy_attributes, take_a_state_of_another_version_for_bad) {
+TEST(copy_attributes, treat_an_unknown_state_as_bad) {
     EXPECT_EQ(attributes_of({ring("copying"), ring("dozing")}),
               "state=dozing\nready=0\nbehind-ms=5\ndegraded=1\n"
               "reason=ring dhb0 is not being copied: dozing\n");
 }
 
-TEST(copy_attributes, are_there_when_nobody_answers_or_nothing_is_copied) {
+TEST(copy_attributes, are_set_without_a_daemon_or_without_replication) {
     EXPECT_EQ(copy_attributes_without_daemon("nobody"),
               "state=unreachable\nready=0\nbehind-ms=0\ndegraded=1\nreason=nobody\n");
     EXPECT_EQ(attributes_of({}).rfind("state=unreachable\n", 0), 0U);
 }
 
-TEST(copy_status_text, has_a_ring_with_its_lag_and_its_error) {
+TEST(copy_status_text, shows_a_ring_with_its_lag_and_its_error) {
     const auto text = copy_status_text(status_of({ring("refused", 3, "no copy")}));
     EXPECT_NE(text.find("dhb0"), std::string::npos);
     EXPECT_NE(text.find("/dev/a to /dev/b\n  no copy\n"), std::string::npos);

@@ -91,7 +91,7 @@ TEST_F(path_silence_of, iscsi_is_the_sum_of_noop_and_recovery) {
               "130 s (iSCSI: noop_out_interval 5 s + noop_out_timeout 5 s + recovery_tmo 120 s)");
 }
 
-TEST_F(path_silence_of, a_session_that_asks_for_no_sign_of_life_may_be_silent_for_any_time) {
+TEST_F(path_silence_of, a_session_without_keepalives_is_unbounded) {
     link("dev/block/253:0", add_iscsi(1, "0", "5", "3"));
     EXPECT_TRUE(look().at(0).is_known);
     EXPECT_EQ(look().at(0).longest_ms, std::nullopt);
@@ -126,7 +126,7 @@ TEST_F(path_silence_of, nvme_is_read_from_all_controllers_of_the_subsystem) {
     EXPECT_TRUE(paths[1].is_shared);
 }
 
-TEST_F(path_silence_of, a_disk_of_this_host_has_no_paths) {
+TEST_F(path_silence_of, a_local_disk_has_no_paths) {
     link("dev/block/253:0", "devices/pci0000:00/0000:00:05.0/virtio2/block/vda");
     EXPECT_THAT(look(), testing::IsEmpty());
     EXPECT_THAT(path_silences("8:99", root_), testing::IsEmpty());

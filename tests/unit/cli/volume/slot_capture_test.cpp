@@ -107,7 +107,7 @@ TEST_F(capture_of, a_slot_that_was_never_used_is_empty) {
     EXPECT_TRUE(found.unreadable.empty());
 }
 
-TEST_F(capture_of, a_log_gives_all_frames_of_ring_and_table_once) {
+TEST_F(capture_of, a_slot_yields_every_log_and_inline_frame_once) {
     append_batch(5, 100);
     append_batch(1, 9000);
     inline_count = 3;
@@ -118,7 +118,7 @@ TEST_F(capture_of, a_log_gives_all_frames_of_ring_and_table_once) {
     EXPECT_EQ(sequences(found.incarnations[0].frames), from_to(0, 9));
 }
 
-TEST_F(capture_of, a_ring_that_went_round_gives_what_is_not_overwritten_and_no_gap) {
+TEST_F(capture_of, a_wrapped_log_yields_the_remaining_frames_without_a_gap) {
     for (int i = 0; i < 100; ++i) {
         append_batch(3, 7000);
     }
@@ -131,7 +131,7 @@ TEST_F(capture_of, a_ring_that_went_round_gives_what_is_not_overwritten_and_no_g
               from_to(header.head_sequence - one.frames.size(), header.head_sequence));
 }
 
-TEST_F(capture_of, a_damaged_batch_is_missing_and_nothing_else) {
+TEST_F(capture_of, a_damaged_batch_loses_only_that_batch) {
     for (int i = 0; i < 5; ++i) {
         append_batch(4, 500);
     }
@@ -145,7 +145,7 @@ TEST_F(capture_of, a_damaged_batch_is_missing_and_nothing_else) {
     EXPECT_EQ(found.unreadable.at("torn"), 1U);
 }
 
-TEST_F(capture_of, the_last_batch_is_missed_too_when_it_is_damaged) {
+TEST_F(capture_of, a_damaged_last_batch_reports_it_as_missing) {
     append_batch(4, 500);
     append_batch(4, 500);
     ring[block_bytes + 700] ^= std::byte{1};
@@ -154,7 +154,7 @@ TEST_F(capture_of, the_last_batch_is_missed_too_when_it_is_damaged) {
     EXPECT_EQ(sequences(one.frames), from_to(0, 4));
 }
 
-TEST_F(capture_of, a_batch_that_was_not_announced_is_told_as_such) {
+TEST_F(capture_of, an_unannounced_batch_marks_it_as_such) {
     append_batch(2, 100);
     const auto before = table();
     append_batch(2, 100);
@@ -166,7 +166,7 @@ TEST_F(capture_of, a_batch_that_was_not_announced_is_told_as_such) {
     EXPECT_EQ(found.incarnations[0].missing, 0U);
 }
 
-TEST_F(capture_of, a_former_life_is_there_until_it_is_overwritten) {
+TEST_F(capture_of, a_previous_incarnation_works_until_it_is_overwritten) {
     append_batch(3, 500);
     append_batch(3, 500);
     header.incarnation = 78;
@@ -182,7 +182,7 @@ TEST_F(capture_of, a_former_life_is_there_until_it_is_overwritten) {
     EXPECT_TRUE(found.incarnations[1].is_latest);
 }
 
-TEST_F(capture_of, a_table_block_that_is_torn_does_not_hide_the_ring) {
+TEST_F(capture_of, a_torn_table_block_does_not_hide_the_log) {
     append_batch(3, 500);
     auto block = table();
     block[200] ^= std::byte{1};
@@ -191,7 +191,7 @@ TEST_F(capture_of, a_table_block_that_is_torn_does_not_hide_the_ring) {
     EXPECT_EQ(sequences(found.incarnations.at(0).frames), from_to(0, 3));
 }
 
-TEST_F(capture_of, blocks_of_others_are_not_taken) {
+TEST_F(capture_of, a_slot_ignores_foreign_blocks) {
     append_batch(3, 500);
     const auto whole = ring;
     std::fill(ring.begin(), ring.end(), std::byte{0});
@@ -218,7 +218,7 @@ std::vector<captured_frame> look(slot_follower& follower, const std::vector<std:
     return follower.take();
 }
 
-TEST_F(capture_of, a_follower_gives_each_new_frame_once) {
+TEST_F(capture_of, a_follower_yields_each_new_frame_once) {
     append_batch(3, 500);
     slot_follower follower(volume, slot);
     EXPECT_TRUE(look(follower, table(), ring).empty());
@@ -237,7 +237,7 @@ TEST_F(capture_of, a_follower_gives_each_new_frame_once) {
     EXPECT_EQ(follower.missing(), 0U);
 }
 
-TEST_F(capture_of, a_follower_that_was_lapped_says_how_much_it_missed) {
+TEST_F(capture_of, a_lapped_follower_reports_how_much_it_missed) {
     append_batch(1, 500);
     slot_follower follower(volume, slot);
     look(follower, table(), ring);
@@ -252,7 +252,7 @@ TEST_F(capture_of, a_follower_that_was_lapped_says_how_much_it_missed) {
     EXPECT_EQ(follower.missing(), 37U);
 }
 
-TEST_F(capture_of, a_follower_takes_up_a_new_life_from_its_beginning) {
+TEST_F(capture_of, a_follower_reads_a_new_incarnation_from_its_start) {
     append_batch(1, 500);
     slot_follower follower(volume, slot);
     look(follower, table(), ring);
@@ -265,7 +265,7 @@ TEST_F(capture_of, a_follower_takes_up_a_new_life_from_its_beginning) {
     EXPECT_EQ(follower.incarnation(), 78U);
 }
 
-TEST_F(capture_of, a_follower_waits_for_a_batch_that_lags_and_then_gives_it_up) {
+TEST_F(capture_of, a_follower_waits_for_a_late_batch_and_then_skips_it) {
     append_batch(1, 500);
     slot_follower follower(volume, slot);
     look(follower, table(), ring);
@@ -303,7 +303,7 @@ TEST(pcapng, blocks_carry_their_length_twice_in_whole_words) {
     }
 }
 
-TEST(pcapng, a_packet_has_its_time_in_two_halves_and_its_bytes) {
+TEST(pcapng, a_packet_has_a_two_word_timestamp_and_its_payload) {
     const std::vector<std::byte> content(13, std::byte{0x45});
     const auto block = pcapng::packet(3, 0x1122334455667788, content, {});
     EXPECT_EQ(word_at(block, 8), 3U);

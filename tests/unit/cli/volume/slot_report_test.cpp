@@ -72,7 +72,7 @@ TEST_F(slot_report_of, an_empty_log_has_no_batches) {
     EXPECT_EQ(made.acknowledgements[0].read_sequence, 12U);
 }
 
-TEST_F(slot_report_of, a_log_over_the_end_of_a_lap_lists_batches_and_padding) {
+TEST_F(slot_report_of, a_wrapped_log_lists_batches_and_padding) {
     const std::uint64_t start = header.head;
     append_batch(2, 100);
     append_padding();
@@ -104,7 +104,7 @@ TEST_F(slot_report_of, a_damaged_batch_does_not_hide_the_next_one) {
     EXPECT_EQ(blocks, 3U);
 }
 
-TEST_F(slot_report_of, an_overwritten_log_is_called_lapped) {
+TEST_F(slot_report_of, an_overwritten_log_shows_it_as_lapped) {
     append_padding();
     const std::uint64_t first = header.head;
     append_batch(1, 10);
@@ -139,7 +139,7 @@ TEST_F(slot_report_of, inline_frames_are_listed) {
     EXPECT_EQ(block.acknowledgements.size(), 1U);
 }
 
-TEST_F(slot_report_of, a_table_block_that_fails_its_checks_says_nothing_else) {
+TEST_F(slot_report_of, an_invalid_table_block_shows_only_the_error) {
     const std::vector<std::byte> block(block_bytes);
     const auto made = report_table(block, volume, slot);
     EXPECT_EQ(made.table_error, errc::empty_block);

@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(volume_meter, finds_the_shares_of_known_times) {
+TEST(volume_meter, computes_the_percentiles_of_known_samples) {
     std::vector<std::uint64_t> times_ns(1001);
     std::iota(times_ns.rbegin(), times_ns.rend(), 0);
     for (auto& each : times_ns) {
@@ -27,7 +27,7 @@ TEST(volume_meter, finds_the_shares_of_known_times) {
     EXPECT_EQ(summarise_times({}).count, 0U);
 }
 
-TEST(volume_meter, writes_to_no_block_but_the_scratch_block) {
+TEST(volume_meter, writes_only_to_the_scratch_block) {
     const test::volume_file file;
     const auto& geometry = file.content().geometry;
     const auto before = file.read(0, geometry.volume_bytes);
@@ -44,7 +44,7 @@ TEST(volume_meter, writes_to_no_block_but_the_scratch_block) {
     EXPECT_EQ(after, before);
 }
 
-TEST(volume_meter, writes_nothing_when_it_is_to_read_only) {
+TEST(volume_meter, writes_nothing_in_read_only_mode) {
     const test::volume_file file;
     const auto before = file.read(0, file.content().geometry.volume_bytes);
     const auto found = measure_volume({file.path(), 20ms, true, {}});
@@ -53,7 +53,7 @@ TEST(volume_meter, writes_nothing_when_it_is_to_read_only) {
     EXPECT_EQ(file.read(0, file.content().geometry.volume_bytes), before);
 }
 
-TEST(volume_meter, stops_writing_when_the_volume_is_formatted_anew) {
+TEST(volume_meter, stops_writing_when_the_volume_is_reformatted) {
     test::volume_file file;
     const auto other = test::small_superblock("another");
     bool changed = false;
@@ -77,7 +77,7 @@ TEST(volume_meter, stops_writing_when_the_volume_is_formatted_anew) {
     EXPECT_EQ(file.read(other.geometry.scratch_offset(), scratch.size()), scratch);
 }
 
-TEST(volume_meter, ends_early_when_told_to) {
+TEST(volume_meter, stops_early_on_request) {
     const test::volume_file file;
     const auto start = std::chrono::steady_clock::now();
     measure_volume({file.path(), 30s, true, [](auto) { return false; }});

@@ -156,14 +156,14 @@ TEST(corosync_conf, names_key_value_and_range_of_a_bad_number) {
               std::string::npos);
 }
 
-TEST(corosync_conf, refuses_lines_that_corosync_would_cut) {
+TEST(corosync_conf, refuses_lines_that_corosync_would_truncate) {
     EXPECT_NE(error_of("totem {\n  x: " + std::string(600, 'y') + "\n}\n").find("c.conf:2: Line"),
               std::string::npos);
     EXPECT_EQ(error_of(std::string("totem {\n  x: a\0b\n}\n", 18)),
               "c.conf:2: Zero byte in the line");
 }
 
-TEST(corosync_conf, refuses_nodes_without_an_id_or_with_the_same_one) {
+TEST(corosync_conf, refuses_missing_or_duplicate_node_ids) {
     EXPECT_EQ(error_of("nodelist {\n node {\n ring0_addr: 10.0.0.1\n }\n}\n"),
               "c.conf:2: Knet requires an explicit nodeid for this node");
     EXPECT_EQ(error_of("nodelist {\n node {\n nodeid: 1\n }\n node {\n nodeid: 1\n }\n}\n"),
@@ -182,7 +182,7 @@ TEST(corosync_conf, survives_any_truncation_of_a_good_file) {
     EXPECT_LT(accepted, text.size());
 }
 
-TEST(corosync_conf, reports_a_file_that_is_not_there) {
+TEST(corosync_conf, reports_a_missing_file) {
     const auto error =
         test::config_error_of([] { read_corosync_conf("/nonexistent/corosync.conf"); });
     EXPECT_NE(error.find("No such file"), std::string::npos);
@@ -218,7 +218,7 @@ TEST(ip_address, reads_and_prints_both_versions) {
     EXPECT_TRUE(net::parse_ip_address("::1")->is_loopback());
 }
 
-TEST(ip_address, resolves_numbers_within_the_wanted_version) {
+TEST(ip_address, resolves_numeric_addresses_of_the_requested_ip_version) {
     EXPECT_EQ(net::resolve("10.0.0.1", net::ip_preference::v6_first),
               net::parse_ip_address("10.0.0.1"));
     EXPECT_EQ(net::resolve("fd00::1", net::ip_preference::v4_first),

@@ -60,7 +60,7 @@ void expect_one(const std::vector<timer_diagnostic>& found, timer_diagnostic::se
 constexpr auto unsafe = timer_diagnostic::severity::unsafe;
 constexpr auto advice = timer_diagnostic::severity::advice;
 
-TEST(timer_advice, adds_up_one_way_from_its_parts) {
+TEST(timer_advice, sums_the_one_way_delay_from_its_parts) {
     EXPECT_EQ(one_way_us(100, 50, 10'000), 10'200U);
 }
 
@@ -102,7 +102,7 @@ TEST(timer_advice, slower_volumes_get_longer_timers) {
 
 // For the slow volumes of emulated machines, an earlier version advised a link timeout of 17 s with
 // a token timeout of only 6 s.
-TEST(timer_advice, the_token_outlasts_what_the_ring_bears) {
+TEST(timer_advice, the_token_timeout_outlasts_a_stall_that_the_ring_tolerates) {
     for (const std::uint64_t p999_us : {11'000ULL, 100'000ULL, 340'000ULL}) {
         const auto advised = advise_timers({p999_us, p999_us + 1000}, 2);
         EXPECT_GE(advised.token_ms, advised.ring_ping_timeout_ms - advised.ring_ping_interval_ms)
@@ -128,7 +128,7 @@ TEST(timer_check, advises_a_token_that_survives_a_stall) {
     expect_one(check_with("token: 5000", "token: 3000"), advice, "totem.token");
 }
 
-TEST(timer_check, finds_a_ring_timeout_that_the_volume_cannot_keep) {
+TEST(timer_check, finds_a_ring_timeout_that_the_volume_cannot_meet) {
     const auto found =
         check_with("knet_ping_timeout: 4000", "knet_ping_timeout: 4000", {100'000, 200'000});
     ASSERT_FALSE(found.empty());
@@ -147,7 +147,7 @@ TEST(timer_check, finds_a_ring_that_is_preferred_to_the_network) {
                "link 1 knet_link_priority");
 }
 
-TEST(timer_check, finds_other_modes_than_passive) {
+TEST(timer_check, finds_link_modes_other_than_passive) {
     for (const char* mode : {"active", "rr"}) {
         expect_one(check_with("version: 2", fmt::format("version: 2\n link_mode: {}", mode)),
                    unsafe, "totem.link_mode");
@@ -159,7 +159,7 @@ TEST(timer_check, finds_ping_intervals_below_the_tick_of_knet) {
                "link 0 knet_ping_interval");
 }
 
-TEST(timer_check, finds_a_timeout_that_one_lost_ping_reaches) {
+TEST(timer_check, finds_a_timeout_that_one_lost_ping_triggers) {
     expect_one(check_with("knet_ping_interval: 400", "knet_ping_interval: 800"), unsafe,
                "link 0 knet_ping_timeout");
 }
@@ -173,14 +173,14 @@ TEST(timer_check, finds_a_join_shorter_than_three_round_trips) {
     expect_one(check_with("join: 150", "join: 20"), unsafe, "totem.join");
 }
 
-TEST(timer_check, advises_to_let_knet_find_its_mtu_and_to_encrypt) {
+TEST(timer_check, advises_mtu_discovery_and_encryption) {
     expect_one(check_with("version: 2", "version: 2\n knet_mtu: 1500"), advice, "totem.knet_mtu");
     expect_one(check_with("crypto_cipher: aes256\n crypto_hash: sha256",
                           "crypto_cipher: none\n crypto_hash: none"),
                advice, "totem.crypto_cipher");
 }
 
-TEST(timer_check, says_when_no_node_is_on_the_link) {
+TEST(timer_check, reports_when_no_node_is_on_the_link) {
     const auto advised = advise_timers(fast, 3);
     const auto conf = parse_corosync_conf(conf_text(advised, 3), "c.conf");
     const auto found = check_timers(conf, 5, fast, advised);
@@ -193,7 +193,7 @@ TEST(timer_check, refuses_transports_without_links) {
     expect_one(check_with("version: 2", "version: 2\n transport: udpu"), unsafe, "totem.transport");
 }
 
-TEST(timer_check, has_nothing_against_the_configuration_that_is_shipped) {
+TEST(timer_check, accepts_the_shipped_configuration) {
     const auto conf = read_corosync_conf(DISKHB_SOURCE_DIR "/ha-configs/corosync.conf");
     const auto advised = advise_timers(fast, static_cast<unsigned>(conf.nodes.size()));
     for (const auto& each : check_timers(conf, 1, fast, advised)) {

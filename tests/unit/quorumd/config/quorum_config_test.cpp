@@ -113,7 +113,7 @@ TEST(quorum_config, fills_in_everything_from_corosync_conf) {
     EXPECT_THAT(check(config).errors, IsEmpty());
 }
 
-TEST(quorum_config, takes_the_defaults_of_corosync_where_it_is_silent) {
+TEST(quorum_config, uses_corosync_defaults_for_unset_keys) {
     const auto conf = replaced(four_nodes,
                                "        votes: 3\n        timeout: 10000\n        sync_timeout: "
                                "30000\n",
@@ -129,7 +129,7 @@ TEST(quorum_config, needs_a_quorum_table) {
                 HasSubstr("table [quorum] is missing"));
 }
 
-TEST(quorum_config, takes_the_rings_volumes_when_none_are_named) {
+TEST(quorum_config, defaults_to_the_volumes_of_the_rings) {
     EXPECT_THAT(parse("[quorum]\n[[ring]]\nlink = 1\nvolume = \"/dev/x\"\n").volumes,
                 ElementsAre("/dev/x"));
 }
@@ -150,7 +150,7 @@ TEST(quorum_config, refuses_a_volume_named_twice_and_a_relative_path) {
     EXPECT_THAT(error_of("[quorum]\nvolumes = [\"q\"]\n"), HasSubstr("must be an absolute path"));
 }
 
-TEST(quorum_config, reads_the_volumes_that_a_change_leads_to) {
+TEST(quorum_config, reads_the_target_volumes_of_a_change) {
     const auto with = [](const std::string& new_volumes) {
         return std::string(smallest) + "new_volumes = " + new_volumes + "\n";
     };
@@ -214,7 +214,7 @@ TEST(quorum_config, refuses_another_provider_or_model) {
                 HasSubstr("quorum.device.model is 'net': set it to disk"));
 }
 
-TEST(quorum_config, refuses_what_corosync_does_not_take_beside_a_device) {
+TEST(quorum_config, refuses_corosync_options_that_conflict_with_a_device) {
     EXPECT_THAT(refusal_with("    device {", "    two_node: 1\n    device {"),
                 HasSubstr("quorum.two_node is set"));
     EXPECT_THAT(refusal_with("    device {", "    auto_tie_breaker: 1\n    device {"),
@@ -222,12 +222,12 @@ TEST(quorum_config, refuses_what_corosync_does_not_take_beside_a_device) {
     EXPECT_EQ(refusal_with("    device {", "    two_node: 0\n    device {"), "no error");
 }
 
-TEST(quorum_config, refuses_nodes_with_other_than_one_vote) {
+TEST(quorum_config, refuses_nodes_without_exactly_one_vote) {
     EXPECT_THAT(refusal_with("nodeid: 2\n", "nodeid: 2\n        quorum_votes: 3\n"),
                 HasSubstr("quorum_votes for node 2 is not 1"));
 }
 
-TEST(quorum_config, refuses_votes_that_do_not_fit_the_mode_and_says_which_do) {
+TEST(quorum_config, refuses_votes_that_do_not_fit_the_mode_and_suggests_valid_ones) {
     EXPECT_THAT(refusal_with("votes: 3", "votes: 1"),
                 HasSubstr("mode last-man-standing with 4 nodes needs quorum.device.votes = 3, not "
                           "1: expected votes 7, quorum 4"));
@@ -241,7 +241,7 @@ TEST(quorum_config, refuses_expected_votes_that_do_not_add_up) {
                           "7"));
 }
 
-TEST(quorum_config, refuses_times_that_break_the_relation) {
+TEST(quorum_config, refuses_inconsistent_times) {
     EXPECT_THAT(refusal_of(four_nodes, std::string(smallest) + "take_ms = 5000\n"),
                 HasSubstr("d.toml: [quorum] take = 5000 ms is too short"));
     EXPECT_THAT(refusal_of(four_nodes, std::string(smallest) + "drop_ms = 600\n"),

@@ -26,7 +26,7 @@ class change_conflict : public volume_cluster {
 // Node 2 is paused at the end of the change from {a} to {b}, and resumes when node 0 has begun to
 // change back to {a}. What node 2 then writes in its blocks must not make the set {a} look as new
 // as {b}.
-TEST_F(change_conflict, does_not_lend_a_generation_to_the_set_that_was_left) {
+TEST_F(change_conflict, does_not_assign_a_generation_to_the_replaced_set) {
     start_all({&a});
     change_all({&b});
     finish(0);
@@ -52,7 +52,7 @@ TEST_F(change_conflict, does_not_lend_a_generation_to_the_set_that_was_left) {
 // Node 2 is paused in the middle of the change from {a} to {b}. When it resumes, it waits for a
 // dead node that it believes to be alive. What node 2 writes in its blocks while it waits must not
 // make the set {a} look as new as {b}.
-TEST_F(change_conflict, does_not_lend_a_generation_while_it_waits) {
+TEST_F(change_conflict, does_not_assign_a_generation_while_it_waits) {
     start_all({&a});
     start(late, {&a});
     change_ring({0, 1, 2, late});
@@ -83,7 +83,7 @@ TEST_F(change_conflict, does_not_lend_a_generation_while_it_waits) {
 // Node 2 begins to revert the change from {a, b, c} to {d}, but can write only to volume `a`. Nodes
 // 0 and 1 cannot reach volume `a`, and complete the change. A node that has read volume `a` in the
 // meantime must not consider the old set to be as new as {d}.
-TEST_F(change_conflict, takes_no_generation_from_a_change_that_was_not_completed) {
+TEST_F(change_conflict, adopts_no_generation_from_an_incomplete_change) {
     start_all({&a, &b, &c});
     change_all({&d});
     cut_ = {{0, &a}, {1, &a}, {2, &b}, {2, &c}, {2, &d}};
@@ -109,7 +109,7 @@ TEST_F(change_conflict, takes_no_generation_from_a_change_that_was_not_completed
 // After the change from {a} to {a, b, c}, the change to {d} has begun. Every block on volume `a`
 // now contains that change, and none contains {a, b, c} alone. A node that starts with {a} must
 // still be refused.
-TEST_F(change_conflict, knows_a_set_that_was_left_while_the_next_change_is_under_way) {
+TEST_F(change_conflict, recognises_a_replaced_set_during_the_next_change) {
     start_all({&a});
     change_all({&a, &b, &c});
     finish(0);
@@ -125,7 +125,7 @@ TEST_F(change_conflict, knows_a_set_that_was_left_while_the_next_change_is_under
 
 // Node 0 completes the change while node 2 reverts it. Both nodes die before either has read about
 // the other node's command.
-TEST_F(change_conflict, does_not_go_to_and_fro_between_two_nodes_that_are_gone) {
+TEST_F(change_conflict, does_not_oscillate_between_two_departed_nodes) {
     start_all({&a});
     change_all({&b});
     finish(0);

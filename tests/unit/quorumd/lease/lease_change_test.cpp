@@ -8,7 +8,7 @@ namespace {
 using cluster = volume_cluster;
 using reason = volume_objection::reason;
 
-TEST(volume_majority, needs_one_of_each_set) {
+TEST(volume_majority, needs_a_majority_of_each_set) {
     const std::array<std::uint64_t, volumes_max> values{7, 5, 3, 9, 2};
     EXPECT_EQ(volume_majority(0b00001).reached(values), 7U);
     EXPECT_EQ(volume_majority(0b00111).reached(values), 5U);
@@ -18,7 +18,7 @@ TEST(volume_majority, needs_one_of_each_set) {
     EXPECT_EQ(volume_majority(0b00001, 0b100000).reached(values), 0U);
 }
 
-TEST_F(cluster, changes_to_a_volume_of_its_own_without_a_moment_without_votes) {
+TEST_F(cluster, changes_to_a_dedicated_volume_without_a_gap_in_votes) {
     start_all({&a});
     watches_votes_ = true;
     for (slot_index slot = 0; slot < nodes; ++slot) {
@@ -50,7 +50,7 @@ TEST_F(cluster, grows_from_one_volume_to_three_and_back) {
 }
 
 // During the change, a majority of only one of the two sets is not enough for a vote.
-TEST_F(cluster, has_no_vote_without_either_set_while_it_changes) {
+TEST_F(cluster, needs_both_sets_to_vote_during_a_change) {
     start_all({&a});
     begin_change_on_all({&b});
     for (memory_volume* const lost : {&a, &b}) {
@@ -77,7 +77,7 @@ TEST_F(cluster, does_not_begin_before_the_new_volumes_hold_its_blocks) {
     EXPECT_EQ(phase(0), volume_set_phase::joint);
 }
 
-TEST_F(cluster, does_not_finish_before_every_living_node_takes_part) {
+TEST_F(cluster, does_not_finish_before_every_live_node_takes_part) {
     start_all({&a});
     watches_votes_ = true;
     begin_change(0, {&b});
@@ -94,7 +94,7 @@ TEST_F(cluster, does_not_finish_before_every_living_node_takes_part) {
     EXPECT_TRUE(all_are_on({&b}));
 }
 
-TEST_F(cluster, takes_a_change_back) {
+TEST_F(cluster, rolls_a_change_back) {
     start_all({&a});
     watches_votes_ = true;
     begin_change_on_all({&b});
@@ -107,7 +107,7 @@ TEST_F(cluster, takes_a_change_back) {
 
 // One node completes the change while another node reverts it. The nodes may end up with the old
 // set or with the new set, but all of them with the same set.
-TEST_F(cluster, never_goes_both_ways) {
+TEST_F(cluster, never_both_finishes_and_rolls_back_a_change) {
     start_all({&a});
     watches_votes_ = true;
     begin_change_on_all({&b});
@@ -146,7 +146,7 @@ TEST_F(cluster, refuses_a_node_that_missed_the_change) {
 
 // A node that was paused during the whole change learns of the change before it can confirm a
 // block, and exits.
-TEST_F(cluster, ends_a_node_that_stood_still_during_the_change) {
+TEST_F(cluster, stops_a_node_that_was_paused_during_the_change) {
     start_all({&a});
     nodes_[2].is_silent = true;
     change_ring({0, 1});
@@ -184,7 +184,7 @@ TEST_F(cluster, keeps_its_vote_through_two_changes_while_a_node_is_down) {
 
 // Node 2 is paused in the middle of the change from {a} to {b}. Meanwhile the other nodes complete
 // that change and then change to {c}, so both sets that node 2 knows are outdated.
-TEST_F(cluster, ends_a_node_that_stood_still_during_two_changes) {
+TEST_F(cluster, stops_a_node_that_was_paused_during_two_changes) {
     start_all({&a});
     begin_change_on_all({&b});
     ASSERT_EQ(phase(2), volume_set_phase::joint);
@@ -207,7 +207,7 @@ TEST_F(cluster, ends_a_node_that_stood_still_during_two_changes) {
 
 // While node 2 is paused, the other nodes revert the change and begin it again. Node 2 resumes
 // while they complete it.
-TEST_F(cluster, follows_a_change_that_was_begun_again_without_it) {
+TEST_F(cluster, follows_a_change_that_was_restarted_without_it) {
     start_all({&a});
     begin_change_on_all({&b});
     take_back(2);
@@ -285,7 +285,7 @@ TEST_F(cluster, does_not_change_to_a_volume_that_holds_blocks_of_another_set) {
 }
 
 // At any point of a change, a daemon may be restarted with the volumes in its configuration file.
-TEST_F(cluster, goes_on_when_a_daemon_is_started_again_in_between) {
+TEST_F(cluster, continues_a_change_across_a_daemon_restart) {
     start_all({&a});
     begin_change_on_all({&b});
     kill(1);

@@ -84,7 +84,7 @@ TEST_F(lonely_holder, notices_that_its_clock_stood_still) {
     EXPECT_EQ(cluster_.at(0).counters().clock_standstills, 1U);
 }
 
-TEST_F(lonely_holder, does_not_take_slow_io_for_a_clock_that_stood_still) {
+TEST_F(lonely_holder, does_not_mistake_slow_io_for_a_clock_standstill) {
     for (const unsigned index : {0U, 1U}) {
         cluster_.hang_disk(index, true);
         cluster_.run(milliseconds(20000));
@@ -96,14 +96,14 @@ TEST_F(lonely_holder, does_not_take_slow_io_for_a_clock_that_stood_still) {
 
 // If two clocks are 1 % wrong in opposite directions, the same millisecond lasts 1'010'000 ns by
 // one clock and 990'000 ns by the other. Only a larger difference shows that our clock has stopped.
-TEST(clock_witness, allows_for_two_clocks_one_percent_wrong_in_opposite_directions) {
+TEST(clock_witness, allows_for_one_percent_drift_in_opposite_directions) {
     clock_witness right;
     EXPECT_EQ(right.hear({7, 1'000, 500, 900}, 100), 0U);
     EXPECT_EQ(right.hear({7, 1'000 + 1'010'000, 0, 500 + 990'000}, 100), 0U);
     EXPECT_EQ(right.hear({7, 1'000 + 1'010'101, 0, 500 + 990'000}, 100), 99U);
 }
 
-TEST(clock_witness, takes_any_clock) {
+TEST(clock_witness, accepts_any_clock_value) {
     clock_witness any;
     EXPECT_EQ(any.hear({7, UINT64_MAX, 500, 900}, 100), 0U);
     EXPECT_EQ(any.hear({7, 0, 600, 1'000}, 100), 0U);
@@ -129,7 +129,7 @@ class vanished_block : public testing::Test {
     small_cluster cluster_{2};
 };
 
-TEST_F(vanished_block, ends_the_vote_when_an_old_one_is_back) {
+TEST_F(vanished_block, ends_the_vote_when_an_old_block_reappears) {
     const auto old = cluster_.slot_bytes(0);
     cluster_.run(milliseconds(1000));
     // The block is overwritten halfway between two writes of the node.

@@ -49,7 +49,7 @@ class lease_former : public testing::Test {
     small_cluster nodes_;
 };
 
-TEST_F(lease_former, is_gone_on_with_by_the_last_node) {
+TEST_F(lease_former, grant_is_resumed_by_the_last_node) {
     restart([&] { nodes_.run(restart_pause); });
     const auto took = nodes_.run_until(milliseconds(1000), [&] {
         // votequorum still counts the vote that the killed daemon cast. The new daemon must not
@@ -65,7 +65,7 @@ TEST_F(lease_former, is_gone_on_with_by_the_last_node) {
     EXPECT_TRUE(nodes_.votes(0));
 }
 
-TEST_F(lease_former, is_gone_on_with_again_and_again) {
+TEST_F(lease_former, grant_is_resumed_after_repeated_restarts) {
     for (int life = 0; life < 5; ++life) {
         restart([&] { nodes_.run(restart_pause); });
         nodes_.run(milliseconds(life * 10));
@@ -78,7 +78,7 @@ TEST_F(lease_former, is_gone_on_with_again_and_again) {
 }
 
 // The other node may have obtained the grant in the meantime, or may have started a ballot.
-TEST_F(lease_former, has_ended_if_another_node_has_written_since) {
+TEST_F(lease_former, grant_ends_if_another_node_has_written_since) {
     restart([&] {
         nodes_.start(1);
         nodes_.run(nodes_.times().drop + milliseconds(500));
@@ -89,7 +89,7 @@ TEST_F(lease_former, has_ended_if_another_node_has_written_since) {
 
 // The other node's block becomes visible only after the new incarnation has encoded its first
 // block.
-TEST_F(lease_former, has_ended_if_another_node_writes_before_our_block_is_confirmed) {
+TEST_F(lease_former, grant_ends_if_another_node_writes_before_our_block_is_confirmed) {
     const auto old = nodes_.slot_bytes(1);
     std::vector<std::byte> later;
     restart([&] {
@@ -106,28 +106,28 @@ TEST_F(lease_former, has_ended_if_another_node_writes_before_our_block_is_confir
     expect_no_vote();
 }
 
-TEST_F(lease_former, has_ended_if_corosync_is_in_another_ring) {
+TEST_F(lease_former, grant_ends_if_the_membership_has_changed) {
     restart([&] { nodes_.form_ring({0}, true); });
     expect_no_vote();
 }
 
 // After the daemon had saved its grant, another process wrote blocks in its name, for example the
 // daemon in a clone of the virtual machine.
-TEST_F(lease_former, has_ended_if_its_last_block_was_not_the_last) {
+TEST_F(lease_former, grant_ends_if_the_saved_block_is_outdated) {
     const auto old = nodes_.kept(0);
     nodes_.run(milliseconds(2000));
     restart([&] { nodes_.kept(0) = old; });
     expect_no_vote();
 }
 
-TEST_F(lease_former, has_ended_on_other_volumes) {
+TEST_F(lease_former, grant_ends_on_different_volumes) {
     restart([&] { nodes_.kept(0)->volumes.digest = 17; });
     expect_no_vote();
 }
 
 // A grant is not kept for a restart if other nodes are running: if the holder dies, one of them
 // takes over at once.
-TEST_F(lease_former, is_not_kept_beside_nodes_at_work) {
+TEST_F(lease_former, grant_is_not_saved_while_other_nodes_are_active) {
     small_cluster nodes(2);
     nodes.form_ring({0, 1}, false);
     nodes.run(milliseconds(30'000));
@@ -136,12 +136,12 @@ TEST_F(lease_former, is_not_kept_beside_nodes_at_work) {
     EXPECT_FALSE(nodes.kept(1));
 }
 
-TEST_F(lease_former, is_not_kept_by_a_daemon_that_stops) {
+TEST_F(lease_former, grant_is_not_saved_by_a_daemon_that_stops) {
     nodes_.stop(0);
     EXPECT_FALSE(nodes_.kept(0));
 }
 
-TEST_F(lease_former, is_not_kept_beside_a_later_ballot) {
+TEST_F(lease_former, grant_is_not_saved_if_a_later_ballot_exists) {
     nodes_.start(1);
     nodes_.start(2);
     nodes_.form_ring({1, 2}, false);

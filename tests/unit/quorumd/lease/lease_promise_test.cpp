@@ -117,7 +117,7 @@ class lease_promise : public testing::Test {
 // Node 1 has joined node 2's ballot for another ring, so that ballot may lead to a grant. Node 1
 // then starts a ballot for its own ring. It must not vote under the grant that its own ring already
 // has, because that grant is older than both ballots.
-TEST_F(lease_promise, outlasts_a_later_ballot_for_the_own_ring) {
+TEST_F(lease_promise, outlasts_a_later_ballot_for_its_own_membership) {
     const slot_set all = members({0, 1, 2});
     const std::uint64_t granted = format::next_ballot(0, 0);
     const std::uint64_t claimed = format::next_ballot(granted, 2);
@@ -156,7 +156,7 @@ TEST_F(lease_promise, outlasts_a_later_ballot_for_the_own_ring) {
 
 // Node 1 joins a ballot and is restarted. Its new incarnation does not know of the promise and may
 // vote in another partition.
-TEST_F(lease_promise, ends_with_the_life_that_made_it) {
+TEST_F(lease_promise, ends_with_the_incarnation_that_made_it) {
     const slot_set both = members({0, 1});
     const auto live = [&] {
         renew(0);
@@ -187,7 +187,7 @@ TEST_F(lease_promise, ends_with_the_life_that_made_it) {
 
 // Two nodes may start ballots at the same time and, because of stale reads, miss each other's
 // block. A ballot therefore takes at least `margin`.
-TEST_F(lease_promise, of_the_silent_counts_a_margin_after_the_ballot_was_seen) {
+TEST_F(lease_promise, of_a_silent_node_counts_one_margin_after_the_ballot_was_seen) {
     // The holder is dead. The ballot begins when the holder has been silent for long enough.
     const std::uint64_t granted = format::next_ballot(0, 0);
     quorum_block& holder = write(0, old_ring, members({0, 1}), 7);

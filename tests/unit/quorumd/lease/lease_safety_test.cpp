@@ -115,13 +115,13 @@ class lease_safety_test : public testing::Test {
     std::uint64_t now_ns_ = 1000 * ms;
 };
 
-TEST_F(lease_safety_test, does_not_say_that_it_stopped_while_its_vote_stands) {
+TEST_F(lease_safety_test, does_not_announce_a_stop_while_its_vote_stands) {
     obtain_vote();
     lease_->stop();
     EXPECT_FALSE(lease_->leave());
 }
 
-TEST_F(lease_safety_test, takes_a_withdrawn_vote_to_stand_until_votequorum_counts_without_it) {
+TEST_F(lease_safety_test, assumes_a_withdrawn_vote_stands_until_votequorum_drops_it) {
     obtain_vote();
     lease_->stop();
     say_no();
@@ -132,7 +132,7 @@ TEST_F(lease_safety_test, takes_a_withdrawn_vote_to_stand_until_votequorum_count
     EXPECT_TRUE(lease_->leave());
 }
 
-TEST_F(lease_safety_test, takes_a_vote_of_the_former_life_to_stand) {
+TEST_F(lease_safety_test, assumes_a_vote_of_the_previous_incarnation_stands) {
     start(false);
     lease_->stop();
     EXPECT_FALSE(lease_->leave());
@@ -140,7 +140,7 @@ TEST_F(lease_safety_test, takes_a_vote_of_the_former_life_to_stand) {
     EXPECT_TRUE(lease_->leave());
 }
 
-TEST_F(lease_safety_test, joins_no_ballot_of_another_ring_while_its_vote_stands) {
+TEST_F(lease_safety_test, joins_no_ballot_of_another_membership_while_its_vote_stands) {
     obtain_vote();
     lease_->revoke({});
     write_other(grant_state::claimed);
@@ -199,7 +199,7 @@ TEST_F(lease_safety_test, keeps_its_grant_but_begins_no_ballot_when_the_numbers_
     }
 }
 
-TEST_F(lease_safety_test, counts_no_time_that_it_did_not_watch) {
+TEST_F(lease_safety_test, does_not_count_unobserved_time) {
     start(false);
     pass(times_.take + milliseconds(100));
     lease_->end_quarantine();
@@ -215,7 +215,7 @@ TEST_F(lease_safety_test, waits_longer_for_a_node_whose_vote_lingers_longer) {
 
 // The token timeout of Corosync has been raised. Votes now last longer, even the vote of a previous
 // incarnation.
-TEST_F(lease_safety_test, counts_with_raised_times_at_once) {
+TEST_F(lease_safety_test, applies_raised_times_at_once) {
     timings raised = times_;
     raised.detection += milliseconds(60'000);
     raised.take = take_min(linger(raised), raised.margin);
@@ -251,7 +251,7 @@ TEST_F(lease_safety_test, counts_silence_only_while_its_own_blocks_arrive) {
 
 // A new incarnation of the stopped node may start a ballot at the same time, so our ballot takes at
 // least `margin`.
-TEST_F(lease_safety_test, asks_a_stopped_node_for_a_margin_after_the_ballot_was_seen) {
+TEST_F(lease_safety_test, waits_one_margin_for_a_stopped_node_after_the_ballot_was_seen) {
     start(true);
     write_other(grant_state::none).state = quorum_state::stopped;
     blocks_[2] = blocks_[other];
@@ -266,7 +266,7 @@ TEST_F(lease_safety_test, asks_a_stopped_node_for_a_margin_after_the_ballot_was_
 
 // The lease acknowledges another node's block only after its own next block is confirmed, because
 // every node that starts a ballot reads that confirmed block.
-TEST_F(lease_safety_test, answers_a_block_when_its_own_block_of_that_time_is_confirmed) {
+TEST_F(lease_safety_test, echoes_a_block_once_its_own_concurrent_block_is_confirmed) {
     start(true);
     live(milliseconds(100));
     write_other(grant_state::none);
@@ -278,7 +278,7 @@ TEST_F(lease_safety_test, answers_a_block_when_its_own_block_of_that_time_is_con
     EXPECT_EQ(lease_->block().echoes[other].sequence, 1U);
 }
 
-TEST(neighbour, is_silent_only_when_several_reads_in_a_row_show_the_same) {
+TEST(neighbour, is_silent_only_after_several_identical_reads_in_a_row) {
     neighbour node;
     quorum_block block;
     block.incarnation = 7;

@@ -68,7 +68,7 @@ std::vector<unsigned> without(std::vector<unsigned> nodes, unsigned one) {
     return nodes;
 }
 
-TEST_P(lease_times, pass_on_the_vote_after_a_death_within_the_bound) {
+TEST_P(lease_times, transfer_the_vote_of_a_dead_node_within_the_bound) {
     const timings& times = cluster_->times();
     const unsigned dead = holder();
     const auto alive = without(all_, dead);
@@ -108,7 +108,7 @@ TEST_P(lease_times, show_no_gap_when_the_daemon_of_the_holder_dies) {
     EXPECT_NE(*cluster_->at(alive.front()).holder(now_ns()), dead);
 }
 
-TEST_P(lease_times, let_a_started_daemon_vote_after_the_watch_over_its_slot) {
+TEST_P(lease_times, let_a_started_daemon_vote_after_the_slot_watch) {
     const timings& times = cluster_->times();
     const unsigned dead = without(all_, holder()).front();
     cluster_->kill(dead);
@@ -121,7 +121,7 @@ TEST_P(lease_times, let_a_started_daemon_vote_after_the_watch_over_its_slot) {
     EXPECT_LE(*took, sum({times.drop, 4 * times.interval}));
 }
 
-TEST_P(lease_times, carry_the_vote_over_a_short_hang_of_a_disk) {
+TEST_P(lease_times, keep_the_vote_during_a_short_disk_hang) {
     const timings& times = cluster_->times();
     for (const unsigned index : {holder(), without(all_, holder()).front()}) {
         for (milliseconds phase(0); phase < times.interval; phase += milliseconds(50)) {
@@ -160,7 +160,7 @@ TEST_P(lease_times, decide_between_two_halves_without_waiting_for_take) {
     EXPECT_LE(*won, sum({2 * times.settle, decision(), times.interval}));
 }
 
-TEST_P(lease_times, pass_on_the_vote_of_a_node_that_was_stopped) {
+TEST_P(lease_times, transfer_the_vote_of_a_stopped_node) {
     const timings& times = cluster_->times();
     const unsigned gone = holder();
     const auto left = without(all_, gone);

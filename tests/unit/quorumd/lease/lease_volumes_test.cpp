@@ -120,7 +120,7 @@ class lease_volumes : public testing::Test {
     std::array<sighting, slots> table_;
 };
 
-TEST_F(lease_volumes, states_what_its_votes_rest_on) {
+TEST_F(lease_volumes, advertises_the_volumes_that_its_votes_depend_on) {
     count_devices({0});
     run(milliseconds(20000));
     EXPECT_TRUE(votes());
@@ -128,14 +128,14 @@ TEST_F(lease_volumes, states_what_its_votes_rest_on) {
     EXPECT_EQ(lease_->block().statement.digest, on(our_volume).digest);
 }
 
-TEST_F(lease_volumes, writes_nothing_beside_a_living_node_with_others) {
+TEST_F(lease_volumes, writes_nothing_while_a_live_node_has_different_volumes) {
     run(milliseconds(20000), on(their_volume));
     EXPECT_TRUE(must_end_);
     EXPECT_EQ(blocks_written_, 0U);
     EXPECT_FALSE(votes());
 }
 
-TEST_F(lease_volumes, takes_its_vote_back_when_a_node_with_others_turns_up) {
+TEST_F(lease_volumes, withdraws_its_vote_when_a_node_with_different_volumes_appears) {
     count_devices({0});
     run(milliseconds(20000));
     ASSERT_TRUE(votes());
@@ -152,7 +152,7 @@ TEST_F(lease_volumes, takes_its_vote_back_when_a_node_with_others_turns_up) {
 }
 
 // The nodes have no volume in common, so node 1 never sees a block of node 2.
-TEST_F(lease_volumes, does_not_vote_beside_a_device_that_it_does_not_see) {
+TEST_F(lease_volumes, does_not_vote_while_another_quorum_device_is_unseen) {
     count_devices({0, 1});
     run(milliseconds(20000));
     EXPECT_FALSE(votes());
@@ -168,7 +168,7 @@ TEST_F(lease_volumes, does_not_vote_before_the_devices_were_counted) {
     EXPECT_TRUE(votes());
 }
 
-TEST_F(lease_volumes, votes_beside_nodes_with_the_same_and_those_that_state_nothing) {
+TEST_F(lease_volumes, votes_if_peers_advertise_the_same_volumes_or_none) {
     count_devices({0, 1});
     run(milliseconds(20000), volume_set{});
     EXPECT_TRUE(votes());

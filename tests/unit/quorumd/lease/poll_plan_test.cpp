@@ -61,7 +61,7 @@ class poll_plan_test : public testing::Test {
     std::uint64_t now_ns_ = 0;
 };
 
-TEST_F(poll_plan_test, says_nothing_before_there_is_a_ring) {
+TEST_F(poll_plan_test, does_not_poll_before_the_first_membership) {
     EXPECT_FALSE(at(1000).poll);
     EXPECT_FALSE(at(2000, order(1, {}, vote_state::no)).poll);
     EXPECT_EQ(at(1'000'000).wake_ns, never_ns);
@@ -76,7 +76,7 @@ TEST_F(poll_plan_test, polls_a_new_order_at_once) {
     EXPECT_EQ(at(1003, order(3, first_ring, vote_state::no)).poll, no(first_ring, 3));
 }
 
-TEST_F(poll_plan_test, asks_for_a_poll_until_it_was_answered) {
+TEST_F(poll_plan_test, requests_a_poll_until_it_is_answered) {
     join();
     at(1001, order(1, first_ring, vote_state::no));
     EXPECT_EQ(at(1002).poll, no(first_ring, 1));
@@ -91,7 +91,7 @@ TEST_F(poll_plan_test, polls_again_an_interval_after_the_last_was_issued) {
     EXPECT_EQ(at(2000 + interval_ns).poll, no(first_ring, 1));
 }
 
-TEST_F(poll_plan_test, withdraws_a_vote_at_its_end_by_itself) {
+TEST_F(poll_plan_test, withdraws_an_expired_vote_automatically) {
     join();
     at(2000, order(1, first_ring, vote_state::yes, 3000));
     EXPECT_EQ(answer(yes(first_ring, 1)).wake_ns, 3000u);
@@ -99,7 +99,7 @@ TEST_F(poll_plan_test, withdraws_a_vote_at_its_end_by_itself) {
     EXPECT_EQ(at(3000).poll, withdrawal(first_ring));
 }
 
-TEST_F(poll_plan_test, never_polls_a_vote_that_is_over_when_it_is_ordered) {
+TEST_F(poll_plan_test, never_polls_a_vote_that_has_expired_when_it_is_ordered) {
     join();
     EXPECT_EQ(at(3000, order(1, first_ring, vote_state::yes, 3000)).poll, withdrawal(first_ring));
 }
@@ -111,7 +111,7 @@ TEST_F(poll_plan_test, withdraws_after_a_call_that_outlasted_the_vote) {
     EXPECT_EQ(after.poll, withdrawal(first_ring));
 }
 
-TEST_F(poll_plan_test, a_renewal_moves_the_end_and_needs_no_poll) {
+TEST_F(poll_plan_test, a_renewal_extends_the_expiry_and_needs_no_poll) {
     join();
     at(2000, order(1, first_ring, vote_state::yes, 3000));
     answer(yes(first_ring, 1));
@@ -131,7 +131,7 @@ TEST_F(poll_plan_test, a_renewal_after_a_withdrawal_votes_again) {
     EXPECT_EQ(at(3001, order(1, first_ring, vote_state::yes, 4000)).poll, yes(first_ring, 1));
 }
 
-TEST_F(poll_plan_test, a_vote_polled_again_keeps_its_end) {
+TEST_F(poll_plan_test, a_vote_polled_again_keeps_its_expiry) {
     join();
     at(2000, order(1, first_ring, vote_state::yes, 2000 + interval_ns + 10));
     answer(yes(first_ring, 1));
@@ -139,13 +139,13 @@ TEST_F(poll_plan_test, a_vote_polled_again_keeps_its_end) {
     EXPECT_EQ(answer(yes(first_ring, 1)).wake_ns, 2000 + interval_ns + 10);
 }
 
-TEST_F(poll_plan_test, says_nothing_while_undecided) {
+TEST_F(poll_plan_test, does_not_poll_while_undecided) {
     join();
     EXPECT_FALSE(at(2000, order(1, first_ring, vote_state::undecided)).poll);
     EXPECT_FALSE(at(1000 + answer_ns - 1).poll);
 }
 
-TEST_F(poll_plan_test, says_no_by_itself_when_undecided_for_too_long) {
+TEST_F(poll_plan_test, votes_no_when_undecided_for_too_long) {
     join();
     const poll_actions waiting = at(2000, order(1, first_ring, vote_state::undecided));
     EXPECT_EQ(waiting.wake_ns, 1000 + answer_ns);
@@ -154,7 +154,7 @@ TEST_F(poll_plan_test, says_no_by_itself_when_undecided_for_too_long) {
     EXPECT_EQ(at(1000 + answer_ns + interval_ns).poll, withdrawal(first_ring));
 }
 
-TEST_F(poll_plan_test, says_no_by_itself_when_no_order_comes_for_a_new_ring) {
+TEST_F(poll_plan_test, votes_no_when_no_order_arrives_for_a_new_membership) {
     join();
     at(1001, order(1, first_ring, vote_state::yes, 9'000'000));
     answer(yes(first_ring, 1));
@@ -163,7 +163,7 @@ TEST_F(poll_plan_test, says_no_by_itself_when_no_order_comes_for_a_new_ring) {
     EXPECT_EQ(at(5000 + answer_ns).poll, withdrawal(second_ring));
 }
 
-TEST_F(poll_plan_test, the_end_of_a_vote_does_not_decide_for_the_next_ring) {
+TEST_F(poll_plan_test, an_expired_vote_does_not_decide_for_the_next_membership) {
     join();
     at(1001, order(1, first_ring, vote_state::yes, 6000));
     answer(yes(first_ring, 1));
@@ -172,14 +172,14 @@ TEST_F(poll_plan_test, the_end_of_a_vote_does_not_decide_for_the_next_ring) {
     EXPECT_EQ(at(7000, order(2, second_ring, vote_state::yes, 9000)).poll, yes(second_ring, 2));
 }
 
-TEST_F(poll_plan_test, never_polls_for_a_former_ring) {
+TEST_F(poll_plan_test, never_polls_for_a_previous_membership) {
     join();
     at(1001, ring_was_seen{second_ring});
     EXPECT_FALSE(at(1002, order(1, first_ring, vote_state::yes, 9000)).poll);
     EXPECT_FALSE(at(1003, order(2, first_ring, vote_state::no)).poll);
 }
 
-TEST_F(poll_plan_test, tries_again_what_was_refused_but_only_while_it_is_right) {
+TEST_F(poll_plan_test, retries_a_refused_poll_only_while_it_is_still_valid) {
     join();
     at(2000, order(1, first_ring, vote_state::yes, 2300));
     EXPECT_EQ(answer(yes(first_ring, 1), false).wake_ns, 2000 + retry_ns);
@@ -191,7 +191,7 @@ TEST_F(poll_plan_test, tries_again_what_was_refused_but_only_while_it_is_right) 
     EXPECT_EQ(at(2300 + retry_ns).poll, withdrawal(first_ring));
 }
 
-TEST_F(poll_plan_test, a_ring_that_is_told_twice_is_one) {
+TEST_F(poll_plan_test, ignores_a_repeated_membership_notification) {
     join();
     at(9000, ring_was_seen{first_ring});
     EXPECT_EQ(at(1000 + answer_ns).poll, withdrawal(first_ring));

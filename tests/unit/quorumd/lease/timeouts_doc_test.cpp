@@ -67,7 +67,7 @@ TEST(timeouts_doc, has_a_row_for_every_time_with_its_default) {
     }
 }
 
-TEST(timeouts_doc, computes_what_the_readme_says_of_its_three_nodes) {
+TEST(timeouts_doc, matches_the_three_node_example_of_the_readme) {
     const double seconds = std::ceil(static_cast<double>(recovery_max(quick(3)).count()) / 1000);
     const std::string line = fmt::format("quorate again {:.0f} s after its death", seconds);
     EXPECT_NE(page("../../README.md").find(line), std::string::npos) << line;
@@ -186,7 +186,7 @@ bool unit_says(const std::string& wanted) {
 }
 
 // A daemon that hangs while the ring changes is restarted before another partition can vote.
-TEST(timeouts_doc, lets_systemd_end_a_daemon_that_hangs_before_take_is_over) {
+TEST(timeouts_doc, lets_systemd_kill_a_hung_daemon_before_take_expires) {
     const auto watchdog = unit_time("WatchdogSec");
     const auto restart = unit_time("RestartSec");
     EXPECT_EQ(watchdog + restart, cli::unit_restart);
@@ -201,7 +201,7 @@ TEST(timeouts_doc, lets_systemd_end_a_daemon_that_hangs_before_take_is_over) {
 
 // How long the last remaining node may be without quorum after its daemon was killed: from the time
 // when votequorum drops the vote of the killed daemon until the restarted daemon has a vote.
-TEST(timeouts_doc, tells_how_long_a_killed_daemon_costs_the_last_node_its_quorum) {
+TEST(timeouts_doc, states_how_long_a_killed_daemon_costs_the_last_node_its_quorum) {
     const auto without_quorum = [](const timings& times) {
         return unit_time("RestartSec") + times.take + times.margin + 2 * times.interval -
                times.device_timeout / 2;

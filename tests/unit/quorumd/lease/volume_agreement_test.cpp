@@ -125,7 +125,7 @@ class agreement : public testing::Test {
     std::uint64_t now_ns_ = 1000 * ms;
 };
 
-TEST(volume_digest, is_of_the_set_and_the_mode) {
+TEST(volume_digest, depends_on_the_set_and_the_mode) {
     const auto lms = mode::last_man_standing;
     EXPECT_EQ(volume_digest(lms, volumes{a, b, c}), volume_digest(lms, volumes{c, a, b}));
     EXPECT_NE(volume_digest(lms, volumes{a, b, c}), volume_digest(lms, volumes{a, b, d}));
@@ -136,7 +136,7 @@ TEST(volume_digest, is_of_the_set_and_the_mode) {
     EXPECT_EQ(volume_digest(lms, volumes{a}), 0xa7c2b1c12e153bf6ULL);
 }
 
-TEST(volume_relation, is_the_same_while_majorities_must_meet) {
+TEST(volume_relation, is_same_while_majorities_must_intersect) {
     const auto old_set = statement({a});
     const auto joint = change(volume_set_phase::joint, {a}, {b}, 0);
     const auto leaving = change(volume_set_phase::leaving, {b}, {a}, 1);
@@ -176,7 +176,7 @@ TEST_F(agreement, knows_its_set_when_all_volumes_were_read) {
     EXPECT_EQ(ours_->statement(), statement({a, b, c}));
 }
 
-TEST_F(agreement, takes_a_volume_that_is_away_from_the_blocks_of_the_others) {
+TEST_F(agreement, identifies_an_unavailable_volume_from_blocks_on_the_others) {
     start(3);
     write(1, statement({a, b, c}, 2));
     ours_->identify(0, a);
@@ -202,7 +202,7 @@ TEST_F(agreement, does_not_guess_between_two_statements) {
     EXPECT_EQ(why(), reason::unknown_volumes);
 }
 
-TEST_F(agreement, ends_before_its_first_block_when_a_living_node_has_other_volumes) {
+TEST_F(agreement, stops_before_its_first_block_when_a_live_node_has_different_volumes) {
     start_with({a, b, c});
     write(1, statement({a}));
     read();
@@ -215,7 +215,7 @@ TEST_F(agreement, ends_before_its_first_block_when_a_living_node_has_other_volum
     EXPECT_EQ(ours_->objection(), (volume_objection{reason::other_volumes, 1}));
 }
 
-TEST_F(agreement, goes_by_a_dead_node_with_other_volumes_when_no_vote_of_it_can_last) {
+TEST_F(agreement, ignores_a_dead_node_with_different_volumes_once_its_vote_has_expired) {
     start_with({a, b, c});
     write(1, statement({a}));
     write(2, statement({d, e, a}), quorum_state::stopped);
@@ -226,7 +226,7 @@ TEST_F(agreement, goes_by_a_dead_node_with_other_volumes_when_no_vote_of_it_can_
     EXPECT_FALSE(ours_->must_end());
 }
 
-TEST_F(agreement, withdraws_when_a_node_with_other_volumes_turns_up_later) {
+TEST_F(agreement, withdraws_when_a_node_with_different_volumes_appears_later) {
     start_with({a, b, c});
     begin();
     ours_->note_vote();
@@ -245,7 +245,7 @@ TEST_F(agreement, withdraws_when_a_node_with_other_volumes_turns_up_later) {
     EXPECT_TRUE(ours_->may_vote());
 }
 
-TEST_F(agreement, never_refuses_a_node_that_states_nothing) {
+TEST_F(agreement, never_refuses_a_node_that_advertises_no_volumes) {
     start_with({a});
     read_twice(1, {});
     begin(nodes({0, 1}));
@@ -253,7 +253,7 @@ TEST_F(agreement, never_refuses_a_node_that_states_nothing) {
     EXPECT_EQ(ours_->unstated(), nodes({1}));
 }
 
-TEST_F(agreement, ends_when_the_cluster_has_changed_its_volumes_even_if_nobody_lives) {
+TEST_F(agreement, stops_when_the_cluster_has_changed_its_volumes_even_if_no_node_is_alive) {
     start_with({a});
     write(1, change(volume_set_phase::stable, {b}, {a}, 1), quorum_state::stopped);
     read();
@@ -261,7 +261,7 @@ TEST_F(agreement, ends_when_the_cluster_has_changed_its_volumes_even_if_nobody_l
     EXPECT_EQ(ours_->objection(), (volume_objection{reason::changed_volumes, 1}));
 }
 
-TEST_F(agreement, ends_when_it_was_away_while_the_volumes_were_changed) {
+TEST_F(agreement, stops_when_it_missed_a_volume_change) {
     start_with({a});
     begin();
     ours_->note_vote();
@@ -274,7 +274,7 @@ TEST_F(agreement, ends_when_it_was_away_while_the_volumes_were_changed) {
     EXPECT_TRUE(ours_->must_end());
 }
 
-TEST_F(agreement, is_with_the_last_of_several_changes) {
+TEST_F(agreement, adopts_the_last_of_several_changes) {
     start_with({a});
     write(1, change(volume_set_phase::stable, {b}, {a}, 1), quorum_state::stopped);
     write(2, change(volume_set_phase::stable, {a}, {b}, 2), quorum_state::stopped);
@@ -284,7 +284,7 @@ TEST_F(agreement, is_with_the_last_of_several_changes) {
 }
 
 // The two nodes have no volume in common, so neither sees a block of the other.
-TEST_F(agreement, does_not_cast_its_first_vote_beside_a_device_that_writes_elsewhere) {
+TEST_F(agreement, withholds_its_first_vote_while_a_quorum_device_writes_elsewhere) {
     start_with({b});
     begin(nodes({0, 1}));
     EXPECT_TRUE(ours_->may_write());
@@ -296,7 +296,7 @@ TEST_F(agreement, does_not_cast_its_first_vote_beside_a_device_that_writes_elsew
     EXPECT_TRUE(ours_->must_end());
 }
 
-TEST_F(agreement, waits_to_hear_of_the_devices_before_its_first_vote) {
+TEST_F(agreement, waits_for_the_device_list_before_its_first_vote) {
     start_with({b});
     takes_part_ = true;
     read(take_ns);
@@ -311,7 +311,7 @@ TEST_F(agreement, waits_to_hear_of_the_devices_before_its_first_vote) {
     EXPECT_EQ(ours_->without_device(), nodes({1, 2}));
 }
 
-TEST_F(agreement, waits_for_a_member_whose_blocks_do_not_arrive_and_does_not_end) {
+TEST_F(agreement, keeps_waiting_for_a_member_whose_blocks_do_not_arrive) {
     start_with({b});
     write(1, statement({b}));
     begin(nodes({0, 1}));
@@ -324,7 +324,7 @@ TEST_F(agreement, waits_for_a_member_whose_blocks_do_not_arrive_and_does_not_end
 }
 
 // A previous incarnation of the member wrote to our volume; the current one may use another volume.
-TEST_F(agreement, does_not_take_a_member_that_was_here_for_one_that_is) {
+TEST_F(agreement, does_not_count_a_previously_seen_member_as_present) {
     start_with({b});
     read_twice(1, statement({b}));
     read(drop_ns);

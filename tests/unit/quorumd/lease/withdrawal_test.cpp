@@ -38,7 +38,7 @@ class withdrawal_test : public testing::Test {
     std::uint64_t now_ns_ = 5000;
 };
 
-TEST_F(withdrawal_test, a_no_is_in_force_when_a_marker_behind_it_is_back) {
+TEST_F(withdrawal_test, a_no_vote_takes_effect_when_the_following_marker_returns) {
     const auto number = withdraw();
     EXPECT_FALSE(at(5500).in_force);
     EXPECT_EQ(now(marker_has_returned{number, false}).in_force, 8U);
@@ -49,7 +49,7 @@ TEST_F(withdrawal_test, a_vote_needs_no_marker) {
     EXPECT_EQ(at(100000).wake_ns, never_ns);
 }
 
-TEST_F(withdrawal_test, a_refused_no_is_no_withdrawal) {
+TEST_F(withdrawal_test, a_refused_no_vote_is_not_a_withdrawal) {
     answer(true, 7);
     EXPECT_FALSE(answer(false, 8, false).send);
     EXPECT_EQ(now(time_has_passed{}).wake_ns, never_ns);
@@ -92,7 +92,7 @@ TEST_F(withdrawal_test, a_marker_is_sent_again_if_refused_or_lost) {
 
 // A "yes" that is still going around the ring when votequorum accepts the "no" sets the vote flag
 // again.
-TEST_F(withdrawal_test, a_former_yes_that_comes_back_is_withdrawn_again) {
+TEST_F(withdrawal_test, a_previous_yes_vote_that_reappears_is_withdrawn_again) {
     const auto number = withdraw();
     const auto actions = now(marker_has_returned{number, true});
     EXPECT_FALSE(actions.in_force);
@@ -104,7 +104,7 @@ TEST_F(withdrawal_test, a_former_yes_that_comes_back_is_withdrawn_again) {
     EXPECT_EQ(now(marker_has_returned{*again.send, false}).in_force, 8U);
 }
 
-TEST_F(withdrawal_test, a_vote_flag_that_is_set_while_the_last_poll_was_a_no_is_withdrawn_again) {
+TEST_F(withdrawal_test, a_vote_flag_set_after_a_no_vote_is_withdrawn_again) {
     const auto number = withdraw();
     now(marker_has_returned{number, false});
     EXPECT_FALSE(now(vote_flag_was_seen{false}).poll_again);
@@ -112,7 +112,7 @@ TEST_F(withdrawal_test, a_vote_flag_that_is_set_while_the_last_poll_was_a_no_is_
     EXPECT_TRUE(answer(false, std::nullopt).send);
 }
 
-TEST_F(withdrawal_test, the_flag_of_a_vote_is_as_it_should_be) {
+TEST_F(withdrawal_test, a_vote_flag_set_after_a_yes_vote_needs_no_poll) {
     answer(true, 7);
     EXPECT_FALSE(now(vote_flag_was_seen{true}).poll_again);
 }
@@ -127,7 +127,7 @@ TEST_F(withdrawal_test, a_withdrawal_by_the_thread_itself_ends_the_vote_of_its_o
     EXPECT_EQ(answer(false, 8).in_force, 8U);
 }
 
-TEST_F(withdrawal_test, a_no_of_a_later_order_does_not_wait_longer) {
+TEST_F(withdrawal_test, a_no_vote_of_a_later_order_needs_no_new_marker) {
     const auto number = withdraw();
     answer(false, 9);
     EXPECT_EQ(now(marker_has_returned{number, false}).in_force, 9U);

@@ -67,7 +67,7 @@ class device_on_sysfs : public testing::Test {
     fs::path root_;
 };
 
-TEST_F(device_on_sysfs, knows_a_disk_by_its_wwid_wherever_it_is_plugged_in) {
+TEST_F(device_on_sysfs, identifies_a_disk_by_its_wwid_wherever_it_is_attached) {
     add("sda", 1);
     put("sys/devices/sda/device/wwid", "naa.6000c29a");
     add("sdb", 2);
@@ -99,7 +99,7 @@ TEST_F(device_on_sysfs, sees_through_multipath) {
     EXPECT_EQ(identify(3).identity, path.identity);
 }
 
-TEST_F(device_on_sysfs, tells_logical_volumes_and_partitions_of_one_disk_apart) {
+TEST_F(device_on_sysfs, distinguishes_logical_volumes_and_partitions_of_one_disk) {
     add("sda", 1);
     put("sys/devices/sda/device/wwid", "naa.6000c29a");
     add("sda/sda1", 2);
@@ -118,7 +118,7 @@ TEST_F(device_on_sysfs, tells_logical_volumes_and_partitions_of_one_disk_apart) 
     EXPECT_TRUE(one.identity.is_other_than(identify(4).identity));
 }
 
-TEST_F(device_on_sysfs, refuses_mirrors_that_each_node_keeps_for_itself) {
+TEST_F(device_on_sysfs, refuses_node_local_mirrors) {
     add("drbd0", 1);
     add("md0", 2);
     put("sys/devices/md0/md/level", "raid1");
@@ -134,7 +134,7 @@ TEST_F(device_on_sysfs, refuses_mirrors_that_each_node_keeps_for_itself) {
     EXPECT_THAT(identify(3).refusal, HasSubstr("is an md device"));
 }
 
-TEST_F(device_on_sysfs, tells_nameless_devices_apart_on_one_host_only) {
+TEST_F(device_on_sysfs, distinguishes_unnamed_devices_only_within_one_host) {
     add("vda", 1);
     add("vdb", 2);
     const auto first = identify(1);
@@ -146,7 +146,7 @@ TEST_F(device_on_sysfs, tells_nameless_devices_apart_on_one_host_only) {
     EXPECT_FALSE(first.identity.is_other_than(identify(2).identity));
 }
 
-TEST_F(device_on_sysfs, knows_a_file_by_its_number_and_takes_a_loop_device_for_it) {
+TEST_F(device_on_sysfs, identifies_a_file_by_inode_even_through_a_loop_device) {
     test::volume_file file;
     test::volume_file other;
     const auto of_file = identify_device(file.path());
@@ -166,7 +166,7 @@ TEST_F(device_on_sysfs, knows_a_file_by_its_number_and_takes_a_loop_device_for_i
     EXPECT_NE(loop.identity.domain, of_file.identity.domain);
 }
 
-TEST_F(device_on_sysfs, says_nothing_about_a_path_that_is_not_there) {
+TEST_F(device_on_sysfs, returns_no_identity_for_a_missing_path) {
     const auto report = identify_device("/nonexistent/volume");
     EXPECT_EQ(report.identity, format::device_identity{});
     EXPECT_TRUE(report.refusal.empty());

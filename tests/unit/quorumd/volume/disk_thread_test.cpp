@@ -226,7 +226,7 @@ class disk_thread_on_file : public testing::Test {
     std::unique_ptr<disk_thread> disk_;
 };
 
-TEST_F(disk_thread_on_file, reads_back_what_it_wrote_and_what_others_did) {
+TEST_F(disk_thread_on_file, reads_its_own_blocks_and_those_of_other_nodes) {
     put(block_of(3, 0x3333, 5));
     open();
     EXPECT_TRUE(write(1).succeeded);
@@ -244,7 +244,7 @@ TEST_F(disk_thread_on_file, reads_back_what_it_wrote_and_what_others_did) {
     EXPECT_EQ(disk_->snapshot().writes, 1U);
 }
 
-TEST_F(disk_thread_on_file, tells_a_lost_volume_and_comes_back_to_it) {
+TEST_F(disk_thread_on_file, reports_a_lost_volume_and_recovers_it) {
     open();
     faults_->set_error(EIO);
     EXPECT_FALSE(write(1).succeeded);
@@ -265,7 +265,7 @@ TEST_F(disk_thread_on_file, tells_a_lost_volume_and_comes_back_to_it) {
 
 // The device fails all writes but no reads, like a full thin pool or a disk that another host has
 // reserved.
-TEST_F(disk_thread_on_file, calls_a_volume_lost_that_is_read_and_not_written) {
+TEST_F(disk_thread_on_file, treats_a_readable_but_unwritable_volume_as_lost) {
     open();
     for (const int error : {EBADE, ENOSPC}) {
         faults_->set_write_error(error);
@@ -284,7 +284,7 @@ TEST_F(disk_thread_on_file, calls_a_volume_lost_that_is_read_and_not_written) {
     EXPECT_STREQ(disk_->snapshot().state, "ok");
 }
 
-TEST_F(disk_thread_on_file, counts_blocks_that_cannot_be) {
+TEST_F(disk_thread_on_file, counts_invalid_blocks) {
     put(block_of(2, 0x2222, 1));
     open();
     EXPECT_TRUE(read().succeeded);
@@ -297,7 +297,7 @@ TEST_F(disk_thread_on_file, counts_blocks_that_cannot_be) {
     EXPECT_EQ(disk_->snapshot().blocks_rejected, 1U);
 }
 
-TEST_F(disk_thread_on_file, starts_without_its_volume_and_takes_it_when_it_appears) {
+TEST_F(disk_thread_on_file, starts_without_its_volume_and_opens_it_when_it_appears) {
     faults_->set_error(ENOENT);
     open();
     EXPECT_FALSE(disk_->failure()->is_lasting);
@@ -306,7 +306,7 @@ TEST_F(disk_thread_on_file, starts_without_its_volume_and_takes_it_when_it_appea
     EXPECT_TRUE(read().succeeded);
 }
 
-TEST_F(disk_thread_on_file, leaves_its_owner_alone_when_the_device_hangs) {
+TEST_F(disk_thread_on_file, does_not_block_its_owner_when_the_device_hangs) {
     open();
     faults_->set_hanging(true);
     disk_->read();
@@ -337,7 +337,7 @@ TEST_F(disk_thread_on_file, refuses_a_volume_without_a_slot_for_every_node) {
     EXPECT_EQ(disk_->failure()->exit_code, exit_config);
 }
 
-TEST_F(disk_thread_on_file, refuses_what_is_no_volume) {
+TEST_F(disk_thread_on_file, refuses_a_device_that_is_not_a_volume) {
     file_.write(0, std::vector<std::byte>(4096));
     file_.write(file_.content().geometry.superblock_copy_offset(), std::vector<std::byte>(4096));
     open();
@@ -353,7 +353,7 @@ TEST_F(disk_thread_on_file, refuses_a_device_that_is_a_mirror) {
     EXPECT_EQ(disk_->failure()->exit_code, exit_volume);
 }
 
-TEST_F(disk_thread_on_file, refuses_a_copy_of_what_another_node_writes_to) {
+TEST_F(disk_thread_on_file, refuses_a_replica_of_the_volume_that_another_node_writes_to) {
     auto block = block_of(2, 0x2222, 1);
     block.device = {7, 71};
     put(block);
@@ -363,7 +363,7 @@ TEST_F(disk_thread_on_file, refuses_a_copy_of_what_another_node_writes_to) {
     EXPECT_FALSE(write(1).succeeded);
 }
 
-TEST_F(disk_thread_on_file, leaves_a_copy_when_the_others_appear_on_it_later) {
+TEST_F(disk_thread_on_file, abandons_a_replica_when_other_nodes_appear_on_it_later) {
     open();
     ASSERT_TRUE(write(1).succeeded);
     auto block = block_of(2, 0x2222, 1);
@@ -374,7 +374,7 @@ TEST_F(disk_thread_on_file, leaves_a_copy_when_the_others_appear_on_it_later) {
     EXPECT_FALSE(write(2).succeeded);
 }
 
-TEST_F(disk_thread_on_file, takes_no_offence_at_blocks_that_cannot_tell_or_have_left) {
+TEST_F(disk_thread_on_file, ignores_stopped_nodes_and_incomparable_device_identities) {
     auto stopped = block_of(2, 0x2222, 1);
     stopped.state = quorum_state::stopped;
     stopped.device = {7, 71};
@@ -400,7 +400,7 @@ TEST_F(disk_thread_on_file, refuses_two_volumes_on_one_device) {
     EXPECT_THAT(failure_text(), HasSubstr("is the same device as /dev/other"));
 }
 
-TEST_F(disk_thread_on_file, does_not_write_to_a_volume_that_was_formatted_anew) {
+TEST_F(disk_thread_on_file, does_not_write_to_a_reformatted_volume) {
     open();
     ASSERT_TRUE(write(1).succeeded);
     ASSERT_TRUE(read().succeeded);
@@ -411,7 +411,7 @@ TEST_F(disk_thread_on_file, does_not_write_to_a_volume_that_was_formatted_anew) 
     EXPECT_EQ(file_.read(geometry.quorum_offset(), 4096), std::vector<std::byte>(4096));
 }
 
-TEST_F(disk_thread_on_file, does_not_believe_the_table_of_a_volume_that_was_formatted_anew) {
+TEST_F(disk_thread_on_file, does_not_trust_the_table_of_a_reformatted_volume) {
     open();
     format_anew();
     const auto shown = read();
@@ -420,7 +420,7 @@ TEST_F(disk_thread_on_file, does_not_believe_the_table_of_a_volume_that_was_form
     EXPECT_THAT(failure_text(), HasSubstr("is not the same volume as before"));
 }
 
-TEST_F(disk_thread_on_file, goes_on_with_the_copy_of_a_damaged_superblock) {
+TEST_F(disk_thread_on_file, continues_with_the_copy_of_a_damaged_superblock) {
     open();
     auto damaged = file_.read(0, 4096);
     damaged[500] ^= std::byte{1};
@@ -431,7 +431,7 @@ TEST_F(disk_thread_on_file, goes_on_with_the_copy_of_a_damaged_superblock) {
 
 // Another program has overwritten the superblock, but not yet the copy of the superblock at the end
 // of the device.
-TEST_F(disk_thread_on_file, does_not_write_where_something_else_took_the_superblocks_place) {
+TEST_F(disk_thread_on_file, does_not_write_if_foreign_data_replaced_the_superblock) {
     for (const auto content : {std::byte{0}, std::byte{0xff}}) {
         open();
         ASSERT_TRUE(write(1).succeeded);

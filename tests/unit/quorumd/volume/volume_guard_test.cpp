@@ -61,7 +61,7 @@ TEST_F(volume_guard_test, counts_a_table_only_if_the_superblock_read_after_it_is
     EXPECT_TRUE(guard_.failure()->is_lasting);
 }
 
-TEST_F(volume_guard_test, writes_while_the_last_look_began_within_a_polling_interval) {
+TEST_F(volume_guard_test, writes_only_if_the_last_check_began_within_a_polling_interval) {
     open_at(1000 * ms);
     EXPECT_EQ(guard_.begin(volume_request::write, 1100 * ms), volume_step::write_block);
     EXPECT_EQ(guard_.written(), volume_step::done);
@@ -73,14 +73,14 @@ TEST_F(volume_guard_test, writes_while_the_last_look_began_within_a_polling_inte
     EXPECT_EQ(guard_.begin(volume_request::write, 1212 * ms), volume_step::read_superblock);
 }
 
-TEST_F(volume_guard_test, does_not_write_to_a_device_that_is_another_volume) {
+TEST_F(volume_guard_test, does_not_write_to_a_device_that_holds_another_volume) {
     open_at(1000 * ms);
     EXPECT_EQ(guard_.begin(volume_request::write, 2000 * ms), volume_step::read_superblock);
     EXPECT_EQ(guard_.read_superblock(foreign_, 2000 * ms, 2001 * ms), volume_step::failed);
     EXPECT_EQ(guard_.begin(volume_request::write, 2002 * ms), volume_step::failed);
 }
 
-TEST_F(volume_guard_test, does_not_write_to_a_volume_formatted_with_other_sizes) {
+TEST_F(volume_guard_test, does_not_write_to_a_volume_with_a_different_geometry) {
     open_at(1000 * ms);
     format::superblock other = ours_;
     other.geometry = format::make_geometry(4096, 8, 256 * 1024, 64 << 20).value();
@@ -89,7 +89,7 @@ TEST_F(volume_guard_test, does_not_write_to_a_volume_formatted_with_other_sizes)
     EXPECT_THAT(failure_text(), HasSubstr("was reformatted with different sizes"));
 }
 
-TEST_F(volume_guard_test, opens_a_lost_volume_again_once_in_a_while) {
+TEST_F(volume_guard_test, periodically_reopens_a_lost_volume) {
     open_at(1000 * ms);
     EXPECT_EQ(guard_.begin(volume_request::read, 1100 * ms), volume_step::read_table);
     const boost::system::error_code error(EIO, boost::system::system_category());
@@ -107,7 +107,7 @@ TEST_F(volume_guard_test, opens_a_lost_volume_again_once_in_a_while) {
 
 // The guard must not keep the uuid that it read first: otherwise, it would reject all nodes'
 // blocks.
-TEST_F(volume_guard_test, opens_again_what_became_another_volume_while_it_was_being_opened) {
+TEST_F(volume_guard_test, reopens_a_volume_that_was_replaced_while_being_opened) {
     EXPECT_EQ(guard_.begin(volume_request::read, 1000 * ms), volume_step::open);
     EXPECT_EQ(guard_.opened(foreign_, {}), volume_step::read_table);
     EXPECT_EQ(guard_.read_table(table_, 1001 * ms), volume_step::read_superblock);

@@ -56,7 +56,7 @@ class process_watch_on_child : public testing::Test {
     process_watch watch_{loop_};
 };
 
-TEST_F(process_watch_on_child, tells_when_the_process_has_ended_and_not_before) {
+TEST_F(process_watch_on_child, reports_the_process_exit_and_not_earlier) {
     ASSERT_TRUE(watch_.follow(file_, "sleep"));
     bool has_ended = false;
     watch_.when_ended([&] { has_ended = true; });
@@ -67,7 +67,7 @@ TEST_F(process_watch_on_child, tells_when_the_process_has_ended_and_not_before) 
     EXPECT_TRUE(has_ended);
 }
 
-TEST_F(process_watch_on_child, takes_no_other_process_for_it) {
+TEST_F(process_watch_on_child, does_not_mistake_another_process_for_it) {
     EXPECT_FALSE(watch_.follow(file_, "corosync"));
     bool has_ended = false;
     watch_.when_ended([&] { has_ended = true; });

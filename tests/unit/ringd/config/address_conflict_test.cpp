@@ -24,7 +24,7 @@ std::string conflict_with(const char* interface, const char* address, std::uint8
     return address_conflict(ring, present);
 }
 
-TEST(address_conflict, accepts_a_network_of_its_own) {
+TEST(address_conflict, accepts_a_dedicated_network) {
     EXPECT_EQ(conflict_with("eth2", "10.9.2.1", 24), "");
     EXPECT_EQ(conflict_with("dhb0", "10.9.1.1", 32), "");
     EXPECT_EQ(conflict_with("dhb0", "10.9.1.7", 24), "");

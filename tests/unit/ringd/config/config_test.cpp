@@ -107,7 +107,7 @@ TEST(config, derives_the_ttl_from_knets_ping_timeout_within_limits) {
               microseconds(7500));
 }
 
-TEST(config, takes_every_tuning_key) {
+TEST(config, accepts_every_tuning_key) {
     const auto config = parse(R"(
 [corosync]
 conf = "/c"
@@ -177,7 +177,7 @@ TEST(config, names_line_and_column_of_broken_toml) {
     EXPECT_THAT(error_of("[[ring]]\nlink = 1\nlink = 2\n"), HasSubstr("d.toml:3:"));
 }
 
-TEST(config, names_place_key_value_and_range_of_a_bad_value) {
+TEST(config, names_location_key_value_and_range_of_a_bad_value) {
     EXPECT_EQ(error_of_line("mtu = 70000"),
               "d.toml:4:7: mtu = 70000: is out of range: it must be between 1280 and 65535");
     EXPECT_EQ(error_of_line("mtu = \"big\""), "d.toml:4:7: mtu = 'big': must be a whole number");
@@ -210,7 +210,7 @@ TEST(config, names_place_key_value_and_range_of_a_bad_value) {
     EXPECT_THAT(error_of("[process]\nrealtime = \"yes\"\n"), HasSubstr("true or false"));
 }
 
-TEST(config, refuses_keys_and_tables_that_it_does_not_know) {
+TEST(config, refuses_unknown_keys_and_tables) {
     EXPECT_THAT(
         error_of_line("mtu_bytes = 9000"),
         HasSubstr("d.toml:4:1: 'mtu_bytes' is not a valid key in [[ring]]; valid keys are: "));
@@ -221,7 +221,7 @@ TEST(config, refuses_keys_and_tables_that_it_does_not_know) {
     EXPECT_THAT(error_of("ring = 5\n"), HasSubstr("at least one [[ring]] table"));
 }
 
-TEST(config, needs_link_and_an_absolute_volume) {
+TEST(config, needs_a_link_and_an_absolute_volume_path) {
     EXPECT_EQ(error_of("[[ring]]\nvolume = \"/dev/x\"\n"),
               "d.toml:1:1: [[ring]]: 'link' is missing: set it to the number of the Corosync link "
               "that this ring carries");
@@ -305,7 +305,7 @@ TEST(config, describes_what_would_be_done) {
     EXPECT_THAT(text, HasSubstr("node 2 (n2) at 10.9.1.2"));
 }
 
-TEST(config, reports_a_file_that_is_not_there) {
+TEST(config, reports_a_missing_file) {
     EXPECT_THAT(test::config_error_of(
                     [] { read_config("/nonexistent/diskhb.toml", host_with(two_links)); }),
                 HasSubstr("No such file"));

@@ -44,7 +44,7 @@ daemon_config config_of(const ids& nodes, const std::string& toml = one_ring,
 
 ids peers_of(const daemon_config& config) { return config.rings.front().engine.peers; }
 
-TEST(node_list, takes_added_and_removed_nodes_over_without_a_restart) {
+TEST(node_list, applies_added_and_removed_nodes_without_a_restart) {
     const auto running = config_of({1, 2, 3});
     const auto change = take_nodes(running, config_of({1, 3, 4}));
     EXPECT_EQ(change.nodes.added, ids{4});
@@ -56,7 +56,7 @@ TEST(node_list, takes_added_and_removed_nodes_over_without_a_restart) {
     EXPECT_EQ(to_text(change.nodes), "node 4 was added, node 2 was removed");
 }
 
-TEST(node_list, says_what_else_needs_a_restart_and_takes_the_nodes_nevertheless) {
+TEST(node_list, applies_node_changes_and_reports_others_that_need_a_restart) {
     const auto change =
         take_nodes(config_of({1, 2}), config_of({1, 2, 3}, std::string(one_ring) + "mtu = 9000\n"));
     EXPECT_EQ(peers_of(change.config), (ids{2, 3}));
@@ -64,7 +64,7 @@ TEST(node_list, says_what_else_needs_a_restart_and_takes_the_nodes_nevertheless)
     EXPECT_THAT(change.needs_restart, HasSubstr("mtu 9000"));
 }
 
-TEST(node_list, changes_nothing_where_the_rings_themselves_are_others) {
+TEST(node_list, changes_nothing_if_the_rings_differ) {
     const std::string other = "[[ring]]\nlink = 1\nvolume = \"/dev/y\"\n";
     const auto change = take_nodes(config_of({1, 2}), config_of({1, 2, 3}, other));
     EXPECT_EQ(peers_of(change.config), ids{2});
@@ -78,7 +78,7 @@ TEST(node_list, finds_nothing_to_do_in_the_same_configuration) {
     EXPECT_EQ(change.needs_restart, "");
 }
 
-TEST(node_list, moves_a_node_of_two_sites_with_its_receive_volume) {
+TEST(node_list, updates_the_receive_volume_along_with_a_node_at_another_site) {
     const auto sites = [](const std::string& theirs) {
         return "[[ring]]\nlink = 1\nsend_volume = \"/dev/x\"\nshared_with = [1, 2]\n"
                "copy = \"storage\"\n[[ring.receive]]\nvolume = \"/dev/y\"\nnodes = [" +
@@ -122,7 +122,7 @@ TEST_F(node_list_file, shows_what_differs_from_the_nodes_in_use) {
     EXPECT_EQ(watch.look(reloaded).difference.changed, (ids{1, 2, 3, 4}));
 }
 
-TEST_F(node_list_file, says_so_when_there_is_nothing_to_compare_with) {
+TEST_F(node_list_file, reports_when_there_is_nothing_to_compare_with) {
     node_list_watch watch(path_);
     const auto in_use = config_of({1, 2}).nodes;
     EXPECT_THAT(to_text(watch.look(in_use), path_), HasSubstr("cannot be read"));

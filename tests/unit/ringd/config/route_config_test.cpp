@@ -86,7 +86,7 @@ TEST(route_config, is_complete_with_prefixes_gateway_and_carriers) {
     EXPECT_EQ(route.up_after, 5U);
 }
 
-TEST(route_config, is_used_by_all_that_do_not_carry_from_their_address_on_link_0) {
+TEST(route_config, defaults_to_all_non_carriers_with_their_link_0_address) {
     const auto config = parse(smallest);
     const auto& route = config.routes.front();
     ASSERT_EQ(route.users.size(), 2U);
@@ -133,7 +133,7 @@ TEST(route_config, is_described_to_users_and_carriers) {
 }
 
 // The interface for routes is named after the ring's: "dhb0r" for "dhb0".
-TEST(route_config, refuses_a_ring_whose_routes_have_no_interface_of_their_own) {
+TEST(route_config, refuses_a_ring_whose_routes_have_no_dedicated_interface) {
     const std::string second = "[[ring]]\nlink = 0\nvolume = \"/dev/y\"\ninterface = \"dhb0r\"\n";
     EXPECT_EQ(error_of(second), "no error");
     EXPECT_THAT(error_of(second + smallest + "ring = \"dhb0\"\n"),
@@ -142,7 +142,7 @@ TEST(route_config, refuses_a_ring_whose_routes_have_no_interface_of_their_own) {
     EXPECT_THAT(error_of(longest + smallest), HasSubstr("need an interface named ring-of-15-char"));
 }
 
-TEST(route_config, refuses_prefixes_that_are_none) {
+TEST(route_config, refuses_invalid_prefixes) {
     EXPECT_THAT(error_with("", "prefixes"), HasSubstr("'prefixes' must be an array"));
     EXPECT_THAT(error_with("prefixes = []", "prefixes"), HasSubstr("'prefixes' must be an array"));
     EXPECT_THAT(error_with("prefixes = \"0.0.0.0/0\"", "prefixes"),
@@ -155,7 +155,7 @@ TEST(route_config, refuses_prefixes_that_are_none) {
                 HasSubstr("IPv4 and IPv6 prefixes need separate [[route]] tables"));
 }
 
-TEST(route_config, refuses_gateways_and_probes_that_cannot_be) {
+TEST(route_config, refuses_invalid_gateways_and_probes) {
     EXPECT_THAT(error_with("", "gateway"), HasSubstr("'gateway' is missing"));
     EXPECT_THAT(error_with("gateway = \"router\"", "gateway"), HasSubstr("not a name"));
     EXPECT_THAT(error_with("gateway = \"fd00::1\"", "gateway"), HasSubstr("same IP version"));
@@ -167,7 +167,7 @@ TEST(route_config, refuses_gateways_and_probes_that_cannot_be) {
                 HasSubstr("too long for an interface name"));
 }
 
-TEST(route_config, refuses_nodes_that_are_not_there_or_cannot_help) {
+TEST(route_config, refuses_unknown_or_unsuitable_nodes) {
     EXPECT_THAT(error_with("", "carriers"), HasSubstr("'carriers' is missing"));
     EXPECT_THAT(error_with("carriers = [9]", "carriers"), HasSubstr("there is no node 9"));
     EXPECT_THAT(error_with("carriers = [2, 2]", "carriers"), HasSubstr("node 2 is listed twice"));
@@ -179,7 +179,7 @@ TEST(route_config, refuses_nodes_that_are_not_there_or_cannot_help) {
     EXPECT_THAT(error_with("ring = \"dhb7\""), HasSubstr("no [[ring]] has that interface"));
 }
 
-TEST(route_config, refuses_sources_that_cannot_be) {
+TEST(route_config, refuses_invalid_sources) {
     EXPECT_THAT(error_with("sources = { 1 = \"fd00::1\" }"), HasSubstr("same IP version"));
     EXPECT_THAT(error_with("sources = { 2 = \"10.0.0.2\" }"), HasSubstr("'2' is not a valid key"));
     EXPECT_THAT(error_with("sources = { 1 = \"10.0.0.2\", 3 = \"10.0.0.2\" }"),
@@ -200,7 +200,7 @@ TEST(route_config, refuses_values_out_of_range_and_unknown_keys) {
     EXPECT_THAT(error_of("[route]\n"), HasSubstr("must be one or more tables: [[route]]"));
 }
 
-TEST(route_config, refuses_two_ways_for_one_prefix_on_a_node) {
+TEST(route_config, refuses_two_routes_for_one_prefix_on_a_node) {
     const std::string other = std::string(smallest) + "name = \"other\"\n";
     EXPECT_THAT(error_of(smallest + other),
                 HasSubstr("node 1 already uses prefix 0.0.0.0/0 in route route-1"));

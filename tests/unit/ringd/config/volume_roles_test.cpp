@@ -48,7 +48,7 @@ std::string error_with(const std::string& what, const std::string& with) {
     return error_of(text.replace(at, what.size(), with));
 }
 
-TEST(volume_roles, takes_one_volume_for_all) {
+TEST(volume_roles, accepts_one_shared_volume) {
     const auto roles = parse("volume = \"/dev/x\"\n");
     EXPECT_TRUE(roles.is_shared);
     EXPECT_EQ(roles.send_volume, "/dev/x");
@@ -57,7 +57,7 @@ TEST(volume_roles, takes_one_volume_for_all) {
     EXPECT_EQ(describe(roles), "");
 }
 
-TEST(volume_roles, takes_a_send_volume_and_receive_volumes) {
+TEST(volume_roles, accepts_a_send_volume_and_receive_volumes) {
     const auto roles = parse(two_sites);
     EXPECT_FALSE(roles.is_shared);
     EXPECT_EQ(roles.send_volume, "/dev/ours");
@@ -73,12 +73,12 @@ TEST(volume_roles, takes_a_send_volume_and_receive_volumes) {
     EXPECT_THAT(describe(roles), HasSubstr("copied to /dev/far by diskhb-copyd"));
 }
 
-TEST(volume_roles, takes_a_limit_of_the_copys_rate) {
+TEST(volume_roles, accepts_a_copy_rate_limit) {
     const auto roles = parse("copy_rate_mib_s = 2.5\n" + std::string(two_sites));
     EXPECT_EQ(roles.copy.rate_bytes_per_s, 2'621'440U);
 }
 
-TEST(volume_roles, takes_a_copy_command) {
+TEST(volume_roles, accepts_a_copy_command) {
     std::string text = two_sites;
     text.replace(text.find("\"builtin\""), 9, "\"command\"");
     text.replace(text.find("copy_target = \"/dev/far\""), 24,
@@ -92,7 +92,7 @@ TEST(volume_roles, takes_a_copy_command) {
     EXPECT_THAT(describe(roles), HasSubstr("/sbin/copy now, at most every 50 ms"));
 }
 
-TEST(volume_roles, takes_storage_that_copies_by_itself) {
+TEST(volume_roles, accepts_storage_based_replication) {
     const auto roles = parse(
         "send_volume = \"/a\"\nshared_with = [2]\ncopy = \"storage\"\n"
         "[[receive]]\nnodes = [3]\nvolume = \"/b\"\n"
@@ -101,7 +101,7 @@ TEST(volume_roles, takes_storage_that_copies_by_itself) {
     EXPECT_EQ(roles.receive_from.size(), 2U);
 }
 
-TEST(volume_roles, refuses_send_and_receive_volume_at_one_place) {
+TEST(volume_roles, refuses_the_same_path_for_send_and_receive_volume) {
     EXPECT_THAT(error_with("/dev/theirs", "/dev/ours"),
                 HasSubstr("d.toml:7:10: volume = '/dev/ours': is also the send volume: the "
                           "send and receive volumes must be different"));
@@ -117,7 +117,7 @@ TEST(volume_roles, refuses_a_peer_without_receive_volume) {
     EXPECT_THAT(error_with("shared_with = [1, 2]", ""), HasSubstr("node 2 has no receive volume"));
 }
 
-TEST(volume_roles, refuses_nodes_named_twice_or_unknown_or_our_own) {
+TEST(volume_roles, refuses_duplicate_unknown_or_local_nodes) {
     EXPECT_THAT(error_with("[3, 4]", "[3, 4, 2]"), HasSubstr("node 2 is listed twice"));
     EXPECT_THAT(error_with("[3, 4]", "[3, 4, 5]"), HasSubstr("node 5 is not in corosync.conf"));
     EXPECT_THAT(error_with("[3, 4]", "[3, 4, 1]"), HasSubstr("node 1 is this node"));
@@ -153,7 +153,7 @@ TEST(volume_roles, refuses_a_copy_target_that_has_another_role) {
     EXPECT_THAT(error_with("/dev/far", "far"), HasSubstr("absolute path"));
 }
 
-TEST(volume_roles, refuses_roles_beside_a_single_volume) {
+TEST(volume_roles, refuses_roles_combined_with_a_single_volume) {
     EXPECT_THAT(error_of("volume = \"/a\"\nsend_volume = \"/b\"\n"), HasSubstr("one or the other"));
     EXPECT_THAT(error_of("volume = \"/a\"\ncopy = \"storage\"\n"), HasSubstr("send_volume"));
     EXPECT_THAT(error_of("volume = \"/a\"\nshared_with = [2]\n"), HasSubstr("send_volume"));

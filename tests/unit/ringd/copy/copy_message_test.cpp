@@ -23,7 +23,7 @@ copy_message request() {
     return message;
 }
 
-TEST(copy_message, comes_out_as_it_went_in) {
+TEST(copy_message, survives_a_round_trip) {
     EXPECT_EQ(parse_copy_message(bytes_of(encode(request()))), request());
     auto reply = request();
     reply.is_reply = true;
@@ -80,7 +80,7 @@ TEST(copy_message, has_the_same_meaning_when_it_is_encoded_again) {
 constexpr std::uint64_t s = 1'000'000'000;
 using decision = copy_request_gate::decision;
 
-TEST(copy_request_gate, lets_one_request_a_node_and_link_pass_in_a_second) {
+TEST(copy_request_gate, admits_one_request_per_node_and_link_per_second) {
     copy_request_gate gate;
     auto message = request();
     const auto act = [&](std::uint64_t now_ns) {
@@ -128,7 +128,7 @@ TEST(copy_request_gate, acts_on_no_further_request_while_one_is_under_way) {
     EXPECT_EQ(gate.judge(message, message_path::ring, later_ns), decision::act);
 }
 
-TEST(copy_request_gate, limits_what_is_answered_to_a_node_and_to_all) {
+TEST(copy_request_gate, limits_replies_per_node_and_in_total) {
     copy_request_gate gate;
     const auto answers = [&](std::uint32_t from, std::uint64_t from_ns, std::uint64_t to_ns) {
         unsigned count = 0;
@@ -151,7 +151,7 @@ TEST(copy_request_gate, limits_what_is_answered_to_a_node_and_to_all) {
         << "the ring has answers of its own";
 }
 
-TEST(copy_request_gate, forged_datagrams_hold_up_no_request_that_came_over_the_ring) {
+TEST(copy_request_gate, forged_datagrams_do_not_delay_requests_from_the_ring) {
     copy_request_gate gate;
     auto forged = request();
     EXPECT_EQ(gate.judge(forged, message_path::network, 10 * s), decision::act);

@@ -59,7 +59,7 @@ class copy_network_test : public testing::Test {
     std::vector<copy_message> came_;
 };
 
-TEST_F(copy_network_test, takes_messages_only_from_the_address_of_the_node_that_they_name) {
+TEST_F(copy_network_test, accepts_messages_only_from_the_address_of_the_claimed_sender) {
     network(1);
     network(3).send(1, encode(message_from(2, 5)));  // node 3 claims to be node 2
     network(3).send(1, "{}");
@@ -70,7 +70,7 @@ TEST_F(copy_network_test, takes_messages_only_from_the_address_of_the_node_that_
     EXPECT_EQ(came_.front(), message_from(2, 6));
 }
 
-TEST_F(copy_network_test, says_why_it_takes_no_messages) {
+TEST_F(copy_network_test, reports_why_it_cannot_receive) {
     network(1);
     copy_network second(loop_, configs_[0], [](const copy_message&) { FAIL(); });
     EXPECT_NE(second.open().find("on 127.0.0.1: "), std::string::npos);
@@ -80,7 +80,7 @@ TEST_F(copy_network_test, says_why_it_takes_no_messages) {
     nowhere.send(1, "lost");
 }
 
-TEST_F(copy_network_test, takes_none_without_a_port) {
+TEST_F(copy_network_test, receives_nothing_without_a_port) {
     configs_[0].request_port = 0;
     copy_network closed(loop_, configs_[0], [](const copy_message&) { FAIL(); });
     EXPECT_EQ(closed.open(), "");

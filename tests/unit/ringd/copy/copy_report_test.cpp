@@ -7,7 +7,7 @@
 namespace diskhb::ringd {
 namespace {
 
-TEST(copy_report, takes_a_copy_for_made_only_if_the_reply_says_so) {
+TEST(copy_report, treats_a_copy_as_done_only_if_the_reply_confirms_it) {
     EXPECT_EQ(builtin_copy_error(R"({"ok":true,"copied":true})"), std::nullopt);
     EXPECT_EQ(builtin_copy_error(R"({"ok":false,"error":"no volume"})"), "no volume");
     for (const char* const reply :
@@ -17,7 +17,7 @@ TEST(copy_report, takes_a_copy_for_made_only_if_the_reply_says_so) {
     }
 }
 
-TEST(copy_report, names_the_reason_of_a_daemon_that_gives_no_status) {
+TEST(copy_report, reports_why_a_daemon_returns_no_status) {
     const auto report = builtin_report(R"({"ok":false,"error":"still waiting"})", {}, "r0");
     EXPECT_EQ(report.state, "no_daemon");
     EXPECT_EQ(report.error, "still waiting");

@@ -41,7 +41,7 @@ TEST_F(copy_runner_test, runs_once_at_the_start) {
     EXPECT_EQ(runner.next_ns(), UINT64_MAX);
 }
 
-TEST_F(copy_runner_test, runs_after_a_flush_but_once_an_interval) {
+TEST_F(copy_runner_test, runs_after_a_flush_at_most_once_per_interval) {
     begin();
     flush();
     const auto run = runner.step(now);
@@ -57,7 +57,7 @@ TEST_F(copy_runner_test, runs_after_a_flush_but_once_an_interval) {
     EXPECT_EQ(step(), kind::start);
 }
 
-TEST_F(copy_runner_test, covers_all_flushes_of_a_run_by_one_further_run) {
+TEST_F(copy_runner_test, covers_all_flushes_during_a_run_with_one_more_run) {
     begin();
     flush();
     EXPECT_EQ(step(), kind::start);
@@ -77,7 +77,7 @@ TEST_F(copy_runner_test, covers_all_flushes_of_a_run_by_one_further_run) {
     EXPECT_EQ(runner.status().flushes, 51U);
 }
 
-TEST_F(copy_runner_test, names_the_flushes_of_a_failed_run_again) {
+TEST_F(copy_runner_test, passes_the_flushes_of_a_failed_run_again) {
     begin();
     flush(3);
     EXPECT_EQ(runner.step(now).flushes, 3U);
@@ -92,7 +92,7 @@ TEST_F(copy_runner_test, names_the_flushes_of_a_failed_run_again) {
     EXPECT_EQ(runner.status().flushes, 6U);
 }
 
-TEST_F(copy_runner_test, kills_a_run_that_lasts_too_long_once) {
+TEST_F(copy_runner_test, kills_an_overdue_run_once) {
     begin();
     flush();
     EXPECT_EQ(step(), kind::start);
@@ -109,7 +109,7 @@ TEST_F(copy_runner_test, kills_a_run_that_lasts_too_long_once) {
     EXPECT_EQ(runner.status().failures, 1U);
 }
 
-TEST_F(copy_runner_test, takes_no_success_from_a_run_that_was_killed) {
+TEST_F(copy_runner_test, does_not_count_a_killed_run_as_successful) {
     begin();
     flush();
     EXPECT_EQ(step(), kind::start);
@@ -119,7 +119,7 @@ TEST_F(copy_runner_test, takes_no_success_from_a_run_that_was_killed) {
     EXPECT_EQ(runner.status().failures, 1U);
 }
 
-TEST_F(copy_runner_test, tries_a_failed_run_again_with_growing_pauses) {
+TEST_F(copy_runner_test, retries_a_failed_run_with_backoff) {
     begin();
     flush();
     EXPECT_EQ(step(), kind::start);
@@ -141,7 +141,7 @@ TEST_F(copy_runner_test, tries_a_failed_run_again_with_growing_pauses) {
     EXPECT_EQ(runner.status().failures_in_row, 0U);
 }
 
-TEST_F(copy_runner_test, runs_at_once_when_asked_and_tells_how_it_went) {
+TEST_F(copy_runner_test, runs_at_once_on_request_and_reports_the_result) {
     begin();
     flush();
     EXPECT_EQ(step(), kind::start);
@@ -163,7 +163,7 @@ TEST_F(copy_runner_test, runs_at_once_when_asked_and_tells_how_it_went) {
     EXPECT_EQ(runner.outcome_of(next), copy_runner::answer::failed);
 }
 
-TEST_F(copy_runner_test, knows_since_when_writes_are_not_copied) {
+TEST_F(copy_runner_test, tracks_the_time_of_the_oldest_unreplicated_write) {
     begin();
     EXPECT_EQ(runner.status().uncovered_since_ns, 0U);
     flush();
@@ -181,7 +181,7 @@ TEST_F(copy_runner_test, knows_since_when_writes_are_not_copied) {
     EXPECT_EQ(runner.status().uncovered_since_ns, 0U);
 }
 
-TEST_F(copy_runner_test, says_why_a_command_did_not_start) {
+TEST_F(copy_runner_test, reports_why_a_command_did_not_start) {
     EXPECT_EQ(step(), kind::start);
     runner.on_ended({false, 0, 0, "No such file or directory"}, now);
     EXPECT_EQ(runner.status().error, "cannot be started: No such file or directory");

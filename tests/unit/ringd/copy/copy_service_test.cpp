@@ -85,7 +85,7 @@ TEST_F(two_nodes, an_error_of_the_other_node_is_not_overtaken_by_an_answer_to_th
 }
 
 // The same forged request arrives 1,000 times.
-TEST_F(two_nodes, answers_a_flood_of_requests_a_few_times_and_serves_the_next_one_nevertheless) {
+TEST_F(two_nodes, rate_limits_a_request_flood_and_still_serves_the_next_request) {
     copy_message forged;
     forged.cluster_name = "tide";
     forged.from = 1;

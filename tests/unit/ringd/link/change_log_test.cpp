@@ -47,7 +47,7 @@ class change_log_test : public testing::Test {
     change_log log_{config_};
 };
 
-TEST_F(change_log_test, tells_each_change_of_the_ring_once) {
+TEST_F(change_log_test, logs_each_change_of_the_ring_once) {
     now_.state = ring_state::waiting_for_volume;
     now_.ring_error = "/dev/x: No such file or directory";
     EXPECT_THAT(look(), testing::ElementsAre(
@@ -61,7 +61,7 @@ TEST_F(change_log_test, tells_each_change_of_the_ring_once) {
     EXPECT_THAT(look().at(0), HasSubstr("lost its volume"));
 }
 
-TEST_F(change_log_test, tells_a_new_reason_in_the_same_state) {
+TEST_F(change_log_test, logs_a_new_reason_in_the_same_state) {
     now_.state = ring_state::refused;
     now_.ring_error = "of another cluster";
     look();
@@ -69,7 +69,7 @@ TEST_F(change_log_test, tells_a_new_reason_in_the_same_state) {
     EXPECT_THAT(look().at(0), HasSubstr("slot in use"));
 }
 
-TEST_F(change_log_test, tells_each_change_of_a_peer_by_its_name) {
+TEST_F(change_log_test, logs_each_change_of_a_peer_by_its_name) {
     look();
     now_.peers[0].state = peer_state::alive;
     EXPECT_THAT(look(), testing::ElementsAre("ring dhb0: node 2 (n2) is alive"));
@@ -84,7 +84,7 @@ TEST_F(change_log_test, tells_each_change_of_a_peer_by_its_name) {
     EXPECT_THAT(look().at(0), HasSubstr("has stopped"));
 }
 
-TEST_F(change_log_test, says_nothing_of_peers_while_the_volume_is_gone) {
+TEST_F(change_log_test, logs_no_peer_changes_while_the_volume_is_lost) {
     now_.peers[0].state = peer_state::alive;
     look();
     now_.peers[0].state = peer_state::unseen;
@@ -93,7 +93,7 @@ TEST_F(change_log_test, says_nothing_of_peers_while_the_volume_is_gone) {
     EXPECT_THAT(look(), IsEmpty());
 }
 
-TEST_F(change_log_test, tells_when_the_volume_stops_answering_and_when_it_answers_again) {
+TEST_F(change_log_test, logs_when_the_volume_stops_answering_and_when_it_answers_again) {
     look();
     now_.io_pending = 1200ms;
     EXPECT_THAT(look().at(0), HasSubstr("/dev/x has not answered for 1.2 s"));
@@ -103,7 +103,7 @@ TEST_F(change_log_test, tells_when_the_volume_stops_answering_and_when_it_answer
     EXPECT_THAT(look(0ms).at(0), HasSubstr("is responding again after 5.0 s"));
 }
 
-TEST_F(change_log_test, does_not_say_that_a_volume_answers_whose_io_has_failed) {
+TEST_F(change_log_test, does_not_log_a_volume_as_answering_after_failed_io) {
     look();
     now_.io_pending = 1200ms;
     look();
@@ -124,7 +124,7 @@ TEST_F(change_log_test, does_not_say_that_a_volume_answers_whose_io_has_failed) 
     EXPECT_THAT(look().at(0), HasSubstr("and then failed"));
 }
 
-TEST_F(change_log_test, blames_no_peer_while_io_of_its_own_hangs) {
+TEST_F(change_log_test, blames_no_peer_while_its_own_io_hangs) {
     config_.engine.read_deadline = 100ms;
     now_.peers[0].state = peer_state::alive;
     now_.peers[0].hears_us = true;
@@ -159,7 +159,7 @@ TEST_F(change_log_test, blames_no_peer_while_its_own_writes_fail) {
     EXPECT_THAT(look(5s), IsEmpty());
 }
 
-TEST_F(change_log_test, tells_the_cause_before_the_losses) {
+TEST_F(change_log_test, logs_the_cause_before_the_losses) {
     look();
     count(counter::write_errors) = 1;  // counted before the state changes
     EXPECT_THAT(look(), IsEmpty());
@@ -168,14 +168,14 @@ TEST_F(change_log_test, tells_the_cause_before_the_losses) {
     EXPECT_THAT(look(), testing::ElementsAre(HasSubstr("Read-only"), HasSubstr("write_errors +1")));
 }
 
-TEST_F(change_log_test, tells_that_the_machine_was_restored) {
+TEST_F(change_log_test, logs_that_the_machine_was_restored) {
     look();
     count(counter::machine_restores) = 1;
     EXPECT_THAT(look(), testing::ElementsAre(HasSubstr("restored to an earlier state")));
     EXPECT_THAT(look(), IsEmpty());
 }
 
-TEST_F(change_log_test, sums_up_losses_instead_of_telling_each) {
+TEST_F(change_log_test, summarises_losses_instead_of_logging_each) {
     look();
     count(counter::lost_lapped) = 3;
     EXPECT_THAT(look(), testing::ElementsAre("ring dhb0: lost_lapped +3"));
@@ -188,7 +188,7 @@ TEST_F(change_log_test, sums_up_losses_instead_of_telling_each) {
     EXPECT_THAT(look(10s), IsEmpty());
 }
 
-TEST_F(change_log_test, keeps_quiet_about_blocks_met_while_they_are_written) {
+TEST_F(change_log_test, does_not_log_blocks_torn_by_a_concurrent_write) {
     look();
     count(counter::rejected_torn) = 100;
     count(counter::rejected_empty_block) = 100;
@@ -196,14 +196,14 @@ TEST_F(change_log_test, keeps_quiet_about_blocks_met_while_they_are_written) {
     EXPECT_THAT(look(20s), IsEmpty());
 }
 
-TEST_F(change_log_test, sums_up_a_ring_for_systemd) {
+TEST_F(change_log_test, summarises_a_ring_for_systemd) {
     now_.peers[0].state = peer_state::alive;
     EXPECT_EQ(summary(config_, now_), "dhb0 running, 1 of 2 peers alive");
     now_.io_pending = 32s;
     EXPECT_EQ(summary(config_, now_), "dhb0 gets no answer from its volume");
 }
 
-TEST_F(change_log_test, tells_when_a_peer_becomes_late_and_when_it_reads_in_time_again) {
+TEST_F(change_log_test, logs_when_a_peer_becomes_late_and_when_it_recovers) {
     config_.engine.read_deadline = 40ms;
     look();
     now_.peers[0].state = peer_state::alive;
@@ -218,7 +218,7 @@ TEST_F(change_log_test, tells_when_a_peer_becomes_late_and_when_it_reads_in_time
     EXPECT_THAT(look(1s), IsEmpty());
 }
 
-TEST_F(change_log_test, tells_a_lag_around_the_deadline_once) {
+TEST_F(change_log_test, logs_a_lag_around_the_deadline_once) {
     config_.engine.read_deadline = 40ms;
     now_.peers[0].state = peer_state::alive;
     look();
@@ -235,7 +235,7 @@ TEST_F(change_log_test, tells_a_lag_around_the_deadline_once) {
     EXPECT_THAT(look(), testing::ElementsAre(HasSubstr("is silent")));
 }
 
-TEST_F(change_log_test, tells_when_a_live_peer_does_not_read_us_any_more) {
+TEST_F(change_log_test, logs_when_a_live_peer_stops_reading_us) {
     look();
     now_.peers[0].state = peer_state::alive;
     EXPECT_THAT(look(), testing::SizeIs(1));
@@ -250,7 +250,7 @@ TEST_F(change_log_test, tells_when_a_live_peer_does_not_read_us_any_more) {
     EXPECT_THAT(look(), testing::SizeIs(1));
 }
 
-TEST_F(change_log_test, tells_each_change_of_a_receive_volume) {
+TEST_F(change_log_test, logs_each_change_of_a_receive_volume) {
     look();
     receive_area_status area;
     area.volume = "/dev/copy";

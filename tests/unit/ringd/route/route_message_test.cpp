@@ -17,20 +17,20 @@ std::span<const std::byte> bytes_of(const std::string& text) {
 
 route_message message() { return {"tide", 3, 1, {"internet"}, {"office", "lab"}}; }
 
-TEST(route_message, comes_out_as_it_went_in) {
+TEST(route_message, survives_a_round_trip) {
     EXPECT_EQ(parse_route_message(bytes_of(encode(message()))), message());
     EXPECT_EQ(parse_route_message(bytes_of(encode({"tide", 3, 1, {}, {}}))),
               (route_message{"tide", 3, 1, {}, {}}));
 }
 
-TEST(route_message, fits_its_limit_with_as_many_routes_as_there_can_be) {
+TEST(route_message, fits_its_limit_with_the_maximum_number_of_routes) {
     const std::vector<std::string> names(routes_most, std::string(route_name_bytes_max, 'r'));
     const auto text = encode({std::string(128, 'c'), 65535, 65535, names, names});
     EXPECT_LE(text.size(), route_message_bytes_max);
     EXPECT_TRUE(parse_route_message(bytes_of(text)));
 }
 
-TEST(route_message, is_told_from_a_packet_and_from_a_request_to_copy) {
+TEST(route_message, is_distinguished_from_a_packet_and_from_a_copy_request) {
     EXPECT_EQ(topic_of_datagram(bytes_of(encode(message()))), daemon_topic::routes);
     EXPECT_FALSE(parse_copy_message(bytes_of(encode(message()))));
     copy_message other;
@@ -40,7 +40,7 @@ TEST(route_message, is_told_from_a_packet_and_from_a_request_to_copy) {
     EXPECT_FALSE(parse_route_message(bytes_of(encode(other))));
 }
 
-TEST(route_message, is_dropped_when_a_member_is_missing_or_of_another_kind) {
+TEST(route_message, is_dropped_when_a_member_is_missing_or_mistyped) {
     const auto broken = [](const std::string& what, const std::string& with) {
         auto text = encode(message());
         const auto at = text.find(what);
@@ -58,7 +58,7 @@ TEST(route_message, is_dropped_when_a_member_is_missing_or_of_another_kind) {
     EXPECT_TRUE(broken("[\"internet\"]", "[1,2,3,4,5,6,7,8,9]"));
 }
 
-TEST(route_message, survives_bytes_that_mean_nothing) {
+TEST(route_message, survives_garbage) {
     test::sim_random random(7);
     const auto good = encode(message());
     int accepted = 0;

@@ -27,7 +27,7 @@ class route_policy_test : public testing::Test {
     std::chrono::nanoseconds now_ = 1000s;
 };
 
-TEST_F(route_policy_test, goes_by_the_gateway_until_so_many_probes_fail) {
+TEST_F(route_policy_test, uses_the_gateway_until_enough_probes_fail) {
     EXPECT_EQ(probes(20, true), std::nullopt);
     EXPECT_EQ(probes(2, false), std::nullopt);
     EXPECT_EQ(policy_.current().carrier, 0U);
@@ -35,14 +35,14 @@ TEST_F(route_policy_test, goes_by_the_gateway_until_so_many_probes_fail) {
     EXPECT_EQ(policy_.since(), now_);
 }
 
-TEST_F(route_policy_test, is_not_moved_by_single_losses) {
+TEST_F(route_policy_test, ignores_isolated_losses) {
     for (int round = 0; round < 10; ++round) {
         EXPECT_EQ(probes(2, false), std::nullopt);
         EXPECT_EQ(probes(1, true), std::nullopt);
     }
 }
 
-TEST_F(route_policy_test, returns_after_so_many_answers_in_a_row) {
+TEST_F(route_policy_test, returns_after_enough_consecutive_replies) {
     probes(3, false);
     EXPECT_EQ(probes(4, true), std::nullopt);
     EXPECT_EQ(probes(1, false), std::nullopt);
@@ -52,12 +52,12 @@ TEST_F(route_policy_test, returns_after_so_many_answers_in_a_row) {
     EXPECT_EQ(policy_.changes(), 2U);
 }
 
-TEST_F(route_policy_test, takes_the_first_carrier_in_the_order_of_the_configuration) {
+TEST_F(route_policy_test, picks_the_first_carrier_in_configuration_order) {
     usable_ = {3};
     EXPECT_EQ(probes(3, false), (action{3, false}));
 }
 
-TEST_F(route_policy_test, stays_with_its_carrier_when_a_better_one_comes) {
+TEST_F(route_policy_test, keeps_its_carrier_when_a_better_one_appears) {
     usable_ = {3};
     probes(3, false);
     usable_ = {2, 3};
@@ -66,7 +66,7 @@ TEST_F(route_policy_test, stays_with_its_carrier_when_a_better_one_comes) {
     EXPECT_EQ(look(), (action{2, false}));
 }
 
-TEST_F(route_policy_test, says_when_nobody_is_left_and_when_somebody_comes) {
+TEST_F(route_policy_test, reports_when_no_carrier_is_left_and_when_one_appears) {
     usable_ = {};
     EXPECT_EQ(probes(3, false), (action{0, false}));
     EXPECT_EQ(policy_.changes(), 0U);  // the route still uses the gateway
@@ -78,12 +78,12 @@ TEST_F(route_policy_test, says_when_nobody_is_left_and_when_somebody_comes) {
     EXPECT_EQ(probes(5, true), (action{0, true}));
 }
 
-TEST_F(route_policy_test, takes_no_node_that_is_not_its_carrier) {
+TEST_F(route_policy_test, uses_only_configured_carriers) {
     usable_ = {7};
     EXPECT_EQ(probes(3, false), (action{0, false}));
 }
 
-TEST(route_word, holds_until_taken_back_or_too_old) {
+TEST(route_word, is_valid_until_withdrawn_or_expired) {
     route_word word;
     EXPECT_FALSE(word.holds(5s));
     word.update(true, 5s, 3s);

@@ -81,7 +81,7 @@ class route_table_test : public testing::Test {
     }
 };
 
-TEST_F(route_table_test, has_no_part_where_no_route_has) {
+TEST_F(route_table_test, is_empty_if_no_route_involves_the_node_and_ring) {
     EXPECT_TRUE(route_table(routes(), "dhb1", 1, {}).empty());
     EXPECT_TRUE(route_table(routes(), "dhb0", 4, {}).empty());
     EXPECT_FALSE(one_.empty());
@@ -97,7 +97,7 @@ TEST_F(route_table_test, sends_to_the_carrier_of_the_longest_prefix) {
     expect_sent(out(1, "fd00::1", "2001:db8::1"), 2);
 }
 
-TEST_F(route_table_test, drops_what_has_no_carrier_now) {
+TEST_F(route_table_test, drops_packets_without_a_current_carrier) {
     EXPECT_EQ(out(1, "10.0.0.1", "192.0.2.80").fault, route_fault::no_carrier);
     one_.set_carrier(0, 2);
     one_.set_carrier(0, 0);
@@ -110,7 +110,7 @@ TEST_F(route_table_test, sends_only_from_our_own_address) {
     EXPECT_EQ(out(1, "192.168.7.7", "192.0.2.80").fault, route_fault::not_configured);
 }
 
-TEST_F(route_table_test, takes_from_a_node_only_its_address_and_its_prefixes) {
+TEST_F(route_table_test, accepts_from_a_node_only_its_address_and_its_prefixes) {
     EXPECT_EQ(in(2, 1, "10.0.0.1", "192.0.2.80"), route_fault::none);
     EXPECT_EQ(in(2, 3, "10.0.0.3", "192.0.2.80"), route_fault::none);
     EXPECT_EQ(in(2, 1, "fd00::1", "2001:db8::1"), route_fault::none);
@@ -122,7 +122,7 @@ TEST_F(route_table_test, takes_from_a_node_only_its_address_and_its_prefixes) {
     EXPECT_EQ(in(1, 3, "10.0.0.3", "192.0.2.80"), route_fault::not_configured);
 }
 
-TEST_F(route_table_test, sends_what_comes_back_to_the_node_whose_address_it_has) {
+TEST_F(route_table_test, sends_return_traffic_to_the_node_that_owns_the_address) {
     expect_sent(out(2, "192.0.2.80", "10.0.0.1"), 1);
     expect_sent(out(2, "192.0.2.80", "10.0.0.3"), 3);
     expect_sent(out(3, "172.20.1.1", "10.0.0.1"), 1);
@@ -130,14 +130,14 @@ TEST_F(route_table_test, sends_what_comes_back_to_the_node_whose_address_it_has)
     EXPECT_EQ(out(2, "192.0.2.80", "10.0.0.4").fault, route_fault::not_configured);
 }
 
-TEST_F(route_table_test, takes_what_comes_back_from_its_carriers_only) {
+TEST_F(route_table_test, accepts_return_traffic_only_from_its_carriers) {
     EXPECT_EQ(in(1, 2, "192.0.2.80", "10.0.0.1"), route_fault::none);
     EXPECT_EQ(in(1, 3, "172.20.1.1", "10.0.0.1"), route_fault::none);
     EXPECT_EQ(in(1, 3, "192.0.2.80", "10.0.0.1"), route_fault::not_configured);
     EXPECT_EQ(in(1, 2, "192.0.2.80", "10.0.0.2"), route_fault::not_configured);
 }
 
-TEST_F(route_table_test, never_carries_from_one_address_of_corosync_to_another) {
+TEST_F(route_table_test, never_forwards_between_corosync_addresses) {
     one_.set_carrier(0, 2);
     EXPECT_EQ(out(1, "10.0.0.1", "10.0.0.2").fault, route_fault::cluster_address);
     EXPECT_EQ(out(2, "10.0.0.2", "10.0.0.1").fault, route_fault::cluster_address);
@@ -145,7 +145,7 @@ TEST_F(route_table_test, never_carries_from_one_address_of_corosync_to_another) 
     EXPECT_EQ(in(1, 2, "10.9.0.2", "10.0.0.1"), route_fault::cluster_address);
 }
 
-TEST_F(route_table_test, carries_no_addresses_that_stay_on_a_host_or_a_network) {
+TEST_F(route_table_test, does_not_forward_host_or_link_scoped_addresses) {
     one_.set_carrier(0, 2);
     for (const auto* other :
          {"127.0.0.1", "224.0.0.1", "255.255.255.255", "169.254.1.1", "0.0.0.0"}) {
@@ -159,7 +159,7 @@ TEST_F(route_table_test, carries_no_addresses_that_stay_on_a_host_or_a_network) 
 
 // Two nodes are each other's carriers, and both have lost their gateway: a packet must not be sent
 // back and forth.
-TEST_F(route_table_test, does_not_pass_on_what_it_carries_to_a_carrier_of_its_own) {
+TEST_F(route_table_test, does_not_forward_carried_packets_to_its_own_carrier) {
     const route_user one{1, address("10.0.0.1")};
     const route_user two{2, address("10.0.0.2")};
     route_table table({route("internet", {"0.0.0.0/0"}, {1, 2}, {one, two})}, "dhb0", 2, {});
@@ -170,7 +170,7 @@ TEST_F(route_table_test, does_not_pass_on_what_it_carries_to_a_carrier_of_its_ow
     EXPECT_EQ(table.decide_outbound(packet("10.0.0.2", "192.0.2.80")).fault, route_fault::none);
 }
 
-TEST_F(route_table_test, refuses_what_is_no_packet) {
+TEST_F(route_table_test, refuses_malformed_packets) {
     one_.set_carrier(0, 2);
     std::mt19937 random(3);
     EXPECT_EQ(two_.decide_inbound(1, {}), route_fault::malformed);

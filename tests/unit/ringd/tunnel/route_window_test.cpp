@@ -26,7 +26,7 @@ class route_window_test : public testing::Test {
     int looks_ = 0;
 };
 
-TEST_F(route_window_test, lets_pass_what_a_node_may_leave_unread) {
+TEST_F(route_window_test, admits_packets_up_to_the_unread_limit) {
     for (std::uint64_t number = 0; number < route_window::unread_most; ++number) {
         ASSERT_TRUE(send());
     }
@@ -43,7 +43,7 @@ TEST_F(route_window_test, opens_again_when_the_node_has_read) {
     EXPECT_TRUE(send());
 }
 
-TEST_F(route_window_test, looks_anew_for_another_node) {
+TEST_F(route_window_test, rechecks_the_backlog_for_another_node) {
     unread_ = route_window::unread_most;
     EXPECT_FALSE(send(2));
     unread_ = 0;

@@ -107,7 +107,7 @@ TEST_F(tunnel_test, counts_everything_undeliverable_by_kind) {
     EXPECT_TRUE(submitted_.empty());
 }
 
-TEST_F(tunnel_test, goes_on_reading_while_the_engine_takes_nothing) {
+TEST_F(tunnel_test, keeps_reading_while_the_engine_refuses_packets) {
     answer_ = errc::full;
     start();
     constexpr std::uint64_t many = 2000;
@@ -124,7 +124,7 @@ TEST_F(tunnel_test, goes_on_reading_while_the_engine_takes_nothing) {
     EXPECT_TRUE(wait_for_counter(tunnel_counter::dropped_by_engine, many));
 }
 
-TEST_F(tunnel_test, writes_packets_of_peers_and_refuses_what_is_not_theirs) {
+TEST_F(tunnel_test, writes_packets_of_peers_and_refuses_spoofed_ones) {
     const auto good = packet("10.9.1.2", "10.9.1.1");
     tunnel_->deliver(2, good);
     tunnel_->deliver(2, packet("10.9.1.1", "10.9.1.1"));
@@ -143,7 +143,7 @@ TEST_F(tunnel_test, writes_packets_of_peers_and_refuses_what_is_not_theirs) {
     EXPECT_EQ(count(tunnel_counter::refused_malformed), 1U);
 }
 
-TEST_F(tunnel_test, counts_packets_that_the_host_does_not_take) {
+TEST_F(tunnel_test, counts_packets_that_the_host_rejects) {
     const auto good = packet("10.9.1.2", "10.9.1.1");
     for (int sent = 0; sent < 100000 && count(tunnel_counter::write_errors) == 0; ++sent) {
         tunnel_->deliver(2, good);
@@ -151,7 +151,7 @@ TEST_F(tunnel_test, counts_packets_that_the_host_does_not_take) {
     EXPECT_EQ(count(tunnel_counter::write_errors), 1U);
 }
 
-TEST_F(tunnel_test, carries_on_with_the_interface_that_takes_the_place_of_a_broken_one) {
+TEST_F(tunnel_test, continues_on_the_replacement_of_a_broken_interface) {
     start();
     int ends[2] = {-1, -1};
     ASSERT_EQ(socketpair(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0, ends), 0);
@@ -167,7 +167,7 @@ TEST_F(tunnel_test, carries_on_with_the_interface_that_takes_the_place_of_a_brok
     close(ends[1]);
 }
 
-TEST_F(tunnel_test, stops_at_once_and_more_than_once) {
+TEST_F(tunnel_test, stops_promptly_and_idempotently) {
     start();
     const auto before = std::chrono::steady_clock::now();
     tunnel_->stop();
@@ -175,7 +175,7 @@ TEST_F(tunnel_test, stops_at_once_and_more_than_once) {
     EXPECT_LT(std::chrono::steady_clock::now() - before, 10s);
 }
 
-TEST(tunnel_counter, has_a_name_each) {
+TEST(tunnel_counter, has_a_name_for_every_value) {
     EXPECT_STREQ(tunnel_counter_name(tunnel_counter::packets_read), "packets_read");
     EXPECT_STREQ(tunnel_counter_name(tunnel_counter::write_errors), "write_errors");
 }
