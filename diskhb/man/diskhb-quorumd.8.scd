@@ -62,8 +62,9 @@ quorum {
 
 *sync_timeout*
 	In ms; default 30000. How long Corosync waits for the device after a change of the membership. Must
-	not exceed SBD_WATCHDOG_TIMEOUT if SBD is used. That is 5 s by default: set it to 20 s with the values
-	above.
+	not exceed SBD's watchdog timeout if SBD is used. That is 5 s by default: set it to 20 s with the values
+	above. If SBD has a device, the timeout on the device (_sbd -1_) overrides SBD_WATCHDOG_TIMEOUT, and only
+	*diskhb quorum check* compares it.
 
 _two_node_, _auto_tie_breaker_, _last_man_standing_ and _allow_downscale_ must not be set, nor a
 _quorum_votes_ other than 1, nor a _quorum.expected_votes_ that differs from the sum. Every node id needs a slot

@@ -67,9 +67,10 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	complete one.
 
 	Refuses a device, with a one-line error and without writing, if it is mounted, used as swap space, opened by
-	*sbd*(8), part of another device, the backing file of a loop device or held by another program; if it is read-only or
+	*sbd*(8) on this node, part of another device, the backing file of a loop device or held by another program; if it is read-only or
 	too small; or if it holds a file system, a partition table, other data that *blkid*(8) recognizes, an *sbd*(8) header,
-	or a diskhb volume.
+	or a diskhb volume. It cannot see whether SBD or a file system uses the device on another node: check that before you
+	use *--force*.
 
 	*--slots* _N_
 		The highest node id that the volume has room for, 2 to 128 (96 if the device has 4 KiB blocks). Default 16.

@@ -174,7 +174,7 @@ class checker {
     void check_unseen_volumes() {
         for (const auto& volume : input_.unseen) {
             add(severity::unknown,
-                fmt::format("{}: cannot check whether this node can write to it", volume));
+                fmt::format("{}: cannot check whether this node can use it", volume));
         }
     }
 
@@ -182,7 +182,14 @@ class checker {
     // already be one interval old when the silence begins.
     void check_paths(const ring_volume_paths& volume) {
         const auto* const worst = worst_of(volume.paths);
-        if (worst == nullptr || volume.link >= input_.conf.links.size()) {
+        if (worst == nullptr) {
+            add(severity::note, fmt::format("{}: path timeouts were not checked, because this host "
+                                            "shows no iSCSI, FC or NVMe over Fabrics path to it; "
+                                            "for a virtual disk, check them on the hypervisor",
+                                            volume.volume));
+            return;
+        }
+        if (volume.link >= input_.conf.links.size()) {
             return;
         }
         const auto& link = input_.conf.links[volume.link];

@@ -37,19 +37,24 @@ bool is_enabled(const std::string& unit) {
 
 void look_at_volumes(const std::vector<configured_ring>& rings, const std::string& sys_root,
                      setup_check_facts& input) {
+    const auto look_at = [&](const std::string& volume, unsigned link, daemon::volume_access how) {
+        input.paths.push_back({volume, link, path_silences(device_number(volume), sys_root)});
+        if (const auto why = why_unseen(volume); !why.empty()) {
+            input.unseen.push_back(fmt::format("{}: {}", volume, why));
+        } else if (const auto read_only = why_read_only(volume);
+                   !read_only.empty() && how == daemon::volume_access::write) {
+            input.read_only.push_back(fmt::format("{}: read-only ({})", volume, read_only));
+        }
+        if (auto why = daemon::why_closed_to_service(volume, how); !why.empty()) {
+            input.closed.push_back(std::move(why));
+        }
+    };
     for (const auto& ring : rings) {
         for (const auto& volume : ring.written) {
-            input.paths.push_back(
-                {volume, ring.link, path_silences(device_number(volume), sys_root)});
-            if (const auto why = why_unseen(volume); !why.empty()) {
-                input.unseen.push_back(fmt::format("{}: {}", volume, why));
-            } else if (const auto read_only = why_read_only(volume); !read_only.empty()) {
-                input.read_only.push_back(fmt::format("{}: read-only ({})", volume, read_only));
-            }
-            auto why = daemon::why_closed_to_service(volume, daemon::volume_access::write);
-            if (!why.empty()) {
-                input.closed.push_back(std::move(why));
-            }
+            look_at(volume, ring.link, daemon::volume_access::write);
+        }
+        for (const auto& volume : ring.received) {
+            look_at(volume, ring.link, daemon::volume_access::read);
         }
     }
 }

@@ -4,6 +4,19 @@
 #include "plugin/daemon/cluster_config.hpp"
 
 namespace diskhb::cli {
+namespace {
+
+std::vector<std::string> receive_volumes_in(const toml::table& ring) {
+    std::vector<std::string> volumes;
+    for (std::size_t index = 0; ring["receive"][index]; ++index) {
+        if (const auto volume = ring["receive"][index]["volume"].value<std::string>()) {
+            volumes.push_back(*volume);
+        }
+    }
+    return volumes;
+}
+
+}  // namespace
 
 std::vector<configured_ring> configured_rings(const std::string& path) {
     std::vector<configured_ring> rings;
@@ -14,6 +27,7 @@ std::vector<configured_ring> configured_rings(const std::string& path) {
                 auto& ring = rings.emplace_back();
                 ring.interface = (*table)["interface"].value_or(std::string("dhb0"));
                 ring.link = (*table)["link"].value_or(1U);
+                ring.received = receive_volumes_in(*table);
                 for (const char* const key : {"volume", "send_volume", "copy_target"}) {
                     if (const auto volume = (*table)[key].value<std::string>()) {
                         ring.written.push_back(*volume);

@@ -11,7 +11,8 @@ namespace diskhb::cli {
 struct configured_ring {
     std::string interface;
     unsigned link = 0;
-    std::vector<std::string> written;  // the volumes that this node writes to
+    std::vector<std::string> written;   // the volumes that this node writes to
+    std::vector<std::string> received;  // the receive volumes, which it only reads
 };
 
 // Returns the rings in the order of the file; empty if the file has no [[ring]]. Throws

@@ -22,6 +22,9 @@ class checker {
 
     std::vector<diagnostic> make() {
         daemon_checks();
+        for (const auto& device : input_.sbd_devices) {
+            sbd_check(device);
+        }
         restart_check();
         wait_for_all_check();
         volume_checks();
@@ -38,6 +41,27 @@ class checker {
         }
         for (const auto& text : report.warnings) {
             add(severity::advice, text);
+        }
+    }
+
+    // diskhb-quorumd cannot make this check, because only root can read an SBD device.
+    void sbd_check(const sbd_device_facts& device) {
+        const auto sync_timeout = input_.config.times.sync_timeout;
+        if (!device.watchdog) {
+            add(severity::unknown,
+                fmt::format(
+                    "cannot compare SBD's watchdog timeout with quorum.device.sync_timeout: {}",
+                    device.error));
+        } else if (device.watchdog->count() != 0 && sync_timeout > *device.watchdog) {
+            const auto needed_s = std::chrono::ceil<std::chrono::seconds>(sync_timeout).count();
+            add(severity::error,
+                fmt::format(
+                    "quorum.device.sync_timeout = {0} ms is longer than the watchdog timeout on "
+                    "SBD's device ({1} ms), which overrides SBD_WATCHDOG_TIMEOUT: SBD would "
+                    "distrust Corosync's quorum; lower sync_timeout, or stop the cluster, run sbd "
+                    "-d {2} -1 {3} -4 {4} create, and set stonith-timeout to more than {4} s",
+                    sync_timeout.count(), device.watchdog->count(), device.path, needed_s,
+                    2 * needed_s));
         }
     }
 

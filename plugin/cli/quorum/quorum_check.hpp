@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -33,11 +34,18 @@ struct quorum_volume_facts {
     std::vector<path_silence> paths;
 };
 
+struct sbd_device_facts {
+    std::string path;
+    std::optional<std::chrono::milliseconds> watchdog;  // from the header; 0: no watchdog
+    std::string error;  // why `watchdog` could not be read; begins with the path
+};
+
 struct quorum_check_facts {
     quorumd::quorum_config config;
     corosync::corosync_conf conf;
     std::vector<quorum_volume_facts> volumes;  // the volumes in `config`
     std::vector<std::string> ring_volumes;     // volumes to which the rings of this node write
+    std::vector<sbd_device_facts> sbd_devices;
 };
 
 // Returns the findings, sorted by severity.

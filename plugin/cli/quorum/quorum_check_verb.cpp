@@ -55,33 +55,28 @@ quorum_volume_facts facts_of(const std::string& path, const std::string& cluster
     return facts;
 }
 
-// SBD's watchdog timeout: the shortest on its devices, or else the one in its configuration file.
-std::optional<std::chrono::milliseconds> sbd_watchdog() {
+sbd_device_facts read_sbd_device(const std::string& path) {
     constexpr std::size_t sector_bytes = 4096;
-    const auto settings = quorumd::sbd_settings();
-    auto shortest = quorumd::watchdog_of(settings);
-    for (const auto& path : quorumd::sbd_devices(settings)) {
-        try {
-            const auto device = open_device(path, device::path_source::access::read_only);
-            volume_reader reader(path, *device, sector_bytes);
-            const auto timeout = quorumd::watchdog_in_header(reader.read(0, sector_bytes));
-            shortest = !shortest ? timeout : timeout ? std::min(*shortest, *timeout) : shortest;
-        } catch (const setup_error&) {
-            // SBD itself reports a device that it cannot read.
-        }
+    try {
+        const auto device = open_device(path, device::path_source::access::read_only);
+        volume_reader reader(path, *device, sector_bytes);
+        const auto timeout = quorumd::watchdog_in_header(reader.read(0, sector_bytes));
+        return {path, timeout, timeout ? "" : path + ": has no SBD header"};
+    } catch (const setup_error& problem) {
+        return {path, std::nullopt, problem.what()};
     }
-    return shortest;
 }
 
 int run_quorum_check(const quorum_check_command& command) {
     quorum_check_facts input;
-    auto host = quorumd::real_quorum_host();
-    host.sbd_watchdog = &sbd_watchdog;
-    input.config = quorumd::read_quorum_config(command.config, host);
+    input.config = quorumd::read_quorum_config(command.config, quorumd::real_quorum_host());
     input.conf = corosync::read_corosync_conf(input.config.corosync_conf_path);
     input.ring_volumes = ring_volumes_of(command.config);
     for (const auto& path : input.config.volumes) {
         input.volumes.push_back(facts_of(path, input.config.cluster_name));
+    }
+    for (const auto& path : quorumd::sbd_devices(quorumd::sbd_settings())) {
+        input.sbd_devices.push_back(read_sbd_device(path));
     }
     const auto diagnostics = check_quorum(input);
     if (command.json) {

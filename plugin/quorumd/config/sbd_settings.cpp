@@ -43,8 +43,11 @@ std::optional<std::string> value_of(const std::string& settings, std::string_vie
     std::optional<std::string> value;
     std::istringstream lines(settings);
     for (std::string line; std::getline(lines, line);) {
-        if (line.starts_with(name) && line.substr(name.size()).starts_with('=')) {
-            value = line.substr(name.size() + 1);
+        const auto equals = line.find('=');
+        std::string key;
+        std::istringstream(line.substr(0, equals)) >> key;
+        if (equals != std::string::npos && key == name) {
+            value = line.substr(equals + 1);
             std::erase_if(*value, [](char c) { return c == '"' || c == '\'' || c == '\r'; });
         }
     }
@@ -77,9 +80,17 @@ std::vector<std::string> sbd_devices(const std::string& settings) {
     std::vector<std::string> devices;
     std::istringstream names(value_of(settings, "SBD_DEVICE").value_or(""));
     for (std::string name; std::getline(names, name, ';');) {
-        std::erase(name, ' ');
+        std::erase_if(name, [](char c) { return c == ' ' || c == '\t'; });
         if (!name.empty()) {
             devices.push_back(name);
+        }
+    }
+    std::istringstream options(value_of(settings, "SBD_OPTS").value_or(""));
+    for (std::string word; options >> word;) {
+        if (word == "-d" && options >> word) {
+            devices.push_back(word);
+        } else if (word.starts_with("-d/")) {
+            devices.push_back(word.substr(2));
         }
     }
     return devices;

@@ -15,7 +15,7 @@ namespace diskhb::quorumd {
 // SBD's configuration file; empty if SBD is not used on this node.
 std::string sbd_settings();
 
-// The devices of SBD that these settings name.
+// The SBD devices in these settings: those in SBD_DEVICE, and those after -d in SBD_OPTS.
 std::vector<std::string> sbd_devices(const std::string& settings);
 
 // The watchdog timeout in these settings. nullopt if they are empty or disable the watchdog, and if

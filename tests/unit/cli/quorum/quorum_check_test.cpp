@@ -33,6 +33,7 @@ class quorum_check_of : public testing::Test {
     std::string conf_text = file("corosync-quorum.conf");
     std::string toml_text = file("diskhb-quorum.toml");
     std::string sbd;
+    std::vector<sbd_device_facts> sbd_devices;
     std::vector<std::string> ring_volumes;
     quorum_volume_facts volume{"/dev/disk/by-id/wwn-0x5000c500a1b2c3d4",
                                "",
@@ -60,6 +61,7 @@ class quorum_check_of : public testing::Test {
         all.volumes = more_volumes;
         all.volumes.insert(all.volumes.begin(), volume);
         all.ring_volumes = ring_volumes;
+        all.sbd_devices = sbd_devices;
         return all;
     }
     std::vector<std::string> told(severity how_bad) const {
@@ -133,6 +135,16 @@ TEST_F(quorum_check_of, sbd_requires_a_sync_phase_shorter_than_its_watchdog_time
     EXPECT_THAT(told(severity::error), Contains(HasSubstr("SBD_WATCHDOG_TIMEOUT = 5000 ms")));
     sbd = "SBD_WATCHDOG_TIMEOUT=15\n";
     EXPECT_TRUE(told(severity::error).empty());
+}
+
+TEST_F(quorum_check_of, an_sbd_device_is_safe_only_if_its_timeout_is_known_and_long_enough) {
+    sbd_devices = {{"/dev/x", std::chrono::seconds(15), ""}};
+    EXPECT_TRUE(is_safe(check_quorum(input())));
+    sbd_devices.push_back({"/dev/y", std::nullopt, "/dev/y: has no SBD header"});
+    EXPECT_THAT(told(severity::unknown), Contains(HasSubstr("/dev/y: has no SBD header")));
+    EXPECT_FALSE(is_safe(check_quorum(input())));
+    sbd_devices.back() = {"/dev/y", std::chrono::seconds(5), ""};
+    EXPECT_THAT(told(severity::error), Contains(HasSubstr("sbd -d /dev/y -1 15 -4 30 create")));
 }
 
 TEST_F(quorum_check_of, times_gives_errors_if_inconsistent_and_advice_if_slow) {

@@ -277,6 +277,9 @@ TEST(quorum_config, reads_the_watchdog_timeout_on_an_sbd_device) {
     const std::string settings = "SBD_WATCHDOG_TIMEOUT=5\nSBD_DEVICE=\"/dev/x; /dev/y\"\n";
     EXPECT_EQ(watchdog_of(settings), std::nullopt);
     EXPECT_THAT(sbd_devices(settings), testing::ElementsAre("/dev/x", "/dev/y"));
+    EXPECT_THAT(sbd_devices("\t SBD_DEVICE = /dev/x\n# SBD_DEVICE=/dev/old\n"
+                            "SBD_OPTS=\"-W -d /dev/y -d/dev/z -d\"\n"),
+                testing::ElementsAre("/dev/x", "/dev/y", "/dev/z"));
 }
 
 TEST(quorum_config, reads_heuristics_without_a_shell) {
