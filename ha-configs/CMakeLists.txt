@@ -25,7 +25,7 @@ install(FILES
     multipath.conf diskhb-beside-sbd.toml diskhb-quorum.toml diskhb-two-sites.toml diskhb.toml
     grafana-dashboard.json prometheus-alerts.yml pacemaker-three-nodes.crm pacemaker-two-nodes.crm nvme-connect.sh
     pacemaker-three-nodes.sh diskhb-routes.nft firewall.nft beside-sbd.sfdisk beside-sbd.default
-    60-diskhb-names.rules README.md diskhb-copy-dd
+    65-diskhb-names.rules README.md diskhb-copy-dd
     DESTINATION share/doc/diskhb/examples COMPONENT diskhb)
 set(documents
     CHANGELOG architecture channel drill emergency engine format glossary hacking messages metrics pacemaker

@@ -20,4 +20,6 @@ pcs constraint location database-ip rule score=100000 diskhb-storage eq 1
 
 # Reports changes of the node attributes.
 pcs alert create id=diskhb path=/usr/sbin/diskhb-alert
-pcs alert recipient add diskhb value=/var/log/diskhb-alerts.log
+# Pacemaker reports attributes only to an alert that selects them. pcs has no command for that.
+cibadmin --modify --scope alerts --xml-text '<alert id="diskhb"><select><select_attributes/></select></alert>'
+pcs alert recipient add diskhb value=/var/log/pacemaker/diskhb-alerts.log
