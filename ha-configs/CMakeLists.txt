@@ -45,6 +45,8 @@ install(PROGRAMS corosync-qdevice-tool DESTINATION sbin COMPONENT qdevice-shim)
 # cpack does not build all targets first (CMAKE_SKIP_INSTALL_ALL_DEPENDENCY): no package contains
 # the tests.
 set(CPACK_GENERATOR DEB)
+# The descriptions contain quotes.
+set(CPACK_VERBATIM_VARIABLES ON)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_SET_DESTDIR OFF)
 set(CPACK_STRIP_FILES ON)
