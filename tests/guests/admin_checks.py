@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Set-up by pcs and crmsh, added and removed nodes, other services on the nodes."""
 
-from cluster import DAEMONS, Failed, Stream, expect, last, start_pacemaker, steady, votes, whole
+from cluster import DAEMONS, EXAMPLES, Failed, Stream, answer, expect, last, start_pacemaker, steady, votes, whole
 from device_checks import logical_volume
 from lab import corosync_conf
 from pace import pace
@@ -63,6 +63,22 @@ def nodes(lab):
     if not all(said["quorate"] for at, said in lab.n1.witness if at > began):
         raise Failed("n1 lost quorum when n2 was removed or added")
     return f"{pace.now() - began:.0f} s"
+
+
+def examples(lab):
+    """The example for udev names a LUN and a partition, and ping works as a heuristic of the quorum device"""
+    node = lab.n1
+    names = node.run(f"""set -e
+        wwn=$(udevadm info --query=property --property=ID_WWN --value /dev/sda)
+        cp {EXAMPLES}/*-diskhb-names.rules /etc/udev/rules.d
+        sed -i "s/0x5000c500a1b2c3d4/$wwn/" /etc/udev/rules.d/*-diskhb-names.rules
+        udevadm control --reload && udevadm trigger --settle /dev/sda /dev/sda3
+        ls /dev/diskhb/ring /dev/diskhb/quorum""").split()
+    node.run("""printf '[quorum.heuristics]\\nmode = "sync"\\ncommands.array = "/usr/bin/ping -q -c 1 10.77.1.10"\\n' """
+             ">>/etc/diskhb/diskhb.toml && systemctl restart diskhb-quorumd")
+    expect(60, "the heuristic passes", lambda: any(
+        each["heuristics"] == "passed" for each in answer(node, "diskhb quorum status --json").get("nodes", [])))
+    return f"{', '.join(names)}; heuristic passed"
 
 
 def surroundings(lab):

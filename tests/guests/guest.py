@@ -15,8 +15,9 @@ from pace import pace
 # The cluster's network and two for storage; the same numbers as in the addresses (see image).
 NETWORKS = 3
 NUMBERS = {"n1": 1, "n2": 2, "array": 10}
-# An old model: QEMU emulates the wide vectors and string instructions that programs prefer on newer ones more slowly.
-PROCESSOR = "Westmere,+rdrand"
+# These make the emulation faster. Without random addresses, QEMU translates a library once instead of once per process.
+PROCESSOR = "qemu64,+rdrand"
+FAST = "norandmaps nokaslr mitigations=off cryptomgr.notests init_on_alloc=0 audit=0 nowatchdog random.trust_cpu=on"
 
 
 class Unreachable(Exception):
@@ -103,8 +104,7 @@ class Guest:
                    "-name", self.name, "-accel", "tcg", "-cpu", PROCESSOR, "-smp", "1", "-m", str(self.memory),
                    "-nodefaults", "-no-user-config", "-display", "none",
                    "-kernel", f"{self.image}/vmlinuz", "-initrd", f"{self.image}/initrd.img", "-append",
-                   "root=/dev/vda rw quiet console=ttyS0 net.ifnames=0 mitigations=off random.trust_cpu=on "
-                   f"systemd.hostname={self.name} guest={self.name}",
+                   f"root=/dev/vda rw quiet console=ttyS0 net.ifnames=0 {FAST} systemd.hostname={self.name} guest={self.name}",
                    "-serial", f"file:{self.path('console')}",
                    "-device", "virtio-rng-pci", "-device", "virtio-serial",
                    "-virtfs", f"local,path={self.folder}/share,mount_tag=share,security_model=none,readonly=on",

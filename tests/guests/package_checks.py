@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Upgrade, downgrade and removal of the packages, as packages.md and emergency.md describe them."""
 
-from cluster import Failed, Stream, expect, start_pacemaker, steady, whole
+from cluster import Failed, Stream, alone, expect, links, start_pacemaker, steady, whole, without
 from pace import pace
 
 
@@ -34,6 +34,30 @@ def upgrade(lab):
     figure = stream.end()
     steady(lab, began)
     return figure
+
+
+def needed(lab):
+    """dpkg does not remove diskhb while the node depends on its ring or its vote; removed and installed again, both come back"""
+    node, remove = lab.n1, "dpkg -r diskhb-resource-agents diskhb"
+
+    def require_refusal(reason):
+        code, said = node.call(remove)
+        if code == 0 or reason not in said:
+            raise Failed(f"no refusal with '{reason}': {said[-300:]}")
+    began = pace.now()
+    with without(lab, node, 0):
+        expect(50, "n1 runs on the ring alone", lambda: links(node) == {0: False, 1: True})
+        require_refusal("only over the ring")
+    whole(lab)
+    node.run(f"{remove} && dpkg -i /share/diskhb_*.deb", timeout=600)
+    took = whole(lab, 60)
+    steady(lab, began)
+    lab.n2.run("systemctl stop corosync")
+    expect(120, "n1 is quorate alone", lambda: alone(node))
+    began = pace.now()
+    require_refusal("needs the quorum device")
+    steady(lab, began, [node])
+    return f"refused twice; ring and vote {took:.1f} s after the new installation"
 
 
 def removal(lab):

@@ -371,6 +371,7 @@ TEST(setup_check, compares_the_path_failover_time_with_the_link_timeout) {
         return fmt::format("{}: {}", name_of(diagnostics.front().how_bad),
                            diagnostics.front().text);
     };
+    EXPECT_EQ(says({}).find("note: /dev/x: path timeouts were not checked"), 0U) << says({});
     path_silence path;
     path.transport = "iSCSI";
     path.made_of = "5 + 5 + 3";
