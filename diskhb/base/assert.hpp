@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // DISKHB_ASSERT checks for programming errors, in release builds too. Never use it to check data
-// from a volume, the network or a file: bad data must not end the process.
+// from a volume, the network or a file: bad data must not terminate the process.
 #pragma once
 
 #include <cstdio>

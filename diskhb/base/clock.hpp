@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The clock and the random numbers of a node. Code that makes decisions gets both from its caller,
+// A node's clock and source of random numbers. Code that makes decisions gets both from its caller,
 // so that tests can control them.
 #pragma once
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Writes a whole text to a blocking file descriptor.
+// Writes an entire string to a blocking file descriptor.
 #pragma once
 
 #include <unistd.h>

@@ -11,8 +11,8 @@ connector::connector(boost::asio::io_context& context, options what)
 void connector::start() {
     if (!is_working_ && !is_stopped_) {
         is_working_ = true;
-        // Does not connect at once: `timeout` must pass between the starts of two attempts, even
-        // if the last one succeeded.
+        // Does not connect immediately: `timeout` must pass between the starts of two attempts,
+        // even if the last one succeeded.
         try_again();
     }
 }

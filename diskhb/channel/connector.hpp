@@ -17,7 +17,7 @@ class connector : public std::enable_shared_from_this<connector> {
     struct options {
         tcp::endpoint to;
         boost::asio::ip::address from;
-        // Timeout of each attempt, and interval between the starts of two attempts.
+        // Timeout for each attempt, and interval between the starts of two attempts.
         std::chrono::nanoseconds timeout;
         std::function<hello()> our_hello;
         // Called when the peer has sent its hello. Takes over the socket, or returns false to

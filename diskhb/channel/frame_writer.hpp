@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Writes the frames of one connection to its socket, several per system call, and keeps track of
-// partial writes. Copies only small payloads. Frames are taken from the session under the channel's
-// lock, and written without the lock by one thread at a time.
+// Writes the frames of one connection to its socket, multiple frames per system call, and keeps
+// track of partial writes. Copies only small payloads. Frames are taken from the session under the
+// channel's lock, and written without the lock by one thread at a time.
 #pragma once
 
 #include <sys/uio.h>
@@ -21,7 +21,7 @@ class frame_writer {
     bool fill(session& from, path which);
     enum class outcome {
         written,
-        blocked,  // the socket accepts no more data for now
+        blocked,  // the socket cannot accept more data right now
         failed,   // the connection is broken
     };
     // Writes the frames that fill() has taken. Never blocks.

@@ -10,7 +10,7 @@
 namespace diskhb::channels {
 namespace {
 
-// Limits for connections whose hello has not arrived yet: their number, and the time to wait.
+// Maximum number of connections that are waiting for the peer's hello, and how long each may wait.
 constexpr std::size_t greetings_max = 64;
 constexpr std::chrono::seconds greeting_timeout{2};
 // Delay before the next accept after one has failed, for example for lack of file descriptors.

@@ -71,7 +71,7 @@ class payload_store {
 
     std::vector<std::shared_ptr<std::byte[]>> chunks_;  // a ring buffer, in order of use
     std::size_t current_ = 0;
-    std::size_t used_bytes_ = 0;  // in the current chunk
+    std::size_t used_bytes_ = 0;  // bytes used in the current chunk
 };
 
 }  // namespace diskhb::channels

@@ -215,8 +215,8 @@ std::array<bool, path_count> session::on_time(std::uint64_t now_ns) {
         if (!one.is_connected) {
             continue;
         }
-        // Time during which this process was not running does not count as silence of the peer: add
-        // at most half a heartbeat.
+        // Time during which this process was not running must not count as the peer being silent:
+        // add at most half a heartbeat.
         const auto since = std::max(last_time_ns_, one.proven_ns);
         const auto passed = std::min(now_ns - std::min(now_ns, since), heartbeat_ns_ / 2);
         one.silent_ns += passed;

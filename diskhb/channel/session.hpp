@@ -63,11 +63,12 @@ class session {
     void fill(hello& ours) const noexcept;
     enum class welcome {
         accepted,
-        accepted_alone,  // from a new incarnation of the peer: close the other path's connection
-        refused,         // invalid, our own, or not from the incarnation we are in contact with
+        accepted_alone,  // accepted, but the peer restarted: close the other path's connection
+        refused,         // the hello is invalid, our own, or from a second instance of the peer
     };
-    // Whether a hello answers ours. A connection from a process that has ended may remain in the
-    // backlog for a long time, so the accepting side relies only on a hello that answers its own.
+    // Whether the peer's hello is a reply to ours. A connection from a process that has exited may
+    // remain in the backlog for a long time, so the accepting side relies only on a reply to its
+    // own hello.
     bool is_answer(const hello& theirs) const noexcept {
         return theirs.known_incarnation == options_.incarnation;
     }
@@ -132,8 +133,8 @@ class session {
         std::uint64_t reported_wanted = 0;  // last value of taken_ sent on this connection
         std::uint64_t next_beat_ns = 0;
         std::uint64_t proven_ns = 0;  // when data last proved that the connection works both ways
-        std::uint64_t silent_ns = 0;  // time since proven_ns, without pauses of this process
-        std::uint64_t steady_ns = 0;  // time since the last long silence
+        std::uint64_t silent_ns = 0;  // time since proven_ns, excluding our own stalls
+        std::uint64_t steady_ns = 0;  // time since silent_ns last exceeded 1.5 heartbeats
     };
     static void prove(link& which, std::uint64_t now_ns) noexcept;
     link& at(path which) noexcept { return links_[index_of(which)]; }
@@ -149,7 +150,7 @@ class session {
 
     session_options options_;
     std::uint64_t heartbeat_ns_;     // the longer of the two sides' heartbeats
-    std::uint64_t peer_window_ = 0;  // 0: not known yet
+    std::uint64_t peer_window_ = 0;  // the peer's window in bytes; 0 if not yet known
     std::uint64_t peer_incarnation_ = 0;
 
     // Outgoing messages are numbered [base_, base_ + outbox_.size()): those before sent_ have been

@@ -23,7 +23,7 @@ std::uint64_t now_ns() {
             .count());
 }
 
-// Limits the timeout so that the sum cannot overflow.
+// Caps the timeout so that adding it to the current time cannot overflow.
 std::chrono::steady_clock::time_point deadline_after(nanoseconds timeout) {
     return std::chrono::steady_clock::now() +
            std::min<nanoseconds>(timeout, std::chrono::hours(24 * 365));
@@ -165,7 +165,7 @@ bool session_driver::attach(path which, tcp::socket& socket, const hello& theirs
         std::erase_if(inbox_, [&](const arrived& each) { return each.of_restarts != restarts; });
     }
     close_connection(which, true);
-    // The connecting side answers the peer's hello before it sends any frame.
+    // The connecting side replies to the peer's hello before it sends any frame.
     if (connects_ && !send_hello(socket, our_hello(which))) {
         session_.on_closed(which);
         settle(guard);
@@ -220,7 +220,7 @@ void session_driver::expect_bytes(const std::shared_ptr<connection>& from) {
         });
 }
 
-// `got` is the number of bytes received; 0 if the connection has ended.
+// `got` is the number of bytes received; 0 if the connection was closed or has failed.
 void session_driver::on_bytes(const std::shared_ptr<connection>& from, std::size_t got) {
     locked guard(lock_);
     bool is_sound = got > 0;
@@ -299,7 +299,7 @@ void session_driver::pump(path which, locked& guard) {
         boost::asio::post(host_.context(), [to] { close(to->socket, to->abort); });
         return;
     }
-    // `failed` needs no action here: the pending receive also ends when the connection is broken.
+    // `failed` needs no action here: the pending receive also fails when the connection is broken.
     if (outcome == frame_writer::outcome::blocked) {
         to->write_waits = true;
         if (host_.is_our_thread()) {

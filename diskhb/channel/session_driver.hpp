@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Handles the sockets and the locking of one channel; its session makes the decisions. Sockets are
 // opened, read and closed only on the thread of the channel_host. A thread that has something to
-// send writes to the socket itself, which saves waking that thread. It takes frames from the
+// send writes to the socket itself, which avoids waking the host's thread. It takes frames from the
 // session under the lock, and writes them without the lock. Only one thread at a time writes to a
 // socket; it also writes the frames that other threads add meanwhile.
 #pragma once
@@ -49,9 +49,9 @@ class session_driver : public std::enable_shared_from_this<session_driver> {
 
     // -- called on the host's thread
     // Call when the peer has connected and sent its hello. Sends our hello, which the peer must
-    // answer. Returns false if the peer is rejected.
+    // reply to. Returns false if the peer is rejected.
     bool answer(path which, tcp::socket& socket);
-    // Call when the peer has answered our hello. Takes over the socket; returns false if the peer
+    // Call when the peer has replied to our hello. Takes over the socket; returns false if the peer
     // is rejected.
     bool welcome(path which, tcp::socket& socket, const hello& theirs);
 

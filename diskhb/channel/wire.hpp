@@ -39,8 +39,8 @@ struct hello {
     endpoint to;
     path which = path::network;
     std::uint64_t incarnation = 0;        // random, never 0; new for each channel object
-    std::uint64_t known_incarnation = 0;  // the peer's `incarnation`; 0 if unknown
-    std::uint64_t wanted = 0;  // number of the peer's first message not consumed by the sender
+    std::uint64_t known_incarnation = 0;  // incarnation of endpoint `to`; 0 if unknown
+    std::uint64_t wanted = 0;  // number of the first message that endpoint `from` has not consumed
     std::uint64_t window_bytes = 0;
     std::uint32_t heartbeat_us = 0;
     bool operator==(const hello&) const = default;
@@ -68,8 +68,9 @@ struct frame_header {
     frame_kind kind = frame_kind::beat;
     std::uint32_t length_bytes = 0;  // length of the payload, 0 .. max_message_bytes
     std::uint64_t sequence = 0;      // number of the message; 0 for other kinds
-    std::uint64_t wanted = 0;        // the sender has consumed all messages with lower numbers
-    // Size of all frames received on this connection; proves to the peer that the connection works.
+    std::uint64_t wanted = 0;        // first message that this frame's sender has not consumed
+    // Total bytes that this frame's sender has received on this connection; proves to the other
+    // side that the connection works.
     std::uint64_t received_bytes = 0;
     std::uint32_t payload_crc = 0;  // CRC32C
     bool operator==(const frame_header&) const = default;

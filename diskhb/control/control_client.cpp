@@ -39,7 +39,7 @@ control_client::control_client(const std::string& path, std::string daemon)
         throw setup_error(
             denied ? exit_permission : exit_no_daemon,
             denied ? fmt::format("{}: {}; run as root", path, std::strerror(error))
-                   : fmt::format("{0} is not answering on {1}: {2}; run systemctl status {0}",
+                   : fmt::format("{0} is not responding on {1}: {2}; run systemctl status {0}",
                                  daemon_, path, std::strerror(error)));
     }
 }
@@ -89,7 +89,7 @@ std::string control_client::receive_line(std::chrono::steady_clock::time_point e
         const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
             end - std::chrono::steady_clock::now());
         if (left.count() <= 0 || received_.size() > reply_bytes_max) {
-            fail("it does not answer");
+            fail("it is not responding");
         }
         pollfd waiting{socket_, POLLIN, 0};
         if (poll(&waiting, 1, static_cast<int>(left.count()) + 1) <= 0) {

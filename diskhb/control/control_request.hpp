@@ -15,7 +15,7 @@ inline constexpr std::chrono::milliseconds ping_timeout_max{10000};
 inline constexpr std::chrono::milliseconds copy_timeout_max{600000};
 inline constexpr std::chrono::milliseconds copy_timeout_default{10000};
 
-// diskhb-copyd(8) accepts all of these except ping.
+// diskhb-copyd(8) accepts all of these verbs except ping.
 enum class request_verb { invalid, status, ping, version, copy };
 
 struct control_request {

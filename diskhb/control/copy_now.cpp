@@ -9,7 +9,7 @@ namespace diskhb {
 
 namespace {
 
-constexpr std::chrono::milliseconds answer_timeout{5000};  // added to the request's own timeout
+constexpr std::chrono::milliseconds answer_timeout{5000};  // extra time allowed for the reply
 
 }  // namespace
 

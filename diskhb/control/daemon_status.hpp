@@ -13,7 +13,7 @@ namespace diskhb::control {
 // Schema version of the JSON output of all programs. Adding members does not change it.
 inline constexpr unsigned schema_version = 1;
 
-// A request to diskhbd or diskhb-copyd; see control_request.hpp for the ranges.
+// A request to diskhbd or diskhb-copyd; see control_request.hpp for the valid values.
 struct request {
     std::string verb;
     std::optional<std::string> ring;  // interface of the ring
@@ -27,7 +27,7 @@ BOOST_DESCRIBE_STRUCT(request, (), (verb, ring, node, wait, timeout_ms))
 // `exit_code`.
 struct reply_head {
     bool ok = false;
-    std::optional<std::string> error;  // one line
+    std::optional<std::string> error;  // one-line error message
     std::optional<int> exit_code;      // exit code for the client, 1 .. 255; see diskhb/error.hpp
     std::optional<std::string> version;
     std::optional<std::string> waiting_for;  // what the daemon is waiting for during startup
@@ -49,7 +49,7 @@ BOOST_DESCRIBE_STRUCT(daemon_status, (),
                       (ok, version, pid, uptime_s, cluster_name, node, name, corosync_conf,
                        schema_version))
 
-// A feature of the format that this node supports, but some live nodes do not.
+// An on-disk format feature that this node supports, but some live nodes do not.
 struct waiting_feature {
     std::string feature;
     std::vector<std::uint32_t> nodes;  // live nodes that do not support it

@@ -142,7 +142,7 @@ bool read_integer(const json& from, Number& to) {
 }
 
 // Reads the output of any version of a daemon. Returns false and leaves `to` unchanged if the value
-// has another type or is out of range. Inside a struct, members that are missing or invalid keep
+// has the wrong type or is out of range. Inside a struct, members that are missing or invalid keep
 // their values; inside a list, invalid elements are left out.
 template <class Value>
 bool read_json(const json& from, Value& to);

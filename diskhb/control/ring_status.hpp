@@ -13,7 +13,7 @@ namespace diskhb::control {
 // ascending order.
 struct node_list_status {
     bool is_current = true;
-    std::string text;  // one line; empty if is_current
+    std::string text;  // one-line summary of the differences; empty if is_current
     std::vector<std::uint32_t> added;
     std::vector<std::uint32_t> removed;
     std::vector<std::uint32_t> changed;
@@ -98,7 +98,7 @@ struct ring_status {
     unsigned link = 0;
     std::string address;
     bool interface_up = false;
-    std::optional<std::string> interface_error;  // missing: the interface has all it needs
+    std::optional<std::string> interface_error;  // first setup error; missing if there is none
     std::string qdisc;
     std::uint32_t mtu = 0;
     std::string volume;
@@ -138,7 +138,7 @@ BOOST_DESCRIBE_STRUCT(ring_status, (),
 struct carried_node {
     std::uint32_t node = 0;
     std::string source;
-    bool now = false;  // whether packets for this node are currently sent over the ring
+    bool now = false;  // whether packets for `node` are being sent over the ring
 };
 BOOST_DESCRIBE_STRUCT(carried_node, (), (node, source, now))
 

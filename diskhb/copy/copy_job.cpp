@@ -93,7 +93,7 @@ class copy_job::implementation : public std::enable_shared_from_this<implementat
         bool is_ready = false;
         bool has_failed = false;  // the open device failed and must be closed
         device_trouble error = {};
-        device_trouble last_loss = {};  // cause of the last loss; cleared when copying works again
+        device_trouble last_loss = {};  // why the device was lost; cleared when copying resumes
         bool is_refused = false;
         std::uint64_t losses = 0;
     };
@@ -247,7 +247,7 @@ bool copy_job::implementation::open_target() {
     if (!volume) {
         return false;  // the target must match the source, which is not open yet
     }
-    // Use io_uring wherever it is allowed: it keeps several writes in flight, even for a file.
+    // Use io_uring wherever it is allowed: it keeps multiple writes in flight, even for a file.
     const auto how =
         options_.backend == device::backend::automatic ? device::backend::uring : options_.backend;
     auto opened = copy::open_target(options_.source, *volume, options_.target, how,
@@ -294,7 +294,7 @@ device_trouble copy_job::implementation::loss_of(const device_side& side) const 
     const auto& path = is_source ? options_.source : options_.target;
     if (!is_source && copier_ && copier_->has_lost_target()) {
         return {path + ": is no longer a copy of " + options_.source +
-                ": its superblock has changed; diskhb no longer writes to it"};
+                ": its superblock has changed; diskhb has stopped writing to it"};
     }
     const boost::system::error_code error(copier_ ? copier_->device_error(side.which) : 0,
                                           boost::system::system_category());
@@ -349,7 +349,7 @@ std::uint64_t copy_job::implementation::pump(device_side& side) {
     if (closes) {
         close(side);
     }
-    return has_submitted ? 0 : next_ns;  // at once: a blocking queue has already completed the I/O
+    return has_submitted ? 0 : next_ns;  // no wait: a blocking queue has already completed the I/O
 }
 
 void copy_job::implementation::take_completions(device_side& side,
@@ -408,7 +408,7 @@ bool copy_job::implementation::is_settled(std::uint64_t ticket) const {
     return ticket != 0 && copier_ && copier_->settled() >= ticket;
 }
 
-// Why the copier refuses the target. REQUIRES: lock_ held.
+// Why the copier rejects the target. REQUIRES: lock_ held.
 std::string copy_job::implementation::refusal_text() const {
     if (copier_->refusal() == copier_refusal::foreign_bytes) {
         return options_.target +
@@ -429,7 +429,7 @@ device_trouble copy_job::implementation::copying_error(std::uint64_t now_ns) con
     }
     if (copier_->proof_pending_ns(now_ns) > silent_target_ns) {
         return {options_.target +
-                ": has not answered for a second; writing resumes once its superblock shows that "
+                ": has not responded for a second; writing resumes once its superblock shows that "
                 "it is still the right volume"};
     }
     return target_.last_loss.text.empty() ? source_.last_loss : target_.last_loss;

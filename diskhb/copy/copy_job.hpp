@@ -38,7 +38,7 @@ struct copy_job_status {
     std::string error;  // one line; empty if there is no error
     int io_errno = 0;   // errno if `error` is a device error
     copier_counters counters;
-    std::uint64_t incarnation = 0;  // of the table block last written to the target
+    std::uint64_t incarnation = 0;  // incarnation in the table block last written to the target
     std::uint64_t beat = 0;
     std::chrono::nanoseconds announced_ago{0};  // time since a block was last written; 0: never
     std::chrono::nanoseconds behind{0};         // see slot_copier::behind_ns

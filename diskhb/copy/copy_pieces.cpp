@@ -15,7 +15,7 @@ std::uint32_t piece_bytes_for(const format::geometry& geometry,
     // Number of pieces per second if the rate is limited. Pieces are then kept short, because a
     // table block may have to wait until a piece has been written.
     constexpr std::uint64_t pieces_per_s = 20;
-    // Allow several pieces in flight even with the smallest log.
+    // Allow multiple pieces in flight even with the smallest log.
     std::uint64_t bytes = std::min<std::uint64_t>(most, geometry.log_bytes / 8);
     if (rate_bytes_per_s != 0) {
         bytes = std::min(bytes, std::max(least, rate_bytes_per_s / pieces_per_s));

@@ -92,7 +92,8 @@ class copy_pieces {
     std::deque<std::size_t> order_;  // indices into pieces_, sorted by position
     std::size_t reading_ = 0;
     std::size_t writing_ = 0;
-    // Writes in flight whose data is no longer needed. They must end before another write begins.
+    // Writes in flight whose data is no longer needed. They must complete before another write
+    // begins.
     std::size_t forgotten_writes_ = 0;
     std::uint64_t held_from_ = 0;
     std::uint64_t held_to_ = 0;

@@ -54,7 +54,7 @@ copy_target open_target(const std::string& source_path, const format::superblock
         device::claim(**device, source.geometry.table_offset(*slot), source.geometry.block_bytes)) {
         outcome.error = fmt::format(
             "{}: another diskhb-copyd is writing to this node's slot on this volume, or the device "
-            "has not yet answered an earlier request",
+            "has not yet completed an earlier request",
             target_path);
         return outcome;
     }

@@ -140,8 +140,8 @@ void slot_copier::on_completion(copy_side side, const device::completion& done,
     }
 }
 
-// Only an intact superblock of this volume counts as proof: zeros or any other data may come from a
-// device that has replaced the target.
+// Only an intact superblock of this volume proves that the target is still our replica: zeros or
+// any other data may come from a device that has replaced the target.
 void slot_copier::on_superblock() {
     const auto found = format::decode_superblock(superblock_->span(), superblock_offset_);
     const bool is_right =
@@ -293,9 +293,9 @@ bool slot_copier::is_held(const table_copy& wanted) const noexcept {
            !before(pieces_.held_to(), wanted.header.head);
 }
 
-// Pieces may be written to the target up to this position: everything that the goal refers to, and
-// beyond that only pieces that do not overwrite data that the target's current table block refers
-// to.
+// Pieces may be written to the target up to this position: everything that the next table block
+// (goal_) refers to, and beyond that only pieces that do not overwrite data that the target's
+// current table block refers to.
 std::uint64_t slot_copier::write_limit() const noexcept {
     std::uint64_t limit = pieces_.held_to();
     if (goal_.exists()) {
@@ -358,8 +358,8 @@ void slot_copier::read_pieces(std::vector<copy_action>& actions) {
         return;
     }
     while (pieces_.reading() < options_.reads_most) {
-        // No piece extends beyond the goal's head, so that writing the goal to the target does not
-        // have to wait for later data.
+        // No piece extends beyond the head in goal_, the next table block to copy, so that this
+        // block does not have to wait for later data.
         const bool reaches_goal = goal_.exists() && before(pieces_.read_to(), goal_.header.head);
         const auto piece =
             pieces_.begin_read(reaches_goal ? goal_.header.head : latest_.header.head);

@@ -47,7 +47,7 @@ struct copier_counters {
     std::uint64_t table_reads = 0;
     std::uint64_t torn_reads = 0;      // times the source's block was torn and read again
     std::uint64_t rejected_reads = 0;  // times the source's block was invalid, but not torn
-    std::uint64_t stale_reads = 0;     // times the source returned an older block again
+    std::uint64_t stale_reads = 0;     // times the source returned an outdated block
     std::uint64_t blocks_announced = 0;
     std::uint64_t ring_bytes_read = 0;
     std::uint64_t ring_bytes_written = 0;
@@ -66,7 +66,7 @@ enum class copier_state {
 
 enum class copier_refusal {
     none,
-    other_writer,   // another program writes to the slot; the target may be the source
+    other_writer,   // another program is writing to the slot; the target may be the source
     foreign_bytes,  // the slot contains neither zeros nor a block of this volume
 };
 
@@ -127,8 +127,8 @@ class slot_copier {
     // Age of the oldest block that was read from the source but is not yet on the target; 0 if
     // there is no such block. Based on the writer's timestamp, which comes from this host's clock.
     std::uint64_t behind_ns(std::uint64_t now_ns) const noexcept;
-    // Lag of the table block last written to the target, and when that write ended; 0 if no block
-    // has been written.
+    // Lag of the table block last written to the target, and when that write completed; 0 if no
+    // block has been written.
     std::uint64_t last_lag_ns() const noexcept { return last_lag_ns_; }
     std::uint64_t announced_ns() const noexcept { return announced_ns_; }
     const format::block_stamp& announced() const noexcept { return announced_.stamp; }
@@ -222,7 +222,7 @@ class slot_copier {
     bool reading_target_ = false;
     bool has_probe_ = false;
     format::block_stamp source_before_probe_;
-    std::vector<std::byte> odd_probe_;  // last torn block of the target, to detect if it changes
+    std::vector<std::byte> odd_probe_;  // last torn block read from the target, to detect changes
     format::block_stamp source_at_odd_probe_;
 };
 

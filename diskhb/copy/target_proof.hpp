@@ -11,8 +11,8 @@
 namespace diskhb::copy {
 
 struct proof_limits {
-    std::uint64_t valid_ns = 1'000'000'000;  // writes may begin for this long after the read began
-    std::uint64_t bytes = 16 << 20;          // bytes that may be written after the read began
+    std::uint64_t valid_ns = 1'000'000'000;  // write window from the start of a superblock read
+    std::uint64_t bytes = 16 << 20;          // write budget from the start of a superblock read
 };
 
 class target_proof {
@@ -20,7 +20,7 @@ class target_proof {
     explicit target_proof(const proof_limits& limits) noexcept : limits_(limits) {}
 
     // Call on_read() when a read of the target's superblock begins, and on_read_done() when it
-    // ends. `is_right`: whether the read found the right superblock.
+    // completes. `is_right`: whether the read found the right superblock.
     void on_read(std::uint64_t now_ns) noexcept {
         is_reading_ = true;
         read_begun_ns_ = now_ns;
@@ -39,8 +39,8 @@ class target_proof {
     bool allows(std::uint64_t bytes, std::uint64_t now_ns) const noexcept {
         return now_ns <= until_ns_ && bytes <= bytes_left_;
     }
-    // Whether to start the next read now, early enough that continuous writes do not have to wait
-    // for it.
+    // Whether to start the next superblock read now, early enough that continuous writes do not
+    // have to wait for it.
     bool wants_read(std::uint64_t now_ns) const noexcept {
         return !is_reading_ &&
                (now_ns + limits_.valid_ns / 2 >= until_ns_ || bytes_left_ < limits_.bytes / 2);
@@ -50,7 +50,7 @@ class target_proof {
         written_since_read_ += bytes;
     }
     bool is_reading() const noexcept { return is_reading_; }
-    // How long the current read has been pending; 0 if none is in flight.
+    // How long the current superblock read has been pending; 0 if none is in flight.
     std::uint64_t pending_ns(std::uint64_t now_ns) const noexcept {
         return is_reading_ && now_ns > read_begun_ns_ ? now_ns - read_begun_ns_ : 0;
     }

@@ -33,7 +33,7 @@ struct completion {
 
 // One thread's access to the device; other threads may only call wake(). Destroying a queue does
 // not wait for I/O in flight: the device may still access the buffers, so they must stay allocated
-// until the process ends. Reap all completions first, or leak the buffers.
+// until the process exits. Reap all completions first, or leak the buffers.
 class queue {
   public:
     virtual ~queue() = default;
@@ -44,8 +44,8 @@ class queue {
     // Starts an I/O. REQUIRES: fewer I/Os in flight than the queue's depth. A queue that uses
     // blocking system calls performs the I/O here, so its completion is available on return.
     virtual void submit(const request& wanted) noexcept = 0;
-    // Stores the available completions in `out`, in any order, without waiting. Returns their
-    // number.
+    // Stores the available completions in `out`, in any order, without waiting. Returns the number
+    // stored.
     virtual std::size_t reap(std::span<completion> out) noexcept = 0;
     // Waits until a completion is available, until wake() is called, or for at most `timeout`.
     // Returns immediately if wake() was called since the last wait, so no wake-up is lost.
@@ -74,7 +74,7 @@ class block_device {
     virtual std::unique_ptr<queue> make_queue(unsigned depth) = 0;
 };
 
-// Opens a volume's device: at startup, and again after each loss of the volume.
+// Opens a volume's device: at startup, and again each time the volume is lost.
 class device_source {
   public:
     virtual ~device_source() = default;
@@ -86,7 +86,7 @@ class device_source {
 
 // Performs a single I/O on a queue that has none in flight; for setup and tools only. After
 // errc::timed_out the I/O is still in flight: keep the queue and the buffer until its completion
-// has been reaped or the process ends.
+// has been reaped or the process exits.
 boost::system::error_code transfer(queue& on, const request& wanted,
                                    std::chrono::nanoseconds timeout) noexcept;
 

@@ -63,7 +63,7 @@ io_cause cause_of(const boost::system::error_code& error) noexcept {
 
 std::string describe_io_error(const boost::system::error_code& error) {
     if (error == errc::timed_out) {
-        return "did not answer in time";
+        return "did not respond in time";
     }
     const explanation* const known = find(error);
     if (known == nullptr) {

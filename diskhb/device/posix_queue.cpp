@@ -88,7 +88,7 @@ class posix_queue final : public queue {
     std::shared_ptr<const open_file> file_;
     std::uint32_t block_bytes_;
     std::vector<completion> done_;         // never longer than the queue's depth
-    std::atomic<std::uint32_t> woken_{0};  // set to 1 by wake(), to 0 by the wait() that it ends
+    std::atomic<std::uint32_t> woken_{0};  // 1: a wake-up is pending; cleared by wait()
 };
 
 }  // namespace

@@ -17,7 +17,8 @@
 namespace diskhb::device {
 namespace {
 
-// user_data that marks a read of the eventfd. For a device I/O, user_data is its index in flight_.
+// user_data that marks a read from the eventfd. For a device I/O, user_data is its index in
+// flight_.
 constexpr std::uint64_t wake_token = ~0ULL;
 
 // Setup flags, for the newest kernels first: 6.1 (completions are processed only when the issuer
@@ -110,8 +111,8 @@ class uring_queue final : public queue {
                                 wanted.offset);
         }
         entry->user_data = index;
-        // This fails if the kernel is out of memory. The entry then stays queued, and the next call
-        // submits it.
+        // Submission fails if the kernel is out of memory. The entry then stays queued, and the
+        // next call submits it.
         io_uring_submit(&ring_);
     }
 
@@ -224,19 +225,19 @@ class uring_queue final : public queue {
     int eventfd_;
     std::uint32_t block_bytes_;
     bool enabled_ = false;
-    bool listening_ = false;  // a read of the eventfd is in flight
+    bool listening_ = false;  // a read from the eventfd is in flight
     std::vector<in_flight> flight_;
     std::vector<unsigned> free_;       // indexes of the free entries in flight_
     std::vector<completion> refused_;  // results of invalid requests, not passed to the kernel
-    std::atomic<bool> woken_{false};   // set by wake(), cleared by the wait() that it ends
+    std::atomic<bool> woken_{false};   // a wake-up is pending; cleared by wait()
 };
 
 }  // namespace
 
 std::unique_ptr<queue> make_uring_queue(std::shared_ptr<const open_file> file, unsigned depth,
                                         std::uint32_t block_bytes) {
-    // The eventfd is blocking, because io_uring fails a read of a non-blocking descriptor with
-    // EAGAIN at once. The read waits by polling in the kernel and occupies no thread.
+    // The eventfd is blocking, because io_uring immediately fails a read from a non-blocking
+    // descriptor with EAGAIN. The read waits by polling in the kernel and occupies no thread.
     const int wake_fd = eventfd(0, EFD_CLOEXEC);
     if (wake_fd < 0) {
         return nullptr;

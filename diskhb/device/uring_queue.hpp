@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A queue that uses io_uring(7). All functions except wake() must be called by the same thread,
 // because the ring has a single issuer. Destroying the queue does not wait for a hung device. The
-// kernel keeps using the buffer's pages until the I/O ends, so the buffer's memory must not be
+// kernel keeps using the buffer's pages until the I/O completes, so the buffer's memory must not be
 // reused before then.
 #pragma once
 

@@ -64,7 +64,7 @@ result<std::unique_ptr<aligned_buffer>> read_bytes(block_device& device, std::ui
 }
 
 // Whether the error means that the superblock is valid but not supported by this program. In that
-// case, the copy must not be used instead.
+// case, the superblock copy must not be used instead.
 bool is_of_another_program(const boost::system::error_code& error) noexcept {
     return error == errc::format_1 || error == errc::other_version || unknown_feature_bit(error);
 }
@@ -91,7 +91,7 @@ result<format::superblock> read_first(block_device& device, std::chrono::nanosec
     return format::decode_superblock((*head)->span(), 0);
 }
 
-// Reads the superblock copy at the offset that follows from the first superblock's geometry.
+// Reads the superblock copy at the offset given by the first superblock's geometry.
 result<format::superblock> read_copy(block_device& device, const format::geometry& geometry,
                                      std::chrono::nanoseconds timeout) {
     const std::uint64_t offset = geometry.superblock_copy_offset();

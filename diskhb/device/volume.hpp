@@ -34,9 +34,9 @@ std::uint64_t superblock_tail_offset(std::uint64_t device_bytes) noexcept;
 result<format::superblock> find_superblock_copy(std::span<const std::byte> tail,
                                                 std::uint64_t device_bytes);
 
-// Whether the copy may be used if reading the first superblock returned this error. True only if
-// the first one is damaged: if it is missing or replaced by other data, the volume was overwritten,
-// and the copy is just a remnant.
+// Whether the superblock copy may be used if reading the first superblock returned this error. True
+// only if the first one is damaged: if it is missing or replaced by other data, the volume was
+// overwritten, and the copy is just a remnant.
 bool may_copy_stand_for(const boost::system::error_code& first) noexcept;
 
 // Both superblocks of a volume, decoded independently.

@@ -11,8 +11,8 @@
 namespace diskhb::device {
 namespace {
 
-// The text for EACCES. For a device, it names the command that gives a volume to the group diskhb.
-// Usually, 66-diskhb.rules sets the group when udev processes an event for the device, but
+// The text for EACCES. For a device, it names the command that gives the group diskhb access to a
+// volume. Usually, 66-diskhb.rules sets the group when udev processes an event for the device, but
 // formatting the volume on another node triggers no event on this node.
 std::string denied_text(const std::string& path) {
     struct stat facts {};
@@ -59,7 +59,7 @@ setup_error volume_error(const std::string& path, const boost::system::error_cod
         case errc::format_1:
             return {exit_format, fmt::format("{}: {}", path, error.message())};
         case errc::timed_out:
-            return {exit_volume, fmt::format("{}: the device did not answer within {} s", path,
+            return {exit_volume, fmt::format("{}: the device did not respond within {} s", path,
                                              volume_timeout.count())};
         case errc::truncated:
             return {exit_volume,

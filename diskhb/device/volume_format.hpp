@@ -39,7 +39,7 @@ format::superblock make_superblock(const std::string& cluster_name,
 // Options for write_volume.
 struct format_options {
     std::chrono::nanoseconds timeout = std::chrono::seconds(30);  // per I/O
-    // Whether to zero the entire logs instead of only their first blocks. On a file system, this
+    // Whether to zero each log in full instead of only its first block. On a file system, this
     // allocates all blocks of the file now instead of during the first lap.
     bool fill_rings = false;
     // Called between the steps of write_volume() to flush the device's cache.

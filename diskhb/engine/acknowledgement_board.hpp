@@ -26,7 +26,7 @@ class acknowledgement_board {
     }
 
     // Clears all entries when our incarnation ends: the next one has not read anything yet. This
-    // includes the entries of peers whose receiver hangs in volume I/O and cannot clear them.
+    // includes the entries of peers whose receiver is stuck in volume I/O and cannot clear them.
     void forget() noexcept {
         const std::lock_guard guard(lock_);
         std::fill(entries_.begin(), entries_.end(), format::acknowledgement());

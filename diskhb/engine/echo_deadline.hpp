@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Measures, using only our own clock, how long a peer takes to read our writes: from the start of a
 // write to the first block from the peer that acknowledges it. Detects when this exceeds the read
-// deadline. A pure state machine; not thread-safe, so its owner must lock it.
+// deadline; the peer is then reported as `late`. A pure state machine; not thread-safe, so its
+// owner must lock it.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +16,7 @@ namespace diskhb::engine {
 
 class echo_deadline {
   public:
-    // With deadline_ns 0, there is no deadline and the peer is never late.
+    // With deadline_ns 0, there is no deadline and the peer is never reported as `late`.
     explicit echo_deadline(std::uint64_t deadline_ns) noexcept : deadline_ns_(deadline_ns) {}
 
     // Records a write that began at begun_ns and contains frames for the peer. The numbers of these
@@ -41,8 +42,8 @@ class echo_deadline {
             --used_;
             overdue_ -= std::min<std::size_t>(overdue_, 1);
         }
-        // If no writes are outstanding, a beat echoed in time means that the peer is
-        // no longer late.
+        // If no writes are outstanding, a beat echoed in time means that the peer is meeting the
+        // read deadline again.
         if (used_ == 0 && encoded_ns != 0 && !is_over(now_ns - std::min(now_ns, encoded_ns))) {
             is_late_ = false;
         }
@@ -72,7 +73,7 @@ class echo_deadline {
     std::uint64_t breaches(std::uint64_t now_ns) const noexcept {
         return breaches_ + overdue_at(now_ns) - overdue_;
     }
-    // Number of times the peer became late.
+    // Number of times the peer started missing the read deadline.
     std::uint64_t bursts(std::uint64_t now_ns) const noexcept {
         return bursts_ + (!is_late_ && overdue_at(now_ns) != overdue_ ? 1 : 0);
     }

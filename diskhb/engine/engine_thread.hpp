@@ -14,7 +14,7 @@
 
 namespace diskhb::engine {
 
-// The delay before reopening a volume that was refused, lost or missing.
+// The delay before reopening a volume that was rejected, lost or missing.
 constexpr std::chrono::nanoseconds reopen_pause(bool is_refused) noexcept {
     return is_refused ? std::chrono::seconds(2) : std::chrono::milliseconds(250);
 }

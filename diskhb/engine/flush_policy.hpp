@@ -23,7 +23,7 @@ struct flush_facts {
     std::size_t queued_bytes = 0;
     std::uint64_t oldest_ns = 0;      // submission time of the oldest queued frame, if any
     std::uint64_t last_write_ns = 0;  // when the table block was last written
-    bool after_write = false;         // whether a write has just ended; affects only `reason`
+    bool after_write = false;         // a write has just completed; affects only `reason`
     std::optional<std::uint64_t> acknowledge_by_ns;  // when an acknowledgement is due
 };
 

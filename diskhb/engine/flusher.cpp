@@ -118,7 +118,7 @@ std::uint64_t flusher::step(std::uint64_t now_ns) noexcept {
         counts_->add(*decision.reason);
     }
     flush(now_ns, level.bytes);
-    return now_ns;  // call again at once: a blocking queue has already completed the write
+    return now_ns;  // call again immediately: a blocking queue has already completed the write
 }
 
 std::uint64_t flusher::sleep(std::uint64_t now_ns, std::uint64_t until_ns,
@@ -374,8 +374,8 @@ void flusher::start_planned() noexcept {
         io_.submit(*queue_, {device::operation::write, each.offset, each.bytes, write_tag}, now_ns);
     }
     planned_count_ = 0;
-    // If the proof does not cover another flush, read the superblock in parallel with the batch
-    // write, so that the next flush does not have to wait for it.
+    // If the write proof does not cover another flush, read the superblock in parallel with the
+    // batch write, so that the next flush does not have to wait for it.
     if (phase_ == phase::ring_write && !may_write(flush_blocks_most(options_), now_ns)) {
         read_identity(time_->now_ns());
     }

@@ -80,7 +80,7 @@ class flusher {
     // Room for two writes and one superblock read.
     static constexpr unsigned queue_depth = 3;
 
-    // `proof` must allow at least one flush (flush_blocks_most) per read.
+    // `proof` must allow at least one flush (flush_blocks_most) per superblock read.
     flusher(const flusher_options& options, send_queue& outgoing, acknowledgement_board& board,
             log::beat_log& beats, log::counters& counts, const clock& time, write_proof& proof,
             send_observer& observer);
@@ -89,10 +89,10 @@ class flusher {
     // step. The previous incarnation ends immediately: no further writes are started for it. The
     // new one begins once no write is in flight.
     void follow(std::uint64_t incarnation) noexcept;
-    // Starts using a queue to the volume, initially or after a loss. Its depth must be at least
-    // queue_depth. Assumes nothing about the contents of our log, as the volume may have lost them.
-    // No I/O may be in flight on an earlier queue. The caller keeps ownership of the queue, which
-    // must remain valid until detach().
+    // Starts using a queue to the volume, initially or after the volume was lost. The queue's depth
+    // must be at least queue_depth. Assumes nothing about the contents of our log, as the volume
+    // may have lost them. No I/O may be in flight on an earlier queue. The caller keeps ownership
+    // of the queue, which must remain valid until detach().
     void attach(device::queue& queue, std::shared_ptr<waker> own_waker,
                 volume_identity identity) noexcept;
     void detach() noexcept;
@@ -130,7 +130,7 @@ class flusher {
     enum class phase { idle, ring_write, table_write };
 
     void join(std::uint64_t incarnation) noexcept;
-    // Reaps completions. Returns true if the last I/O in flight has ended and been handled.
+    // Reaps completions. Returns true if the last I/O in flight has completed and been handled.
     bool reap(std::uint64_t now_ns) noexcept;
     void on_io_ended(const io_group::outcome& ended, std::uint64_t now_ns) noexcept;
     std::optional<volume_loss> check_identity() noexcept;
@@ -180,8 +180,8 @@ class flusher {
     std::uint64_t last_write_ns_ = 0;
 
     phase phase_ = phase::idle;
-    // Encoded writes that are waiting for the write proof: a batch and its padding,
-    // or the table block.
+    // Encoded writes that are waiting for a superblock read to permit them (write_proof.hpp): a
+    // batch and its padding, or the table block.
     struct planned_write {
         std::uint64_t offset = 0;
         std::span<std::byte> bytes;
@@ -192,8 +192,8 @@ class flusher {
     bool has_written_ = false;            // the I/O in flight includes writes
     bool reads_identity_ = false;         // the superblock is being read
     std::uint64_t proof_blocks_ = 0;      // write_proof::blocks_begun() before the superblock read
-    std::uint64_t identity_read_ns_ = 0;  // when the superblock read ended
-    bool just_written_ = false;           // a write has ended since the last flush or sleep
+    std::uint64_t identity_read_ns_ = 0;  // when the superblock read completed
+    bool just_written_ = false;           // a write completed since the last flush or sleep
     std::atomic<std::uint64_t> published_next_{0};
     std::uint32_t unwritten_frames_ = 0;  // frames that this flush writes for the first time
     slot_set destinations_;               // destinations of frames taken since the last table block

@@ -13,7 +13,7 @@ class flusher_loop {
   public:
     explicit flusher_loop(const loop_resources& context) : context_(context) {}
 
-    // Once `stopping` is true, it must remain true. The loop then ends after writing the farewell,
+    // Once `stopping` is true, it must remain true. The loop then exits after writing the farewell,
     // or without it if there is no volume to write to, but never while a write is in flight.
     turn step(bool stopping);
 

@@ -16,10 +16,10 @@
 
 namespace diskhb::engine {
 
-// Wakes the owner of a loop, which sleeps in its device queue if it has one.
+// Wakes the thread that runs a loop. That thread waits on its device queue if it has one.
 class loop_waker : public waker {
   public:
-    // Sets the queue to sleep in; null for none. The queue must remain valid until the next call.
+    // Sets the queue to wait on; null for none. The queue must remain valid until the next call.
     virtual void use(device::queue* queue) noexcept = 0;
 };
 

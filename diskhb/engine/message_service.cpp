@@ -78,7 +78,7 @@ message_service::message_service(const message_options& options, send_queue& que
         return;
     }
     for (const format::slot_index peer : options.peers) {
-        // Even a small message takes an entire piece, so the number of pieces is limited as
+        // Even a small message occupies an entire piece, so the number of pieces is limited as
         // well as their total size.
         outboxes_[peer] = std::make_unique<outbox>(
             options.window_bytes, std::max<std::size_t>(64, options.window_bytes / 256));
@@ -150,7 +150,7 @@ void message_service::keep(outbox& box, std::span<const std::byte> part, std::ui
     box.sizes[number % box.sizes.size()] = static_cast<std::uint32_t>(piece.size());
 }
 
-// Sends waiting pieces until options_.flight_bytes are in flight. One piece may always be in
+// Sends unsent pieces until options_.flight_bytes are in flight. One piece may always be in
 // flight, whatever its size.
 void message_service::send_waiting(format::slot_index to, outbox& box) noexcept {
     while (box.window.sent() != box.window.next()) {

@@ -41,7 +41,7 @@ class send_window {
     // all sent pieces except the most recent ones, which are still in the send queue. Stores this
     // state as a mark, from which on_acknowledgement() derives which pieces are lost. A mark is
     // kept until all pieces before it have arrived: otherwise, if the peer's acknowledgements are
-    // late, new pieces would keep postponing the decision on old ones.
+    // delayed, new pieces would keep postponing the detection of older lost pieces.
     void on_written(std::uint64_t end_sequence) noexcept {
         const std::uint64_t left = sent_ - in_queue_;
         if (!mark_ && log::before(base_, left)) {

@@ -52,7 +52,7 @@ class node::implementation : public std::enable_shared_from_this<implementation>
         areas_.resize(1 + options_.receive_from.size());
         for (std::size_t area = 0; area < areas_.size(); ++area) {
             auto& own = areas_[area];
-            // Copies are opened read-only: other programs write to them.
+            // Replicas are opened read-only: other programs write to them.
             own.opener = area == 0 ? opener_of(path_, device::path_source::access::read_write)
                                    : opener_of(options_.receive_from[area - 1].path,
                                                device::path_source::access::read_only);
@@ -140,7 +140,7 @@ void node::implementation::start() {
     }
 }
 
-// The thread shares ownership of this object: it may still hang in device I/O after all other
+// The thread shares ownership of this object: it may still be stuck in device I/O after all other
 // owners are gone.
 void node::implementation::start_thread(std::function<void()> body) {
     {
@@ -199,7 +199,7 @@ void node::implementation::stop(std::chrono::nanoseconds timeout) {
         if (all_ended) {
             each.join();
         } else {
-            each.detach();  // the thread may hang in device I/O; it keeps this object alive
+            each.detach();  // the thread may be stuck in device I/O; it keeps this object alive
         }
     }
     for (const auto& each : areas_) {

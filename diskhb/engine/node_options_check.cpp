@@ -44,8 +44,8 @@ void check_receive_from(const node_options& options, const std::string& send_vol
             if (std::count(options.peers.begin(), options.peers.end(), id) == 0) {
                 throw setup_error(
                     exit_config,
-                    fmt::format("node {} of receive volume {} is not a peer of this node", id,
-                                each.path));
+                    fmt::format("node {}, listed for receive volume {}, is not a peer of this node",
+                                id, each.path));
             }
             if (!nodes.insert(id).second) {
                 throw setup_error(exit_config,

@@ -10,16 +10,16 @@
 namespace diskhb::engine {
 
 struct poll_options {
-    std::uint64_t hot_ns = 0;       // interval while frames flow (hot); 0: back-to-back reads
+    std::uint64_t hot_ns = 0;       // interval while frames are flowing; 0: back-to-back reads
     std::uint64_t hot_time_ns = 0;  // how long hot_ns applies after the last frames
-    std::uint64_t idle_ns = 0;      // the longest interval
+    std::uint64_t idle_ns = 0;      // interval when idle; the longest one used
 };
 
 class poll_policy {
   public:
     explicit poll_policy(const poll_options& settings) noexcept : settings_(settings) {}
 
-    // Call when frames were received, or were sent and may be answered soon.
+    // Call when frames were received, or were sent and a reply may arrive soon.
     void on_activity(std::uint64_t now_ns) noexcept {
         hot_until_ns_ = now_ns + settings_.hot_time_ns;
     }

@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::uint64_t table_tag = UINT64_MAX;
 
-// Maximum delay of the acknowledgements from which a peer measures the lag: short compared to the
-// lag of any copy, but long enough for the acknowledgement to be sent along with a reply.
+// Maximum delay of the acknowledgements from which a peer measures the lag: short compared to any
+// replication lag, but long enough for the acknowledgement to be sent along with a reply.
 constexpr std::uint64_t acknowledge_within_ns = 1'000'000;
 
 using format::slot_of;
@@ -63,7 +63,7 @@ void receiver::take_new_peers() {
     {
         const std::lock_guard guard(lock_);
         if (!new_peers_) {
-            return;  // an earlier step has already applied the latest set
+            return;  // an earlier step has already applied the latest set of peers
         }
         const auto wanted = *std::exchange(new_peers_, std::nullopt);
         const auto is_wanted = [&](std::uint32_t id) {
@@ -309,10 +309,10 @@ void receiver::on_peer_block(peer_entry& peer, std::uint64_t now_ns) noexcept {
     }
 }
 
-// After the restore of a snapshot, a peer has read blocks that this machine no longer knows of:
-// later ones of our incarnation, or those of an incarnation after it. The peer would ignore our
-// blocks: for some time in the first case, permanently in the second. A copy of a peer's block may
-// be old, and shows only the first case.
+// After this machine is restored from a snapshot, a peer has read blocks that we have no record of
+// writing: later blocks from our incarnation, or blocks from a later incarnation. The peer would
+// ignore our blocks: for some time in the first case, permanently in the second. A peer's block on
+// a replica may be stale, so it can prove only the first case.
 void receiver::find_restore(peer_entry& peer, std::uint64_t incarnation) noexcept {
     const auto& ack = peer.reader.acknowledgement_of_us();
     if (incarnation != 0 && ack.incarnation != 0) {

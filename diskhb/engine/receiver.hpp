@@ -40,19 +40,19 @@ struct receiver_options {
     std::uint64_t ttl_ns = 0;
     std::uint64_t peer_timeout_ns = 0;
     poll_options poll;
-    // On a shared volume, our own slot is watched; on a copy, it is ignored.
+    // On a shared volume, our own slot is watched for other writers; on a replica, it is ignored.
     log::block_source source = log::block_source::shared_volume;
     std::uint64_t read_deadline_ns = 0;    // 0: no deadline
     const log::beat_log* beats = nullptr;  // log of our own beats; null: ignore echoes
     // Shared by all receivers: records when a block that one of them has read shows that our clock
     // stopped. Null: such a block affects only the frames of the peer that wrote it.
     log::clock_watch* watch = nullptr;
-    // Null for a copy, which we never write to. Otherwise, each table read includes the superblock,
-    // and so confirms or revokes the permission to write (write_proof.hpp).
+    // Null for a replica, which we never write to. Otherwise, each table read includes the
+    // superblock, and so confirms or revokes the permission to write (write_proof.hpp).
     write_proof* proof = nullptr;
 };
 
-// Receives notifications from a receiver, on the receiver's thread. With several volumes, several
+// Receives notifications from a receiver, on the receiver's thread. With multiple volumes, multiple
 // threads call the observer concurrently, but for different peers.
 class receive_observer : public log::frame_sink {
   public:
@@ -67,7 +67,7 @@ class receive_observer : public log::frame_sink {
 
 class receiver {
   public:
-    // Maximum number of logs read at once.
+    // Maximum number of logs read concurrently.
     static constexpr unsigned ring_reads_most = 4;
     static constexpr unsigned queue_depth = ring_reads_most + 1;
 
@@ -83,20 +83,20 @@ class receiver {
     void stop() noexcept { stopping_ = true; }
     // Call when we start writing to our slot as `incarnation`, or with 0 when we stop writing; the
     // slot is then watched again. Call on the receiver's own thread, or on any thread if the source
-    // is a copy.
+    // is a replica.
     void joined_as(std::uint64_t incarnation) noexcept;
 
     // Replaces the set of peers to read. For a peer that was already in the set, reading continues
     // from the current position; the state of a removed peer is discarded. Takes effect at the next
     // step with no read in flight. REQUIRES: each id has a slot and is not ours; at least one id if
-    // the source is a copy. Callable from any thread.
+    // the source is a replica. Callable from any thread.
     void set_peers(std::vector<std::uint32_t> ids);
 
     // Reaps completions, decides what to do and submits I/O. Returns the time by which step() must
     // be called again; call it earlier if the queue has a completion or the owner is woken.
     std::uint64_t step(std::uint64_t now_ns) noexcept;
 
-    // Call after sending frames, as an answer may arrive soon. Returns true if the receiver is in a
+    // Call after sending frames, as a reply may arrive soon. Returns true if the receiver is in a
     // long sleep and should be woken. Callable from any thread.
     bool expect_answer() noexcept;
 
@@ -106,8 +106,8 @@ class receiver {
     const volume_loss& loss() const noexcept { return loss_; }
     bool busy() const noexcept { return io_.is_pending(); }
     slot_state slot() const noexcept { return watch_.state(); }
-    // Whether the acknowledgements of a peer show that our machine was restored from a snapshot, so
-    // that the present incarnation must end. Callable from any thread.
+    // Whether a peer's acknowledgements show that our machine was restored from a snapshot, so
+    // that our current incarnation must end. Callable from any thread.
     bool is_restored() const noexcept {
         const std::uint64_t restored = restored_.load(std::memory_order_relaxed);
         return restored != 0 && restored == incarnation_.load(std::memory_order_relaxed);
@@ -145,7 +145,7 @@ class receiver {
         log::peer_reader reader;
         log::liveness liveness;
         std::uint64_t frames_read = 0;  // reader.frames_read() after the previous table read
-        std::uint64_t followed = 0;     // our incarnation that the peer acknowledged last
+        std::uint64_t followed = 0;     // which of our incarnations the peer last acknowledged
         // The members below are guarded by lock_.
         peer_status published;
         std::uint64_t heard_ns = 0;
@@ -199,7 +199,7 @@ class receiver {
     volume_identity identity_;        // identity of the volume that queue_ accesses
     std::uint64_t proof_blocks_ = 0;  // write_proof::blocks_begun() before the table read
     std::atomic<std::uint64_t> incarnation_{0};  // our incarnation; 0: none
-    std::atomic<std::uint64_t> restored_{0};     // incarnation that a restore has brought back
+    std::atomic<std::uint64_t> restored_{0};     // our incarnation, if restored from a snapshot
     slot_watch watch_;
     poll_policy poll_;
     // Modified only by the receiver's thread, under lock_; that thread can therefore

@@ -153,7 +153,7 @@ ring_state receiver_loop::missing() const noexcept {
 }
 
 void receiver_loop::report(const boost::system::error_code& error, const std::string& detail) {
-    // Say that the volume was replaced only if a volume had been accepted at this path before.
+    // Report that the volume was replaced only if a volume had been accepted at this path before.
     const std::string uuid = state_.get().uuid;
     const bool is_replaced = !uuid.empty() && shows_another_volume(error);
     state_.set(is_refusal(error) ? ring_state::refused : missing(),

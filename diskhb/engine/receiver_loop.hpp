@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The receive loop of one area (loop.hpp). Area 0 is the send volume, where our slot
-// is watched; the others are copies from which peers are read. Each loop hangs, fails
+// is watched; the others are replicas from which peers are read. Each loop hangs, fails
 // and recovers independently.
 #pragma once
 
@@ -16,7 +16,7 @@ class receiver_loop {
     // so that the other loops can react.
     receiver_loop(const loop_resources& context, std::size_t area, std::function<void()> on_change);
 
-    // Once `stopping` is true, it must remain true. The loop then ends as soon as no
+    // Once `stopping` is true, it must remain true. The loop then exits as soon as no
     // read is in flight.
     turn step(bool stopping);
 

@@ -90,7 +90,7 @@ flusher_options flusher_of(const ring_resources& context, const format::superblo
     return setup;
 }
 
-// The peers that are read from the send volume rather than from a copy.
+// The peers that are read from the send volume rather than from a replica.
 std::vector<std::uint32_t> peers_here(const std::vector<std::uint32_t>& peers,
                                       const std::vector<receive_volume>& from) {
     std::vector<std::uint32_t> here;
@@ -441,7 +441,7 @@ std::uint64_t ring_engine::usable_features() const noexcept {
 }
 
 // Called for each echo request that we answer: sends a frame of a kind that only programs
-// with the test feature know.
+// with the test feature understand.
 void ring_engine::send_test_frame() noexcept {
     if (format::has_test_feature() &&
         (usable_features() & format::bit_of(format::node_feature::test)) != 0) {

@@ -3,7 +3,7 @@
 // depend on real threads or devices: it is driven by the node's threads or by a simulator.
 //
 // Area 0 is the send volume: its receiver watches our slot and reads the peers that write there.
-// Area 1 + n is receive_from[n]: a copy of a volume that other peers write to, with its own
+// Area 1 + n is receive_from[n]: a replica of a volume that other peers write to, with its own
 // receiver. The receivers' threads call this class concurrently, but for different peers:
 // - Datagrams are delivered one at a time (delivery_lock_); messages and echoes have their own
 //   locks.
@@ -30,8 +30,8 @@ struct ring_resources {
     receive_queue* datagrams = nullptr;
     echo_table* echoes = nullptr;
     log::counters* counts = nullptr;
-    // Called on the flusher's thread to wake the receiver of that area, because an
-    // answer may arrive soon.
+    // Called on the flusher's thread to wake the receiver of that area, because a reply may arrive
+    // soon.
     std::function<void(std::size_t area)> wake_receiver;
     // Woken when a peer is waiting for an acknowledgement; may be null.
     std::shared_ptr<waker> flusher_waker;
@@ -44,7 +44,7 @@ class ring_engine final : private send_observer, private receive_observer {
   public:
     ring_engine(const ring_resources& context, const format::superblock& superblock);
 
-    // Number of areas, including the send volume.
+    // Number of areas: the send volume plus the receive volumes.
     std::size_t areas() const noexcept { return 1 + copies_.size(); }
     // Checks the superblock read from the volume of an area (1 or higher), and builds the area's
     // receiver on the first call. Errors: wrong_cluster, other_measures, same_volume;
@@ -61,12 +61,12 @@ class ring_engine final : private send_observer, private receive_observer {
                    const std::vector<receive_volume>& from);
 
     // Acts on what the receiver of area 0 last saw in our slot: joins if the slot is free, ends our
-    // incarnation if another daemon is writing there. Also ends it if our machine was restored from
-    // a snapshot: peers ignore blocks that are older than those they have read. Must be called on
-    // that receiver's thread.
+    // incarnation if another daemon is writing there. Also ends our incarnation if our machine was
+    // restored from a snapshot: peers ignore blocks that are older than those they have read. Must
+    // be called on that receiver's thread.
     enum class slot_change { none, joined, in_use, stolen, restored };
     slot_change watch_slot();
-    // The incarnation that the flusher must follow, 0 for none. Callable from any thread.
+    // The incarnation that the flusher must write under, 0 for none. Callable from any thread.
     std::uint64_t incarnation() const noexcept {
         return incarnation_.load(std::memory_order_acquire);
     }
@@ -134,8 +134,9 @@ class ring_engine final : private send_observer, private receive_observer {
     // Held while a receiver is being built and while our incarnation or the peers change, so that a
     // new receiver misses no change.
     std::mutex incarnations_lock_;
-    // Set by the thread of area 0. The release pairs with the acquire in incarnation(): a thread
-    // that sees the new incarnation also sees that the messages of the old one were discarded.
+    // Set by the thread that reads the send volume. The release pairs with the acquire in
+    // incarnation(): a thread that sees the new incarnation also sees that the messages of the old
+    // one were discarded.
     std::atomic<std::uint64_t> incarnation_{0};
     std::uint64_t written_end_ = 0;
     std::mutex delivery_lock_;

@@ -20,7 +20,7 @@
 
 namespace diskhb::engine {
 
-// Wakes a waiting thread: through its device queue, or a condition variable if it has none.
+// Wakes a waiting thread: via its device queue, or via a condition variable if it has none.
 class waker {
   public:
     virtual ~waker() = default;
@@ -29,7 +29,7 @@ class waker {
 
 // Limits for routed frames.
 struct routed_share {
-    std::size_t queue_bytes = 0;  // size of each of the two buffers; 0: refuse routed frames
+    std::size_t queue_bytes = 0;  // size of each of the two buffers; 0: reject routed frames
     std::size_t flush_bytes = 0;  // maximum size taken by one drain(); at least the longest frame
 };
 

@@ -79,7 +79,7 @@ class slot_watch {
   private:
     std::uint64_t watch_ns_;
     std::uint64_t since_ns_ = 0;
-    std::uint64_t ended_ = 0;  // our former incarnation
+    std::uint64_t ended_ = 0;  // our previous incarnation; 0 if none
     bool has_seen_ = false;
     format::block_stamp last_;
     slot_state state_ = slot_state::watching;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Lets an engine thread sleep and be woken: in its device queue if it has one, otherwise on a
-// condition variable. wait() and use() must be called only by that thread; wake() may be called by
-// any thread. A wake() between two calls to wait() ends the second one at once, unless use() has
-// set a queue in between: the thread must therefore check for work between use() and wait().
+// Lets an engine thread sleep and be woken: it waits on its device queue if it has one, otherwise
+// on a condition variable. wait() and use() must be called only by that thread; wake() may be
+// called by any thread. A wake() between two calls to wait() makes the second one return
+// immediately, unless use() has set a queue in between: the thread must therefore check for work
+// between use() and wait().
 #pragma once
 
 #include <chrono>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Opens a volume for one of the engine's loops, initially and after each loss. The device is a real
-// one, or a simulated one in tests.
+// Opens a volume for one of the engine's loops, initially and whenever it has been lost. The device
+// is a real one, or a simulated one in tests.
 #pragma once
 
 #include <chrono>

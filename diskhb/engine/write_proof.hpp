@@ -14,8 +14,8 @@
 namespace diskhb::engine {
 
 struct proof_limits {
-    std::uint64_t interval_ns = 0;  // writes may begin for this long after the read ended
-    std::uint64_t blocks = 0;       // number of blocks that may be written after the read began
+    std::uint64_t interval_ns = 0;  // how long after a superblock read a write may still begin
+    std::uint64_t blocks = 0;       // write budget, counted from the start of a superblock read
 };
 
 class write_proof {

@@ -31,7 +31,7 @@ description describe(errc code) noexcept {
         case errc::torn:
             return {"torn", "The checksum does not match: the block is half-written or damaged."};
         case errc::foreign:
-            return {"foreign", "The block belongs to another cluster or format run."};
+            return {"foreign", "The block belongs to another cluster or predates a reformat."};
         case errc::misplaced:
             return {"misplaced", "The block was written for another slot or offset."};
         case errc::malformed:
@@ -50,7 +50,7 @@ description describe(errc code) noexcept {
                     "The peer has not read enough of the earlier messages yet; try again later."};
         case errc::no_such_node:
             return {"no_such_node",
-                    "The volume has no slot for that node, or the node id is that of this node."};
+                    "The volume has no slot for that node, or the node id is this node's own."};
         case errc::not_reachable:
             return {"not_reachable", "The peer is not alive on this ring."};
         case errc::timed_out:

@@ -37,7 +37,7 @@ constexpr std::size_t record_bytes(std::size_t value_bytes) noexcept {
 // the record does not fit.
 bool append_record(std::span<std::byte> area, std::size_t& offset, const record& content) noexcept;
 
-// Number of records in an area.
+// Number of records in an extension area.
 struct extension_summary {
     std::uint32_t records = 0;
     std::uint32_t unknown_records = 0;

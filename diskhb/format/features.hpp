@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Feature bits of the nodes on a volume, and which of them are currently usable (doc/format.md,
-// "Features"). Feature bits of the volume itself are in superblock.hpp. Pure functions;
-// thread-safe.
+// Feature bits advertised by the nodes on a volume, and which of them are currently usable
+// (doc/format.md, "Features"). Feature bits of the volume itself are in superblock.hpp. Pure
+// functions; thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -33,8 +33,8 @@ std::uint64_t quorum_features() noexcept;
 std::string feature_name(unsigned bit);
 std::vector<std::string> feature_names(std::uint64_t features);
 
-// The features of another node, as input for the functions below. Only nodes that are alive count;
-// a node with program_version 0 supports no features.
+// The features that another node advertises; input to usable_features() and nodes_without(). Only
+// nodes that are alive count; a node with program_version 0 supports no features.
 struct feature_voice {
     std::uint32_t node_id = 0;
     bool is_living = false;

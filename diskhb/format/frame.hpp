@@ -18,7 +18,7 @@ enum class frame_kind : std::uint8_t {
     message = 2,       // one piece of a reliable, ordered message
     echo_request = 3,  // for `diskhb ping`; answered by the engine of the receiving node
     echo_reply = 4,
-    set_datagram = 5,    // one datagram for several nodes, with some bytes specific to each
+    set_datagram = 5,    // one datagram for multiple nodes, with some bytes specific to each
     daemon_message = 6,  // message from one daemon to another, not from a client
     test = 254,          // known only to programs built with DISKHB_TEST_FEATURE
 };
@@ -46,7 +46,7 @@ constexpr std::size_t frame_bytes(std::size_t payload_bytes) noexcept {
 // Appends a frame at `offset` and advances `offset` past it. Returns false and writes nothing if
 // the frame does not fit.
 bool append_frame(std::span<std::byte> area, std::size_t& offset, const frame& content) noexcept;
-// The same for a frame that is already encoded.
+// Like append_frame(), but for a frame that is already encoded.
 bool append_encoded(std::span<std::byte> area, std::size_t& offset,
                     std::span<const std::byte> encoded) noexcept;
 

@@ -55,8 +55,8 @@ struct membership_id {
     bool operator==(const membership_id&) const = default;
 };
 
-// The number is round * slots_max + the slot that chose it, so no two slots choose the same number.
-// Together with the incarnation, it is also unique across incarnations of one slot.
+// A ballot number is round * slots_max + the slot that chose it, so no two slots choose the same
+// number. Together with the incarnation, it is also unique across incarnations of one slot.
 struct ballot {
     std::uint64_t number = 0;
     std::uint64_t incarnation = 0;
@@ -68,21 +68,21 @@ inline constexpr std::uint64_t ballot_number_max = (std::uint64_t{1} << 63) - 1;
 constexpr slot_index ballot_slot(std::uint64_t number) noexcept {
     return static_cast<slot_index>(number % slots_max);
 }
-// The ballot number for that slot in the round after the round of `above`.
+// The ballot number for `slot` in the round that follows ballot number `above`.
 constexpr std::uint64_t next_ballot(std::uint64_t above, slot_index slot) noexcept {
     return (above / slots_max + 1) * slots_max + slot;
 }
 
-// The volumes of which the writer needs a majority, and the state of a change to another set
-// (doc/quorum.md, "Changing the volumes"). Stored in the extension as a volume_set record, which is
-// omitted if phase is not_stated.
+// The set of quorum volumes in which the block's writer needs a majority, and the state of a change
+// to another set (doc/quorum.md, "Changing the volumes"). Stored in the extension as a volume_set
+// record, which is omitted if phase is not_stated.
 enum class volume_set_phase : std::uint16_t { not_stated = 0, stable = 1, joint = 2, leaving = 3 };
 inline constexpr std::size_t volume_set_size_max = 5;
 struct volume_set {
     volume_set_phase phase = volume_set_phase::not_stated;
     std::uint16_t count = 0;       // number of entries used in `uuids`
     std::uint32_t mode = 0;        // 1 last-man-standing, 2 tie-breaker; other values are accepted
-    std::uint64_t generation = 0;  // incremented with each change
+    std::uint64_t generation = 0;  // incremented each time the volume set changes
     std::uint64_t digest = 0;      // digest of the current set, equal to node_statement::digest
     std::uint64_t other = 0;       // digest of the next set (if joint) or the previous set; 0: none
     std::array<uuid, volume_set_size_max> uuids{};
@@ -133,11 +133,11 @@ inline constexpr std::size_t quorum_echo_bytes = 16;
 inline constexpr std::size_t quorum_fixed_bytes = 384;
 
 struct quorum_block {
-    std::uint32_t node_id = 0;  // Corosync node id, not 0; the slot follows from the block's offset
+    std::uint32_t node_id = 0;  // Corosync node id, not 0; the block's offset determines the slot
     quorum_state state = quorum_state::starting;
     std::uint64_t incarnation = 0;
     std::uint64_t sequence = 0;  // incremented with each block of this incarnation
-    bool ready = false;          // the node's blocks reach a majority of the volumes in time
+    bool ready = false;          // the node's writes are reaching a majority of volumes in time
     std::uint32_t score = 0;
     heuristics_result heuristics = heuristics_result::off;
     membership_id ring;  // the current membership according to the node's Corosync

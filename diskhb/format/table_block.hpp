@@ -32,7 +32,8 @@ inline constexpr std::size_t acknowledgement_bytes = 32;
 // (68 bytes), 256 acknowledgements (one per slot), then the extension (records, see extension.hpp),
 // the inline frames, and zeros.
 inline constexpr std::size_t table_fixed_bytes = 256;
-// Limit for writers. Readers accept any extension that fits in the block.
+// Maximum extension size when writing a table block. Readers accept any extension that fits in the
+// block.
 inline constexpr std::size_t table_extension_bytes_max = 256;
 
 struct table_header {

@@ -7,14 +7,14 @@
 // encoded. To this we add an upper bound on the time that has passed since the encoding. There are
 // two such bounds; the lower one applies.
 //
-// First bound, the echo: a table block contains the number of our last beat that its writer has
-// read. The writer thus encoded the block after we had encoded that beat. The time since we encoded
-// the beat is an upper bound on the block's age, no matter how late, how often or in which order
-// the block was copied. If a later block of the same incarnation has no newer echo, its age follows
-// from the writer's clock: between the two blocks, our clock has advanced at least 98 % as far as
-// the writer's clock, because clock rates may differ by up to 2 %.
+// First bound, the echo: a table block contains the number of the last beat that its writer has
+// read from us. The writer thus encoded the block after we had encoded that beat. The time since we
+// encoded the beat is an upper bound on the block's age, no matter how late, how often or in which
+// order the block was copied. If a later block of the same incarnation has no newer echo, its age
+// follows from the writer's clock: between the two blocks, our clock has advanced at least 98 % as
+// far as the writer's clock, because clock rates may differ by up to 2 %.
 //
-// Second bound, the order of the blocks, valid only on a volume that the writer and we share:
+// Second bound, the order of the blocks, valid only on a volume that we share with the writer:
 // - The last read that still returned the writer's previous block did not return the new one, so
 //   the new block became visible after that read was issued.
 // - A block may become visible long after it was encoded. We compare two durations: the time
@@ -40,11 +40,11 @@
 //   stopped since the previous block. All known delays, of all peers, are then invalid, and
 //   everything encoded before that moment has an unknown age; see forget_before().
 // - If the `earliest` time of a block is later than its `latest` time, the writer's clock has
-//   stopped. Frames submitted before this block was encoded may have waited during the stop, so
+//   stopped. Frames submitted before this block was encoded may have waited during the pause, so
 //   their age is unknown.
-// - Differing clock rates can hide a stop of up to 1/25 of the time between two blocks. If that is
+// - Differing clock rates can hide a pause of up to 1/25 of the time between two blocks. If that is
 //   more than `tolerance_ns`, it is added to the age of frames submitted before the second block.
-// - After a stop of our clock, and when an incarnation is first seen, a single block does not prove
+// - After our clock pauses, and when an incarnation is first seen, a single block does not prove
 //   when its frames were submitted: the writer's clock may have stopped too. So only frames
 //   submitted after the writer's next block have a known age.
 #pragma once
@@ -61,7 +61,7 @@ enum class block_source { shared_volume, copy };
 
 class age_bound {
   public:
-    // Clock stops shorter than this are not detected, so ages may be too low by up to this much.
+    // Clock pauses shorter than this are not detected, so ages may be too low by up to this much.
     static constexpr std::uint64_t tolerance_ns = 10'000'000;
 
     explicit age_bound(block_source source = block_source::shared_volume) noexcept
@@ -142,7 +142,7 @@ class age_bound {
     // Must be called when our clock has stopped at some time before floor_ns. Blocks encoded and
     // frames submitted before floor_ns then have an unknown age. witnessed_ns_ remains valid,
     // because our clock never goes backwards, and is needed: the very next block may show another
-    // stop.
+    // clock pause.
     void forget_before(std::uint64_t floor_ns) noexcept {
         if (floor_ns <= floor_ns_) {
             return;
@@ -188,8 +188,8 @@ class age_bound {
   private:
     static constexpr std::int64_t unknown_ns = std::int64_t{1} << 60;  // 36 years
 
-    // Advance of the writer's clock since the last block. Clamped, because values read from the
-    // volume could overflow a sum.
+    // How far the writer's clock has advanced since the last block. Clamped, because values read
+    // from the volume could overflow a sum.
     std::int64_t theirs_since(std::uint64_t clock_ns) const noexcept {
         return std::clamp(static_cast<std::int64_t>(clock_ns - clock_ns_), -unknown_ns, unknown_ns);
     }
@@ -197,7 +197,7 @@ class age_bound {
         return static_cast<std::uint64_t>(std::max<std::int64_t>(theirs, 0));
     }
 
-    // The longest stop of either clock that can go undetected between two blocks.
+    // The longest pause in either clock that can go undetected between two blocks.
     struct gap {
         std::uint64_t clock_ns = 0;  // the writer's clock in the second block
         std::uint64_t hides_ns = 0;
@@ -249,7 +249,7 @@ class age_bound {
         ++peer_standstills_;
         latest_ns_ = seen_ns_;
         submitted_after_ns_ = clock_ns_;
-        // The apparent delay was caused by the stop of the writer's clock.
+        // The apparent delay was caused by a pause in the writer's clock.
         delay_ns_ = 0;
         doubt_ns_ = longest_ns_;
     }
@@ -274,15 +274,15 @@ class age_bound {
     std::int64_t doubt_ns_ = unknown_ns;    // upper bound on the lowest delay so far
     std::int64_t longest_ns_ = unknown_ns;  // upper bound on the delay of the last block
     std::uint64_t encoded_after_ns_ = 0;
-    std::uint64_t earliest_ns_ = 0;   // `earliest` in the comment at the top; 0: unknown
+    std::uint64_t earliest_ns_ = 0;   // earliest possible encoding time of last block; 0: unknown
     std::uint64_t witnessed_ns_ = 0;  // lower bound on earliest_ns_, found by our clock alone
     std::uint64_t latest_ns_ = 0;
     std::uint64_t floor_ns_ = 0;
-    bool has_next_ = false;  // a second block has been seen; reset by forget_before()
-    // By the writer's clock. Frames submitted up to this time have an unknown age.
+    bool has_next_ = false;  // the peer's second block has been seen; reset by forget_before()
+    // Frames submitted up to this time (by the writer's clock) have an unknown age.
     std::uint64_t submitted_after_ns_ = 0;
-    // The last gaps of more than 250 ms, the newest first: as many as fit into the longest TTL,
-    // which is 10 s.
+    // The most recent gaps of more than 250 ms between the peer's blocks, newest first: as many as
+    // fit into the longest TTL, which is 10 s.
     std::array<gap, 40> long_gaps_{};
     std::uint64_t peer_standstills_ = 0;
 };

@@ -3,9 +3,9 @@
 // from the blocks of one peer). All readers and the flusher of a node share this time and discard
 // all frames from before it (doc/engine.md, "Clocks that stand still").
 //
-// A forward jump of a peer's clock looks like a stop of our own clock, so each peer is believed at
-// most testimonies_most times per testimony_time_ns; beyond that, only its own frames are
-// discarded. Thread-safe.
+// A forward jump in a peer's clock looks like a pause in our own clock, so each peer's evidence is
+// accepted at most testimonies_most times per testimony_time_ns; beyond that, only that peer's
+// frames are discarded. Thread-safe.
 #pragma once
 
 #include <array>
@@ -23,7 +23,7 @@ class clock_watch {
     static constexpr std::uint64_t testimony_time_ns = 60'000'000'000;
 
     // Records that a block from that peer, read at now_ns, shows that our clock has stopped.
-    // Returns false if the peer has reported this too often to be believed.
+    // Returns false if the peer has reported this too often to be trusted.
     bool on_testimony(format::slot_index peer, std::uint64_t now_ns) noexcept {
         const std::lock_guard guard(lock_);
         witness& from = witnesses_[peer % witnesses_.size()];

@@ -21,7 +21,7 @@ enum class observation {
     unreadable,   // the table could not be read
 };
 
-// The present state of a peer whose state was `last` when the table was last read, unread_ns ago.
+// The current state of a peer whose state was `last` when the table was last read, unread_ns ago.
 constexpr peer_state state_unread(peer_state last, std::uint64_t unread_ns,
                                   std::uint64_t timeout_ns) noexcept {
     const bool fades = last == peer_state::alive || last == peer_state::silent;
@@ -30,7 +30,7 @@ constexpr peer_state state_unread(peer_state last, std::uint64_t unread_ns,
 
 class liveness {
   public:
-    // timeout_ns: how long a peer may go without a beat before it is silent.
+    // timeout_ns: how long a peer may go without a beat before it is considered dead (silent).
     explicit liveness(std::uint64_t timeout_ns) noexcept : timeout_ns_(timeout_ns) {}
 
     peer_state step(observation seen, std::uint64_t now_ns) noexcept;

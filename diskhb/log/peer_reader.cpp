@@ -31,8 +31,8 @@ peer_reader::news peer_reader::on_table(std::span<const std::byte> block,
     const auto seen =
         format::decode_table(block, options_.geometry, options_.volume_uuid, options_.peer_slot);
     if (!seen) {
-        // The slot of a node that has never started is empty; do not count this as an error at each
-        // read.
+        // The slot of a node that has never started is empty; do not count this as an error on
+        // every read.
         if (kind_of(seen.error()) == errc::empty_block && view_.incarnation == 0) {
             last_issued_ns_ = when.issued_ns;
             return news::none;
@@ -124,7 +124,7 @@ peer_reader::news peer_reader::accept_newcomer(const format::table_view& seen,
     }
     if (options_.source == block_source::copy &&
         when.done_ns - accepted_ns_ < options_.silence_ns) {
-        return stale();  // an old block, or an incarnation not yet proven to be newer
+        return stale();  // not proven to be newer than the current incarnation
     }
     start_behind(newcomer_);
     return accept_beat(seen, when);
@@ -195,7 +195,7 @@ void peer_reader::skip_to_tail_if_lapped() noexcept {
     }
     position_ = view_.tail;
     if (position_ == view_.head) {
-        damaged_since_ns_.reset();  // take_batch(), which usually resets it, has no batch to read
+        damaged_since_ns_.reset();  // no batch is left, so take_batch() will not reset it
     }
     lose(counter::lost_lapped, view_.tail_sequence);
 }
@@ -264,7 +264,7 @@ void peer_reader::on_bad_batch(errc kind, std::uint64_t now_ns) noexcept {
     if (!damaged_since_ns_) {
         damaged_since_ns_ = now_ns;
     }
-    // The batch may still arrive if a copy is lagging. After the TTL, its frames are too old
+    // The batch may still arrive if replication is lagging. After the TTL, its frames are too old
     // anyway.
     if (now_ns - *damaged_since_ns_ > options_.ttl_ns) {
         position_ = view_.head;

@@ -9,7 +9,7 @@
 // block from the new one: an old block returned by a device (a lagging mirror, a restored snapshot)
 // is not followed by a second one, so it does not end the current incarnation.
 //
-// On a copy, blocks may arrive in any order, so a second block proves nothing. There, the reader
+// On a replica, blocks may arrive in any order, so a second block proves nothing. There, the reader
 // switches when a block from another incarnation echoes a beat that we encoded after we saw the
 // last block of the current incarnation: that block was encoded later, so its incarnation is newer,
 // even if the reader had already switched away from it. Without that proof, the reader switches
@@ -44,7 +44,7 @@ struct reader_options {
     format::slot_index peer_slot = 0;
     std::uint64_t ttl_ns = 0;
     block_source source = block_source::shared_volume;
-    // On a copy: how long the current incarnation must be silent before the reader switches to
+    // On a replica: how long the current incarnation must be silent before the reader switches to
     // another one that is not proven to be newer.
     std::uint64_t silence_ns = 0;
     const beat_log* beats = nullptr;  // when our own blocks were encoded; null: ignore echoes
@@ -146,7 +146,7 @@ class peer_reader {
     age_bound age_;
     std::uint64_t last_issued_ns_ = 0;  // when the last read that found no newer block was issued
     std::uint64_t accepted_ns_ = 0;     // when the last block was accepted
-    std::uint64_t order_floor_ns_ = 0;  // on a copy: when the previous incarnation was last seen
+    std::uint64_t order_floor_ns_ = 0;  // on a replica: when the previous incarnation was last seen
     std::uint64_t position_ = 0;        // position of the next batch to read
     std::uint64_t next_sequence_ = 0;   // sequence number of the next frame to deliver
     std::optional<std::uint64_t> damaged_since_ns_;

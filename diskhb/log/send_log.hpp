@@ -15,7 +15,7 @@
 namespace diskhb::log {
 
 // Maximum length of a batch on a volume with this geometry. Part of the on-disk format: readers
-// read this much at once.
+// read this much in one I/O.
 constexpr std::uint32_t longest_batch_bytes(const format::geometry& geometry) noexcept {
     const std::uint64_t third =
         geometry.log_bytes / 3 / geometry.block_bytes * geometry.block_bytes;
@@ -35,7 +35,7 @@ class send_log {
 
     struct placement {
         std::uint64_t position = 0;          // position of the batch
-        std::uint64_t padding_position = 0;  // position of the padding batch before it
+        std::uint64_t padding_position = 0;  // position of the padding that precedes the batch
         std::uint64_t padding_bytes = 0;     // 0: no padding needed
     };
     // Returns where to write a batch of this length so that it does not cross the end of the log.

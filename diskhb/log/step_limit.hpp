@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Plausibility check for two table blocks of the same incarnation.
+// Sanity check for two table blocks of the same incarnation.
 #pragma once
 
 #include <cstdint>

@@ -55,7 +55,7 @@ struct cluster_view : interconnect_output {
     bool knows_links = false;          // on_network and on_ring in `peers` are valid
     std::vector<std::uint32_t> heard;  // nodes whose writes this node reads from a volume
     bool knows_heard = false;
-    bool serves = false;  // diskhb-watch runs on this node
+    bool serves = false;  // diskhb-watch is running on this node
     std::vector<cluster_ring> rings;
 };
 BOOST_DESCRIBE_STRUCT(cluster_view, (interconnect_output),
@@ -112,7 +112,7 @@ struct drill_sender {
     std::uint64_t duplicated = 0;
     std::uint64_t reordered = 0;
     std::uint64_t corrupt = 0;
-    bool complete = false;  // the last message has arrived
+    bool complete = false;  // the sender's final test message has arrived
     std::uint64_t longest_gap_us = 0;
 };
 BOOST_DESCRIBE_STRUCT(drill_sender, (),
@@ -122,7 +122,7 @@ BOOST_DESCRIBE_STRUCT(drill_sender, (),
 struct drill_node {
     std::uint32_t node = 0;
     std::string name;
-    nullable<std::uint32_t> detected_ms;  // time until the node detected the cut
+    nullable<std::uint32_t> detected_ms;  // time until the node detected the network outage
     nullable<std::uint32_t> back_ms;      // time until the node detected the restored network
     std::uint64_t longest_gap_us = 0;
     named<drill_latency> latency;  // "before", "switching", "on_ring", "after"
@@ -139,13 +139,13 @@ BOOST_DESCRIBE_STRUCT(drill_node, (),
 struct drill_result_output {
     bool passed = false;
     std::vector<std::string> failures;
-    nullable<std::uint32_t> detected_ms;  // time until the last node detected the cut
+    nullable<std::uint32_t> detected_ms;  // time until the last node detected the network outage
     std::uint64_t longest_gap_us = 0;
     std::uint64_t expected = 0;  // expected number of deliveries: `delivered` + `lost`
     std::uint64_t delivered = 0;
     std::uint64_t lost = 0;
     std::vector<drill_node> nodes;
-    bool for_all = false;               // the drill cut the network of every node
+    bool for_all = false;               // the drill cut the network on every node
     named<interconnect_output> states;  // the state at the end of each stage
 };
 BOOST_DESCRIBE_STRUCT(drill_result_output, (),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The output of `diskhb COMMAND --json`, for commands that have no header of their own in this
-// folder. control/record.hpp converts the structs to JSON. The suffixes `_us` and `_ms` are units.
+// directory. control/record.hpp converts the structs to JSON. The suffixes `_us` and `_ms` are
+// units.
 //
 // Later versions may add members, but never remove or rename any. plugin/control/schema.cpp lists
 // all outputs and writes their JSON Schemas.
@@ -34,7 +35,7 @@ struct verdict_ring {
     std::string interface;
     unsigned link = 0;
     bool works = false;
-    std::string problem;  // why the ring does not work
+    std::string problem;  // why the ring is not working
 };
 BOOST_DESCRIBE_STRUCT(verdict_ring, (), (interface, link, works, problem))
 
@@ -43,8 +44,8 @@ struct verdict_peer {
     std::string name;
     bool on_network = false;
     bool on_ring = false;
-    bool heard = false;  // this node reads the peer's writes
-    bool late = false;   // the peer reads this node's writes too late
+    bool heard = false;  // this node is receiving the peer's writes
+    bool late = false;   // the peer is missing the deadline for reading this node's writes
 };
 BOOST_DESCRIBE_STRUCT(verdict_peer, (), (node, name, on_network, on_ring, heard, late))
 
@@ -53,7 +54,7 @@ struct verdict_output : command_output {
     bool network = false;
     bool storage = false;
     bool on_ring = false;  // at least one node is reachable only over the ring
-    bool spare = false;    // every node on the network is also reached over the ring
+    bool spare = false;    // every node on the network is also reachable over the ring
     unsigned peers_heard = 0;
     unsigned peers_late = 0;
     std::uint64_t latency_us = 0;  // time for one write and one read, rounded up

@@ -8,7 +8,7 @@
 namespace diskhb::control {
 
 struct pacemakerd_status {
-    std::string state;  // as reported by pacemakerd; empty if it does not answer
+    std::string state;  // as reported by pacemakerd; empty if it is not responding
     std::string error;
     nullable<std::int64_t> last_good_ago_s;  // time since all Pacemaker daemons were last healthy
 };
@@ -53,11 +53,11 @@ struct fencing_status {
 BOOST_DESCRIBE_STRUCT(fencing_status, (), (connected, error, history))
 
 struct pacemaker_status {
-    // The first three members are missing if the helper gave no answer.
+    // The first three members are missing if the pacemaker-state helper did not respond.
     std::optional<pacemakerd_status> pacemakerd;
     std::optional<cib_status> cib;
     std::optional<fencing_status> fencing;
-    std::optional<std::string> error;  // why the helper gave no answer; otherwise empty
+    std::optional<std::string> error;  // why pacemaker-state did not respond; otherwise empty
 };
 BOOST_DESCRIBE_STRUCT(pacemaker_status, (), (pacemakerd, cib, fencing, error))
 

@@ -100,7 +100,7 @@ struct quorum_node {
     bool ready = false;
     std::string granting;                 // "none", "claimed", "accepted", "granted", "revoked"
     nullable<std::uint64_t> seen_ago_ms;  // null: never seen; 0 for this node
-    bool hears_us = false;                // the node has read a block of our current incarnation
+    bool hears_us = false;                // the node has read a block from our current incarnation
     std::optional<stated_volumes> volume_set;
     std::optional<nullable<std::string>> program_version;  // null: the node does not report one
     std::vector<std::string> features;
@@ -116,7 +116,7 @@ struct quorum_volume_set {
     std::uint64_t generation = 0;  // incremented with each volume change in a running cluster
     std::string digest;
     std::vector<std::string> uuids;
-    std::vector<std::uint32_t> change_waits_for;  // nodes that must still take part in the change
+    std::vector<std::uint32_t> change_waits_for;  // nodes that the volume change is waiting for
     std::vector<std::string> warnings;
 };
 BOOST_DESCRIBE_STRUCT(quorum_volume_set, (),
@@ -139,9 +139,9 @@ BOOST_DESCRIBE_STRUCT(quorum_timings, (),
                        device_timeout_ms, sync_timeout_ms, recovery_max_ms, detection_ms))
 
 struct quorum_faults {
-    std::uint64_t blocks_disappeared = 0;  // blocks of this node that a volume no longer returns
+    std::uint64_t blocks_disappeared = 0;  // this node's blocks that a volume no longer returns
     std::uint64_t clock_standstills = 0;   // number of times that this node's clock stopped
-    // Number of times that a grant or vote of this node ended because another membership got a
+    // Number of times that this node's grant or vote ended because another membership got a
     // later grant.
     std::uint64_t grants_overruled = 0;
 };
@@ -158,7 +158,7 @@ struct quorum_daemon_status : daemon_status {
     std::uint32_t score = 0;
     std::string incarnation;  // 16 hexadecimal digits
     std::string state;        // "starting", "running", "stopped"
-    bool ready = false;       // the blocks of this node reach the volumes in time
+    bool ready = false;       // this node's writes are reaching a majority of the volumes in time
     quorum_vote vote;
     nullable<quorum_grant> grant;  // null: no node holds a grant
     quorum_corosync corosync;

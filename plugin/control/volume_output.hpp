@@ -279,7 +279,7 @@ struct one_way_times {
 };
 BOOST_DESCRIBE_STRUCT(one_way_times, (), (p999, max))
 
-// The members are keys of corosync.conf.
+// The members are keys in corosync.conf.
 struct link_timers {
     std::uint32_t knet_ping_interval = 0;
     std::uint32_t knet_ping_timeout = 0;
@@ -293,7 +293,7 @@ struct suggested_timers {
     std::uint32_t join = 0;
     link_timers network;
     link_timers ring;
-    std::uint32_t survived_stall_ms = 0;  // longest stall that the cluster survives on the ring
+    std::uint32_t survived_stall_ms = 0;  // longest I/O stall survivable when on the ring
     std::uint32_t node_death_ms = 0;      // time until Corosync declares a dead node lost
 };
 BOOST_DESCRIBE_STRUCT(suggested_timers, (),

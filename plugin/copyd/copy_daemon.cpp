@@ -197,7 +197,7 @@ void copy_daemon::handle_request(const std::string& line,
             break;
     }
     answer(daemon::error_reply(
-        request.error.empty() ? "diskhb-copyd supports only the requests status, copy and version"
+        request.error.empty() ? "diskhb-copyd supports only the status, copy and version requests"
                               : request.error,
         exit_usage));
 }
@@ -242,7 +242,7 @@ void copy_daemon::handle_copy(const control::control_request& request,
 void copy_daemon::stop() {
     daemon::end_at_the_latest(stop_at_most);
     daemon::notify_stopping();
-    // Stop the jobs in parallel, because several devices may hang at once.
+    // Stop the jobs in parallel, because multiple devices may be hung at the same time.
     std::vector<std::thread> stoppers;
     for (auto& ring : rings_) {
         stoppers.emplace_back([&ring] { ring.job->stop(stop_timeout); });

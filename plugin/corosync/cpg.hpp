@@ -18,7 +18,7 @@
 
 namespace diskhb::corosync {
 
-// A process in the group. Several processes of one node may be members.
+// A process in the group. Multiple processes on one node may be members.
 struct group_member {
     std::uint32_t node_id = 0;
     std::uint32_t pid = 0;

@@ -17,7 +17,7 @@ const char* sentence_of(int value) noexcept {
         case CS_ERR_INIT:
             return "the service is not loaded in Corosync";
         case CS_ERR_TIMEOUT:
-            return "Corosync did not answer in time";
+            return "Corosync did not respond in time";
         case CS_ERR_TRY_AGAIN:
             return "Corosync is not running or is not ready yet";
         case CS_ERR_INVALID_PARAM:

@@ -20,13 +20,13 @@ class cmap;
 struct link_state {
     bool enabled = false;       // the node has an address on this link
     bool connected = false;     // knet's pings are being answered
-    std::string local_address;  // numeric address used by knet
+    std::string local_address;  // this node's numeric address on the link
     std::string peer_address;
 };
 
 struct node_links {
     std::uint32_t node_id = 0;
-    bool reachable = false;  // over any link
+    bool reachable = false;  // the node is reachable over at least one link
     std::array<link_state, link_count_max> links;
 };
 

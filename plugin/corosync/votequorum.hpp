@@ -43,12 +43,12 @@ class votequorum {
     error_code track();
     void close();
 
-    // The vote count according to this node's votequorum. With a node id: the data of that node, or
-    // CS_ERR_NOT_EXIST if the node is unknown.
+    // The vote count according to this node's votequorum. With a node id: the data for that node,
+    // or CS_ERR_NOT_EXIST if the node is unknown.
     result<votequorum_info> info(std::uint32_t node_id = VOTEQUORUM_QDEVICE_NODEID);
 
-    // Blocks until a message has passed around Corosync's ring. CS_ERR_EXIST: the cluster already
-    // has a device with a different name; CS_ERR_ACCESS: corosync.conf does not configure a
+    // Blocks until a message has gone around Corosync's token ring. CS_ERR_EXIST: the cluster
+    // already has a device with a different name; CS_ERR_ACCESS: corosync.conf does not configure a
     // device that Corosync accepts.
     error_code register_device(const std::string& name);
     // CS_ERR_MESSAGE_ERROR: `ring` is not the current membership, and nothing was changed;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Runs a program without a shell, and can kill it together with all its children. Never blocks the
-// io_context: a pidfd (pidfd_open(2)) becomes readable when the program has ended. Use only on the
+// io_context: a pidfd (pidfd_open(2)) becomes readable when the program has exited. Use only on the
 // io_context's thread.
 #pragma once
 
@@ -48,7 +48,7 @@ class child_process : public std::enable_shared_from_this<child_process> {
     void drain_errors();
     void collect();
 
-    boost::asio::posix::stream_descriptor ended_;   // pidfd: readable once the program has ended
+    boost::asio::posix::stream_descriptor ended_;   // pidfd: readable once the program has exited
     boost::asio::posix::stream_descriptor errors_;  // the program's stderr
     std::array<char, 512> buffer_{};
     std::string line_;       // the stderr line being read, still incomplete

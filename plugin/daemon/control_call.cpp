@@ -29,7 +29,7 @@ class call : public std::enable_shared_from_this<call> {
         timer_.expires_after(timeout);
         timer_.async_wait([self = shared_from_this()](const error_code& error) {
             if (!error) {
-                self->end({}, "no answer in time");
+                self->end({}, "timed out waiting for a reply");
             }
         });
         socket_.async_connect(stream_protocol::endpoint(path),

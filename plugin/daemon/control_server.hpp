@@ -16,7 +16,7 @@ namespace diskhb::daemon {
 
 class control_server {
   public:
-    // Must be called once for each request, immediately or later, on any thread.
+    // Sends the reply. Must be called once for each request, immediately or later, on any thread.
     using answer_function = std::function<void(std::string reply)>;
     using request_handler = std::function<void(const std::string& line, answer_function answer)>;
 

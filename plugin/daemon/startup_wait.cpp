@@ -132,8 +132,8 @@ class startup_loop {
         }
         return end_.has_value();
     }
-    // Waits for a running attempt to end, but at most for attempt_end_timeout. Returns whether the
-    // attempt is still running. Call after run().
+    // Waits up to attempt_end_timeout for a running attempt to finish. Returns whether the attempt
+    // is still running. Call after run().
     bool is_hanging() const {
         std::unique_lock guard(state_->lock);
         return !state_->ended.wait_for(guard, attempt_end_timeout,

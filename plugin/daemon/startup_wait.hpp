@@ -3,7 +3,7 @@
 // cluster_config.hpp: an address that is not yet assigned to any interface, a name that does not
 // resolve yet), the daemon waits and tries again, just as for a missing volume. Any other error
 // aborts the start. Sends READY to systemd before waiting, so that units ordered after the daemon,
-// above all Corosync, are not delayed.
+// especially Corosync, are not delayed.
 #pragma once
 
 #include <chrono>
@@ -28,7 +28,7 @@ class startup_wait {
   public:
     using time_point = std::chrono::steady_clock::time_point;
     // An attempt to start may block in the resolver. If the attempt takes longer than this, the
-    // daemon counts as waiting.
+    // daemon reports READY to systemd anyway and logs that it is waiting.
     static constexpr std::chrono::milliseconds ready_after{200};
     static constexpr std::chrono::milliseconds retry_interval{1000};
 

@@ -39,7 +39,7 @@ std::optional<std::string> toml_section::text(std::string_view key) {
         fail_type(key, "a string in quotes");
     }
     if (value->empty() || value->find('\0') != std::string::npos) {
-        fail(key, "must be a non-empty string without zero bytes");
+        fail(key, "must be a non-empty string without NUL bytes");
     }
     return value;
 }

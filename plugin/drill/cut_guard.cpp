@@ -129,9 +129,9 @@ std::optional<unsigned> number(const std::string& text) {
                                                                     : std::nullopt;
 }
 
-// Blocks the signals that would end the guard, and returns a signalfd that reports them. SIGKILL
-// cannot be blocked: if it ends the guard, the kernel restores the network when the timeout
-// expires.
+// Blocks the signals that would terminate the guard, and returns a signalfd that reports them.
+// SIGKILL cannot be blocked: if it kills the guard, the kernel restores the network when the
+// timeout expires.
 int block_signals() {
     std::signal(SIGPIPE, SIG_IGN);
     sigset_t ends;

@@ -159,8 +159,8 @@ drill_actions drill_participant::on_cut(const std::string& problem, steady_time 
     }
     cut_at_ = at;
     is_cut_ = true;
-    // If this node has aborted the drill while the network was being cut, restore the network at
-    // once.
+    // If this node has aborted the drill while the network was being cut, restore the network
+    // immediately.
     return holds_network_ ? drill_actions{} : drill_actions{give_network_back{}};
 }
 
@@ -213,7 +213,7 @@ drill_actions drill_participant::on_group(const members& group) {
     if (is_there(coordinator_)) {
         return {};
     }
-    // The process that runs the drill has left the group. No message will tell this node to restore
+    // The process running the drill has left the group. No message will tell this node to restore
     // its network, so it must do so now.
     is_active_ = false;
     return give_up("the node running the drill left without ending it");
@@ -286,7 +286,8 @@ drill_actions drill_participant::tick(const interconnect_state& state, steady_ti
         is_active_ = false;
         return give_up("the drill took too long");
     }
-    // Check this even before the cut: cutting the network must not make an existing problem worse.
+    // Check for problems even before the cut: cutting the network must not make an existing problem
+    // worse.
     if (part_ != drill_part::after && !ending_since_) {
         if (const auto wrong = what_is_wrong(state, now); !wrong.empty()) {
             actions = give_up(wrong);

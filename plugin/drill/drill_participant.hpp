@@ -39,7 +39,7 @@ using drill_actions = std::vector<drill_action>;
 
 class drill_participant {
   public:
-    // A participant ignores a drill that exceeds these limits, whichever node starts the drill.
+    // A participant ignores a drill that exceeds these limits, regardless of which node started it.
     static constexpr std::uint32_t messages_per_s_max = 1000;
     static constexpr std::uint32_t message_bytes_max = 16 * 1024;
     static constexpr std::uint32_t time_limit_ms_max = 300'000;
@@ -55,8 +55,8 @@ class drill_participant {
 
     bool is_active() const noexcept { return is_active_; }
     // Why this node would refuse another drill now; empty if it would not. The group runs one drill
-    // at a time: all nodes receive messages in the same order, so if two drills are started at
-    // once, all accept the same one.
+    // at a time: all nodes receive messages in the same order, so if two drills are started
+    // simultaneously, all accept the same one.
     std::string refusal(steady_time now) const;
 
     // `state`: the interconnect's current state. `delivered`: when the message arrived.
@@ -70,7 +70,7 @@ class drill_participant {
     // The result of the action cut_network. If `problem` is empty, the network was cut at `at` or
     // slightly later; otherwise `problem` is the reason why it was not cut.
     drill_actions on_cut(const std::string& problem, steady_time at);
-    // The network is being restored, whichever action requested it.
+    // Call whenever the network is being restored, regardless of which action requested it.
     void on_given_back() noexcept { is_cut_ = false; }
     drill_actions tick(const watch::interconnect_state& state, steady_time now);
 
@@ -103,7 +103,7 @@ class drill_participant {
     std::uint32_t pid_;
     std::string name_;
     bool is_active_ = false;
-    // The node that started a drill in which this node does not take part, and the latest time at
+    // The node that started a drill in which this node is not taking part, and the latest time at
     // which that drill ends.
     std::optional<corosync::group_member> elsewhere_;
     steady_time elsewhere_until_{};

@@ -82,8 +82,8 @@ drill_actions drill_script::enter(drill_stage next, steady_time now) {
         return {send_to_group{phase}};
     }
     if (next == drill_stage::after) {
-        // Restore this node's network at once, because the message may take a long time to arrive,
-        // even on this node.
+        // Restore this node's network immediately, because the message may take a long time to
+        // arrive, even on this node.
         phase.part = drill_part::after;
         return {give_network_back{}, send_to_group{phase}};
     }

@@ -27,7 +27,7 @@ struct drill_plan {
     std::chrono::milliseconds before{};
     std::chrono::milliseconds during{};       // traffic while the network is cut
     std::chrono::milliseconds after{};        // traffic after the network is restored
-    std::chrono::milliseconds silence{};      // a longer gap in a stream ends the cut at once
+    std::chrono::milliseconds silence{};      // a longer gap in a stream aborts the cut
     std::chrono::milliseconds latency_max{};  // limit for 99 % of the messages sent over the ring
     std::vector<corosync::group_member> participants;  // including this node
 };
@@ -37,7 +37,7 @@ const char* name_of(drill_stage value) noexcept;
 
 struct drill_result {
     bool has_passed = false;
-    std::vector<std::string> failures;              // why the drill has failed, one sentence each
+    std::vector<std::string> failures;              // why the drill failed, one sentence each
     std::map<std::uint32_t, drill_report> reports;  // by node id
     std::optional<std::uint32_t> detected_ms;       // time until the slowest node detected the cut
     std::uint64_t longest_gap_us = 0;

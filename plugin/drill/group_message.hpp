@@ -30,16 +30,16 @@ inline constexpr std::size_t payload_bytes_max = 64 * 1024;
 
 // Asks all members of the group for their view.
 struct view_request {
-    std::uint64_t token = 0;  // repeated in the replies
+    std::uint64_t token = 0;  // echoed in the replies, to match them to this request
 };
 
-// One of the sender's rings, as reported by its diskhbd.
+// The state of one ring on the node that sends a `view`, as reported by its diskhbd.
 struct ring_view {
     std::uint8_t link = 0;
     bool works = false;
     std::uint32_t round_trip_us = 0;  // current ping time to the slowest node in view::heard
     std::string interface;
-    std::string problem;  // why the ring does not work
+    std::string problem;  // why the ring is not working
 };
 
 // The state of the cluster as one node sees it.
@@ -48,19 +48,19 @@ struct view {
     watch::corosync_state corosync = watch::corosync_state::unknown;
     watch::carrier runs_on = watch::carrier::nothing;
     bool is_quorate = false;
-    bool is_passing = false;  // the sender is a command that exits soon, not a service
+    bool is_passing = false;  // this view comes from a short-lived command, not a service
     std::string name;
     std::vector<std::uint32_t> members;
     std::vector<watch::node_view> others;
-    std::vector<std::uint32_t> heard;  // nodes whose beats the sender reads from a volume
+    std::vector<std::uint32_t> heard;  // nodes whose beats the reporting node sees on a volume
     std::vector<ring_view> rings;
-    std::string refusal;      // why the sender would not join a drill; otherwise empty
-    std::string cut_refusal;  // why the sender would not cut its network; otherwise empty
+    std::string refusal;      // why the reporting node would refuse a drill, or empty
+    std::string cut_refusal;  // why the reporting node would not cut its network, or empty
 };
 
 // Starts a drill: each participant streams to the group until the drill ends, for at most
 // time_limit_ms. A participant that receives nothing from another one for silence_ms restores its
-// own network at once.
+// own network immediately.
 struct drill_begin {
     std::uint64_t drill = 0;  // random number that identifies the drill
     std::uint32_t messages_per_s = 0;
@@ -86,7 +86,7 @@ struct drill_data {
     std::uint64_t drill = 0;
     bool is_last = false;
     std::uint64_t sequence = 0;
-    std::int64_t sent_ns = 0;    // by the sender's clock; only the sender uses it
+    std::int64_t sent_ns = 0;    // send time on the sending node's clock; unused by others
     std::uint32_t checksum = 0;  // CRC32C of the payload
     std::vector<std::byte> payload;
 };
@@ -104,7 +104,7 @@ struct sender_book {
     std::uint64_t duplicated = 0;
     std::uint64_t reordered = 0;
     std::uint64_t corrupt = 0;
-    bool is_complete = false;  // the sender's last message has arrived
+    bool is_complete = false;  // the final message of that node's stream has arrived
     std::uint64_t longest_gap_us = 0;
 };
 // Latency of a participant's own messages, from sending to delivery in the group's common order, in
@@ -121,7 +121,7 @@ struct drill_report {
     std::uint64_t drill = 0;
     std::string name;
     std::vector<sender_book> senders;
-    std::vector<part_latency> latency;  // one for each of the four parts
+    std::vector<part_latency> latency;  // one entry per drill phase; see latency_parts
     std::uint32_t quorum_losses = 0;    // counted since the drill began
     std::uint32_t membership_changes = 0;
     std::uint32_t ring_losses = 0;

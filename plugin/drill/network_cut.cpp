@@ -188,7 +188,7 @@ void network_cut::take(std::size_t bytes) {
             is_back_ = true;
             handlers_.on_back(true);
         } else if (!has_cut_) {
-            words_ = line;  // reported when the guard exits, which happens next
+            words_ = line;  // an error message; reported once the guard has exited
             return;
         }
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Accepts datagrams from other daemons on the engine's threads, and passes them to the main loop.
-// The number of waiting datagrams is limited.
+// The number of queued datagrams is limited.
 #pragma once
 
 #include <atomic>

@@ -57,9 +57,10 @@ int open_socket(bool v4, bool& is_raw) {
         const int error = errno;
         throw setup_error(
             error == EPERM || error == EACCES ? exit_permission : exit_failed,
-            fmt::format("cannot probe a route's gateway by ICMP: {}; this requires CAP_NET_RAW, or "
-                        "a net.ipv4.ping_group_range that includes this process's group",
-                        std::strerror(error)));
+            fmt::format(
+                "cannot probe a route's gateway via ICMP: {}; this requires CAP_NET_RAW, or "
+                "a net.ipv4.ping_group_range that includes this process's group",
+                std::strerror(error)));
     }
     if (is_raw && !v4) {
         icmp6_filter filter;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Checks whether an address answers ICMP echo requests sent through a given interface,
-// regardless of the routing table. This allows probing a gateway over the network while
-// traffic to its prefixes is routed over the ring. References: icmp(7), SO_BINDTODEVICE in
-// socket(7), IP_UNICAST_IF in ip(7), IPV6_UNICAST_IF in ipv6(7), RFC 792, RFC 4443. Use only
-// on the main loop's thread.
+// Checks whether an address responds to ICMP echo requests sent through a given interface,
+// regardless of the routing table. This allows probing a gateway over the network while traffic to
+// its prefixes is routed over the ring. References: icmp(7), SO_BINDTODEVICE in socket(7),
+// IP_UNICAST_IF in ip(7), IPV6_UNICAST_IF in ipv6(7), RFC 792, RFC 4443. Use only on the main
+// loop's thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

@@ -88,7 +88,7 @@ struct way_to {
 struct route_entry {
     std::uint8_t prefix_bits = 0;
     bool is_unicast = false;  // false for a route to one of the host's own addresses
-    bool is_ours = false;     // set up for [[route]]
+    bool is_ours = false;     // diskhbd added this entry for a [[route]]
 };
 
 // Functions return 0 or an errno value. Only the constructor throws (setup_error).
@@ -134,8 +134,8 @@ class netlink {
     // Returns ENETUNREACH or a similar error if there is no route.
     int find_way(const ip_address& destination, way_to& found);
     int find_entry(const ip_address& destination, route_entry& found);
-    // Unicast routes in the main table, except those set up for [[route]]. For a route with several
-    // next hops, interface_index is 0.
+    // Unicast routes in the main table, except those set up for [[route]]. For a route with
+    // multiple next hops, interface_index is 0.
     std::vector<prefix_route> foreign_routes(ip_family family);
 
     qdisc_info root_qdisc(int index);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // pacemaker-state: prints the state of Pacemaker on this node as one line of JSON, for the command
-// `diskhb status --cluster`. Exits with 0 whatever that state is.
+// `diskhb status --cluster`. Exits with 0 regardless of that state.
 #include <unistd.h>
 
 #include <cstdio>
@@ -12,8 +12,8 @@ namespace {
 namespace control = diskhb::control;
 using namespace diskhb::pacemaker;
 
-// Pacemaker's libraries have no timeout. If a call hangs, SIGALRM ends this process, and its caller
-// reports that Pacemaker did not answer.
+// Pacemaker's libraries have no timeout. If a call hangs, SIGALRM terminates this process, and its
+// caller reports that Pacemaker did not respond.
 constexpr unsigned run_time_max_s = 10;
 
 }  // namespace

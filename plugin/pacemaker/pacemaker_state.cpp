@@ -199,7 +199,7 @@ control::fencing_status ask_fencer() {
         result.error = "out of memory";
         return result;
     }
-    // If connect() gets a pointer to a descriptor, it needs no main loop.
+    // Passing a descriptor pointer lets connect() work without a main loop.
     int descriptor = -1;
     int error = fencer->cmds->connect(fencer.get(), client_name, &descriptor);
     if (error != pcmk_ok) {

@@ -19,7 +19,7 @@ control::pacemakerd_status ask_pacemakerd();
 // Honours the environment variable CIB_file, like Pacemaker's own tools. The result contains only
 // the cluster options that determine how Pacemaker reacts to a loss of nodes.
 control::cib_status ask_cib();
-inline constexpr std::size_t fencing_events_max = 32;  // maximum that ask_fencer() returns
+inline constexpr std::size_t fencing_events_max = 32;  // most events returned by ask_fencer()
 control::fencing_status ask_fencer();
 
 }  // namespace diskhb::pacemaker

@@ -32,7 +32,7 @@ lease_options options_of(const quorum_config& config, std::uint64_t incarnation,
                          const std::optional<kept_grant>& former) {
     lease_options options;
     options.slot = format::slot_of(config.node_id);
-    // Use the highest number of slots that a volume can have, because the volumes may not be open
+    // Use the maximum number of slots that a volume can have, because the volumes may not be open
     // yet.
     options.slots = format::slots_max;
     options.volumes = static_cast<unsigned>(config.volumes.size());
@@ -114,8 +114,8 @@ void quorum_daemon::carry_out(const lease_actions& actions, std::uint64_t now_ns
             votes_->follow(order);
         }
     }
-    // Register the quorum device only when it is certain that no other daemon writes to this node's
-    // slot: a second daemon on this node must not change the device of the first one.
+    // Register the quorum device only when it is certain that no other daemon is writing to this
+    // node's slot: a second daemon on this node must not change the device of the first one.
     const auto& events = actions.events;
     if (!is_registered_ &&
         std::find(events.begin(), events.end(), lease_event::joined_table) != events.end()) {
@@ -218,7 +218,7 @@ void quorum_daemon::wait_for_farewell(milliseconds timeout) {
     stop_timer_.expires_after(timeout);
     stop_timer_.async_wait([this](const error_code& error) {
         if (!error) {
-            end("stopped without a farewell block, because Corosync or the volumes did not answer "
+            end("stopped without a farewell block, because Corosync or the volumes did not respond "
                 "in time: the other nodes wait until this node's vote has expired");
         }
     });

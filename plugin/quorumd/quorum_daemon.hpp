@@ -42,7 +42,8 @@ class quorum_daemon {
     ~quorum_daemon();
 
     // Runs until SIGTERM, SIGINT or a fatal error. Returns the exit code. If a volume or Corosync
-    // hangs during the shutdown, this function ends the process with that exit code within 13 s.
+    // hangs during the shutdown, this function terminates the process with that exit code within 13
+    // s.
     int run();
 
   private:

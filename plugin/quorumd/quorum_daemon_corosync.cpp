@@ -56,8 +56,8 @@ void quorum_daemon::handle_ring(const membership_id& ring, const slot_set& membe
     if (!know_all(members)) {
         read_nodes();
     }
-    // quorum.device.votes must match the number of nodes. If the ring has a node that is not in the
-    // nodelist, the number is wrong, and this node must not vote any longer.
+    // quorum.device.votes must match the number of nodes. If the membership has a node that is not
+    // in the nodelist, the number is wrong, and this node must not vote any longer.
     if (!know_all(members)) {
         log_.error(
             "a node in ring {} is not listed in {}: exiting; add all nodes of the running cluster "
@@ -100,7 +100,7 @@ void quorum_daemon::handle_corosync_failure(const std::string& what, bool is_fin
     }
     // The connection to Corosync is lost, but Corosync may still be running and counting this
     // node's vote. Only when the process has exited is the vote certain to have ended. The lease
-    // needs to know this, because it writes the farewell block only after the end of the vote.
+    // needs to know this, because it writes the farewell block only after the vote has ended.
     corosync_process_.when_ended([this] { step(ring_has_changed{}); });
     log_.error("{}", what);
     corosync_.ring = {};

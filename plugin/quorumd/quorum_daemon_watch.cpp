@@ -1,5 +1,5 @@
-// SPDX-License-Identifier: BSD-3-Clause
-// Logging of diskhb-quorumd, and its status reports to systemd.
+// SPDX-License-Identifier: BSD-3-Clause Logging for diskhb-quorumd, and its status reports to
+// systemd.
 #include <fmt/format.h>
 #include <spdlog/logger.h>
 
@@ -129,7 +129,7 @@ void quorum_daemon::watch_volume(std::size_t index) {
         static_cast<std::uint64_t>(std::chrono::nanoseconds(config_.times.drop).count());
     const bool hangs = shown.io_pending_ns > drop_ns;
     if (hangs && !view.hangs) {
-        log_.warn("{}: has not answered for {} ms; check the storage and the paths to it",
+        log_.warn("{}: has not responded for {} ms; check the storage and the paths to it",
                   shown.path, shown.io_pending_ns / 1'000'000);
     } else if (!hangs && view.hangs && shown.state == std::string_view("ok")) {
         log_.info("{}: is responding again", shown.path);

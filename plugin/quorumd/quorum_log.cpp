@@ -50,7 +50,7 @@ std::string why_no_vote(const lease& state, std::uint64_t now_ns) {
         return "stopping";
     }
     if (!state.is_ready(now_ns)) {
-        return "this node's blocks do not reach a majority of the volumes in time";
+        return "this node's blocks are not reaching a majority of the volumes in time";
     }
     const auto holder = state.holder(now_ns);
     const auto* const block = holder ? state.seen(*holder).newest() : nullptr;
@@ -161,7 +161,7 @@ log_line describe(lease_event event, const lease& state, std::uint64_t now_ns) {
         case lease_event::ballot_lost:
             return {false,
                     "ballot abandoned: another ballot is higher, the ring has changed, or this "
-                    "node's blocks were too late"};
+                    "node's blocks did not reach the volumes in time"};
         case lease_event::grant_obtained:
             return {false, fmt::format("grant obtained for {}, ballot {}", ring_words(order.ring),
                                        state.block().joined.number)};
@@ -173,7 +173,7 @@ log_line describe(lease_event event, const lease& state, std::uint64_t now_ns) {
             // If a later grant or a stopped clock is the cause, a separate message reports it.
             return {true, state.is_ready(now_ns)
                               ? "grant lost"
-                              : "grant lost: this node's blocks do not reach a majority of the "
+                              : "grant lost: this node's blocks are not reaching a majority of the "
                                 "volumes in time; check this node's storage"};
         case lease_event::grant_revoked:
             return {false, "grant released"};
@@ -205,7 +205,7 @@ log_line describe(lease_event event, const lease& state, std::uint64_t now_ns) {
                     "volumes: a majority of the old and a majority of the new volumes are now "
                     "required"};
         case lease_event::volumes_leaving:
-            return {false, "volumes: all active nodes take part in the change; finishing it"};
+            return {false, "volumes: all active nodes are taking part in the change; finishing it"};
         case lease_event::volumes_changed:
             return {false, fmt::format("volumes: changed to {} (generation {})",
                                        volume_words(state.volumes().statement()),

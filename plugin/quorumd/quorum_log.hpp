@@ -15,7 +15,7 @@ struct log_line {
 // Describes an event returned by the latest step of the lease.
 log_line describe(lease_event event, const lease& state, std::uint64_t now_ns);
 
-// One line for `systemctl status`: vote, grant and ring.
+// One line for `systemctl status`: vote, grant and membership.
 std::string summary(const lease& state, std::uint64_t now_ns);
 
 // Explains how `objection` prevents this node from voting, and what to do about it. Empty if there

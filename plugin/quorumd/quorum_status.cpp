@@ -158,7 +158,7 @@ control::quorum_vote vote_of(const lease& state, const quorum_snapshot& snapshot
 }
 
 // The newest block read from the slot; for this node's own slot, the last block that this node
-// made. nullptr if there is none.
+// created. nullptr if there is none.
 const quorum_block* block_of(const lease& state, slot_index slot) {
     if (slot + 1U == state.block().node_id) {
         return state.block().sequence != 0 ? &state.block() : nullptr;
@@ -216,7 +216,7 @@ control::quorum_volume status_of(const volume_snapshot& volume) {
     return status;
 }
 
-// Returns "unknown" if no block of the node has been read yet, "silent" if the node has shown no
+// Returns "unknown" if no block from the node has been read yet, "silent" if the node has shown no
 // sign of life for longer than `drop`, and otherwise the state from its newest block.
 const char* node_state(const quorum_config& config, const lease& state, const quorum_block* block,
                        slot_index slot, std::uint64_t now_ns) {
@@ -241,7 +241,7 @@ control::quorum_node status_of(const quorum_config& config, const lease& state,
     const bool is_ours = slot == own_slot;
     quorum_block shown = block != nullptr ? *block : quorum_block();
     if (is_ours) {
-        // Show this node's current state: while I/O hangs on all volumes, this node makes no new
+        // Show this node's current state: while I/O hangs on all volumes, this node creates no new
         // block, and its last block is out of date.
         shown.vote = effective_vote(state, now_ns);
         shown.ready = state.is_ready(now_ns);

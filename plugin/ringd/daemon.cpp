@@ -26,7 +26,7 @@ namespace {
 constexpr std::chrono::milliseconds change_interval{100};
 constexpr std::chrono::milliseconds interface_interval{2000};
 constexpr std::chrono::seconds resolve_interval{10};
-constexpr std::chrono::milliseconds stop_timeout{1000};  // limit for a hanging volume
+constexpr std::chrono::milliseconds stop_timeout{1000};  // maximum wait for a hung volume
 constexpr std::chrono::milliseconds stop_at_most{1900};  // limit for the entire shutdown
 constexpr std::size_t ping_thread_count = 2;
 
@@ -278,7 +278,7 @@ void ring_daemon::handle_ping(const control::control_request& request,
                (request.ring.empty() && rings_.size() == 1);
     });
     if (found == rings_.end()) {
-        answer(daemon::error_reply(request.ring.empty() ? "there are several rings: name one"
+        answer(daemon::error_reply(request.ring.empty() ? "there are multiple rings: specify one"
                                                         : fmt::format("no ring {}", request.ring),
                                    exit_usage));
         return;
@@ -300,7 +300,7 @@ void ring_daemon::stop() {
     daemon::end_at_the_latest(stop_at_most);
     daemon::notify_stopping();
     routes_->stop();
-    // Stop the rings in parallel, because several volumes may hang at once.
+    // Stop the rings in parallel, because multiple volumes may be hung at the same time.
     std::vector<std::thread> stoppers;
     for (auto& ring : rings_) {
         stoppers.emplace_back([&ring] { ring->stop(stop_timeout); });

@@ -75,7 +75,7 @@ class ring_daemon {
     boost::asio::thread_pool ping_threads_;
     node_list_watch nodes_;
     std::string nodes_text_;    // the last text that was logged about the node list
-    std::string reload_error_;  // error of the last reload; empty if it succeeded
+    std::string reload_error_;  // error from the last reload; empty if it succeeded
     bool is_reloading_ = false;
     net::netlink kernel_;
     std::unique_ptr<daemon::control_server> control_;

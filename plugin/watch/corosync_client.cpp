@@ -32,7 +32,7 @@ constexpr const char* token_key = "runtime.config.totem.token";  // cmap_keys(7)
 }  // namespace
 
 // The client's thread and its state. The thread shares ownership of this object, so the object
-// exists until the thread has ended.
+// exists until the thread has exited.
 class corosync_client::worker : public std::enable_shared_from_this<worker> {
   public:
     worker(asio::io_context& loop, const options& how, handlers call)
@@ -252,7 +252,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
         return loop_ != nullptr;
     }
 
-    // Any answer is a sign of life, even CS_ERR_TRY_AGAIN.
+    // Any response from Corosync shows that it is alive, even CS_ERR_TRY_AGAIN.
     void on_sign_of_life() {
         const auto now = std::chrono::steady_clock::now();
         if (now - sign_of_life_at_ >= sign_of_life_interval) {

@@ -66,7 +66,7 @@ void event_hook::on_end(const daemon::child_process::outcome& how) {
     if (is_overdue_) {
         on_problem_(fmt::format("{}: killed after {} ms{}", program_, timeout_.count(), said));
     } else if (how.signal != 0) {
-        on_problem_(fmt::format("{}: ended by signal {}{}", program_, how.signal, said));
+        on_problem_(fmt::format("{}: terminated by signal {}{}", program_, how.signal, said));
     } else if (how.exit_code != 0) {
         on_problem_(fmt::format("{}: exit status {}{}", program_, how.exit_code, said));
     }

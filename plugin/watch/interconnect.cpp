@@ -124,8 +124,8 @@ void interconnect::take(const tick&, steady_time now) {
     }
 }
 
-// After a silence, a sign of life is not enough: Corosync counts as back only when its next report
-// shows the current state.
+// Only restarts the silence timer. An unresponsive Corosync is not reported as back until its next
+// report shows the current state.
 void interconnect::take(const sign_of_life&, steady_time now) {
     answered_at_ = now;
     ticks_ = 0;
@@ -211,7 +211,7 @@ void interconnect::look_at_ways(steady_time now) {
             look_at(memory.ring, node.on_ring, is_settled, node.node_id, ring_lost, ring_back);
         }
     }
-    // Members for which the ring has become the only path during this call of step().
+    // Members for which the ring has become the only path during this call to step().
     std::vector<std::uint32_t> on_ring;
     for (const auto& node : state_.others) {
         const auto concerns = [&](const std::vector<std::uint32_t>& ids) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Determines whether the cluster runs on the network or on the ring, as seen from this node. A pure
-// state machine that processes reports about Corosync, its links and its quorum. The time is passed
-// in, always from the same steady clock. Not thread-safe.
+// Determines whether the cluster is running on the network or on the ring, as seen from this node.
+// A pure state machine that processes reports about Corosync, its links and its quorum. The time is
+// passed in, always from the same steady clock. Not thread-safe.
 //
 // Events refer only to members of the current membership, not to nodes that have left it or have
 // not joined it yet. A node that has died remains a member until totem declares it lost, so its
@@ -56,7 +56,7 @@ const char* name_of(interconnect_event_kind value) noexcept;
 
 struct interconnect_event {
     interconnect_event_kind kind = interconnect_event_kind::started;
-    std::vector<std::uint32_t> node_ids;  // the nodes concerned; ascending
+    std::vector<std::uint32_t> node_ids;  // the affected nodes, in ascending order
 };
 
 using steady_time = std::chrono::steady_clock::time_point;
@@ -70,7 +70,8 @@ struct quorum_report {
     bool is_quorate = false;
     std::vector<std::uint32_t> members;  // including this node
 };
-// Corosync has replied to a call or sent a message, but without a report.
+// Corosync has replied to a call or sent a message, which shows that it is alive but says nothing
+// about links or quorum.
 struct sign_of_life {};
 // Totem's timers in effect.
 struct totem_report {
@@ -102,7 +103,7 @@ class interconnect {
     // Corosync counts as silent if nothing was received from it for the token timeout, and for at
     // least silence_least. After the token timeout, the other nodes declare a stalled node lost. A
     // shorter silence may only mean that the host is busy, or that clients send more than the
-    // cluster can take: Corosync then leaves calls unread (exec/ipc_glue.c,
+    // cluster can handle: Corosync then leaves calls unread (exec/ipc_glue.c,
     // cs_ipcs_check_for_flow_control) but still works. This process must also have been running in
     // the meantime, because silence proves nothing about Corosync if the entire host was stalled.
     // So at least silence_ticks ticks, 250 ms apart, must have arrived.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Reliable messages between two named endpoints on two nodes, sent over the network while it works,
+// Reliable messages between two named endpoints on two nodes, sent over the network while it is up,
 // otherwise over the shared volume. Each message is delivered exactly once and in order, whatever
 // network failures occur, unless one of the two processes exits.
 //
@@ -43,7 +43,7 @@ class channel_host {
     channel_host(const channel_host&) = delete;
     channel_host& operator=(const channel_host&) = delete;
 
-    // Number of refused connections: wrong cluster, unknown endpoint, or no valid hello.
+    // Number of rejected connections: wrong cluster, unknown endpoint, or no valid hello.
     std::uint64_t refused() const noexcept;
 
     class implementation;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The options of a channel and of its host (channel.hpp).
+// Options for a channel and its host (channel.hpp).
 #pragma once
 
 #include <chrono>
@@ -37,9 +37,9 @@ struct channel_options {
     std::string peer_name;  // the peer's endpoint; may equal `name`
     channel_peer peer;
 
-    // Interval at which we send heartbeats on each path, 5 ms .. 10 s. The network is abandoned
-    // after two intervals without proof that the peer receives our data; if the two sides have
-    // different intervals, the longer one applies.
+    // Interval at which we send heartbeats on each path, 5 ms .. 10 s. The channel stops using the
+    // network after two intervals without proof that the peer is receiving our data; if the two
+    // sides have different intervals, the longer one applies.
     std::chrono::nanoseconds heartbeat = std::chrono::milliseconds(100);
     // Limit on the total size of sent messages that the peer's application has not consumed yet;
     // each counts as its size plus 64 bytes. Both sides use the smaller of their two values. 2 MiB
@@ -52,9 +52,9 @@ struct channel_options {
     // If set, called for each message, which is then not queued for receive(). The message is
     // acknowledged when the function returns.
     std::function<void(std::span<const std::byte> message)> on_message;
-    std::function<void(channel_path now)> on_path;  // called when the path for sending has changed
-    // The peer process has restarted. `given_up`: number of our messages that the old process may
-    // not have consumed; they are not resent.
+    std::function<void(channel_path now)> on_path;  // called when the send path changes
+    // Called when the peer process has restarted. `given_up`: number of our messages that the old
+    // process may not have consumed; they are not resent.
     std::function<void(std::uint64_t given_up)> on_peer_restart;
     std::function<void()> on_room;  // called when send() has room again after window_shut
 };

@@ -7,7 +7,7 @@
 namespace diskhb {
 
 // One entry per counter: its name, also used in `diskhb status --json`, and what it has counted
-// since the node started. Every way to lose a frame and every reason for a flusher wake-up has its
+// since the node started. Every cause of frame loss and every reason for a flusher wake-up has its
 // own counter.
 #define DISKHB_COUNTERS(X)                                                                         \
     X(frames_submitted, "frames accepted from clients")                                            \
@@ -21,12 +21,12 @@ namespace diskhb {
     X(dropped_expired_send, "frames dropped before writing: older than the TTL")                   \
     X(dropped_expired_receive, "frames dropped after reading: older than the TTL")                 \
     X(dropped_io_error, "frames dropped: their write failed")                                      \
-    X(dropped_receive_full, "frames dropped: the client did not take them in time")                \
+    X(dropped_receive_full, "frames dropped: the client did not read them in time")                \
     X(lost_lapped, "peers' frames lost: overwritten before they were read")                        \
     X(lost_damaged, "peers' frames lost: unreadable for longer than the TTL")                      \
     X(lost_gap, "peers' frames lost: never written to the volume")                                 \
     X(wakes_idle_device, "flusher wake-ups: a frame arrived while no write was in flight")         \
-    X(wakes_write_done, "flusher wake-ups: a write ended and frames were waiting")                 \
+    X(wakes_write_done, "flusher wake-ups: a write completed and frames were waiting")             \
     X(wakes_fill, "flusher wake-ups: the queue held enough for a full write")                      \
     X(wakes_deadline, "flusher wake-ups: the oldest frame reached the flush deadline")             \
     X(wakes_beat, "flusher wake-ups: a beat was due, and there were no frames to send")            \
@@ -64,8 +64,8 @@ namespace diskhb {
     X(machine_restores, "times this machine was restored from a snapshot")                         \
     X(messages_sent, "messages accepted by send_message")                                          \
     X(messages_delivered, "messages handed to receive_message")                                    \
-    X(message_frames_resent, "frames of messages sent again after a loss")                         \
-    X(messages_refused, "messages refused: the window was full")                                   \
+    X(message_frames_resent, "message frames resent after a loss")                                 \
+    X(messages_refused, "messages rejected: the window was full")                                  \
     X(echo_requests, "echo requests answered")
 
 DISKHB_DEFINE_COUNTERS(counter, DISKHB_COUNTERS)

@@ -19,7 +19,7 @@ enum class errc {
     empty_block = 1,    // never written: the header is all zeros
     bad_magic = 2,      // not a diskhb block, or not the expected kind
     other_version = 3,  // format version unknown to this program
-    truncated = 4,      // shorter than its length field
+    truncated = 4,      // shorter than its length field states
     torn = 5,           // checksum mismatch: half-written or damaged
     foreign = 6,        // intact, but from another cluster or from before a reformat
     misplaced = 7,      // intact, but written for another slot or offset
@@ -40,7 +40,7 @@ enum class errc {
     // Problems with a volume or a slot.
     slot_in_use = 40,     // another daemon is alive in our slot
     slot_stolen = 41,     // another daemon started writing to our slot while we were running
-    volume_changed = 42,  // the path now leads to a different volume
+    volume_changed = 42,  // the path now refers to a different volume
     wrong_cluster = 43,   // the volume's cluster name is not the expected one
     io_failed = 44,       // the device reported an error
     same_volume = 45,     // a receive volume is the send volume or a copy of it

@@ -36,8 +36,8 @@ inline constexpr std::size_t max_daemon_message_bytes = 4096;
 // Destination for submit(): all other nodes.
 inline constexpr std::uint32_t every_node = 0;
 
-// Each type has its own queue. A flush writes control first, then cluster, then bulk, then a
-// limited amount of routed.
+// Each type has its own queue. A flush writes control frames first, then cluster, then bulk, then a
+// limited amount of routed traffic.
 enum class packet_type : std::uint8_t {
     control,  // ICMP, knet's pings and MTU probes, echoes, and messages about routes
     cluster,  // all other Corosync traffic, and messages from send_message()
@@ -63,7 +63,7 @@ class node {
 
     // Starts the flusher and receiver threads, which join the ring once the volume is available.
     void start();
-    // Writes a last table block, which tells the peers that this node has stopped, and ends the
+    // Writes a final table block, which tells the peers that this node has stopped, and stops the
     // threads. Waits at most `timeout` for the device; a thread that is still blocked in I/O is
     // then detached. Must be called from the thread that owns the node; only the first call has an
     // effect.
@@ -108,8 +108,8 @@ class node {
 
     // Returns a snapshot; holds locks only briefly.
     diskhb::statistics statistics() const;
-    // Single values from statistics(), for callers that need them often: a counter, and the number
-    // of our frames that node `id` has not read yet (0 if it is not a peer).
+    // Individual values from statistics(), for callers that need them often: a counter, and the
+    // number of our frames that node `id` has not read yet (0 if it is not a peer).
     std::uint64_t count_of(counter which) const noexcept;
     std::uint64_t unread_by(std::uint32_t id) const noexcept;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The options of a node (node.hpp): its peers, timeouts, buffer sizes and callbacks.
+// Options for a node (node.hpp): its peers, timeouts, buffer sizes and callbacks.
 #pragma once
 
 #include <chrono>
@@ -39,10 +39,11 @@ struct node_options {
     std::chrono::nanoseconds ttl = std::chrono::milliseconds(200);
     // Maximum time between two writes of our table block (beats). 5 ms .. 10 s.
     std::chrono::nanoseconds beat_interval = std::chrono::milliseconds(100);
-    // A peer is considered silent after this long without a new beat. 3 beat intervals .. 60 s.
+    // A peer is considered dead (peer_state::silent) after this long without a new beat.
+    // 3 beat intervals .. 60 s.
     std::chrono::nanoseconds peer_timeout = std::chrono::milliseconds(1000);
-    // A peer is considered late if it takes longer than this to read our frames. 1 ms .. 60 s, or 0
-    // for no deadline.
+    // A peer is reported as peer_state::late if it takes longer than this to read our frames.
+    // 1 ms .. 60 s, or 0 for no deadline.
     std::chrono::nanoseconds read_deadline{0};
     // Interval between reads of the node table when idle. 100 us .. 1 s, at most peer_timeout / 8.
     std::chrono::nanoseconds poll_idle = std::chrono::milliseconds(10);
@@ -58,7 +59,7 @@ struct node_options {
 
     // Buffer sizes. All buffers are allocated at startup.
     std::size_t queue_bytes = 8 << 20;  // two buffers of this size per type, except routed
-    // Two buffers of this size hold routed frames. 0: submit() refuses routed frames with
+    // Two buffers of this size hold routed frames. 0: submit() rejects routed frames with
     // errc::full.
     std::size_t routed_queue_bytes = 0;
     std::size_t routed_flush_bytes = 128 << 10;  // maximum routed data per write; at least 80 KiB

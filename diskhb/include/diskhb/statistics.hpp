@@ -26,9 +26,9 @@ const char* ring_state_name(ring_state state) noexcept;
 enum class peer_state {
     unknown,  // no block seen since this node started
     alive,    // new beats keep arriving
-    late,     // alive, but reads our frames later than the read deadline
+    late,     // alive, but is not reading our frames within node_options::read_deadline
     silent,   // no new beat for peer_timeout
-    stopped,  // reported that it has stopped
+    stopped,  // the peer announced that it has stopped
     unseen,   // the volume is unreadable, so the peer's state is unknown
 };
 const char* peer_state_name(peer_state state) noexcept;
@@ -46,7 +46,7 @@ struct peer_status {
     std::uint64_t frames_lost = 0;          // lost_lapped + lost_damaged + lost_gap for this peer
     std::uint64_t unread_by_peer = 0;       // our frames that the peer has not read yet
     bool acknowledges_us = false;           // the peer acknowledges our current incarnation
-    // Whether the peer is reading our beats. If the peer is alive but does not read them, the path
+    // Whether the peer is reading our beats. If the peer is alive but is not reading them, the path
     // from us to the peer is broken.
     bool hears_us = false;
     // Time from the start of our write until we read the peer's acknowledgement, by our clock.
@@ -56,7 +56,7 @@ struct peer_status {
     std::chrono::nanoseconds lag_recent_most{0};
     std::chrono::nanoseconds lag_most{0};
     std::uint64_t deadline_breaches = 0;  // our writes that the peer did not read by the deadline
-    std::uint64_t deadline_bursts = 0;    // number of times that the peer became late
+    std::uint64_t deadline_bursts = 0;    // times the peer started missing the read deadline
     // From the peer's last block: its program version (16 bits each for major, minor and patch,
     // from the highest bit down; 0: not reported) and the feature bits that it supports.
     std::uint64_t program_version = 0;

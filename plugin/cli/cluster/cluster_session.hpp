@@ -36,7 +36,7 @@ class cluster_session {
         // Called for each event. state() already includes the event.
         std::function<void(const watch::interconnect_event&)> on_event;
         std::function<void()> on_tick;    // every tick_interval
-        std::function<void()> on_signal;  // SIGTERM or SIGINT; if unset, the signal ends the loop
+        std::function<void()> on_signal;  // SIGTERM or SIGINT; if unset, the signal stops the loop
         group_agent::handlers group;
     };
     static constexpr std::chrono::milliseconds tick_interval{250};

@@ -31,7 +31,7 @@ class question {
         session_.run();
         if (token_ == 0) {
             throw setup_error(exit_no_daemon,
-                              fmt::format("Corosync has not answered for {} s; is it running?",
+                              fmt::format("Corosync has not responded for {} s; is it running?",
                                           membership_timeout.count()));
         }
         picture_.local_node_id = session_.state().local_node_id;
@@ -60,7 +60,7 @@ class question {
         return call;
     }
 
-    // If several processes of one node reply, prefers the view of a service to that of a
+    // If multiple processes on one node reply, prefers the view of a service to that of a
     // short-lived command, which has just started and knows less about its node.
     void take(const corosync::group_member& from, const drill::view& view) {
         const auto found = picture_.views.find(from.node_id);
@@ -82,7 +82,7 @@ class question {
             }
             return;
         }
-        // Stop when the services of all nodes have replied, or after services_timeout. A node
+        // Stop when diskhb-watch has replied from every node, or after services_timeout. A node
         // normally needs less time than that to query its diskhbd and to ping the other nodes.
         const auto& nodes = session_.conf().nodes;
         const bool all_serve = std::all_of(nodes.begin(), nodes.end(), [&](const auto& node) {
@@ -200,7 +200,7 @@ std::string cluster_text(const cluster_picture& picture) {
             text += fmt::format(
                 "  {}: {}\n", watch::name_of_node(node_id, picture.names),
                 in_colour(colour::bad,
-                          "no answer: the node is down, or diskhb-watch is not running there"));
+                          "no response: the node is down, or diskhb-watch is not running there"));
         } else {
             text += view_text(picture, node_id, found->second);
         }

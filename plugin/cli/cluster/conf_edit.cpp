@@ -31,7 +31,8 @@ class line_editor {
                                         [&](const auto& item) { return item.path == path; });
         return found == conf_.items.rend() ? nullptr : &*found;
     }
-    // An item of the section itself, after which more items can be inserted.
+    // An item directly in the section (not in a subsection), after which more items can be
+    // inserted.
     const corosync::conf_item& place_in(const std::string& section) const {
         const auto prefix = section + ".";
         const auto found = std::ranges::find_if(conf_.items, [&](const auto& item) {
@@ -39,10 +40,9 @@ class line_editor {
                    item.path.find('.', prefix.size()) == std::string::npos;
         });
         if (found == conf_.items.end()) {
-            throw setup_error(exit_config,
-                              fmt::format("{}: has no {} section that could be changed; add it on "
-                                          "all nodes, then run this again",
-                                          conf_.path, section));
+            throw setup_error(exit_config, fmt::format("{}: has no {} section to edit; add it on "
+                                                       "all nodes, then run this again",
+                                                       conf_.path, section));
         }
         return *found;
     }
@@ -140,8 +140,8 @@ void raise(line_editor& file, const corosync::conf_item& after, const std::strin
 void add_device(line_editor& file, const device_values& device) {
     const auto& provider = file.place_in("quorum");
     // Corosync rejects these options together with a quorum device (exec/votequorum.c), except
-    // expected_votes. That one does not count the device's votes; without it, Corosync adds them
-    // up.
+    // expected_votes. That one is removed because it omits the device's votes; without it, Corosync
+    // computes the total itself.
     for (const auto* const key :
          {"two_node", "auto_tie_breaker", "last_man_standing", "last_man_standing_window",
           "allow_downscale", "expected_votes"}) {

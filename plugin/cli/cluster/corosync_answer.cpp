@@ -24,7 +24,7 @@ corosync::link_report ask_corosync() {
     auto answer = promise->get_future();
     std::thread([promise] { promise->set_value(corosync::read_link_states()); }).detach();
     if (answer.wait_for(corosync_timeout) != std::future_status::ready) {
-        throw setup_error(exit_no_daemon, fmt::format("Corosync has not answered for {} s",
+        throw setup_error(exit_no_daemon, fmt::format("Corosync has not responded for {} s",
                                                       corosync_timeout.count()));
     }
     const auto report = answer.get();

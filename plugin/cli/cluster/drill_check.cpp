@@ -56,7 +56,7 @@ class checker {
         if (!wrong.empty()) {
             add(what, false, fmt::format("{}", fmt::join(wrong, "; ")));
         } else if (!silent.empty()) {
-            add_unknown(what, fmt::format("unknown for {}: no answer", fmt::join(silent, ", ")));
+            add_unknown(what, fmt::format("unknown for {}: no response", fmt::join(silent, ", ")));
         } else {
             add(what, true, if_good);
         }
@@ -110,7 +110,7 @@ class checker {
         }
         if (!silent.empty()) {
             add("answers", false,
-                fmt::format("no answer from {}: start diskhb-watch there (systemctl enable --now "
+                fmt::format("no response from {}: start diskhb-watch there (systemctl enable --now "
                             "diskhb-watch, or diskhb watch --serve)",
                             fmt::join(silent, ", ")));
         } else if (!refusals.empty()) {
@@ -220,7 +220,7 @@ class checker {
             return;
         }
         add("set-up", errors.empty(),
-            errors.empty() ? "the configuration of cluster and ring has no errors"
+            errors.empty() ? "the cluster and ring configuration has no errors"
                            : fmt::format("{}", fmt::join(errors, "; ")));
     }
 
@@ -274,7 +274,7 @@ drill_limits limits_of(const corosync::corosync_conf& conf,
     limits.silence_ms = limits.detection_ms + conf.totem.token_retransmit_ms + margin_ms;
     limits.return_ms += conf.totem.token_retransmit_ms;
     // The token must be able to go around all nodes three times within its timeout, so that one
-    // late hop does not lose it. A message waits for at most one such rotation.
+    // slow hop does not cause a token loss. A message waits for at most one such rotation.
     const auto nodes = std::max<std::size_t>(conf.nodes.size(), 2);
     limits.hop_max_ms = limits.token_ms / static_cast<std::uint32_t>(3 * nodes);
     limits.latency_max_ms = limits.token_ms / 3;

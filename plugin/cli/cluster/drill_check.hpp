@@ -20,7 +20,7 @@ namespace diskhb::cli {
 // Derived from the timers in corosync.conf.
 struct drill_limits {
     std::uint32_t detection_ms = 0;    // maximum time until knet detects a cut network
-    std::uint32_t silence_ms = 0;      // a longer gap between messages means that the ring fails
+    std::uint32_t silence_ms = 0;      // a longer gap between messages means the ring has failed
     std::uint32_t return_ms = 0;       // maximum time until knet reuses a restored network
     std::uint32_t hop_max_ms = 0;      // maximum latency from node to node over the ring
     std::uint32_t latency_max_ms = 0;  // maximum latency of a message on the ring

@@ -46,7 +46,7 @@ struct drill_command {
     bool for_all = false;
     bool check_only = false;
     bool json = false;
-    std::vector<std::string> guard;  // if set, this process is the guard of a network cut
+    std::vector<std::string> guard;  // if set, only cut the network and restore it afterwards
 };
 
 std::uint64_t random_number() {
@@ -171,7 +171,7 @@ class drill_run {
         const auto now = steady::now();
         if (!session_.has_started() || session_.agent().members().empty()) {
             if (now - began_ > drill_start_timeout) {
-                fmt::print(stderr, "diskhb: Corosync has not answered for {} s; is it running?\n",
+                fmt::print(stderr, "diskhb: Corosync has not responded for {} s; is it running?\n",
                            drill_start_timeout.count());
                 finish(exit_no_daemon);
             }
@@ -219,7 +219,7 @@ class drill_run {
         plan.during = seconds(command_.seconds);
         plan.silence = milliseconds(facts_.limits.silence_ms);
         plan.after = seconds(command_.settle_seconds);
-        // Long enough for the participants to notice that a node sends no messages.
+        // Long enough for the participants to notice that a node is not sending.
         plan.before = std::max<milliseconds>(plan.after, plan.silence + step_interval * 10);
         plan.latency_max = milliseconds(facts_.limits.latency_max_ms);
         for (const auto& [node_id, member] : answered_) {

@@ -18,9 +18,8 @@ namespace {
 constexpr std::chrono::milliseconds answer_timeout{700};
 // If a ping is not answered, this time counts as its round-trip time.
 constexpr std::chrono::milliseconds ping_timeout{1500};
-// How long diskhbd may take to reply to a request for a ping. The sum of this time and
-// answer_timeout is shorter than the time for which `status --cluster` waits for the views of the
-// nodes.
+// How long diskhbd may take to reply to a ping request. The sum of this time and answer_timeout is
+// shorter than the time for which `status --cluster` waits for the views of the nodes.
 constexpr std::chrono::milliseconds ping_answer_timeout{2000};
 
 drill::ring_view ring_view_of(const control::ring_status& ring,
@@ -92,8 +91,8 @@ void group_agent::answer(std::uint64_t token) {
 }
 
 // Measures each ring with pings, because a drill needs the current speed of the ring, and diskhbd's
-// statistics cover its entire run. When the last ping has ended, `complete` is released, and its
-// deleter sends the view.
+// statistics cover its entire run. When the last ping has completed, `complete` is released, and
+// its deleter sends the view.
 void group_agent::measure_and_send(std::shared_ptr<drill::view> seen) {
     const std::shared_ptr<drill::view> complete(
         seen.get(), [this, seen, alive = std::weak_ptr<int>(alive_)](const drill::view*) {
@@ -137,7 +136,7 @@ drill::view group_agent::make_view(std::uint64_t token, const std::string& reply
         for (const auto link : options_.ring_links) {
             drill::ring_view ring;
             ring.link = static_cast<std::uint8_t>(link);
-            ring.problem = "diskhbd does not answer" + (problem.empty() ? "" : ": " + problem);
+            ring.problem = "diskhbd is not responding" + (problem.empty() ? "" : ": " + problem);
             seen.rings.push_back(ring);
         }
     } else {
@@ -155,7 +154,7 @@ drill::view group_agent::make_view(std::uint64_t token, const std::string& reply
     seen.cut_refusal =
         options_.may_cut
             ? drill::why_not_able_to_cut()
-            : "must not cut its network, because diskhb watch runs there with --no-cut";
+            : "must not cut its network, because diskhb watch is running there with --no-cut";
     return seen;
 }
 
@@ -184,7 +183,7 @@ void group_agent::cut(std::chrono::milliseconds hold) {
     const auto paths = drill::network_paths(links_, options_.conf, options_.ring_links);
     if (!options_.may_cut || paths.empty()) {
         done(options_.may_cut ? "knet has no addresses on the network"
-                              : "diskhb watch runs with --no-cut",
+                              : "diskhb watch is running with --no-cut",
              std::chrono::steady_clock::now());
         return;
     }

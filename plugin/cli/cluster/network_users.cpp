@@ -65,8 +65,8 @@ network_users find_network_users(const corosync::corosync_conf& conf,
         }
     }
     const fs::path top(root);
-    // The kernel's DLM: a folder for each lockspace, and the protocol in configfs (0: TCP, 1: SCTP;
-    // fs/dlm/config.c).
+    // The kernel's DLM: a directory for each lockspace, and the protocol in configfs (0: TCP, 1:
+    // SCTP; fs/dlm/config.c).
     found.dlm_lockspaces = names_in(top / "sys/kernel/dlm", "");
     found.dlm_uses_sctp = text_of(top / "sys/kernel/config/dlm/cluster/protocol").starts_with('1');
     found.drbd_devices = names_in(top / "sys/block", "drbd");

@@ -13,16 +13,16 @@
 namespace diskhb::cli {
 
 struct network_users {
-    // The networks of this host that carry a link of Corosync other than a ring.
+    // The networks of this host that carry a Corosync link other than a ring.
     std::vector<net::ip_prefix> networks;
     std::vector<std::string> dlm_lockspaces;
-    bool dlm_uses_sctp = false;  // then DLM also uses the addresses of the rings
+    bool dlm_uses_sctp = false;  // with SCTP, DLM also uses the rings' addresses
     std::vector<std::string> drbd_devices;
     bool has_remote_nodes = false;  // Pacemaker Remote
 };
 
-// Pacemaker's configuration as this host has stored it, or the file that CIB_file names, as for
-// Pacemaker's tools. Empty if it cannot be read.
+// Pacemaker's configuration as stored on this host. As with Pacemaker's tools, $CIB_file overrides
+// the path. Empty if it cannot be read.
 std::string stored_cib(const std::string& root = "/");
 
 // `root`: the root of the file system, for tests. ring_links: the links that are rings.

@@ -125,7 +125,7 @@ std::string fencing_text(const control::fencing_status& fencing) {
                            fencing.error);
     }
     if (fencing.history.empty()) {
-        return "  no node was fenced\n";
+        return "  no node has been fenced\n";
     }
     std::string text = "  fencing history, newest first:\n";
     for (const auto& each : fencing.history) {
@@ -160,7 +160,7 @@ control::pacemaker_status ask_pacemaker(const std::string& helper,
     }
     control::pacemaker_status status;
     if (!control::read_json(control::json::parse(text, nullptr, false), status)) {
-        return failed(helper + " returned no valid answer");
+        return failed(helper + " returned no valid response");
     }
     status.error = "";
     return status;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The state of Pacemaker, as seen from this node: pacemakerd, the CIB and the fencing history. A
-// helper program queries Pacemaker (plugin/pacemaker/main.cpp, in the package of the resource
-// agents), so that diskhb does not depend on Pacemaker's libraries.
+// helper program queries Pacemaker (plugin/pacemaker/main.cpp, packaged with the resource agents),
+// so that diskhb does not depend on Pacemaker's libraries.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@ namespace diskhb::cli {
 inline constexpr const char* pacemaker_helper_default = DISKHB_LIBEXEC_DIR "/pacemaker-state";
 
 // Runs the helper, and kills it after `timeout`. Always sets `error`, which is empty if the helper
-// answers. Thread-safe.
+// responds. Thread-safe.
 control::pacemaker_status ask_pacemaker(const std::string& helper,
                                         std::chrono::milliseconds timeout);
 

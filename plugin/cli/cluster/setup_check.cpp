@@ -257,7 +257,7 @@ class checker {
         }
         if (!users.dlm_lockspaces.empty() && !users.dlm_uses_sctp) {
             add(severity::error,
-                fmt::format("DLM uses TCP, and therefore only one link of Corosync: while the "
+                fmt::format("DLM uses TCP, and therefore only one Corosync link: while the "
                             "network is lost, everything that uses its lockspaces ({}) hangs, for "
                             "example GFS2 and lvmlockd; with some kernels, DLM does not even start "
                             "over TCP if Corosync has more than one link; stop the cluster, set "
@@ -278,7 +278,7 @@ class checker {
         }
     }
 
-    // The networks of Corosync over which the volume is reached; empty if it has another path.
+    // The Corosync networks through which the volume is reached; empty if any path avoids them.
     std::set<std::string> networks_under(const ring_volume_paths& volume) const {
         std::set<std::string> networks;
         for (const auto& path : volume.paths) {
@@ -318,7 +318,7 @@ class checker {
             if (ring.qdisc == "noqueue") {
                 add(severity::error,
                     fmt::format("{0}: its queue discipline is noqueue, so a full ring blocks all "
-                                "links of Corosync: run tc qdisc replace dev {0} root pfifo",
+                                "Corosync links: run tc qdisc replace dev {0} root pfifo",
                                 ring.interface));
             }
         }

@@ -9,7 +9,7 @@
 namespace diskhb::cli {
 
 struct setup_places {
-    std::string conf;    // contents of corosync.conf
+    std::string conf;    // path to corosync.conf
     std::string config;  // diskhb.toml
     std::string socket;  // diskhbd's control socket
     std::string sys_root = "/sys";

@@ -28,9 +28,9 @@ std::string stem_of(const net::ip_address& address) {
     return fmt::format("{}.{}.{}", address.bytes[0], address.bytes[1], address.bytes[2]);
 }
 
-// Whether the cluster or this host uses addresses of this /24 network. A host may have a route to a
-// wider network, such as 10.0.0.0/8, of which it does not use everything: `or_wider` counts this
-// too.
+// Whether the cluster or this host uses addresses in this /24 network. A host may have a route to a
+// wider network, such as 10.0.0.0/8, without using all of it; with `or_wider`, such a route also
+// counts as use.
 bool is_taken(const plan_facts& input, const std::string& stem, bool or_wider) {
     const auto is_of = [&](const net::ip_address& address) {
         return address.family == net::ip_family::v4 && stem_of(address) == stem;
@@ -58,7 +58,7 @@ std::string choose_network(const plan_facts& input) {
             input.network.substr(std::min(slash, input.network.size())) != "/24" ||
             address->bytes[3] != 0) {
             throw setup_error(exit_usage, fmt::format("--network {}: must be an IPv4 network with "
-                                                      "24 bits, such as 10.255.77.0/24",
+                                                      "a /24 prefix, such as 10.255.77.0/24",
                                                       printable(input.network)));
         }
         if (is_taken(input, stem_of(*address), false)) {
@@ -181,7 +181,7 @@ class planner {
             const auto& link = input_.conf.links[above];
             if (link.configured && link.priority <= 1) {
                 throw setup_error(
-                    exit_config, fmt::format("{}: knet would use the ring (link {}) before the "
+                    exit_config, fmt::format("{}: knet would prefer the ring (link {}) to the "
                                              "network (link {}); set knet_link_priority to 10 for "
                                              "link {} first, or give the ring a higher link number",
                                              input_.conf.path, plan_.link, above, above));
@@ -221,7 +221,7 @@ class planner {
             if (input_.with_quorum) {
                 content += fmt::format("\n[quorum]\nvolumes = [\"{}\"]\n", input_.volume);
             }
-            plan_.steps.push_back({"on every node: write the configuration of diskhb",
+            plan_.steps.push_back({"on every node: write the diskhb configuration",
                                    {},
                                    input_.config_path,
                                    std::move(content),
@@ -388,7 +388,8 @@ class planner {
         const auto what = fmt::format("on one node: create the agent {} for all nodes", name);
         const auto clone = id + "-clone";
         if (has_resource(clone)) {
-            // It was created on another node, and could not start on this one without a ring.
+            // The clone was created from another node, and could not start on this one without a
+            // ring.
             run(fmt::format("clear earlier failures of the agent {} on this node, so that it can "
                             "start",
                             id),

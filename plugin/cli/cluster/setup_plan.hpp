@@ -19,7 +19,7 @@ enum class cluster_shell { pcs, crm };
 
 inline constexpr const char* interface_default = "dhb0";
 
-// What the running Corosync uses, which may differ from its file.
+// What the running Corosync uses, which may differ from corosync.conf.
 struct running_corosync {
     std::set<unsigned> links;
     bool has_device = false;
@@ -30,8 +30,8 @@ struct plan_facts {
     corosync::corosync_conf conf;
     std::string conf_text;
     std::vector<net::ip_prefix>
-        host_networks;      // this host has routes to them; the ring needs another
-    std::string node_name;  // of this host; empty if it is not in the cluster
+        host_networks;      // networks this host has routes to; the ring should avoid them
+    std::string node_name;  // this host's node name; empty if it is not in the cluster
     std::string volume;
     std::string interface = interface_default;
     std::string network;  // "10.9.1.0/24"; empty: choose a free one
@@ -41,7 +41,7 @@ struct plan_facts {
     std::optional<unsigned> ring_link;
     bool has_config = false;                  // diskhb.toml exists
     bool has_quorum_config = false;           // diskhb.toml has a [quorum] section
-    std::optional<running_corosync> running;  // nullopt if Corosync does not answer
+    std::optional<running_corosync> running;  // nullopt if Corosync is not responding
     std::string cib;                          // Pacemaker's configuration; empty if unknown
     bool has_dlm_on_tcp = false;              // DLM has lockspaces, and uses TCP
     bool is_formatted = false;                // the volume is formatted for this cluster
@@ -59,7 +59,7 @@ struct setup_step {
     std::string content;
     bool by_hand = false;   // a manual step, not run by --apply; `what` says why
     bool may_fail = false;  // --apply continues if the command fails
-    bool is_first = false;  // a manual step without which --apply does not begin
+    bool is_first = false;  // a manual step that must be done before --apply can run
 };
 
 struct setup_plan {
@@ -71,8 +71,7 @@ struct setup_plan {
 // Throws setup_error(exit_config) for a cluster that cannot have a ring.
 void refuse_unfit(const corosync::corosync_conf& conf);
 
-// Whether knet uses `link` before `other`: the one with the higher priority or, if they are equal,
-// the lower number.
+// Whether knet prefers `link` to `other`. The higher priority wins or, on a tie, the lower number.
 bool takes_precedence(const corosync::corosync_conf& conf, unsigned link, unsigned other);
 
 // Whether a node has an address on this link.

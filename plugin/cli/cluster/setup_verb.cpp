@@ -103,7 +103,7 @@ void refuse_missing_address(const corosync::corosync_conf& conf, const corosync:
     }
 }
 
-// Refuses a link that exists but is a network: one whose address belongs to another interface, or
+// Rejects a link that exists but is a network: one whose address belongs to another interface, or
 // one that knet prefers to all other links.
 void refuse_network(const corosync::corosync_conf& conf, const corosync::conf_node& node,
                     unsigned link, const std::string& interface,
@@ -123,11 +123,11 @@ void refuse_network(const corosync::corosync_conf& conf, const corosync::conf_no
             return;
         }
     }
-    throw setup_error(
-        exit_config, fmt::format("{}: link {} cannot be the ring, because knet would use it before "
-                                 "all other links; correct --link, or the link in diskhb.toml; if "
-                                 "it is the ring, set knet_link_priority to 10 for the network",
-                                 conf.path, link));
+    throw setup_error(exit_config,
+                      fmt::format("{}: link {} cannot be the ring, because knet would prefer it to "
+                                  "all other links; correct --link, or the link in diskhb.toml; if "
+                                  "it is the ring, set knet_link_priority to 10 for the network",
+                                  conf.path, link));
 }
 
 // The link of the ring according to --link and diskhb.toml.
@@ -281,13 +281,13 @@ setup_plan make_plan(const setup_command& command) {
     return plan_setup(input);
 }
 
-// Lets Corosync itself check the text of a new corosync.conf (corosync(8), -t). Throws
-// setup_error(exit_config) with Corosync's reason if it refuses the text.
+// Has Corosync itself validate the text of a new corosync.conf (corosync(8), -t). Throws
+// setup_error(exit_config) with Corosync's reason if it rejects the text.
 void check_conf(const std::string& path, const std::string& text) {
     const int conf = memfd_create("corosync.conf", MFD_CLOEXEC);
     const int output = memfd_create("output", MFD_CLOEXEC);
     const auto name = fmt::format("/proc/{}/fd/{}", getpid(), conf);
-    // Corosync writes its reason to where the file tells it to log.
+    // Corosync logs errors wherever the file specifies, so direct them to stderr.
     const auto tested = text + "logging {\n    to_stderr: yes\n}\n";
     const bool is_written =
         write(conf, tested.data(), tested.size()) == static_cast<ssize_t>(tested.size());
@@ -319,7 +319,7 @@ void write_file(const setup_step& step, const std::string& conf_path) {
     make_folder(fs::path(step.file).parent_path());
     if (fs::exists(step.file)) {
         if (daemon::read_text(step.file) == step.content) {
-            return;  // keep the backup of an earlier run
+            return;  // keep the backup from an earlier run
         }
         copy_with_attributes(step.file, step.file + backup_suffix);
     }
@@ -408,7 +408,7 @@ verb add_setup(CLI::App& app) {
         ->capture_default_str();
     command
         ->add_option("--link", options->link,
-                     "Corosync's link number of the ring; needed where another node has added "
+                     "the ring's Corosync link number; required if another node has added "
                      "the link")
         ->check(CLI::Range(0U, static_cast<unsigned>(corosync::link_count_max - 1)));
     command->add_option("--network", options->network,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// diskhb watch: reports within a fraction of a second whether the cluster runs on its network or on
-// a ring.
+// diskhb watch: reports within a fraction of a second whether the cluster is running on its network
+// or on a ring.
 #include <fmt/format.h>
 #include <syslog.h>
 #include <unistd.h>
@@ -103,7 +103,7 @@ class watcher {
         } else {
             fmt::print("{} {}\n", watch::time_text(at), text);
         }
-        // Flush, because readers of a pipe need each line at once; stop if the reader is gone.
+        // Flush, because readers of a pipe need each line immediately; stop if the reader is gone.
         if (std::fflush(stdout) != 0) {
             exit_code_ = exit_failed;
             session_.stop();
@@ -125,7 +125,7 @@ int run_watch(const watch_command& command) {
                                       command.hook, command.hook.front() == '/' ? ": " : "",
                                       command.hook.front() == '/' ? std::strerror(errno) : ""));
     }
-    // Ignore SIGPIPE: if the reader of our output is gone, the write fails and ends the watch.
+    // Ignore SIGPIPE: if the reader of our output is gone, the write fails and the command exits.
     std::signal(SIGPIPE, SIG_IGN);
     return watcher(command).run();
 }

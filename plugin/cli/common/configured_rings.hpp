@@ -12,11 +12,11 @@ struct configured_ring {
     std::string interface;
     unsigned link = 0;
     std::vector<std::string> written;   // the volumes that this node writes to
-    std::vector<std::string> received;  // the receive volumes, which it only reads
+    std::vector<std::string> received;  // the receive volumes, which this node only reads
 };
 
-// Returns the rings in the order of the file; empty if the file has no [[ring]]. Throws
-// setup_error: exit_config, exit_permission.
+// Returns the rings in file order; empty if the file has no [[ring]]. Throws setup_error:
+// exit_config, exit_permission.
 std::vector<configured_ring> configured_rings(const std::string& path);
 // Whether the file has a [quorum] section. Throws setup_error.
 bool has_quorum_section(const std::string& path);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The lag of a ring's copies, as measured by the running diskhbd: the time from a write to the send
-// volume until this node reads the acknowledgement of a node at the other site. It includes the
+// volume until this node reads the acknowledgement from a node at the other site. It includes the
 // copying in both directions.
 #pragma once
 
@@ -26,8 +26,8 @@ struct copy_lag {
 std::optional<copy_lag> find_copy_lag(const control::ring_daemon_status& status,
                                       const std::string& volume);
 
-// Like find_copy_lag(), with the status of the running diskhbd. Returns nullopt if diskhbd does not
-// answer.
+// Like find_copy_lag(), with the status of the running diskhbd. Returns nullopt if diskhbd is not
+// responding.
 std::optional<copy_lag> ask_copy_lag(const std::string& socket_path, const std::string& volume);
 
 }  // namespace diskhb::cli

@@ -21,8 +21,8 @@ control::json status_reply(const std::string& socket, const std::string& daemon,
 // Makes all text in a reply safe for a terminal: see printable().
 control::json printable_reply(const control::json& reply);
 
-// Converts a reply to `Status`, a struct of control/ or plugin/control such as ring_daemon_status.
-// All text in the result is printable. Thread-safe.
+// Converts a reply to `Status`, a struct from control/ or plugin/control such as
+// ring_daemon_status. All text in the result is printable. Thread-safe.
 template <class Status>
 Status read_status(const control::json& reply) {
     Status status;
@@ -39,8 +39,8 @@ Status ask_status(const std::string& socket, std::chrono::milliseconds timeout =
 // return it throw setup_error only if the caller lacks permission (exit_permission).
 template <class Status>
 struct status_answer {
-    std::optional<Status> status;  // unset if the daemon did not answer
-    std::string problem;           // why the daemon did not answer, in one line
+    std::optional<Status> status;  // unset if the daemon did not respond
+    std::string problem;           // why the daemon did not respond, in one line
 };
 status_answer<control::json> status_reply_if_any(const std::string& socket,
                                                  const std::string& daemon,

@@ -42,7 +42,7 @@ bool is_descriptor(const fs::path& path) {
     return path.native().starts_with("/proc/") && path.parent_path().filename() == "fd";
 }
 
-// The file that a chain of symbolic links leads to, whether or not it exists. Ends at an open
+// The file that a chain of symbolic links leads to, whether or not it exists. Stops at an open
 // descriptor, such as /dev/stdout.
 fs::path target_of(fs::path path) {
     constexpr int links_max = 40;  // like the kernel
@@ -83,8 +83,8 @@ void write_new(const std::string& path, const fs::path& target, std::string_view
     const fs::path folder = target.has_parent_path() ? target.parent_path() : fs::path(".");
     std::string fresh = folder / fmt::format(".{}.XXXXXX", target.filename().string());
     const owned_fd file = checked(mkostemp(fresh.data(), O_CLOEXEC), path);
-    // The owner is set before the mode, because chown(2) clears some bits of the mode.
-    // Only root may set another owner; for others, the file becomes theirs.
+    // The owner is set before the mode, because chown(2) clears some bits of the mode. Only root
+    // may set another owner; any other user becomes the file's owner.
     const bool has_owner = !facts || fchown(file.get(), facts->st_uid, facts->st_gid) == 0 ||
                            (errno == EPERM && geteuid() != 0);
     if (has_owner && facts) {

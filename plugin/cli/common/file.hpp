@@ -10,17 +10,18 @@
 namespace diskhb::cli {
 
 // Replaces the whole content of a file: a reader sees either the old or the new content. Writes a
-// temporary file in the same folder, and renames it. An existing file keeps its owner, mode, ACL
-// and other extended attributes; a new one gets `mode`, whatever the umask is. Follows symbolic
+// temporary file in the same directory, and renames it. An existing file keeps its owner, mode, ACL
+// and other extended attributes; a new one gets `mode`, regardless of the umask. Follows symbolic
 // links. A device, FIFO or socket is not replaced: the content is written to it. Throws
 // setup_error: exit_permission or exit_failed.
 void replace_file(const std::string& path, std::string_view content, mode_t mode = 0644);
 
-// Copies a file with its owner, mode and extended attributes, in the same way. Throws setup_error.
+// Copies a file with its owner, mode and extended attributes; atomic like replace_file(). Throws
+// setup_error.
 void copy_with_attributes(const std::string& from, const std::string& to);
 
-// Creates the folder and its parents if they do not exist, with mode 0755, whatever the umask is.
-// Throws setup_error.
+// Creates the directory and its parents if they do not exist, with mode 0755, regardless of the
+// umask. Throws setup_error.
 void make_folder(const std::string& path);
 
 }  // namespace diskhb::cli

@@ -13,7 +13,7 @@ namespace diskhb::cli {
 inline std::atomic<bool> interrupted{false};
 static_assert(std::atomic<bool>::is_always_lock_free);  // required in a signal handler
 
-// Does not set SA_RESTART, so that a signal also ends a blocking call, with EINTR.
+// Does not set SA_RESTART, so that a signal also interrupts a blocking call with EINTR.
 inline void catch_signals(std::initializer_list<int> signals) noexcept {
     struct sigaction action {};
     action.sa_handler = [](int) { interrupted = true; };

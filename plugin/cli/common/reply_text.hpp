@@ -11,19 +11,19 @@
 
 namespace diskhb::cli {
 
-// The state of a ring or volume; "silent" if it is in use, but has not answered for a second.
+// The state of a ring or volume; "silent" if it is in use, but has not responded for a second.
 std::string volume_state_text(const std::string& state, double io_pending_ms);
 // The state of a peer; "(not known)" while this node cannot read the volume.
 std::string peer_state_text(const std::string& state);
 
-// Whether this node writes to the ring. While its writes hang or fail, no peer can hear it, and
-// none is at fault.
+// Whether this node is writing to the ring. While its writes are hanging or failing, no peer can
+// hear it, which is not the peers' fault.
 bool is_writing(const control::ring_status& ring);
-// Whether the peer is alive but does not hear this node, although this node writes: the path from
-// this node to the peer is cut.
+// Whether the peer is alive but does not hear this node, although this node is writing: the path
+// from this node to the peer is cut.
 bool is_deaf(const control::ring_status& ring, const control::ring_peer_status& peer);
 
-// Whether `state` means that this node's writes are copied, by diskhb-copyd or by a command.
+// Whether `state` means that this node's writes are being copied, by diskhb-copyd or by a command.
 bool is_copied(const std::string& state);
 
 // "2 (n2)", or "2" without a name.

@@ -37,7 +37,7 @@ class table {
 
 // The number of characters that a terminal shows: all but colour sequences.
 std::size_t visible_length(const std::string& text) noexcept;
-// Cuts each line to `width` characters; 0: no limit. Keeps all colour sequences.
+// Truncates each line to `width` characters; 0: no limit. Keeps all colour sequences.
 std::string clipped(const std::string& text, std::size_t width);
 
 }  // namespace diskhb::cli

@@ -24,7 +24,7 @@ ring_facts facts_of_ring(const control::ring_status& ring) {
     } else if (!ring.interface_up) {
         facts.problem = fmt::format("interface {} is down", facts.interface);
     } else if (ring.io_pending_ms >= stall_ms_max) {
-        facts.problem = fmt::format("volume {} has not answered for {:.1f} s", ring.volume,
+        facts.problem = fmt::format("volume {} has not responded for {:.1f} s", ring.volume,
                                     ring.io_pending_ms / 1000);
     }
     facts.works = facts.problem.empty();
@@ -62,7 +62,8 @@ void add_what_is_heard(const control::ring_status& ring, std::vector<peer_facts>
                 const bool is_late = node.state == "late";
                 const bool is_in_time = node.state == "alive";
                 peer.name = node.name;
-                // A peer that reads in time on at least one ring is not late.
+                // A peer is late only if it misses the read deadline on every ring on which it is
+                // heard.
                 peer.late = is_late ? !peer.heard || peer.late : peer.late && !is_in_time;
                 peer.heard = peer.heard || is_in_time || is_late;
                 peer.unseen = !peer.heard && (peer.unseen || node.state == "unseen");

@@ -14,7 +14,7 @@
 
 namespace diskhb::cli {
 
-// A volume that has not answered for this long counts as lost.
+// A volume that has not responded for this long counts as lost.
 inline constexpr double stall_ms_max = 2000;
 
 enum class verdict {
@@ -30,12 +30,12 @@ struct ring_facts {
     std::string interface;
     unsigned link = 0;
     bool works = false;   // the ring is running, with its interface up and its volume responding
-    std::string problem;  // why the ring does not work; one line
+    std::string problem;  // why the ring is not working; one line
     double write_us = 0;  // median write latency
     double read_us = 0;
 };
 
-// Another node of the nodelist.
+// Another node in the nodelist.
 struct peer_facts {
     std::uint32_t node_id = 0;
     std::string name;         // empty if unknown
@@ -55,8 +55,8 @@ struct node_facts {
 // ring; empty: all. Throws setup_error(exit_usage) if there is no such ring.
 node_facts facts_of(const control::ring_daemon_status& status, const corosync::link_report& links,
                     const std::string& interface);
-// Returns the facts that are known when diskhbd does not answer; `problem` is the reason. `rings`:
-// interface and link of the rings in diskhb.toml.
+// Returns the facts that are known when diskhbd is not responding; `problem` is the reason.
+// `rings`: interface and link of the rings in diskhb.toml.
 node_facts facts_without_daemon(std::vector<ring_facts> rings, const corosync::link_report& links,
                                 const std::string& problem);
 
@@ -65,7 +65,7 @@ struct node_report {
     // Whether at least half of the live nodes are reached over the network; if no ring works,
     // whether at least one node is.
     bool network = true;
-    bool storage = true;           // a ring works
+    bool storage = true;           // at least one ring is working
     bool on_ring = false;          // a node is reachable only over the ring
     bool sees_any = false;         // another node is heard, or reached over the network
     bool spare = true;             // all nodes on the network are also reached over the ring

@@ -18,8 +18,8 @@ struct node_version {
     bool was_seen = false;
 };
 
-// Lists which nodes run which version, which nodes each feature waits for, and the features in use,
-// on indented lines. Returns an empty text if the daemon does not report any of this.
+// Lists which nodes run which version, which nodes each feature is waiting for, and the features in
+// use, on indented lines. Returns an empty string if the daemon does not report any of this.
 std::string version_lines(const std::vector<node_version>& nodes,
                           const std::vector<control::waiting_feature>& waiting,
                           const std::vector<std::string>& in_use, const std::string& indent);

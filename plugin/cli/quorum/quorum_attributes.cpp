@@ -27,7 +27,7 @@ std::string to_lines(const attributes& values) {
         values.nodes, values.reason.empty() ? 0 : 1, values.reason);
 }
 
-// Counts the usable volumes. Returns why the other volumes are not usable: lost, or no answer for
+// Counts the usable volumes. Returns why the other volumes are not usable: lost, or no response for
 // more than drop_ms.
 std::string count_volumes(const control::quorum_daemon_status& status, attributes& values) {
     std::string lost;
@@ -64,7 +64,7 @@ std::string quorum_attributes(const control::quorum_daemon_status& status) {
     } else if (!lost.empty()) {
         values.reason = lost;
     } else if (!values.is_ready) {
-        values.reason = "the blocks of this node do not reach the volumes in time";
+        values.reason = "this node's blocks are not reaching the volumes in time";
     }
     return to_lines(values);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The reply of diskhb-quorumd to "status" as NAME=VALUE lines, which the resource agent publishes
+// The reply from diskhb-quorumd to "status" as NAME=VALUE lines, which the resource agent publishes
 // (doc/pacemaker.md, "Attributes"). Pure functions; thread-safe.
 #pragma once
 
@@ -10,7 +10,7 @@
 namespace diskhb::cli {
 
 std::string quorum_attributes(const control::quorum_daemon_status& status);
-// Returns the NAME=VALUE lines to publish when diskhb-quorumd does not answer; `problem` is the
+// Returns the NAME=VALUE lines to publish when diskhb-quorumd is not responding; `problem` is the
 // reason.
 std::string quorum_attributes_without_daemon(const std::string& problem);
 

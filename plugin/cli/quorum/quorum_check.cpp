@@ -167,12 +167,12 @@ class checker {
         if (is_listed && slot.error != errc::empty_block) {
             add(severity::unknown,
                 fmt::format("{}: the block of node {} cannot be read ({}), so its device, volumes "
-                            "and times cannot be compared; check again",
+                            "and timeouts cannot be compared; check again",
                             volume.path, slot.slot + 1U, block_state_text(slot.error)));
         }
     }
 
-    // Checks that the node in `slot` uses the same device and the same times as this node. A
+    // Checks that the node in `slot` uses the same device and the same timeouts as this node. A
     // different linger is safe, because each node waits for the longest one, so it is only reported
     // as advice.
     void block_check(const quorum_volume_facts& volume, const quorum_slot_report& slot) {

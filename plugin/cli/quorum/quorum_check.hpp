@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Checks the configuration of the quorum device. Reports settings that the daemon would refuse,
+// Checks the configuration of the quorum device. Reports settings that the daemon would reject,
 // errors that only a comparison of the files and the volumes reveals, and possible improvements.
 // Pure functions; thread-safe.
 #pragma once
@@ -36,7 +36,7 @@ struct quorum_volume_facts {
 
 struct sbd_device_facts {
     std::string path;
-    std::optional<std::chrono::milliseconds> watchdog;  // from the header; 0: no watchdog
+    std::optional<std::chrono::milliseconds> watchdog;  // timeout in the SBD header; 0: disabled
     std::string error;  // why `watchdog` could not be read; begins with the path
 };
 

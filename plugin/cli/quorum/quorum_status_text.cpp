@@ -62,7 +62,7 @@ std::string corosync_line(const control::quorum_corosync& corosync) {
         word(corosync.quorate, "quorate", "not quorate"),
         ring_text(corosync.ring, corosync.members), corosync.polls, corosync.polls_refused);
     if (corosync.in_call_ms >= 1000) {
-        line += "; " + in_colour(colour::bad, fmt::format("has not answered for {:.1f} s",
+        line += "; " + in_colour(colour::bad, fmt::format("has not responded for {:.1f} s",
                                                           to_seconds(corosync.in_call_ms)));
     }
     return line + "\n";
@@ -82,14 +82,14 @@ std::string volume_lines(const control::quorum_volume& volume) {
         volume.write_latency_us_max, age_text(volume.last_read_ago_ms), volume.read_latency_us_p50,
         volume.read_latency_us_max);
     if (volume.io_pending_ms >= 1000) {
-        text += "; " + in_colour(colour::bad, fmt::format("no answer for {:.1f} s",
+        text += "; " + in_colour(colour::bad, fmt::format("no response for {:.1f} s",
                                                           to_seconds(volume.io_pending_ms)));
     }
     return text + "\n";
 }
 
-// Describes whether the nodes agree on the quorum volumes, and whether a change of the volumes is
-// in progress. Lists any warnings.
+// Describes whether the nodes agree on the quorum volumes, and whether a volume change is in
+// progress. Lists any warnings.
 std::string volume_set_lines(const control::quorum_volume_set& set) {
     std::string text = fmt::format(
         "volumes {}{}\n", state_text(set.state, set.state == "agreed", 0),

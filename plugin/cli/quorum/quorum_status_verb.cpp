@@ -21,7 +21,7 @@ struct quorum_status_command {
     bool attributes = false;
 };
 
-// Succeeds even if the daemon does not answer, because the resource agent also publishes that
+// Succeeds even if the daemon is not responding, because the resource agent also publishes that
 // state.
 void print_attributes(const quorum_status_command& command) {
     const auto answer = ask_status_if_any<control::quorum_daemon_status>(command.socket);

@@ -50,7 +50,7 @@ std::string node_list(const std::vector<std::string>& nodes) {
     return fmt::format("{} {}", nodes.size() == 1 ? "node" : "nodes", fmt::join(nodes, ", "));
 }
 
-// Live nodes whose blocks do not yet show that they take part in the change of the volumes.
+// Live nodes whose blocks do not yet show that they are participating in the volume change.
 std::vector<std::string> nodes_apart(const control::quorum_daemon_status& status) {
     std::vector<std::string> nodes;
     for (const auto& node : status.nodes) {
@@ -63,7 +63,7 @@ std::vector<std::string> nodes_apart(const control::quorum_daemon_status& status
     return nodes;
 }
 
-// Why the current step of the change is not complete yet, in one line.
+// Why the current step of the volume change is not complete yet, in one line.
 std::string obstacle(const control::quorum_daemon_status& status) {
     for (const auto& volume : status.volumes) {
         if (volume.state != "ok") {
@@ -83,7 +83,7 @@ std::string obstacle(const control::quorum_daemon_status& status) {
                                "change there, or stop diskhb-quorumd there";
 }
 
-// Whether the daemon takes part in the change of the volumes, or already uses only `new_volumes`.
+// Whether the daemon is participating in the volume change, or already uses only `new_volumes`.
 bool has_begun(const control::quorum_daemon_status& status,
                const std::vector<std::string>& new_volumes) {
     std::set<std::string> in_force;
@@ -113,9 +113,10 @@ control::quorum_daemon_status perform(
         if (std::chrono::steady_clock::now() >= end) {
             throw setup_error(
                 exit_failed,
-                fmt::format("the change is not complete after {:.0f} s: {}; the daemons continue "
-                            "with it, and you can repeat this command at any time",
-                            command.timeout_s, text));
+                fmt::format(
+                    "the change is not complete after {:.0f} s: {}; the daemons will continue "
+                    "with it, and you can repeat this command at any time",
+                    command.timeout_s, text));
         }
         if (text != shown && !command.json) {
             fmt::print(stderr, "waiting: {}\n", text);

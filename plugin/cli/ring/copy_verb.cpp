@@ -61,7 +61,7 @@ struct copy_status_command {
     bool attributes = false;
 };
 
-// Succeeds even if the daemon does not answer, because the resource agent also publishes that
+// Succeeds even if the daemon is not responding, because the resource agent also publishes that
 // state.
 void print_attributes(const copy_status_command& command) {
     const auto answer = ask_status_if_any<control::copy_daemon_status>(command.socket);
@@ -124,7 +124,7 @@ verb add_copy(CLI::App& app) {
         ->check(CLI::Range(0.1, 600.0))
         ->capture_default_str();
     add_socket_option(*now, options->request.socket_path);
-    now->add_flag("--json", options->json, "print the answer as JSON");
+    now->add_flag("--json", options->json, "print the result as JSON");
     add_copy_status(*command, status_options);
     return {command, [options, status_options, now] {
                 return now->parsed() ? run_copy_now(*options) : run_copy_status(*status_options);

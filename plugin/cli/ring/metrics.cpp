@@ -97,8 +97,7 @@ void add_io_error(exposition& out, const std::string& name, labels names, int io
     if (io_errno > 0) {
         const char* const known = strerrorname_np(io_errno);
         names.emplace_back("error", known != nullptr ? known : std::to_string(io_errno));
-        out.gauge(name,
-                  "Error of the device, in the label error, while it fails; the value is always 1.",
+        out.gauge(name, "Error from the failing device, in the label error; the value is always 1.",
                   names, 1);
     }
 }
@@ -117,13 +116,14 @@ void add_daemon(exposition& out, const std::optional<Status>& status) {
     }
 }
 
-// Adds the metric that shows whether diskhbd uses the current node list of corosync.conf.
+// Adds the metric that shows whether diskhbd is using the current node list from corosync.conf.
 void add_node_list(exposition& out, const control::ring_daemon_status& status) {
     if (status.node_list) {
-        out.gauge("diskhb_node_list_current",
-                  "Whether diskhbd uses the current node list of corosync.conf; 0 until diskhbd is "
-                  "reloaded.",
-                  {}, one_if(status.node_list->is_current));
+        out.gauge(
+            "diskhb_node_list_current",
+            "Whether diskhbd is using the current node list from corosync.conf; 0 until diskhbd is "
+            "reloaded.",
+            {}, one_if(status.node_list->is_current));
     }
 }
 
@@ -195,12 +195,13 @@ void add_peer(exposition& out, const std::string& ring, const control::ring_peer
                   one_if(state == "alive" || state == "late"));
     }
     out.gauge("diskhb_peer_late",
-              "Whether the peer reads this node's writes later than the read deadline.", names,
+              "Whether the peer is reading this node's writes later than the read deadline.", names,
               one_if(state == "late"));
-    out.gauge("diskhb_peer_acknowledges", "Whether the peer reads this node's writes.", names,
+    out.gauge("diskhb_peer_acknowledges", "Whether the peer is reading this node's writes.", names,
               one_if(peer.acknowledges_us));
-    out.gauge("diskhb_peer_hears_this_node", "Whether the peer still reads this node's heartbeats.",
-              names, one_if(peer.hears_us.value_or(false)));
+    out.gauge("diskhb_peer_hears_this_node",
+              "Whether the peer is still reading this node's heartbeats.", names,
+              one_if(peer.hears_us.value_or(false)));
     gauge_seconds(out, "diskhb_peer_heard_ago_seconds", "Time since the peer's last heartbeat.",
                   names, peer.heard_ago_ms);
     out.gauge("diskhb_peer_unread_frames", "Frames from this node that the peer has not read yet.",
@@ -211,14 +212,14 @@ void add_peer(exposition& out, const std::string& ring, const control::ring_peer
                 "Frames from the peer that were lost before this node could read them.", names,
                 peer.frames_lost);
     add_latencies(out, "diskhb_peer_lag_seconds",
-                  "Time from a write of this node to the peer's acknowledgement.", names,
+                  "Time from a write by this node to the peer's acknowledgement.", names,
                   peer.lag_us_p50, peer.lag_us_p99);
     out.gauge("diskhb_peer_lag_most_seconds",
-              "Longest time from a write of this node to the peer's acknowledgement since diskhbd "
+              "Longest time from a write by this node to the peer's acknowledgement since diskhbd "
               "was started.",
               names, peer.lag_us_most / 1e6);
     out.counter("diskhb_peer_deadline_breaches_total",
-                "Writes of this node that the peer read later than the read deadline.", names,
+                "Writes by this node that the peer read later than the read deadline.", names,
                 peer.deadline_breaches);
     out.counter("diskhb_peer_deadline_bursts_total",
                 "Number of times the peer began to read later than the read deadline.", names,
@@ -256,7 +257,7 @@ void add_receive_area(exposition& out, const std::string& ring,
                   "Time since the node table of the receive volume was last read.", names,
                   area.seen_ago_ms);
     gauge_seconds(out, "diskhb_receive_io_pending_seconds",
-                  "Age of the oldest pending read of the receive volume.", names,
+                  "Age of the oldest pending read from the receive volume.", names,
                   area.io_pending_ms);
     add_latencies(out, "diskhb_receive_read_latency_seconds",
                   "Latency of reads from the receive volume.", names, area.read_latency_us_p50,
@@ -273,9 +274,8 @@ void add_copy_command(exposition& out, const labels& names,
                 copy.failures.value_or(0));
     out.counter("diskhb_copy_timeouts_total", "Runs of the copy command that were killed.", names,
                 copy.timeouts.value_or(0));
-    out.counter("diskhb_copy_writes_total",
-                "Writes of this node that the runs of the copy command have copied.", names,
-                copy.flushes.value_or(0));
+    out.counter("diskhb_copy_writes_total", "Writes by this node that the copy command has copied.",
+                names, copy.flushes.value_or(0));
 }
 
 void add_copy_builtin(exposition& out, const labels& names,
@@ -376,7 +376,7 @@ void add_quorum_volume(exposition& out, const control::quorum_volume& volume) {
                 static_cast<double>(volume.read_latency_us_p50), "0.5");
     out.counter("diskhb_quorum_volume_writes_total", "Writes to the quorum volume.", names,
                 volume.writes);
-    out.counter("diskhb_quorum_volume_reads_total", "Reads of the quorum volume.", names,
+    out.counter("diskhb_quorum_volume_reads_total", "Reads from the quorum volume.", names,
                 volume.reads);
     out.counter("diskhb_quorum_volume_losses_total", "Number of times the quorum volume was lost.",
                 names, volume.times_lost);
@@ -388,7 +388,7 @@ void add_quorum_volume(exposition& out, const control::quorum_volume& volume) {
 
 void add_quorum(exposition& out, const control::quorum_daemon_status& status) {
     const auto& corosync = status.corosync;
-    out.gauge("diskhb_quorum_ready", "Whether the blocks of this node reach the volumes in time.",
+    out.gauge("diskhb_quorum_ready", "Whether this node's blocks are reaching the volumes in time.",
               {}, one_if(status.ready));
     out.gauge("diskhb_quorum_vote", "Whether the device votes for this node.", {},
               one_if(status.vote.state == "yes"));

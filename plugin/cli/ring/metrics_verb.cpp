@@ -42,7 +42,7 @@ struct metrics_command {
 };
 
 std::string gather(const metrics_command& command) {
-    // If a daemon does not answer, report that as diskhb_up = 0 instead of failing.
+    // If a daemon is not responding, report that as diskhb_up = 0 instead of failing.
     const auto ring = ask_status_if_any<control::ring_daemon_status>(command.sockets.ring,
                                                                      repeated_status_timeout);
     const auto quorum = ask_status_if_any<control::quorum_daemon_status>(command.sockets.quorum,
@@ -148,7 +148,7 @@ class http_server {
   private:
     void accept() {
         acceptor_.async_accept([this](const error_code& error, tcp::socket socket) {
-            // Close surplus connections without an answer: the client is local, and will retry.
+            // Close surplus connections without a response: the client is local, and will retry.
             if (!error && *open_ < connections_max) {
                 std::make_shared<http_session>(std::move(socket), command_, open_)->start();
             }

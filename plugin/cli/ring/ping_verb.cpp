@@ -66,7 +66,7 @@ const control::ring_status& chosen_ring(const std::vector<control::ring_status>&
     }
     throw setup_error(exit_usage,
                       wanted.empty()
-                          ? fmt::format("there are several rings: choose one with --ring: {}",
+                          ? fmt::format("there are multiple rings: choose one with --ring: {}",
                                         fmt::join(names, ", "))
                           : fmt::format("there is no ring {}; the rings are: {}", wanted,
                                         fmt::join(names, ", ")));
@@ -190,7 +190,7 @@ int run_ping(const ping_command& command) {
     control::ring_daemon_status status;
     control::read_json(client.demand({{"verb", "status"}}, answer_timeout), status);
     const auto to = find_target(status, command);
-    // SIGINT ends the pause between two pings, then the loop, so that the summary is printed.
+    // SIGINT interrupts the pause between pings and stops the loop, so that the summary is printed.
     catch_signals({SIGINT});
     if (!command.json) {
         fmt::print("PING {} over ring {} on {}\n", to.text(), to.interface, printable(to.volume));
@@ -225,7 +225,8 @@ verb add_ping(CLI::App& app) {
     command->add_option("-W,--timeout", options->timeout_s, "seconds to wait for each reply")
         ->check(CLI::Range(0.001, 10.0))
         ->capture_default_str();
-    command->add_option("--ring", options->ring, "interface of the ring, if there are several");
+    command->add_option("--ring", options->ring,
+                        "interface of the ring, if there is more than one");
     add_socket_option(*command, options->socket);
     command->add_flag("--json", options->json, "print one JSON object at the end");
     return {command, [options] { return run_ping(*options); }};

@@ -35,8 +35,8 @@ void print_use(const control::route_status& route) {
     const auto ready = route.carriers_ready.value_or(std::vector<std::uint32_t>());
     fmt::print("  gateway {} on {} {}; relay nodes ready: {}\n", route.gateway.value_or(""),
                interface.empty() ? "an unknown interface" : interface,
-               route.gateway_answers.value_or(false) ? "answers"
-                                                     : in_colour(colour::bad, "does not answer"),
+               route.gateway_answers.value_or(false) ? "is responding"
+                                                     : in_colour(colour::bad, "is not responding"),
                ready.empty() ? "none" : fmt::format("{}", fmt::join(ready, ", ")));
 }
 

@@ -33,8 +33,8 @@ struct status_command {
     bool json = false;
 };
 
-// Prints the table of peers. A peer in state "late" is alive, but reads this node's writes too
-// late. If this node hears a peer that does not hear this node, one direction is cut.
+// Prints the table of peers. A peer in state "late" is alive, but reads this node's writes after
+// the read deadline. If this node hears a peer that does not hear this node, one direction is cut.
 void print_peers(const control::ring_status& ring) {
     table rows({{"node", 0, true},
                 {"address", 6, true},
@@ -141,7 +141,7 @@ void print_ring(const control::ring_status& ring) {
                ring.write_latency_us_p50, ring.write_latency_us_p99, ring.read_latency_us_p50,
                ring.read_latency_us_p99);
     if (ring.io_pending_ms >= 1000) {
-        fmt::print("; {}", in_colour(colour::bad, fmt::format("no answer for {:.1f} s",
+        fmt::print("; {}", in_colour(colour::bad, fmt::format("no response for {:.1f} s",
                                                               ring.io_pending_ms / 1000)));
     }
     fmt::print("\n");
@@ -149,10 +149,9 @@ void print_ring(const control::ring_status& ring) {
     print_copy(ring.copy);
     print_peers(ring);
     fmt::print("{}", version_lines(ring, ring.peers, "  "));
-    print_counters(ring.counters, "counters of the ring");
-    print_counters(ring.packets, "counters of the interface");
-    print_counters(ring.routed.value_or(control::named_counts()),
-                   "counters of the interface of the routes");
+    print_counters(ring.counters, "ring counters");
+    print_counters(ring.packets, "interface counters");
+    print_counters(ring.routed.value_or(control::named_counts()), "route interface counters");
 }
 
 void print_status(const control::ring_daemon_status& status) {
@@ -171,8 +170,8 @@ void print_status(const control::ring_daemon_status& status) {
     print_routes(status.routes);
 }
 
-// The answers from the other nodes and from Pacemaker, or the reason why an answer is missing. A
-// missing answer does not make the command fail.
+// The replies from the other nodes and from Pacemaker, or the reason why a reply is missing. A
+// missing reply does not make the command fail.
 struct cluster_answer {
     control::cluster_output output;
     std::string text;
@@ -202,7 +201,7 @@ int run_status(const status_command& command) {
     try {
         reply = status_reply(command.socket, "diskhbd");
     } catch (const setup_error&) {
-        // Print the state of the cluster even if diskhbd does not answer, because that is when it
+        // Print the state of the cluster even if diskhbd is not responding, because that is when it
         // matters most.
         if (command.cluster && !command.json) {
             fmt::print("{}", cluster.text);

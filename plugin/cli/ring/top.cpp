@@ -36,7 +36,7 @@ std::string quantity(double value) {
     return fmt::format("{:.{}f}{}", value, unit == 0 || value >= 100 ? 0 : 1, units[unit]);
 }
 
-// The increase of a value per second. `unknown` if there is no earlier value, or if a restart of
+// The increase in a value per second. `unknown` if there is no earlier value, or if a restart of
 // the daemon has reset its counters.
 double rate(std::optional<double> before, double now, double seconds) {
     const double grown = now - before.value_or(0);

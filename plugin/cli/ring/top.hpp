@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// One screen of diskhb top, from two replies of diskhbd to "status" and the time between them.
+// One screen of diskhb top, from two replies from diskhbd to "status" and the time between them.
 // Pure; thread-safe.
 #pragma once
 
@@ -16,7 +16,7 @@ struct top_facts {
     std::optional<control::ring_daemon_status> now;       // unset: diskhbd is not responding
     std::optional<control::quorum_daemon_status> quorum;  // unset: diskhb-quorumd is not responding
     double seconds = 0;                                   // time between `before` and `now`
-    std::string problem;                                  // why diskhbd does not answer
+    std::string problem;                                  // why diskhbd is not responding
     std::size_t width = 0;                                // terminal width; 0: no limit
 };
 

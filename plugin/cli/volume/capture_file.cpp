@@ -89,8 +89,8 @@ void capture_file::write(const std::vector<std::byte>& bytes) {
 std::size_t capture_file::open_interface(const interface_facts& facts) {
     const char* const clocks[] = {
         "times since the node booted; its clock is unknown",
-        "times by the node's clock, estimated to within about one heartbeat",
-        "times by the clock of this host"};
+        "timestamps from the node's clock, estimated to within about one heartbeat",
+        "timestamps from this host's clock"};
     write(pcapng::interface(printable(facts.name),
                             fmt::format("node {}, incarnation {}; {}", facts.node_id,
                                         incarnation_text(facts.incarnation),

@@ -162,10 +162,11 @@ void capture::choose_slots() {
             number = static_cast<std::uint32_t>(std::stoul("0" + wanted));
         }
         if (number == 0 || number > geometry().slots) {
-            throw setup_error(exit_usage,
-                              fmt::format("--node {}: neither a node name in corosync.conf nor a "
-                                          "node id of {}, which has slots for nodes 1 to {}",
-                                          printable(wanted), command_.path, geometry().slots));
+            throw setup_error(
+                exit_usage,
+                fmt::format("--node {}: neither a node name in corosync.conf nor a "
+                            "valid node id for volume {}, which has slots for nodes 1 to {}",
+                            printable(wanted), command_.path, geometry().slots));
         }
         slots_.push_back(static_cast<format::slot_index>(number - 1));
     }

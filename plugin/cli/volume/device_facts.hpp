@@ -45,7 +45,7 @@ std::string why_unseen(const std::string& path);
 sector_sizes sectors_of(int fd) noexcept;
 
 // Describes content that libblkid recognises, and an SBD header: for example "an ext4 file system"
-// or "a gpt partition table". Joins several descriptions with "and"; returns an empty text if
+// or "a gpt partition table". Joins multiple descriptions with "and"; returns an empty string if
 // nothing is recognised. Opens `object`, but calls it `path` in error messages. Throws setup_error
 // if the device cannot be read.
 std::string known_content(const std::string& object, const std::string& path);

@@ -26,7 +26,7 @@
 namespace diskhb::cli {
 namespace {
 
-// How long a volume must be quiet before --force may overwrite it.
+// How long a volume must go without writes before --force may overwrite it.
 constexpr auto watch_time = std::chrono::seconds(2);
 
 struct format_command {
@@ -299,7 +299,7 @@ void check_usage(const format_command& command) {
     }
     if (command.cluster.empty()) {
         refuse_usage(
-            "--cluster '': give the cluster_name of corosync.conf, or use --copy-of VOLUME");
+            "--cluster '': give the cluster_name from corosync.conf, or use --copy-of VOLUME");
     }
     check_cluster_name(command.cluster);
     check_slots(command.slots);
@@ -308,7 +308,7 @@ void check_usage(const format_command& command) {
     }
 }
 
-// Refuses a DRBD or md device, because each node would use its own copy of the data. Accepts any
+// Rejects a DRBD or md device, because each node would use its own copy of the data. Accepts any
 // device with --copy-of.
 void refuse_unshared(const format_command& command) {
     const auto why = quorumd::identify_device(command.path).refusal;

@@ -29,7 +29,7 @@ struct volume_info {
     std::uint64_t device_bytes = 0;
     sector_sizes sectors;
     std::vector<std::uint32_t> written_nodes;  // ids of nodes that have ever written to their slot
-    boost::system::error_code unusable;        // why diskhbd would refuse the volume
+    boost::system::error_code unusable;        // why diskhbd would reject the volume
     boost::system::error_code unreadable;      // why only the superblock can be read
 };
 

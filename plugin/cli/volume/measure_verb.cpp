@@ -202,7 +202,7 @@ void print_times(const diagnostics& found) {
         fmt::print("{}\n",
                    in_colour(colour::bad,
                              fmt::format("nodes {} have not acknowledged anything yet: the values "
-                                         "below do not include the time of copying to them",
+                                         "below do not include the time to replicate to them",
                                          fmt::join(found.copies->unheard, ", "))));
     }
     fmt::print("one way over the idle ring: {:.1f} ms (p99.9), {:.1f} ms (max)\n",
@@ -241,11 +241,11 @@ void print_warnings(const measure_command& command, const diagnostics& found) {
         fmt::print("\nThere is no {}: use --corosync to check another file.\n", conf_path_default);
         return;
     }
-    fmt::print(
-        "\n{}: {}\n", printable(found.conf_path),
-        found.warnings.empty()
-            ? in_colour(colour::good, fmt::format("safe with the ring on link {}", command.link))
-            : fmt::format("with the ring on link {}", command.link));
+    fmt::print("\n{}: {}\n", printable(found.conf_path),
+               found.warnings.empty()
+                   ? in_colour(colour::good, fmt::format("timers are safe with the ring on link {}",
+                                                         command.link))
+                   : fmt::format("problems found with the ring on link {}", command.link));
     for (const auto& each : found.warnings) {
         const bool unsafe = each.how_bad == timer_diagnostic::severity::unsafe;
         fmt::print("  {} {}, {}: {}\n         fix: {}\n",

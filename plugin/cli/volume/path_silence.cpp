@@ -164,9 +164,8 @@ std::optional<path_silence> of_nvme(const fs::path& controller) {
 }
 
 void add_nvme(const fs::path& disk, std::vector<path_silence>& found) {
-    // With the kernel's own multipathing, the sysfs folder of the disk is in the folder of its
-    // subsystem, next to links to the controllers. Otherwise, it is in the folder of its only
-    // controller.
+    // With native NVMe multipathing, the disk's sysfs directory is under that of its subsystem,
+    // next to links to the controllers. Otherwise, it is under that of its only controller.
     const auto folder = disk.parent_path();
     const bool is_shared = folder.filename().string().starts_with("nvme-subsys");
     auto controllers = is_shared ? entries_of(folder, "nvme") : std::vector<fs::path>{folder};

@@ -14,7 +14,7 @@ namespace diskhb::cli::pcapng {
 
 using bytes = std::vector<std::byte>;
 
-// The first block of a file. Texts are truncated to 65535 bytes.
+// The first block of a file. Strings are truncated to 65535 bytes.
 bytes section(const std::string& hardware, const std::string& application,
               const std::string& comment);
 // Interfaces are numbered from 0 in the order in which they appear. Packets are raw IP.

@@ -37,8 +37,8 @@ struct captured_incarnation {
 
 struct slot_capture {
     format::slot_index slot = 0;
-    boost::system::error_code table_error;           // error of the slot's table block
-    std::optional<format::table_header> header;      // set if the block is intact
+    boost::system::error_code table_error;           // why the table block cannot be decoded
+    std::optional<format::table_header> header;      // set if the table block is intact
     std::vector<captured_incarnation> incarnations;  // the latest incarnation is last
     // Number of log blocks that do not belong to an intact batch, by error.
     std::map<std::string, std::uint64_t> unreadable;
@@ -62,8 +62,8 @@ class slot_follower {
     // to read next, which never crosses the log's end; nullopt if there is nothing to read, or if
     // the block is not intact. The first call skips all frames that are already on the volume.
     std::optional<range> on_table(std::span<const std::byte> block);
-    // Processes the bytes of the part that was returned last. Returns the next part to read, like
-    // on_table().
+    // Processes the bytes read from the last returned part of the log. Returns the next part to
+    // read, like on_table().
     std::optional<range> on_ring(std::span<const std::byte> bytes);
     // The frames found since the last call. Inline frames, which are stored in the table block
     // itself, are included only after on_table() or on_ring() has returned nullopt.

@@ -23,7 +23,7 @@ struct known_magic {
     std::string_view magic;
     const char* name;
 };
-// sanlock writes DELTA_DISK_MAGIC and PAXOS_DISK_MAGIC of its headers as little-endian numbers.
+// sanlock writes DELTA_DISK_MAGIC and PAXOS_DISK_MAGIC in its headers as little-endian numbers.
 constexpr std::array known_magics = {
     known_magic{0, "\x10\x20\x21\x12"sv, "sanlock data (a lockspace)"},
     known_magic{0, "\x10\x20\x15\x06"sv, "sanlock data (resources)"},

@@ -53,7 +53,7 @@ class scratch_writer {
     std::uint64_t write() {
         const auto head = reader_.read(0, volume_.geometry.block_bytes);
         const auto now = format::decode_superblock(head, 0);
-        // If the volume was formatted again with another geometry, the previous scratch block may
+        // If the volume was reformatted with a different geometry, the previous scratch block may
         // now belong to a node.
         if (!now || *now != volume_) {
             throw setup_error(exit_volume, fmt::format("{}: the first superblock has changed since "

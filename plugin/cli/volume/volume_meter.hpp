@@ -35,7 +35,7 @@ struct meter_options {
     std::string path;
     std::chrono::milliseconds time{0};
     bool read_only = false;
-    // Called about ten times a second with the elapsed time. Returns false to end the measurement.
+    // Called about ten times a second with the elapsed time. Returns false to stop the measurement.
     std::function<bool(std::chrono::milliseconds)> progress;
 };
 

@@ -136,8 +136,8 @@ class text_parser {
         return full;
     }
 
-    // Adds a number to the path of an interface or node section, because the file may contain
-    // several of them. The sections of each kind are numbered from 0, in file order.
+    // Adds a number to the path of an interface or node section, because the file may contain more
+    // than one. The sections of each kind are numbered from 0, in file order.
     std::string numbered(const std::string& full) {
         unsigned* counter = nullptr;
         if (full == "totem.interface") {

@@ -44,8 +44,8 @@ std::uint32_t number_of(const conf_item& item, const std::string& path, std::uin
     return static_cast<std::uint32_t>(value);
 }
 
-// Finds items by their path. If a path occurs more than once, the last value counts, as in
-// Corosync's map.
+// Finds items by their path. If a path occurs more than once, the last value wins, as in Corosync's
+// map.
 class item_finder {
   public:
     item_finder(const std::vector<conf_item>& items, const std::string& path)
@@ -304,7 +304,7 @@ corosync_conf read_corosync_conf(const std::string& path) {
     if (!file || file.bad()) {
         const int error = errno == 0 ? EIO : errno;
         throw setup_error(error == EACCES || error == EPERM ? exit_permission : exit_config,
-                          fmt::format("{}: cannot be read: {}; diskhb takes the nodes and their "
+                          fmt::format("{}: cannot be read: {}; diskhb reads the nodes and their "
                                       "addresses from it",
                                       path, std::strerror(error)));
     }

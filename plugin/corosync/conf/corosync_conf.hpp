@@ -69,7 +69,7 @@ struct knet_link {
 struct conf_node {
     std::string name;                                      // empty if not given
     std::uint32_t node_id = 0;                             // 1 .. node_id_max
-    std::array<std::string, link_count_max> ring_address;  // as written; empty: not on that link
+    std::array<std::string, link_count_max> ring_address;  // by link, as written; empty if unset
     unsigned line = 0;                                     // line where the node's section starts
 };
 
@@ -96,7 +96,7 @@ corosync_conf read_corosync_conf(const std::string& path);
 // Used to find this host in the nodelist.
 struct host_identity {
     std::string node_name;                   // uname -n
-    std::vector<net::ip_address> addresses;  // of all interfaces
+    std::vector<net::ip_address> addresses;  // the addresses of all local interfaces
 };
 host_identity read_host_identity();
 

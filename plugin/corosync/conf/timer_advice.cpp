@@ -53,7 +53,7 @@ class checker {
     std::vector<timer_diagnostic> run() {
         if (conf_.totem.transport != "knet") {
             unsafe("totem.transport", conf_.totem.transport,
-                   "only knet supports several links, so a ring requires knet", "transport: knet");
+                   "only knet supports multiple links, so a ring requires knet", "transport: knet");
             return std::move(found_);
         }
         if (!conf_.links.at(link_).configured) {
@@ -176,7 +176,7 @@ class checker {
                                       rotation_ms(times_, node_count());
         const std::string value = fmt::format("{} ms in force", totem.token_ms);
         const std::string fix = fmt::format(
-            "token: {}, token_retransmits_before_loss_const: {}, and for the network's "
+            "token: {}, token_retransmits_before_loss_const: {}, and for the network "
             "links knet_ping_interval: {}, knet_ping_timeout: {}",
             advised_.token_ms, advised_.token_retransmits_before_loss,
             advised_.network_ping_interval_ms, advised_.network_ping_timeout_ms);
@@ -203,7 +203,7 @@ class checker {
             found_.push_back({too_short ? severity::unsafe : severity::advice, "totem.join",
                               fmt::format("{} ms", totem.join_ms),
                               fmt::format("shorter than {} round trips over this volume: on the "
-                                          "ring alone, nodes ask again before a reply can arrive",
+                                          "ring alone, nodes retransmit before a reply can arrive",
                                           join_round_trips),
                               fmt::format("join: {}", advised_.join_ms)});
         }

@@ -49,8 +49,8 @@ struct timer_diagnostic {
     enum class severity { unsafe, advice };
     severity how_bad = severity::advice;
     std::string key;      // "totem.token", "link 1 knet_ping_timeout"
-    std::string value;    // effective value
-    std::string problem;  // one sentence
+    std::string value;    // the effective value of `key`
+    std::string problem;  // what is wrong with the value, in one sentence
     std::string fix;      // what to change in corosync.conf
 };
 

@@ -32,7 +32,8 @@ struct heuristic {
 // Heuristics as in corosync-qdevice(8). A node whose commands all succeed counts as if its score
 // were one higher.
 struct heuristics_config {
-    // When the commands run: never, on ring changes, or on ring changes and periodically.
+    // When the commands run: never, on membership changes, or on membership changes and
+    // periodically.
     enum class when { off, sync, on };
     when mode = when::off;
     milliseconds interval{30000};
@@ -71,7 +72,7 @@ struct quorum_config {
     std::string node_name;
     std::vector<cluster_node> nodes;  // all nodes, including this one
     std::vector<std::string> volumes;
-    std::vector<std::string> new_volumes;  // the next set in a volume change; usually empty
+    std::vector<std::string> new_volumes;  // the target of a volume change; usually empty
     mode how = mode::last_man_standing;
     tie_breaker ties;
     std::uint32_t score = 0;

@@ -18,8 +18,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Reads a time like SBD does (crm_get_msec in Pacemaker's library): a number with an optional unit,
-// by default seconds. SBD ignores fractions, and uses 0 for a text that is not a time.
+// Reads a time the way SBD does (crm_get_msec in Pacemaker's library): a number with an optional
+// unit, by default seconds. SBD ignores fractions, and uses 0 for a string that is not a time.
 milliseconds sbd_time(std::string text) {
     std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
     std::transform(text.begin(), text.end(), text.begin(),
@@ -68,7 +68,7 @@ std::string sbd_settings() {
     if (!is_sbd_used()) {
         return {};
     }
-    // Debian has the first file, SUSE and Red Hat have the second.
+    // Debian uses /etc/default/sbd; SUSE and Red Hat use /etc/sysconfig/sbd.
     std::ifstream file("/etc/default/sbd", std::ios::binary);
     if (!file) {
         file.open("/etc/sysconfig/sbd", std::ios::binary);
@@ -100,7 +100,7 @@ std::optional<milliseconds> watchdog_of(const std::string& settings) {
     if (settings.empty() || !sbd_devices(settings).empty()) {
         return std::nullopt;
     }
-    // The default also applies to an empty value.
+    // SBD uses its default timeout if the variable is unset or empty.
     const std::string value = value_of(settings, "SBD_WATCHDOG_TIMEOUT").value_or("");
     const auto timeout = value.empty() ? milliseconds(5000) : sbd_time(value);
     return timeout == milliseconds(0) ? std::nullopt : std::optional(timeout);

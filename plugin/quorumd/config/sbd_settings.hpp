@@ -12,7 +12,7 @@
 
 namespace diskhb::quorumd {
 
-// SBD's configuration file; empty if SBD is not used on this node.
+// The contents of SBD's configuration file; empty if SBD is not used on this node.
 std::string sbd_settings();
 
 // The SBD devices in these settings: those in SBD_DEVICE, and those after -d in SBD_OPTS.

@@ -24,9 +24,9 @@ class clock_witness {
         std::uint64_t not_before_ns = 0;
         std::uint64_t read_ns = 0;  // when we read this block
     };
-    // Records a block newer than all previous ones. Returns the minimum time for which our clock
-    // was stopped; 0 if it was not. `spacing_ns`: minimum time between the blocks that are kept for
-    // comparison.
+    // Records a block that is newer than all previous blocks from its writer. Returns the minimum
+    // time for which our clock was stopped; 0 if it was not. `spacing_ns`: minimum time between the
+    // blocks that are kept for comparison.
     std::uint64_t hear(const testimony& block, std::uint64_t spacing_ns);
     void forget() noexcept { marks_.clear(); }
 

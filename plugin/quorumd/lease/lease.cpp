@@ -12,7 +12,7 @@ using format::vote_state;
 namespace {
 
 // When newer blocks of another incarnation have appeared in our slot this many times, another
-// daemon must be writing to it. A smaller number does not prove this: a device may return first an
+// daemon must be writing to it. Fewer occurrences do not prove this: a device may return first an
 // older, then a newer block of our previous incarnation.
 constexpr unsigned strange_blocks_max = 3;
 
@@ -223,7 +223,7 @@ void lease::take_part(bool was_clean) {
     safety_.begin(was_clean);
 }
 
-// Writes the farewell block (state `stopped`) when none of our votes can still count. When that
+// Writes the farewell block (state `stopped`) once none of our votes can still count. When that
 // block is confirmed, reports that the lease has stopped.
 void lease::finish() {
     if (phase_ != phase::stopping) {

@@ -1,12 +1,11 @@
-// SPDX-License-Identifier: BSD-3-Clause
-// The quorum lease of one node: determines the ring whose members may cast the quorum
-// device's vote. A pure state machine, step(input, now) -> actions: no I/O, no clock,
-// no randomness. Not thread-safe.
+// SPDX-License-Identifier: BSD-3-Clause The quorum lease of one node: determines the membership
+// whose members may cast the quorum device's vote. A pure state machine, step(input, now) ->
+// actions: no I/O, no clock, no randomness. Not thread-safe.
 //
 // doc/quorum.md defines the terms and explains how the lease works and why no two partitions vote
 // at the same time. lease_safety decides what is safe, lease_policy what is desirable. This class
-// calls both in each step. It also checks whether another daemon writes to this node's slot, and
-// schedules reads and writes.
+// calls both in each step. It also checks whether another daemon is writing to this node's slot,
+// and schedules reads and writes.
 #pragma once
 
 #include <optional>
@@ -48,7 +47,7 @@ class lease {
     // The nodes for which a requested volume change is waiting; empty if the change is proceeding,
     // or if none was requested.
     const slot_set& change_waits_for() const noexcept { return safety_.change_waits_for(); }
-    // Whether the other nodes use the same volumes.
+    // Whether the other nodes use the same volumes as this node.
     const volume_agreement& volumes() const noexcept { return safety_.volumes(); }
 
   private:

@@ -1,6 +1,5 @@
-// SPDX-License-Identifier: BSD-3-Clause
-// Ballots and promises: how a grant comes into force once no vote in another ring can still
-// count (doc/quorum.md, "A ballot").
+// SPDX-License-Identifier: BSD-3-Clause Ballots and promises: how a grant comes into force once no
+// vote in another membership can still count (doc/quorum.md, "A ballot").
 #include <algorithm>
 
 #include "plugin/quorumd/lease/lease_safety.hpp"
@@ -14,7 +13,7 @@ using format::vote_state;
 
 // Ends our grant or ballot when our blocks no longer reach a majority of the volumes in time. A
 // grant or ballot that has ended must not be resumed, because another node may have started a
-// ballot that relies on its end.
+// ballot on the assumption that it has ended.
 void lease_safety::lapse() {
     if (granting_ == grant_state::none || granting_ == grant_state::revoked || is_ready() ||
         is_going_on()) {
@@ -24,9 +23,9 @@ void lease_safety::lapse() {
                                                                    : lease_event::ballot_lost);
 }
 
-// Ends our vote and grant if a block shows a later grant for another ring, even if that grant has
-// ended since. Such a grant comes into force only when all our votes have expired by its holder's
-// clock. If our vote is still valid by our own clock, our clock is wrong.
+// Ends our vote and grant if a block shows a later grant for another membership, even if that grant
+// has ended since. Such a grant comes into force only when all our votes have expired by its
+// holder's clock. If our vote is still valid by our own clock, our clock is wrong.
 void lease_safety::yield_to_later_grants(std::span<const sighting> table) {
     for (slot_index slot = 0; slot < options_.slots; ++slot) {
         if (slot == options_.slot) {
@@ -64,14 +63,15 @@ void lease_safety::yield_to(const quorum_block& block) {
     }
     refused_below_ = std::max(refused_below_, epoch);
     if (epoch > joined_.number) {
-        // Publishing this promise tells the holder in our ring that we cannot vote under its grant.
+        // Publishing this promise tells the holder in our membership that we cannot vote under its
+        // grant.
         promise({epoch, block.incarnation}, block.value.ring);
     }
 }
 
 bool lease_safety::may_ballot() const noexcept {
-    // The highest number may come from a faulty block, and may be so high that no higher one is
-    // left for our ballot.
+    // The highest ballot number seen may come from a faulty block, and may be so high that no
+    // higher one is left for our ballot.
     const bool has_number =
         std::max(highest_number_, joined_.number) < format::ballot_number_max - format::slots_max;
     return takes_part_ && state_ == quorum_state::running && ring_.known() && is_ready() &&
@@ -99,8 +99,8 @@ void lease_safety::start_ballot() {
     add_event(lease_event::ballot_started);
 }
 
-// A later ballot for another ring does not cancel an earlier promise: the node that received the
-// promise may already hold a grant because of it.
+// A later ballot for another membership does not cancel an earlier promise: the node that received
+// the promise may already hold a grant because of it.
 void lease_safety::promise(const format::ballot& ballot, const membership_id& ring) {
     if (joined_ring_ != ring) {
         refused_below_ = std::max(refused_below_, joined_.number);
@@ -167,8 +167,8 @@ void lease_safety::advance_ballot() {
     }
 }
 
-// Whether the node in `slot` neither has nor can get a vote in another ring under an epoch lower
-// than that of our ballot.
+// Whether the node in `slot` neither has nor can get a vote in another membership under an epoch
+// lower than that of our ballot.
 bool lease_safety::is_out(slot_index slot) const noexcept {
     return has_joined(slot) || is_gone(slot) || is_silent(slot) || needs_no_leave_of(slot);
 }
@@ -176,7 +176,7 @@ bool lease_safety::is_out(slot_index slot) const noexcept {
 bool lease_safety::has_joined(slot_index slot) const noexcept {
     const quorum_block* const block = neighbours_[slot].newest();
     return block != nullptr && block->joined == joined_ &&
-           !neighbours_[slot].may_start_again();  // a new incarnation does not know old promises
+           !neighbours_[slot].may_start_again();  // promises do not survive a restart
 }
 
 bool lease_safety::is_gone(slot_index slot) const noexcept {
@@ -191,11 +191,11 @@ bool lease_safety::is_silent(slot_index slot) const noexcept {
     return unchanged_ns != 0 && chain_since_ns_ != 0 && unchanged_ns >= since_ns + take_ns(slot);
 }
 
-// Whether our ballot can do without the consent of the node in `slot`. This is possible when we
-// take over as holder for the same ring. While our vote is being renewed under the last grant that
-// we joined, no grant for another ring can have come into force, because it would have needed our
-// consent. A new grant for the same ring therefore needs no consent. We still wait for nodes that
-// can respond.
+// Whether our ballot can proceed without the consent of the node in `slot`. This is possible when
+// we take over as holder for the same membership. While our vote is being renewed under the last
+// grant that we joined, no grant for another membership can have come into force, because it would
+// have needed our consent. A new grant for the same membership therefore needs no consent. We still
+// wait for nodes that can respond.
 bool lease_safety::needs_no_leave_of(slot_index slot) const noexcept {
     if (exempting_epoch_ == 0 || vote_epoch_ != exempting_epoch_ || now_ns_ >= vote_end_ns_) {
         return false;
@@ -221,7 +221,7 @@ std::uint64_t lease_safety::unchanged_since_ns(
 }
 
 // A node publishes in its block how long its vote may linger. If that time is longer than ours, we
-// wait for that time.
+// use the longer time.
 std::uint64_t lease_safety::take_ns(slot_index slot) const noexcept {
     const quorum_block* const block = neighbours_[slot].newest();
     if (block == nullptr) {
@@ -241,15 +241,15 @@ bool lease_safety::may_join(slot_index slot) const noexcept {
         return false;
     }
     if (granting_ == grant_state::granted) {
-        // Another member of our ring may take over as holder. A ballot for another ring must wait
-        // until we give back our grant.
+        // Another node in our membership may take over as holder. A ballot for another membership
+        // must wait until we release our grant.
         return block->value.ring == value_.ring;
     }
     return !may_have_vote_outside(block->value.ring);
 }
 
 // Joining a ballot is a promise not to vote, hold a grant or run a ballot under a lower epoch,
-// except to vote in the same ring. Our next block publishes the promise.
+// except to vote in the same membership. Our next block publishes the promise.
 void lease_safety::join(slot_index slot) {
     if (!may_join(slot)) {
         return;

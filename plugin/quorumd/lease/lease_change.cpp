@@ -1,8 +1,7 @@
-// SPDX-License-Identifier: BSD-3-Clause
-// Changes from one set of volumes to another while the cluster is running (doc/quorum.md,
-// "Changing the volumes"). In the joint phase, majorities of both sets are required; in the
-// leaving phase, no node may start with the set being dropped; after that, only the other set
-// counts. Each phase may last for any length of time.
+// SPDX-License-Identifier: BSD-3-Clause Switches from one set of volumes to another while the
+// cluster is running (doc/quorum.md, "Changing the volumes"). In the joint phase, majorities of
+// both sets are required; in the leaving phase, no node may start with the set being dropped; after
+// that, only the other set counts. Each phase may last for any length of time.
 #include <algorithm>
 
 #include "plugin/quorumd/lease/lease_safety.hpp"
@@ -89,8 +88,8 @@ void lease_safety::become_joint() {
     add_event(lease_event::volumes_joint);
 }
 
-// Follows the volume changes that other nodes made while we could not read or write. For example,
-// they may have rolled back our change and started another one.
+// Catches up with the volume changes that other nodes made while we could not read or write. For
+// example, they may have rolled back our change and started another one.
 void lease_safety::catch_up() {
     const bool is_leaving = agreement_.statement().phase == volume_set_phase::leaving;
     if (!agreement_.is_joint() && !is_leaving) {
@@ -127,8 +126,8 @@ std::optional<volume_direction> lease_safety::followed_direction() const noexcep
     return std::nullopt;
 }
 
-// Starts the leaving phase. Waits for live nodes that use only the set being dropped, because their
-// daemons would have to exit.
+// Starts the leaving phase of a volume change. Waits for live nodes that use only the set being
+// dropped, because their daemons would have to exit.
 void lease_safety::begin_leaving() {
     const volume_direction towards =
         is_to_finish_ ? volume_direction::to_new : volume_direction::to_old;
@@ -151,12 +150,13 @@ void lease_safety::begin_leaving() {
     add_event(lease_event::volumes_leaving);
 }
 
-// Completes the change when this is safe: every other node either uses the remaining set, too, or
-// has neither a vote nor a grant, and will read about the change before it can get either.
+// Completes the volume change once it is safe to drop a set: every other node either uses the
+// remaining set, too, or has neither a vote nor a grant, and will read about the change before it
+// can get either.
 void lease_safety::finish_leaving() {
     if (is_opposed()) {
-        // Another node is leaving in the opposite direction at the same time, so no node
-        // has completed the change yet.
+        // Another node is leaving the joint phase in the opposite direction at the same time, so no
+        // node has completed the change yet.
         agreement_.give_way();
         give_up_leaving();
         return;

@@ -15,8 +15,8 @@ const quorum_block* newest(const lease_safety& safety, slot_index slot) noexcept
     return safety.seen(slot).newest();
 }
 
-// Whether the live nodes agree on their membership: none lists a live
-// member that is in a different ring.
+// Whether the live nodes agree on their membership: none lists a live member that is in a different
+// one.
 bool is_settled(const lease_safety& safety) noexcept {
     const slot_index own = safety.options().slot;
     const auto ring_of = [&](slot_index slot) {
@@ -55,9 +55,9 @@ std::uint64_t turn_ns(const lease_times& times, unsigned rank) noexcept {
     return rank == 0 ? 0 : times.interval_ns + rank * (times.margin_ns + 2 * times.interval_ns);
 }
 
-// Whether a live node in our ring has joined a ballot with a higher number than our grant, so that
-// it cannot vote under our grant. That ballot must have failed, because no grant from it has ended
-// ours.
+// Whether a live node in our membership has joined a ballot with a higher number than our grant, so
+// that it cannot vote under our grant. That ballot must have failed, because no grant from it has
+// ended ours.
 bool is_outbid(const lease_safety& safety) noexcept {
     for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
         if (slot == safety.options().slot || !is_live(safety, slot)) {
@@ -92,8 +92,8 @@ std::optional<slot_index> highest_ballot(const lease_safety& safety) noexcept {
     return highest;
 }
 
-// The block with the newest grant that was given back by its holder within
-// the last `drop`; nullptr if none.
+// The block with the newest grant that was released by its holder within the last `drop`; nullptr
+// if none.
 const quorum_block* newest_revoked(const lease_safety& safety) noexcept {
     const quorum_block* revoked = nullptr;
     for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
@@ -108,9 +108,9 @@ const quorum_block* newest_revoked(const lease_safety& safety) noexcept {
     return revoked;
 }
 
-// Whether another ring has the grant, so that it is pointless to wait for a vote. A grant counts
-// only if its holder already knows about the latest change of our ring: the grant is newer than
-// this change, or the holder has kept the grant for `settle` since the change.
+// Whether another membership has the grant, so that it is pointless to wait for a vote. A grant
+// counts only if its holder already knows about the latest change in our membership: the grant is
+// newer than this change, or the holder has kept the grant for `settle` since the change.
 bool is_decided_against(const lease_safety& safety) noexcept {
     for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
         const quorum_block* const block = newest(safety, slot);
@@ -158,7 +158,7 @@ std::optional<slot_index> incumbent(const lease_safety& safety) noexcept {
 lease_policy::lease_policy(const lease_options& options)
     : ties_(options.ties), score_(options.score) {}
 
-// Resets the times that belong to a previous ring or grant.
+// Resets the timestamps that belong to a previous membership or grant.
 void lease_policy::forget_outdated(const lease_safety& safety) noexcept {
     if (ring_ != safety.ring()) {
         ring_ = safety.ring();
@@ -169,7 +169,7 @@ void lease_policy::forget_outdated(const lease_safety& safety) noexcept {
         handing_since_ns_ = safety.ended_ns();
         better_since_ns_ = 0;
         free_since_ns_ = 0;
-        // If several nodes started ballots at the same time, their retries must not coincide again.
+        // Stagger retries by slot, so that nodes whose ballots collided do not collide again.
         retry_ns_ = safety.ended_as() == grant_state::none
                         ? safety.ended_ns() +
                               (1 + safety.options().slot % 4) * safety.times().interval_ns / 2
@@ -203,8 +203,8 @@ lease_concession lease_policy::concede(const lease_safety& safety) {
 
 // Called while our vote blocks the ballot of the node in `slot`. Returns the epoch of that ballot
 // if we must withdraw our vote to let the ballot succeed. If no holder renews our vote, Corosync
-// usually reports a new ring soon, which ends the vote safely. We withdraw it only if this has not
-// happened within `settle`.
+// usually reports a new membership soon, which ends the vote safely. We withdraw it only if this
+// has not happened within `settle`.
 std::optional<std::uint64_t> lease_policy::check_concession_timeout(const lease_safety& safety,
                                                                     slot_index slot) {
     const auto holder = incumbent(safety);
@@ -260,7 +260,7 @@ lease_decision lease_policy::choose(const lease_safety& safety) {
 }
 
 // Hands the grant over to a better partition that has appeared alongside ours. The tie-breaker does
-// not apply here, only when the holder's ring breaks up.
+// not apply here; it applies only when the holder's membership breaks up.
 lease_decision lease_policy::choose_as_holder(const lease_safety& safety) {
     const std::uint64_t now_ns = safety.now_ns();
     if (!is_outbid(safety)) {
@@ -269,7 +269,7 @@ lease_decision lease_policy::choose_as_holder(const lease_safety& safety) {
         outbid_since_ns_ = now_ns;
     } else if (now_ns >= outbid_since_ns_ + 2 * safety.times().interval_ns) {
         // Start a ballot with a higher number, so that the node that joined the failed ballot can
-        // vote again. A ballot for the same ring ends no votes.
+        // vote again. A ballot for the same membership ends no votes.
         outbid_since_ns_ = 0;
         return ballot_is_wanted{};
     }
@@ -289,8 +289,8 @@ lease_decision lease_policy::choose_as_holder(const lease_safety& safety) {
     return {};
 }
 
-// Called after we have given back our grant. If our ring has changed, waits until the other nodes
-// have formed their new rings, and then selects the best partition for the next grant.
+// Called after we have released our grant. If our membership has changed, waits until the other
+// nodes have formed their new memberships, and then selects the best partition for the next grant.
 lease_decision lease_policy::choose_after_holding(const lease_safety& safety) {
     const lease_times& times = safety.times();
     const std::uint64_t now_ns = safety.now_ns();
@@ -318,8 +318,8 @@ lease_decision lease_policy::choose_after_holding(const lease_safety& safety) {
 lease_decision lease_policy::choose_beside(const lease_safety& safety, slot_index holder,
                                            unsigned rank) {
     const unsigned before_us = rank - (rank > 0 && holder < safety.options().slot ? 1 : 0);
-    // If the holder is in our own ring and is silent, we can take over at once, because no votes in
-    // other rings have to expire first.
+    // If the holder is in our own membership and is silent, we can take over immediately, because
+    // no votes in other memberships have to expire first.
     if (newest(safety, holder)->value.ring == safety.ring() &&
         safety.now_ns() >= safety.seen(holder).sighted_ns() + safety.times().drop_ns / 2 +
                                before_us * safety.times().interval_ns) {
@@ -355,7 +355,7 @@ lease_decision lease_policy::choose_without_holder(const lease_safety& safety) {
         (waited_ns < times.settle_ns && !(is_settled(safety) && waited_ns >= times.interval_ns))) {
         return {};
     }
-    // Nodes outside the best partition let that partition try first.
+    // Nodes outside the best partition let that partition start a ballot first.
     const auto best = best_partition(all, ties_);
     const std::uint64_t first_ns =
         best->ring == safety.ring() ? 0 : times.settle_ns + 2 * times.drop_ns;

@@ -1,8 +1,7 @@
-// SPDX-License-Identifier: BSD-3-Clause
-// Decides which node requests a grant, when and for which ring, and which nodes join a ballot, hand
-// over their grant or wait (doc/quorum.md, "Which partition"). It only reads lease_safety and
-// returns requests, so it cannot give the vote to two partitions; an unnecessary ballot only costs
-// time. No I/O; not thread-safe.
+// SPDX-License-Identifier: BSD-3-Clause Decides which node requests a grant, when and for which
+// membership, and which nodes join a ballot, hand over their grant or wait (doc/quorum.md, "Which
+// partition"). It only reads lease_safety and returns requests, so it cannot give the vote to two
+// partitions; an unnecessary ballot only costs time. No I/O; not thread-safe.
 #pragma once
 
 #include <optional>
@@ -38,7 +37,7 @@ class lease_policy {
     lease_concession concede(const lease_safety& safety);
     // Decides whether to request, keep or give up a grant.
     lease_decision choose(const lease_safety& safety);
-    // Whether to keep Corosync's sync phase waiting for our answer.
+    // Whether to keep Corosync's sync phase waiting for our vote.
     bool waits_in_sync(const lease_safety& safety) const noexcept;
 
     void set_score(std::uint32_t score) noexcept { score_ = score; }
@@ -57,14 +56,14 @@ class lease_policy {
     std::uint32_t score_;
     // The value of lease_safety::endings() for which the times below are valid.
     std::uint64_t endings_ = 0;
-    membership_id ring_;  // the ring for which waiting_since_ns_ is valid
+    membership_id ring_;  // the membership for which waiting_since_ns_ is valid
     std::uint64_t retry_ns_ = 0;
     std::uint64_t free_since_ns_ = 0;  // when we noticed that no grant was in force; 0 if one is
     // When another partition became better than ours; 0 if none is better.
     std::uint64_t better_since_ns_ = 0;
-    // When a member of our ring became unable to vote under our grant; 0 if all members can.
+    // When a node in our membership became unable to vote under our grant; 0 if all members can.
     std::uint64_t outbid_since_ns_ = 0;
-    std::uint64_t handing_since_ns_ = 0;  // when we gave our grant back, or named the successor
+    std::uint64_t handing_since_ns_ = 0;  // when we released our grant, or named the successor
     // When our vote began to block a ballot; 0 if it blocks none.
     std::uint64_t waiting_since_ns_ = 0;
 };

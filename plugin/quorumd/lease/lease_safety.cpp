@@ -81,7 +81,7 @@ void lease_safety::pass_time(std::uint64_t now_ns) {
     if (started_ns_ == 0) {
         started_ns_ = now_ns_;
         quarantine_end_ns_ = now_ns_ + times_.take_ns;
-        // A vote of our previous incarnation may still count, in any ring.
+        // A vote of our previous incarnation may still count, in any membership.
         standing_end_ns_ = now_ns_ + times_.poll_ns;
     } else if (now_ns_ - last_ns > times_.interval_ns + times_.margin_ns) {
         defer(now_ns_ - last_ns - times_.interval_ns);
@@ -92,10 +92,10 @@ void lease_safety::pass_time(std::uint64_t now_ns) {
     lapse();
 }
 
-// Extends all waits for other nodes by `missed_ns`, the time in which step() was not called. step()
-// is called at least once per interval, unless this process was suspended or the clock jumped. We
-// read no blocks during that time, so it does not count as silence of another node. Our own vote
-// and grant still expire by the clock.
+// Extends all waits for other nodes by `missed_ns`, the time during which step() was not called.
+// step() is called at least once per interval, unless this process was suspended or the clock
+// jumped. We read no blocks during that time, so it does not count towards another node's silence.
+// Our own vote and grant still expire on schedule.
 void lease_safety::defer(std::uint64_t missed_ns) {
     for (neighbour& each : neighbours_) {
         each.defer_silence(missed_ns);
@@ -211,8 +211,8 @@ std::uint64_t lease_safety::hear_clock(slot_index slot) {
         times_.drop_ns / 4);
 }
 
-// Discards all blocks that we have made so far, as if `drop` had passed: our grant, vote and ballot
-// can only be based on blocks that we make from now on.
+// Discards all blocks that we have created so far, as if `drop` had passed: our grant, vote and
+// ballot can only be based on blocks that we create from now on.
 void lease_safety::start_over() {
     own_.start_over();
     torn_since_ns_.fill(0);
@@ -235,8 +235,8 @@ void lease_safety::look_at_own_slot(const volume_was_read& done) {
     } else {
         torn_since_ns = 0;
     }
-    // A sequence above our last one is from a copy of this process, e.g.
-    // in a cloned virtual machine.
+    // A sequence number higher than any we have used comes from a copy of this process, e.g. in a
+    // cloned virtual machine.
     const bool is_ours = shown.what == sighting::kind::intact &&
                          shown.stamp.incarnation == options_.incarnation &&
                          shown.stamp.sequence <= block_.sequence;
@@ -277,9 +277,10 @@ void lease_safety::change_ring(const ring_has_changed& change) {
     if (ring == ring_) {
         return;
     }
-    // Our vote in the previous ring has ended: votequorum refuses polls for that ring from now on,
-    // and counts no earlier vote until the sync phase is over. If we knew no ring before, a vote of
-    // our previous incarnation may still count, because we do not know its ring.
+    // Our vote in the previous membership has ended: votequorum rejects polls for that membership
+    // from now on, and counts no earlier vote until the sync phase is over. If this is the first
+    // membership that we see, a vote of our previous incarnation may still count, because we do not
+    // know its membership.
     if (ring_.known()) {
         standing_end_ns_ = 0;
     }
@@ -297,8 +298,8 @@ void lease_safety::change_ring(const ring_has_changed& change) {
     vote_end_ns_ = 0;
     vote_epoch_ = 0;
     if (granting_ != grant_state::none && value_.ring == ring_ && value_.members == ring_members_) {
-        // Keep the grant of our previous incarnation: it is for the ring that Corosync has just
-        // reported.
+        // Keep the grant of our previous incarnation: it is for the membership that Corosync has
+        // just reported.
     } else if (granting_ == grant_state::granted) {
         end_grant(ring_.known() ? grant_state::revoked : grant_state::none,
                   lease_event::grant_revoked);
@@ -321,17 +322,17 @@ void lease_safety::poll_was_accepted(std::uint64_t generation) {
         yes_accepted_ns_ = now_ns_;
     } else if (vote_.vote == vote_state::no) {
         withdrawn_ = generation;
-        // Our vote counts until this time at most, even if nothing proves that the votes were
-        // recounted: by then, the message about the "no" has gone around the ring, or the ring has
-        // changed.
+        // Our vote stops counting within message_ns, even if nothing proves that the votes were
+        // recounted: by then, the message about the "no" has gone around the token ring, or the
+        // membership has changed.
         standing_end_ns_ = std::min(standing_end_ns_, now_ns_ + times_.message_ns);
     }
 }
 
 void lease_safety::withdrawal_took_effect(const quorumd::withdrawal_took_effect& proof) {
     const bool is_withdrawn = proof.generation == withdrawn_ && withdrawn_ == vote_.generation;
-    // votequorum also takes its flags from the messages of its own node. The message of a recent
-    // "yes" may arrive late and set the flags again.
+    // votequorum also updates the device's flags from this node's own messages. The message for a
+    // recent "yes" may arrive late and set the flags again.
     const bool is_yes_old = now_ns_ >= yes_since_ns_ + times_.message_ns;
     if (is_withdrawn && (proof.by_own_message || is_yes_old)) {
         standing_end_ns_ = 0;
@@ -367,7 +368,7 @@ void lease_safety::give_up() {
 }
 
 void lease_safety::make_block(std::uint32_t score, format::heuristics_result heuristics) {
-    // Acknowledge only blocks that we had read before we made our newest confirmed block. That
+    // Acknowledge only blocks that we had read before we created our newest confirmed block. That
     // block is on a majority of the volumes, so every node that starts a ballot reads it.
     if (const own_blocks::record* const confirmed = own_.confirmed()) {
         published_echoes_ = confirmed->heard;

@@ -26,7 +26,8 @@ namespace diskhb::quorumd {
 struct lease_times {
     explicit lease_times(const timings& times) noexcept;
     std::uint64_t interval_ns, drop_ns, take_ns, settle_ns, margin_ns, answer_ns;
-    // Maximum time until a votequorum message has gone around the ring, or the ring has changed.
+    // Maximum time until a votequorum message has gone around the token ring, or the membership has
+    // changed.
     std::uint64_t message_ns;
     // How long votequorum may continue to count a vote after the vote has expired, if the last poll
     // included it.
@@ -58,15 +59,14 @@ class lease_safety {
     const neighbour& seen(slot_index slot) const noexcept { return neighbours_[slot]; }
     const format::quorum_block& block() const noexcept { return block_; }
     std::uint64_t confirmed_sequence() const noexcept { return own_.confirmed_sequence(); }
-    // Until this time, our blocks count as reaching a majority of the
-    // volumes in time; 0 if they do not.
+    // When our newest confirmed block expires (`drop` after its creation); 0 if there is none.
     std::uint64_t chain_end_ns() const noexcept;
     bool is_ready() const noexcept { return now_ns_ < chain_end_ns(); }
     const membership_id& ring() const noexcept { return ring_; }
     const membership_id& last_ring() const noexcept { return last_ring_; }
     const slot_set& ring_members() const noexcept { return ring_members_; }
     std::uint64_t ring_since_ns() const noexcept { return ring_since_ns_; }
-    // The epoch of the newest grant known when the ring changed.
+    // The epoch of the newest grant known when the membership changed.
     std::uint64_t epoch_at_change() const noexcept { return epoch_at_change_; }
     std::uint64_t joined_number() const noexcept { return joined_.number; }
     format::grant_state granting() const noexcept { return granting_; }
@@ -80,7 +80,7 @@ class lease_safety {
     const vote_order& order() const noexcept { return vote_; }
     std::uint64_t vote_end_ns() const noexcept { return vote_end_ns_; }
     // Whether votequorum may still be counting a vote of ours, or of our previous incarnation, in a
-    // ring other than `ring`; if `ring` is unknown, in any ring.
+    // membership other than `ring`; if `ring` is unknown, in any membership.
     bool may_have_vote_outside(const membership_id& ring) const noexcept;
     // How long the node in `slot` must be silent before we can be sure that none of its votes
     // counts any longer.
@@ -98,7 +98,7 @@ class lease_safety {
     // Call this function first in each step: it ends votes and grants that have expired, before the
     // input of the step can extend them.
     void pass_time(std::uint64_t now_ns);
-    // Call when it is certain that no other daemon writes to our slot. From then on, this node
+    // Call when it is certain that no other daemon is writing to our slot. From then on, this node
     // creates blocks. was_clean: the last block of the previous incarnation has the state
     // `stopped`. Otherwise, that incarnation may have made promises that we do not know about, and
     // its vote may still count.
@@ -141,7 +141,8 @@ class lease_safety {
     void join(slot_index slot);
     // Ends our ballot or grant.
     void abandon(lease_event why);
-    // Gives our grant back. `successor`: the ring that should get the next grant; may be unknown.
+    // Releases our grant. `successor`: the membership that should get the next grant; may be
+    // unknown.
     void revoke(const membership_id& successor);
     void name_successor(const membership_id& successor);
     // Ends our vote. From then on, we do not vote under an epoch below `below_epoch`.
@@ -225,7 +226,7 @@ class lease_safety {
     volume_mask prepared_ = 0;  // the next set of volumes, until the joint phase begins; 0 if none
     bool is_to_finish_ = false;
     bool is_to_take_back_ = false;
-    // Sequence of our first block in the leaving phase; 0 if none.
+    // Sequence of our first block in the leaving phase of a volume change; 0 if none.
     std::uint64_t leaving_sequence_ = 0;
     // Per volume: reads issued from this time on cannot return data from before our first block in
     // the leaving phase; 0 if that block has not been read back from the volume.
@@ -259,8 +260,8 @@ class lease_safety {
     std::optional<kept_grant> former_;
     // Per volume: 1 if the volume has returned a block of the previous incarnation.
     std::array<std::uint64_t, volumes_max> former_shown_{};
-    // Until this time we do not poll, so that the last poll of the previous incarnation remains in
-    // force. 0 if we need not wait.
+    // Until this time we do not poll votequorum, so that the last poll of the previous incarnation
+    // remains in force. 0 if we need not wait.
     std::uint64_t silent_until_ns_ = 0;
 
     // The membership, as reported by Corosync.
@@ -268,7 +269,7 @@ class lease_safety {
     slot_set ring_members_;
     membership_id last_ring_;
     std::uint64_t ring_since_ns_ = 0;
-    // The deadline for our answer to Corosync's sync phase; 0 if Corosync is not waiting for it.
+    // The deadline for our vote in Corosync's sync phase; 0 if Corosync is not waiting for it.
     std::uint64_t answer_by_ns_ = 0;
     std::uint64_t epoch_at_change_ = 0;
 
@@ -276,7 +277,7 @@ class lease_safety {
     format::ballot joined_;
     membership_id joined_ring_;
     std::uint64_t accepted_ = 0;
-    std::uint64_t highest_number_ = 0;  // the highest number of all ballots seen
+    std::uint64_t highest_number_ = 0;  // the highest ballot number seen
     format::grant_state granting_ = format::grant_state::none;
     format::grant value_;
     std::uint64_t renewal_ = 0;
@@ -298,13 +299,13 @@ class lease_safety {
     std::uint64_t vote_end_ns_ = 0;    // we may vote in ring_ until this time
     std::uint64_t refused_below_ = 0;  // we must not vote under an epoch below this
     membership_id
-        standing_ring_;  // the ring in which our vote may still count; if unknown, any ring
+        standing_ring_;  // the membership in which our vote may still count; any, if unknown
     // Our vote may count in standing_ring_ until this time; 0: no vote.
     std::uint64_t standing_end_ns_ = 0;
-    // When the current "yes" was first accepted, and when it was last accepted.
+    // When votequorum first and last accepted a poll with our current "yes" vote.
     std::uint64_t yes_since_ns_ = 0;
     std::uint64_t yes_accepted_ns_ = 0;
-    std::uint64_t withdrawn_ = 0;  // generation of an accepted "no"; 0 if none
+    std::uint64_t withdrawn_ = 0;  // generation of the last "no" votequorum accepted; 0 if none
     lease_counters counters_;
 };
 

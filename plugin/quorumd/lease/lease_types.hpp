@@ -22,7 +22,7 @@ namespace diskhb::quorumd {
 // grant invalid.
 struct kept_grant {
     std::uint64_t incarnation = 0;  // the incarnation that held the grant
-    std::uint64_t sequence = 0;     // sequence of the last block of that incarnation
+    std::uint64_t sequence = 0;     // sequence of the last block written by `incarnation`
     format::ballot joined;
     std::uint64_t refused_below = 0;
     format::grant value;
@@ -47,7 +47,7 @@ struct lease_options {
     // The mode of the quorum device. Our blocks publish it together with the volumes' uuids, and we
     // compare both with the blocks of the other nodes. If unset, nothing is published or compared.
     std::optional<mode> how;
-    std::optional<kept_grant> former;  // stored by the previous incarnation, which has ended
+    std::optional<kept_grant> former;  // the grant stored by the previous incarnation
 };
 
 // Events. Their times must be from the same clock as the `now_ns` passed to lease::step().
@@ -67,15 +67,16 @@ struct ring_has_changed {
     slot_set members;
     bool is_waiting = false;  // Corosync's sync phase is waiting for our poll
 };
-// votequorum has accepted the latest poll for order `generation`. There is no such event for a poll
-// that votequorum refused because it named an old ring. An accepted "no" does not end the vote yet:
-// votequorum recounts the votes only after its message has gone around the ring, which does not
-// happen while the token is lost.
+// votequorum has accepted the latest poll for the vote_order with this generation. There is no such
+// event for a poll that votequorum rejected because it named an old membership. An accepted "no"
+// does not end the vote yet: votequorum recounts the votes only after its message has gone around
+// the token ring, which does not happen while the token is lost.
 struct poll_was_accepted {
     std::uint64_t generation = 0;
 };
-// The "no" from order `generation` is in effect: since accepting it, votequorum has recounted the
-// votes without the device's votes. This event must follow from one of these observations:
+// The "no" from the vote_order with this generation is in effect: since accepting it, votequorum
+// has recounted the votes without the device's votes. This event must follow from one of these
+// observations:
 //   - Corosync has sent a quorum notification after it answered the poll. Notifications that were
 //     already pending when the poll was answered do not count;
 //   - votequorum_getinfo, called after the poll was answered, has reported "not quorate";
@@ -127,7 +128,7 @@ using lease_input =
 // vote. undecided: do not poll, so that Corosync's sync phase waits, or votequorum keeps the vote
 // of the previous incarnation.
 struct vote_order {
-    std::uint64_t generation = 0;  // incremented when the ring or the vote changes
+    std::uint64_t generation = 0;  // incremented when the membership or the vote changes
     membership_id ring;
     format::vote_state vote = format::vote_state::no;
     std::uint64_t valid_until_ns = 0;  // used only if `vote` is yes
@@ -138,17 +139,17 @@ struct vote_order {
 enum class lease_event {
     joined_table,    // this node writes its first block, after watching its slot
     ballot_started,  // this node has started a ballot
-    ballot_lost,     // another ballot was higher, the ring changed, or our blocks were late
+    ballot_lost,     // we were outbid, the membership changed, or our last confirmed block expired
     grant_obtained,
     grant_continued,  // this incarnation continues the grant of the previous one
-    grant_lost,       // our blocks were too late, or another ring has a later grant
-    grant_revoked,    // this node has given back its grant
+    grant_lost,       // our last confirmed block expired, or a later grant superseded ours
+    grant_revoked,    // this node has released its grant
     vote_cast,
     vote_withdrawn,
-    said_no_in_time,    // this node was undecided when the sync phase needed an answer
+    said_no_in_time,    // this node voted no: it was still undecided at the sync deadline
     block_disappeared,  // a volume no longer returns a block of ours that it returned before
     clock_stood_still,  // our clock was stopped, as the blocks of other nodes show
-    grant_overruled,    // another ring has, or had, a later grant
+    grant_overruled,    // another membership has, or had, a later grant than ours
     volumes_joint,      // majorities of both the old and the new volumes are now required
     volumes_leaving,    // nodes can no longer start with the set being dropped
     volumes_changed,    // the change is complete: only one set is still in use
@@ -161,7 +162,7 @@ struct lease_actions {
     std::vector<lease_event> events;
     bool slot_is_taken = false;  // another daemon is writing to our slot: log this and exit
     bool must_end = false;       // our volumes differ from those of other nodes: log this and exit
-    bool has_stopped = false;    // stop_was_asked is complete: exit
+    bool has_stopped = false;    // the requested shutdown is complete: exit
     std::uint64_t wake_ns = 0;   // call step() again no later than this
 };
 

@@ -12,7 +12,7 @@ using format::quorum_state;
 using format::vote_state;
 
 // Returns the time until which the grant of the node in slot `holder` allows us to vote in our
-// ring; 0 if the grant does not allow it.
+// membership; 0 if the grant does not allow it.
 std::uint64_t lease_safety::vote_end_under(slot_index holder) const noexcept {
     if (holder == options_.slot) {
         return granting_ == grant_state::granted && value_.ring == ring_ ? chain_end_ns() : 0;
@@ -80,7 +80,7 @@ void lease_safety::order_vote(bool waits) {
         add_event(lease_event::said_no_in_time);
     }
     if (wanted != vote_state::undecided) {
-        // Our answer ends Corosync's sync phase, so there is no deadline any more.
+        // Our vote ends Corosync's sync phase, so there is no deadline any more.
         answer_by_ns_ = 0;
     }
     if (wanted == vote_state::yes) {

@@ -8,7 +8,7 @@ namespace diskhb::quorumd {
 bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issued_ns,
                      std::uint64_t completed_ns) {
     display& at = displays_[volume];
-    // Any change is a sign of life, even a change to an older block: mistaking a dead
+    // Any change in the slot is a sign of life, even a change to an older block: mistaking a dead
     // node for a live one costs time, but the opposite could let a second partition vote.
     const bool has_changed = !at.known || !at.last.same_as(shown);
     if (!has_changed) {
@@ -30,8 +30,8 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
         newest_ = *shown.block;
         written_ns_ = completed_ns;
         newest_base_ns_ = at.intact_ns;
-        // Whether the block was written after the sign of another incarnation. If not, it may be an
-        // earlier block on a volume that we could not read until now.
+        // Whether this block was written after we last saw evidence that the node had restarted. If
+        // not, it may be an old block on a volume that we could not read until now.
         const bool goes_on = at.intact_ns != 0 && at.intact_ns >= other_incarnation_ns_;
         if (goes_on || other_incarnation_ == shown.block->incarnation) {
             other_incarnation_ = 0;

@@ -21,7 +21,8 @@ namespace diskhb::quorumd {
 class neighbour {
   public:
     // Call after each read of `volume`, with the content of this slot, and the times at which the
-    // read was issued and completed. Returns whether the slot contained a newer block.
+    // read was issued and completed. Returns whether the slot contained a block newer than any we
+    // had read from it.
     bool show(unsigned volume, const sighting& shown, std::uint64_t issued_ns,
               std::uint64_t completed_ns);
     // Call when the index `volume` is reassigned to another volume.
@@ -38,13 +39,14 @@ class neighbour {
     void defer_silence(std::uint64_t missed_ns) noexcept {
         sighted_ns_ += sighted_ns_ == 0 ? 0 : missed_ns;
     }
-    // nullptr until a block has been read.
+    // The newest block read from this slot; nullptr until one has been read.
     const format::quorum_block* newest() const noexcept { return newest_ ? &*newest_ : nullptr; }
-    // When we, or another node, last read a newer block. Unlike sighted_ns(), this is not affected
-    // by an empty slot on an added volume.
+    // When we last learned of a new block in this slot, by reading it or from another node's
+    // acknowledgement. Unlike sighted_ns(), this is not affected by an empty slot on an added
+    // volume.
     std::uint64_t written_ns() const noexcept { return written_ns_; }
-    // Issue time of the last read that still returned an older block. The newest block was written
-    // after that time. 0 if unknown, e.g. after the first read.
+    // Issue time of the last read that still returned a block older than newest(), so newest() was
+    // written after that time. 0 if unknown, e.g. after the first read.
     std::uint64_t newest_base_ns() const noexcept { return newest_base_ns_; }
     format::quorum_echo heard() const noexcept {
         return newest_ ? format::quorum_echo{newest_->incarnation, newest_->sequence}
@@ -56,8 +58,9 @@ class neighbour {
     std::uint64_t unchanged_ns(unsigned volume) const noexcept;
     const sighting& shown(unsigned volume) const noexcept { return displays_[volume].last; }
     bool was_shown(unsigned volume) const noexcept { return displays_[volume].known; }
-    // Whether the node may be running a different incarnation from the one that wrote newest():
-    // there was a sign of another incarnation, and we have read no later block since.
+    // Whether the node may be running a different incarnation from the one that wrote newest(): we
+    // or another node have read a block from another incarnation in this slot, and we have read no
+    // later block since.
     bool may_start_again() const noexcept { return other_incarnation_ != 0; }
     // Whether the node has stopped or was never started: its newest block has the state `stopped`,
     // or its slot is empty on every volume. False if another incarnation may have started since.
@@ -73,7 +76,7 @@ class neighbour {
 
     struct display {
         bool known = false;
-        sighting last;  // its `block` is always null
+        sighting last;  // what the last read found in the slot; its `block` is always null
         std::uint64_t unchanged_ns = 0;
         unsigned repeats = 0;
         std::uint64_t intact_ns = 0;  // issue time of the last read that returned an intact block
@@ -93,7 +96,7 @@ class neighbour {
     std::uint64_t written_ns_ = 0;
     std::uint64_t newest_base_ns_ = 0;
     std::uint64_t sighted_ns_ = 0;
-    std::uint64_t other_incarnation_ = 0;  // see may_start_again(); 0 if there was no sign of one
+    std::uint64_t other_incarnation_ = 0;  // may have replaced newest_'s incarnation; 0 if none
     std::uint64_t other_incarnation_ns_ = 0;
     std::vector<past_incarnation>
         incarnations_;  // the last few incarnations, to recognize old copies of their blocks

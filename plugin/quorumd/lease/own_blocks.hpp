@@ -46,15 +46,15 @@ class own_blocks {
     // is none, or if its record was dropped.
     const record* confirmed() const noexcept { return find(confirmed_); }
     std::uint64_t confirmed_sequence() const noexcept { return confirmed_; }
-    // The record of the block with this sequence. nullptr if we have not made such a block, or if
-    // its record was dropped.
+    // The record of the block with this sequence. nullptr if we have not created such a block, or
+    // if its record was dropped.
     const record* find(std::uint64_t sequence) const noexcept;
     // Drops the records of all blocks created before `time_ns`, but always keeps the last record.
     void forget_before(std::uint64_t time_ns) noexcept;
 
   private:
-    std::array<std::uint64_t, volumes_max> on_volume_{};  // sequence found by the latest read
-    std::array<std::uint64_t, volumes_max> floor_{};      // blocks up to this sequence do not count
+    std::array<std::uint64_t, volumes_max> on_volume_{};  // our sequence, as last read back
+    std::array<std::uint64_t, volumes_max> floor_{};      // only higher sequences get confirmed
     std::uint64_t last_made_ = 0;
     std::uint64_t confirmed_ = 0;
     std::deque<record> records_;

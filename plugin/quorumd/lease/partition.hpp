@@ -17,12 +17,12 @@ using format::membership_id;
 using format::slot_index;
 using format::slot_set;
 
-// Formats a ring id as Corosync does, e.g. "1.1c"; empty if the ring is unknown.
+// Formats a ring id as Corosync does, e.g. "1.1c"; empty if the membership is unknown.
 std::string ring_text(const membership_id& ring);
 // Returns the node ids for these slots, in ascending order.
 std::vector<std::uint32_t> nodes_of(const slot_set& slots);
 
-// A live node, with the ring and score that it publishes.
+// A live node, with the membership and score that it publishes.
 struct candidate {
     slot_index slot = 0;
     membership_id ring;
@@ -43,7 +43,7 @@ struct partition {
     std::uint64_t score = 0;  // sum of its nodes' scores
 };
 
-// Returns one partition per ring, in no particular order. Ignores nodes without a ring.
+// Returns one partition per membership, in no particular order. Ignores nodes without a membership.
 std::vector<partition> partitions_of(std::span<const candidate> live);
 
 // nullopt if there is no partition. All nodes get the same result from the same input.

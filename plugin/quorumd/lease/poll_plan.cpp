@@ -49,8 +49,8 @@ std::optional<poll_request> poll_plan::wanted(std::uint64_t now_ns) const {
                                                   : poll_request{ring_, false, std::nullopt};
         }
     }
-    // The lease has not decided yet. Its order for a previous ring no longer matters: votequorum
-    // does not count that vote in the new ring.
+    // The lease has not decided yet. Its order for a previous membership no longer matters:
+    // votequorum does not count that vote in the new membership.
     if (now_ns - ring_since_ns_ >= options_.answer_ns) {
         return poll_request{ring_, false, std::nullopt};
     }

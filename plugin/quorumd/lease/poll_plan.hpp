@@ -4,8 +4,9 @@
 // Not thread-safe.
 //
 // Polls include the vote only until it expires. The thread that calls step() then withdraws the
-// vote without involving the lease. A poll must name the current ring; votequorum refuses polls for
-// other rings without side effects (exec/votequorum.c). A "no" for the current ring is always safe.
+// vote without involving the lease. A poll must name the current membership; votequorum rejects
+// polls for other memberships without side effects (exec/votequorum.c). A "no" for the current
+// membership is always safe.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +19,8 @@ namespace diskhb::quorumd {
 
 struct poll_plan_options {
     std::uint64_t interval_ns = 0;  // time between polls: half of quorum.device.timeout
-    std::uint64_t retry_ns = 0;     // delay after a refused poll
-    std::uint64_t answer_ns = 0;    // how long to wait for the lease to decide in a new ring
+    std::uint64_t retry_ns = 0;     // delay before retrying a rejected poll
+    std::uint64_t answer_ns = 0;    // how long to wait for the lease to decide in a new membership
 };
 
 struct poll_request {
@@ -35,7 +36,7 @@ struct poll_request {
 struct ring_was_seen {
     membership_id ring;
 };
-// votequorum has answered a poll. issued_ns: when the poll was sent.
+// votequorum has responded to a poll. issued_ns: when the poll was sent.
 struct poll_was_answered {
     poll_request request;
     std::uint64_t issued_ns = 0;
@@ -44,7 +45,7 @@ struct poll_was_answered {
 using poll_input = std::variant<time_has_passed, vote_order, ring_was_seen, poll_was_answered>;
 
 struct poll_actions {
-    std::optional<poll_request> poll;  // to send now; every step returns it until it is answered
+    std::optional<poll_request> poll;  // the poll to send now; repeated until poll_was_answered
     std::uint64_t wake_ns = 0;         // call step() again no later than this
 };
 
@@ -55,7 +56,7 @@ class poll_plan {
     // `now_ns` must be from the same clock as the times in the orders, and must never go backwards.
     poll_actions step(const poll_input& input, std::uint64_t now_ns);
 
-    // The current ring, which every poll must name; unknown before the first membership.
+    // The current membership, which every poll must name; unknown before the first membership.
     const membership_id& ring() const noexcept { return ring_; }
 
   private:

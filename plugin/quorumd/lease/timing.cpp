@@ -156,14 +156,14 @@ std::vector<std::string> explain(const timings& times) {
                     times.drop.count(), intervals_in_drop_min));
     lines.push_back(
         fmt::format("take {} ms >= {} ms = (drop {} + quorum.device.timeout {} + token and "
-                    "consensus {}) x {}/{} + margin {}: a node that has been silent for take no "
-                    "longer has a vote, even if it only hangs",
+                    "consensus {}) x {}/{} + margin {}: a node that has been silent this long no "
+                    "longer has a vote, even if it is merely hung",
                     times.take.count(), take_min(linger(times), times.margin).count(),
                     times.drop.count(), times.device_timeout.count(), times.detection.count(),
                     clock_ratio_numerator, clock_ratio_denominator, times.margin.count()));
     lines.push_back(
         fmt::format("answer {} ms < quorum.device.sync_timeout {} ms: a node that is still "
-                    "undecided after answer votes no",
+                    "undecided after 'answer' votes no",
                     times.answer.count(), times.sync_timeout.count()));
     if (times.watchdog) {
         lines.push_back(fmt::format("sync_timeout {} ms <= SBD_WATCHDOG_TIMEOUT {} ms",

@@ -20,7 +20,7 @@ inline constexpr std::int64_t clock_ratio_denominator = 99;
 
 // Durations, measured by the node's own clock.
 struct timings {
-    // Time between two blocks of a node, and thus between two renewals of a grant.
+    // Time between two blocks from a node, and thus between two renewals of a grant.
     milliseconds interval{500};
     // A vote or grant expires this long after the creation of the block that it is based on.
     milliseconds drop{3000};
@@ -40,13 +40,13 @@ struct timings {
     milliseconds device_timeout{10000};
     milliseconds sync_timeout{30000};
     // token + consensus: how long Corosync takes to detect a dead node. Even if the token is lost,
-    // a message goes around the ring within this time, or the ring changes.
+    // a message goes around the token ring within this time, or the membership changes.
     milliseconds detection{0};
     // SBD_WATCHDOG_TIMEOUT, if SBD is used.
     std::optional<milliseconds> watchdog;
 };
 
-// Range of `interval`.
+// Valid range for `interval`.
 inline constexpr milliseconds interval_min{100};
 inline constexpr milliseconds interval_max{10000};
 // Minimum `drop` in intervals, so that a few lost or late blocks do not end a vote.
@@ -58,8 +58,8 @@ inline constexpr milliseconds answer_reserve_min{200};
 
 // How long a vote may outlive the block that it is based on: `drop`, plus the time for which
 // votequorum keeps the last poll of a hung daemon, plus the time until the votes are recounted
-// without that vote. For the recount, a message must go around the ring, and the token may just
-// have been lost.
+// without that vote. For the recount, a message must go around the token ring, and the token may
+// just have been lost.
 milliseconds linger(const timings& times) noexcept;
 // The minimum `take` if no vote outlives its block by more than `lingering`. `take`, measured by
 // the fastest clock, must cover `lingering`, measured by the slowest clock, plus `margin`.
@@ -69,7 +69,7 @@ timings complete(timings times) noexcept;
 
 struct timing_diagnostics {
     std::vector<std::string> errors;    // settings that prevent the daemon from starting
-    std::vector<std::string> warnings;  // safe, but the administrator should know about them
+    std::vector<std::string> warnings;  // settings that are safe, but worth reporting
     bool safe() const noexcept { return errors.empty(); }
 };
 // Returns one line per problem, with the values and the remedy. REQUIRES: `times` was returned by

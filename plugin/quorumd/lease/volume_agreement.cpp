@@ -63,7 +63,7 @@ bool volume_agreement::identify(unsigned volume, const uuid& found,
 }
 
 // Rejects a volume that contains blocks from an unrelated set: the generations in these blocks
-// count the changes of the other set, and could make a change that has not started look complete.
+// count the changes to the other set, and could make a change that has not started look complete.
 // The check requires that all volumes in force have been read.
 bool volume_agreement::may_come(unsigned volume, std::span<const sighting> table) {
     const std::uint64_t ours = digest_of(in_force_);
@@ -158,8 +158,9 @@ std::optional<volume_direction> volume_agreement::direction_of(
     return theirs.digest == ours.digest ? std::optional(volume_direction::to_old) : std::nullopt;
 }
 
-// Follows the node with the latest change. This is always safe, because it only selects the
-// direction in which we leave the joint phase, and both directions are safe at any time.
+// Catches up with the node that reports the latest volume change. This cannot give two partitions
+// the vote: it only selects the set we keep after the joint phase, and either set may be kept at
+// any time.
 bool volume_agreement::catch_up(const volume_set& theirs) {
     const volume_set& ours = joint_statement();
     const bool has_one = needs(ours, theirs.digest);

@@ -30,8 +30,8 @@ struct volume_objection {
     enum class reason {
         none,
         unknown_volumes,   // some volumes have not been read yet, and no node reports the set
-        other_volumes,     // the node in `slot` bases its vote on other volumes
-        changed_volumes,   // the cluster has changed to other volumes, as reported in `slot`
+        other_volumes,     // the node in `slot` bases its vote on different volumes than we do
+        changed_volumes,   // the cluster has switched to other volumes, as reported in `slot`
         devices_not_seen,  // Corosync has not yet reported which members have a quorum device
         device_elsewhere,  // the member in `slot` has a device, but is not writing to our volumes
     };
@@ -127,8 +127,8 @@ class volume_agreement {
     const std::optional<unsigned>& used_volume() const noexcept { return used_; }
     // Our volume set, as published in our blocks.
     const format::volume_set& statement() const noexcept { return statement_; }
-    // For warnings: live nodes that do not report their volumes, and members
-    // of our ring without a device.
+    // For warnings: live nodes that do not report their volumes, and members of our membership
+    // without a device.
     const slot_set& unstated() const noexcept { return unstated_; }
     const slot_set& without_device() const noexcept { return without_device_; }
     // The highest-generation volume set that the node in `slot` has reported.
@@ -141,7 +141,7 @@ class volume_agreement {
     using reason = volume_objection::reason;
     struct node_view {
         format::volume_set highest;  // the highest-generation set that the node has reported
-        volume_relation relation = volume_relation::unstated;  // according to its newest block
+        volume_relation relation = volume_relation::unstated;  // of the node's volumes to ours
         bool has_met_us = false;  // whether we have seen the node write new blocks to our volumes
         // When we first saw that the node has a quorum device, but has written nothing to our
         // volumes. 0 if the node has no device, or has written to our volumes.
@@ -176,7 +176,7 @@ class volume_agreement {
     std::uint64_t base_generation_ = 0;
     bool gave_way_ = false;                           // give_way() was called during this change
     format::volume_set joint_;                        // our set as it was in the joint phase
-    std::vector<std::optional<format::uuid>> uuids_;  // by volume
+    std::vector<std::optional<format::uuid>> uuids_;  // indexed by volume; unset until read
     std::optional<unsigned> foreign_;                 // see foreign_volume()
     std::optional<unsigned> used_;                    // see used_volume()
     std::optional<std::uint64_t> first_ns_;           // when the first volume was read

@@ -23,8 +23,8 @@ class digester {
     std::uint64_t value_ = 0xcbf29ce484222325ULL;
 };
 
-// Digests of the sets of which the writer needs a majority to vote; the
-// second is 0 if there is only one.
+// Digests of the volume sets in which the block's writer needs a majority to vote; the second is 0
+// if there is only one.
 std::array<std::uint64_t, 2> sets_of(const volume_set& content) noexcept {
     const bool is_joint =
         content.phase == volume_set_phase::joint || content.phase == volume_set_phase::leaving;

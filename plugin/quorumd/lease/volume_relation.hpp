@@ -30,8 +30,8 @@ bool is_stated(const format::volume_set& volumes) noexcept;
 enum class volume_relation {
     unstated,  // one of the two nodes does not report its volumes
     same,      // every majority of ours overlaps with every majority of theirs
-    outdated,  // the cluster has changed from their set to ours
-    changed,   // the cluster has changed from our set to another
+    outdated,  // the cluster has switched from their set to ours
+    changed,   // the cluster has switched from our set to another
     other,     // a different set, without a known change between the two
 };
 volume_relation relation_of(const format::volume_set& ours,

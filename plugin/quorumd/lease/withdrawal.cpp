@@ -23,7 +23,7 @@ withdrawal_actions withdrawal::step(const withdrawal_input& input, std::uint64_t
 
 void withdrawal::take(const poll_was_answered& answer, std::uint64_t now_ns) {
     if (!answer.was_accepted) {
-        return;  // nothing has changed in votequorum
+        return;  // a rejected poll changes nothing in votequorum
     }
     generation_ = std::max(generation_, answer.request.generation.value_or(0));
     if (answer.request.cast_vote) {

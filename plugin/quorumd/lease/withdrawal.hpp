@@ -1,11 +1,11 @@
-// SPDX-License-Identifier: BSD-3-Clause
-// Determines when a withdrawn vote no longer counts. votequorum accepts a poll without the vote
-// immediately, but recounts the votes only after its message about the poll has gone around the
-// ring (exec/votequorum.c: a poll sends a nodeinfo message, and recalculate_quorum runs when that
-// message comes back). While the token is lost, this takes until the next membership. The device's
-// vote flag and the total number of votes prove nothing, since the poll itself changes both.
-// Notifications do not help either, because votequorum sends one only if quorum changes. An earlier
-// "yes" that is still in transit sets the flag again.
+// SPDX-License-Identifier: BSD-3-Clause Determines when a withdrawn vote no longer counts.
+// votequorum accepts a poll without the vote immediately, but recounts the votes only after its
+// message about the poll has gone around the token ring (exec/votequorum.c: a poll sends a nodeinfo
+// message, and recalculate_quorum runs when that message comes back). While the token is lost, the
+// recount is delayed until the next membership forms. The device's vote flag and the total number
+// of votes prove nothing, since the poll itself changes both. Notifications do not help either,
+// because votequorum sends one only if quorum changes. An earlier "yes" that is still in transit
+// sets the flag again.
 //
 // We therefore send a marker, which is a message to a process group, after the poll has been
 // answered. Corosync sends a node's messages in the order in which it received them,
@@ -24,21 +24,22 @@
 namespace diskhb::quorumd {
 
 struct withdrawal_options {
-    std::uint64_t retry_ns = 0;  // delay after Corosync has refused a marker
+    std::uint64_t retry_ns = 0;  // delay before retrying a marker message that Corosync rejected
     // Delay before resending a marker, since Corosync may drop a marker when its sync phase begins.
     std::uint64_t resend_ns = 0;
 };
 
-// The requested marker has been handed to Corosync.
+// The requested marker message has been handed to Corosync.
 struct marker_was_sent {
     std::uint64_t number = 0;
 };
-// A marker has come back. is_vote_set: whether the device's vote flag, read after that, is set.
+// Corosync has delivered one of our marker messages back to us. is_vote_set: whether the device's
+// vote flag, read after that, is set.
 struct marker_has_returned {
     std::uint64_t number = 0;
     bool is_vote_set = false;
 };
-// The device's vote flag was read, but not because a marker has come back.
+// The device's vote flag was read from votequorum, independently of any marker message.
 struct vote_flag_was_seen {
     bool is_vote_set = false;
 };
@@ -80,7 +81,7 @@ class withdrawal {
     phase phase_ = phase::idle;
     std::uint64_t generation_ = 0;    // generation of the newest order whose poll was accepted
     std::uint64_t number_ = 0;        // number of the newest marker
-    std::uint64_t first_number_ = 0;  // number of the first marker after the answer to the poll
+    std::uint64_t first_number_ = 0;  // number of the first marker sent after our "no" poll
     std::uint64_t due_ns_ = 0;        // when to send the next marker
 };
 

@@ -109,7 +109,7 @@ class disk_thread::worker : public std::enable_shared_from_this<worker> {
     std::mutex report_mutex_;  // held while the listener is called
     bool is_closed_ = false;
     bool has_tried_ = false;
-    bool is_well_ = false;  // open, and the last write succeeded
+    bool is_well_ = false;  // the volume is open, and the last write succeeded
     std::uint64_t times_lost_ = 0;
     std::uint64_t blocks_rejected_ = 0;
     std::optional<disk_failure> failure_;

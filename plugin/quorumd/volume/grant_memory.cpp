@@ -26,8 +26,8 @@ std::uint32_t checksum(const kept_grant& grant) noexcept {
 
 }  // namespace
 
-// The content of the file. If the process is killed while it writes the grant, the checksum does
-// not match.
+// The content of the file. If the process is killed while writing the grant, the checksum does not
+// match.
 struct grant_memory::content {
     std::uint64_t layout = 0;  // 0 if no grant is stored
     std::uint64_t sum = 0;

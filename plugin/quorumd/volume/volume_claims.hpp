@@ -19,8 +19,8 @@ class volume_claims {
     // Frees the index, so that another volume can claim it.
     void release(std::size_t index);
     // Assigns the volume with this uuid, on this device, to `index`. Returns nullopt on success,
-    // otherwise the reason for refusal: the uuid or the device already belongs to another index, or
-    // `index` belongs to a volume with another uuid.
+    // otherwise the reason for rejecting the volume: the uuid or the device already belongs to
+    // another index, or `index` belongs to a volume with another uuid.
     std::optional<std::string> claim(std::size_t index, const std::string& path,
                                      const format::uuid& volume_uuid,
                                      const format::device_identity& device);

@@ -4,7 +4,7 @@
 // machine; not thread-safe. disk_volume and the simulator run it with their own I/O.
 //
 // A path can suddenly refer to another device (e.g. when a LUN is remapped), and a volume can be
-// reformatted while in use. Therefore, the content of a table counts only if the superblock was
+// reformatted while in use. Therefore, the content of a table is trusted only if the superblock was
 // read after the table and is still ours. Before a block is written, the superblock is read again,
 // unless the last read of the superblock ended at most one polling interval ago.
 #pragma once
@@ -27,7 +27,7 @@ struct disk_options {
     std::string path;       // used in messages
     std::string cluster_name;
     std::uint32_t node_id = 0;
-    // Highest id in the nodelist; the volume needs a slot for it.
+    // Highest node id in the nodelist; the volume needs a slot for it.
     std::uint32_t highest_node_id = 0;
     std::uint64_t incarnation = 0;  // the incarnation in our blocks
     std::chrono::nanoseconds poll_interval{};

@@ -16,7 +16,7 @@ class process_watch {
   public:
     explicit process_watch(boost::asio::io_context& loop) : ended_(loop) {}
 
-    // Starts to watch the process whose pid is in `pid_file`, if its name is `name`. Returns
+    // Starts watching the process whose pid is in `pid_file`, if its name is `name`. Returns
     // whether there is such a process. Stops watching any previous process.
     bool follow(const std::string& pid_file, const std::string& name);
     // Calls `call` when the watched process has exited. Does nothing if no process is watched.

@@ -23,7 +23,8 @@ constexpr const char* totem_prefix = "runtime.config.totem.";
 // all nodes have joined, partial_for_ns if some are missing and may still join.
 constexpr std::uint64_t whole_for_ns = 500'000'000;
 constexpr std::uint64_t partial_for_ns = 3'000'000'000;
-// Every diskhb-quorumd in the cluster joins this group, and receives the markers of all others.
+// Every diskhb-quorumd in the cluster joins this group, and receives the marker messages
+// (withdrawal.hpp) from all the others.
 constexpr const char* marker_group = "diskhb-quorumd";
 constexpr const char* lost_text = "Corosync has stopped or closed the connection";
 

@@ -1,7 +1,7 @@
-// SPDX-License-Identifier: BSD-3-Clause
-// The vote thread's connection to Corosync: the device's current settings, registration, polls.
-// Calls block until Corosync responds, however long that takes. Other threads can read in
-// call_meter how long a call has been blocked. Used only on the vote thread.
+// SPDX-License-Identifier: BSD-3-Clause The vote thread's connection to Corosync: the device's
+// current settings, registration, polls. Calls block until Corosync responds, however long that
+// takes. Other threads can use call_meter to see how long a call has been blocked. Used only on the
+// vote thread.
 #pragma once
 
 #include <atomic>
@@ -62,7 +62,7 @@ class vote_session {
             on_nodelist;
         std::function<void()> on_quorum;    // the votes were recounted
         std::function<void()> on_settings;  // the settings or the nodelist in cmap have changed
-        std::function<void(std::uint64_t number)> on_marker;  // one of our markers has come back
+        std::function<void(std::uint64_t number)> on_marker;  // our marker message has come back
         std::function<void(const std::string&)> on_lost;      // the connection was lost
     };
 
@@ -79,8 +79,8 @@ class vote_session {
     result<device_options> settings();
     corosync::error_code poll(const membership_id& ring, bool cast_vote);
     result<quorum_news> news();
-    // Sends a message to ourselves, which goes around the ring after all polls answered so far. On
-    // error, nothing was sent, and a retry may succeed.
+    // Sends a message to ourselves, which goes around the token ring after all polls answered so
+    // far. On error, nothing was sent, and a retry may succeed.
     corosync::error_code send_marker(std::uint64_t number);
 
     // If the session is closed without unregister(), the device stays registered, and its last vote
@@ -106,7 +106,7 @@ class vote_session {
     const std::function<void(std::uint64_t)> on_marker_;
     const std::uint64_t marker_key_;  // distinguishes our markers from those of other nodes
     bool has_joined_ = false;         // whether we are in the process group for markers
-    membership_id ring_;              // the last ring reported by Corosync; members_ has its nodes
+    membership_id ring_;              // the last membership reported by Corosync
     std::vector<std::uint32_t> members_;
     bool is_registered_ = false;
     // Members seen before registration; unchanged since joined_since_ns_.

@@ -1,8 +1,7 @@
-// SPDX-License-Identifier: BSD-3-Clause
-// The quorum device for Corosync's votequorum: registration, polls, withdrawal. All calls to
-// libvotequorum are made on a dedicated thread, because none of them has a timeout: if Corosync is
-// suspended, only this thread blocks. poll_plan decides what to poll, so a vote expires on time
-// even if the thread that ordered it hangs.
+// SPDX-License-Identifier: BSD-3-Clause The quorum device for Corosync's votequorum: registration,
+// polls, withdrawal. All calls to libvotequorum are made on a dedicated thread, because none of
+// them has a timeout: if Corosync is suspended, only this thread blocks. poll_plan decides which
+// vote to poll with, so a vote expires on time even if the thread that ordered it hangs.
 //
 // Sequence (corosync-qdevice's qdevice-votequorum.c, exec/votequorum.c): connect, compare the
 // device settings in force with the expected ones, register, track, poll, unregister. Not
@@ -36,10 +35,10 @@ std::string difference(const device_options& in_force, const device_options& exp
 struct vote_thread_options {
     // The name under which the device registers, 1 to 254 bytes. Must be the same on all nodes.
     std::string device_name = "disk";
-    device_options expected;  // startup fails if other settings are in force
-    // If there is no order for a new ring within this time, or only `undecided`, the thread votes
-    // no on its own. Must be longer than the lease's `answer`, so that the order of the lease can
-    // arrive first.
+    device_options expected;  // startup fails if Corosync is using different settings
+    // If the lease issues no vote_order for a new membership within this time, or only `undecided`,
+    // the thread votes no on its own. Must be longer than the lease's `answer`, so that the lease's
+    // order can arrive first.
     milliseconds answer_timeout{25000};
     // How long to wait for Corosync to start before giving up.
     milliseconds registration_timeout{10000};
@@ -67,8 +66,8 @@ struct vote_listener {
     // The votes were recounted, or a poll was accepted.
     std::function<void(const quorum_news&)> on_quorum;
     // votequorum has accepted the latest poll for the order `generation`. Not called for polls that
-    // votequorum refused because they named an old ring, or for polls that the thread makes on its
-    // own.
+    // votequorum rejected because they named an old membership, or for polls that the thread makes
+    // on its own.
     std::function<void(std::uint64_t generation)> on_accepted;
     // votequorum has recounted the votes without ours: no "yes" from the order `generation`, or
     // from an earlier order, can count again. An accepted "no" does not prove that yet
@@ -89,9 +88,10 @@ struct vote_counters {
     std::atomic<bool> is_registered = false;
     std::atomic<std::uint64_t> polls_yes = 0;  // accepted polls that included the vote
     std::atomic<std::uint64_t> polls_no = 0;
-    // Polls that votequorum refused: because they named an old ring, or with the error "try again".
+    // Polls that votequorum rejected, either because they named an old membership, or with the
+    // error "try again".
     std::atomic<std::uint64_t> polls_refused = 0;
-    std::atomic<std::uint64_t> withdrawals = 0;  // votes that the thread withdrew without an order
+    std::atomic<std::uint64_t> withdrawals = 0;       // votes that the thread withdrew on its own
     std::atomic<std::uint64_t> last_accepted_ns = 0;  // time of the last accepted poll; 0 if none
     std::atomic<std::uint64_t> call_ns_max = 0;       // duration of the longest call to Corosync
 };
@@ -107,7 +107,7 @@ class vote_thread {
 
     // Must not be called more than once.
     void start();
-    // Callable from any thread, at any time after start(). Only the newest order counts. Never
+    // Callable from any thread, at any time after start(). Replaces any previous order. Never
     // blocks.
     void follow(const vote_order& order);
     // Votes no, unregisters and disconnects. Returns false if Corosync did not respond within

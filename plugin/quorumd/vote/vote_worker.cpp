@@ -195,7 +195,7 @@ void vote_thread::worker::notify_ring(const membership_id& ring, const slot_set&
     const bool is_waiting = std::exchange(has_ring_, true) && news && news->is_device_alive;
     drive(ring_was_seen{ring});
     call_listener([&] { listener_.on_ring(ring, members, is_waiting); });
-    // Report the vote count last, so that it does not delay our answer in the sync phase.
+    // Report the vote count last, so that it does not delay our vote in the sync phase.
     if (news) {
         call_listener([&] { listener_.on_quorum(*news); });
     }
@@ -265,7 +265,8 @@ void vote_thread::worker::poll(const poll_request& request) {
     count(request, !error);
     const poll_actions next =
         plan_.step(poll_was_answered{request, issued_ns, !error}, clock_->now_ns());
-    // Plan the next poll before reporting this answer: the vote may have expired during the call.
+    // Plan the next poll before reporting the result of this one: the vote may have expired during
+    // the call.
     if (next.poll) {
         boost::asio::post(loop_, [this] { drive(time_has_passed{}); });
     } else {
@@ -284,7 +285,7 @@ void vote_thread::worker::handle_marker(std::uint64_t number) {
     if (!session_.is_registered()) {
         return;
     }
-    // If news() fails, another marker will follow, or the connection is lost.
+    // If news() fails, either the marker message will be resent, or the connection has been lost.
     if (const result<quorum_news> news = session_.news()) {
         follow_withdrawal(marker_has_returned{number, news->has_device_vote});
     }
@@ -351,7 +352,7 @@ void vote_thread::worker::arm(std::uint64_t wake_ns) {
     });
 }
 
-// Votes no, unregisters the device and ends the thread, on request or after a failure.
+// Votes no, unregisters the device and stops the thread, on request or after a failure.
 void vote_thread::worker::finish() {
     if (session_.is_registered()) {
         if (plan_.ring().known()) {

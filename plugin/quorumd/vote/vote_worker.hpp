@@ -77,7 +77,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     vote_order order_;
     bool is_order_new_ = false;  // drive() has been posted for order_
     bool is_stopping_ = false;
-    bool has_ended_ = true;      // also true before start()
+    bool has_ended_ = true;      // the thread has exited, or has not been started
     std::mutex listener_mutex_;  // held while the listener is called
     bool is_silenced_ = false;
 };

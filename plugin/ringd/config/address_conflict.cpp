@@ -18,7 +18,7 @@ std::string line(const ring_config& ring, const std::string& what) {
 }  // namespace
 
 std::vector<net::interface_address> host_addresses(net::netlink& kernel) {
-    std::map<int, bool> is_ours;  // by the index of the interface
+    std::map<int, bool> is_ours;  // keyed by interface index
     for (const auto& route : kernel.own_routes()) {
         if (!route.guard) {
             is_ours[route.interface_index] = true;

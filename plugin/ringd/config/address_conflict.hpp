@@ -13,20 +13,20 @@
 namespace diskhb::ringd {
 
 // The addresses of all interfaces except diskhbd's own. An interface is diskhbd's own if it has
-// routes set by diskhbd, or if it is a TUN that no process has open, such as one that is left from
-// an earlier configuration.
+// routes set by diskhbd, or if it is a TUN that no process has open, such as one left over from an
+// earlier configuration.
 std::vector<net::interface_address> host_addresses(net::netlink& kernel);
 
-// Returns a line with the reason if the host has the ring's address itself; otherwise empty text.
+// Returns an error message if another interface already has the ring's address, or an empty string.
 std::string own_conflict(const ring_config& ring, std::span<const net::interface_address> present);
 
-// Returns a line with the reason if the host is directly connected to a network that contains the
-// peer's address but not the ring's own; otherwise empty text. A ring may use a part of a wide
+// Returns an error message if the host is directly connected to a network that contains the peer's
+// address but not the ring's own; otherwise an empty string. A ring may use part of a large
 // network, such as 10.0.0.0/8.
 std::string peer_conflict(const ring_config& ring, const ring_peer& peer,
                           std::span<const net::interface_address> present);
 
-// The first conflict of all addresses; empty text if there is none.
+// The first conflict found among the ring's addresses; empty if there is none.
 std::string address_conflict(const ring_config& ring,
                              std::span<const net::interface_address> present);
 

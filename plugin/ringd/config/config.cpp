@@ -46,7 +46,7 @@ std::string read_interface(daemon::toml_section& section) {
     });
     if (name.size() >= IFNAMSIZ || !printable || name == "." || name == "..") {
         section.fail("interface", fmt::format("is not a valid interface name: it must have 1 to {} "
-                                              "characters, and no blank, '/', ':' or '%'",
+                                              "characters, and no space, '/', ':' or '%'",
                                               IFNAMSIZ - 1));
     }
     return name;
@@ -193,7 +193,7 @@ void check_against_corosync(const daemon::toml_section& section,
                      fmt::format("link {} in {} has knet_transport {}, but a ring carries only udp",
                                  ring.link, conf.path, link.transport));
     }
-    // If the ring's MTU is smaller than knet's, the TUN refuses knet's large packets, which are
+    // If the ring's MTU is smaller than knet's, the TUN rejects knet's large packets, which are
     // then lost without an error.
     if (conf.totem.knet_mtu_bytes > ring.mtu_bytes) {
         section.fail(section.has("mtu") ? "mtu" : "",
@@ -443,11 +443,12 @@ std::string describe(const daemon_config& config) {
             to_ms(engine.poll_idle), to_ms(engine.poll_hot) * 1000, to_ms(engine.hot_time));
         text += fmt::format(
             "  packets are written {}when {} B are waiting or after {} us; queues of {} B\n",
-            engine.flush_when_idle ? "at once or, if a write is in progress, " : "",
+            engine.flush_when_idle ? "immediately or, if a write is in progress, " : "",
             engine.fill_bytes, to_ms(engine.flush_deadline) * 1000, engine.queue_bytes);
         if (engine.read_deadline.count() != 0) {
             text += fmt::format(
-                "  a node that takes longer than {} ms to read this node's writes is late\n",
+                "  a warning is logged if a node takes more than {} ms to read this node's "
+                "writes\n",
                 to_ms(engine.read_deadline));
         }
         for (const auto& peer : ring.peers) {

@@ -70,7 +70,7 @@ struct ring_config {
     std::vector<ring_peer> peers;  // all other nodes
     bool ttl_given = false;  // whether ttl_ms is set; if not, Corosync's timers determine the TTL
     net::knet_traits knet;
-    node_options engine;  // all except on_datagram, which running_ring sets
+    node_options engine;  // engine options; running_ring adds the callbacks
 };
 
 struct daemon_config {
@@ -83,7 +83,7 @@ struct daemon_config {
     std::uint32_t node_id = 0;
     std::string node_name;
     std::vector<corosync::conf_node> nodes;  // as listed in corosync.conf
-    std::vector<network_address> network;    // resolved addresses, including this node's
+    std::vector<network_address> network;    // link 0 addresses of all nodes, if resolved
     std::vector<ring_config> rings;
     std::vector<route_config> routes;  // including routes that this node neither uses nor carries
     std::vector<net::ip_address> cluster_addresses;  // addresses of all nodes on all links; sorted
@@ -105,9 +105,8 @@ daemon_config read_config(const std::string& path, const daemon::host_questions&
 daemon::startup_options startup_of(const std::string& program, const std::string& path,
                                    std::string daemon_config::*socket);
 
-// Several human-readable lines describing what the daemon would do, for `diskhbd --check`.
-// take_nodes() compares the lines of the old and the new configuration to find what needs a
-// restart.
+// Human-readable lines describing what the daemon would do, for `diskhbd --check`. take_nodes()
+// compares the lines of the old and the new configuration to find what needs a restart.
 std::string describe(const daemon_config& config);
 
 }  // namespace diskhb::ringd

@@ -99,7 +99,7 @@ std::string to_text(const node_list_difference& difference) {
     std::string text;
     for (const auto& part :
          {ids_text(difference.added, "added"), ids_text(difference.removed, "removed"),
-          ids_text(difference.changed, "changed in name or address")}) {
+          ids_text(difference.changed, "given a new name or address")}) {
         text += part.empty() ? "" : (text.empty() ? "" : ", ") + part;
     }
     return text;

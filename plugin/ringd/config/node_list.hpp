@@ -13,7 +13,7 @@
 
 namespace diskhb::ringd {
 
-// Node ids, ascending.
+// The differences between two node lists, as node ids in ascending order.
 struct node_list_difference {
     std::vector<std::uint32_t> added;
     std::vector<std::uint32_t> removed;
@@ -24,7 +24,7 @@ struct node_list_difference {
 };
 node_list_difference compare_nodes(const std::vector<corosync::conf_node>& before,
                                    const std::vector<corosync::conf_node>& now);
-// A text like "node 4 was added, nodes 2 and 3 were removed"; empty if there is no difference.
+// A string such as "node 4 was added, nodes 2, 3 were removed"; empty if there is no difference.
 std::string to_text(const node_list_difference& difference);
 
 // The running configuration, updated with the nodes from a new configuration.
@@ -69,7 +69,7 @@ class node_list_watch {
     std::vector<corosync::conf_node> nodes_;
     report report_;
 };
-// One line for status and log; empty if the file matches the nodes in use.
+// A one-line warning for the status and the log; empty if the file matches the nodes in use.
 std::string to_text(const node_list_watch::report& report, const std::string& path);
 
 }  // namespace diskhb::ringd

@@ -23,7 +23,7 @@ std::string read_name(daemon::toml_section& section, std::size_t number) {
     if (!printable || name.size() > route_name_bytes_max) {
         section.fail(
             "name",
-            fmt::format("must have 1 to {} characters, without blanks, quotes or backslashes",
+            fmt::format("must have 1 to {} characters, without spaces, quotes or backslashes",
                         route_name_bytes_max));
     }
     return name;
@@ -99,7 +99,8 @@ std::string read_ring(daemon::toml_section& section, const std::vector<std::stri
     const auto name = section.text("ring");
     if (!name) {
         if (rings.size() > 1) {
-            section.fail("", "there are several rings: set 'ring' to the interface of one of them");
+            section.fail("",
+                         "there are multiple rings: set 'ring' to the interface of one of them");
         }
         return rings.front();
     }
@@ -349,7 +350,7 @@ std::string describe(const route_config& route, std::uint32_t node_id) {
     std::string text;
     if (const auto* user = route.user(node_id); user != nullptr) {
         text += fmt::format(
-            "route {}: packets to {} from {} go via gateway {} while {} answers (probed every {} "
+            "route {}: packets to {} from {} go via gateway {} while {} responds (probed every {} "
             "ms, down after {} lost replies, up after {} replies), otherwise over {} via node {}\n",
             route.name, destinations, net::to_string(user->source), net::to_string(route.gateway),
             net::to_string(route.probe), route.probe_interval.count(), route.down_after,

@@ -28,8 +28,8 @@ struct route_user {
     net::ip_address source;
 };
 
-// The interface of the routes over a ring: "dhb0r" for the ring "dhb0"; in a name of maximum
-// length, the "r" replaces the last letter.
+// The name of the interface for routes over a ring: "dhb0r" for the ring "dhb0"; in a name of
+// maximum length, the "r" replaces the last letter.
 std::string route_interface_of(const std::string& ring);
 
 struct route_config {
@@ -50,13 +50,13 @@ struct route_config {
     bool is_carrier(std::uint32_t node_id) const noexcept;
 };
 
-// All addresses of Corosync, sorted. Packets between two of them are never routed over the ring;
+// All of Corosync's addresses, sorted. Packets between two of them are never routed over the ring;
 // otherwise knet's network link would look alive while its packets take the ring.
 std::vector<net::ip_address> cluster_addresses(const corosync::corosync_conf& conf,
                                                const daemon::host_questions& host);
 
 // Returns all routes in the file, even those that this node neither uses nor carries. `rings`: the
-// interfaces of all rings, in the order of the file.
+// interfaces of all rings, in file order.
 std::vector<route_config> read_routes(const toml::table& root, const std::string& path,
                                       const corosync::corosync_conf& conf,
                                       const daemon::host_questions& host,

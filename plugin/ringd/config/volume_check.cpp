@@ -102,7 +102,8 @@ std::string check_receive_volumes(const daemon_config& config, const ring_config
     return text;
 }
 
-// Refuses one volume under two names. `paths`: the volumes of the rings so far, by uuid.
+// Rejects a volume that is configured under two names. `paths`: the volumes checked so far, by
+// uuid.
 void refuse_twin(const ring_config& ring, const format::superblock& found,
                  std::map<std::string, std::string>& paths) {
     const auto [other, is_new] = paths.emplace(format::to_string(found.volume_uuid), ring.volume);

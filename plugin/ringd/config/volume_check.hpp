@@ -11,9 +11,9 @@ namespace diskhb::ringd {
 
 // Returns one line for each volume of each ring. A missing volume is not an error: this node joins
 // the ring when the volume appears. Throws setup_error with an exit code from diskhb(8) if a volume
-// belongs to another cluster, has another format version, has no slot for a node, or cannot be
+// belongs to another cluster, has a different format version, has no slot for a node, or cannot be
 // opened by this process or by the service account, or if a receive volume is the send volume or
-// has another geometry. Only reads the volumes.
+// has a different geometry. Only reads the volumes.
 std::string check_volumes(const daemon_config& config);
 
 }  // namespace diskhb::ringd

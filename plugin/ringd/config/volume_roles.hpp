@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The part of a [[ring]] table that defines the volumes and how they are copied: either one volume
 // for all nodes, or a send volume, receive volumes for the peers that write elsewhere, and how this
-// node's writes are copied to these peers. Used only at start; not thread-safe. Errors are thrown
+// node's writes are copied to these peers. Used only at startup; not thread-safe. Errors are thrown
 // as setup_error(exit_config).
 #pragma once
 

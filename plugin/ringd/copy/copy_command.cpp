@@ -12,8 +12,8 @@ namespace diskhb::ringd {
 
 namespace {
 
-// Limits for the interval at which the number of the ring's writes is read. Within these limits,
-// the interval is a quarter of the copy interval.
+// Limits for the interval at which the ring's write count is polled. Within these limits, the
+// interval is a quarter of the copy interval.
 constexpr std::uint64_t look_ns_min = 1'000'000;
 constexpr std::uint64_t look_ns_max = 20'000'000;
 
@@ -121,7 +121,7 @@ void copy_command::log_change(const copy_runner_status& before) {
         log_.error("ring {}: copying with {} failed: {}; retrying", ring_.interface, program,
                    now.error);
     } else if (now.error.empty() && before.failures_in_row > 0) {
-        log_.info("ring {}: copying with {} works again after {} failed runs", ring_.interface,
+        log_.info("ring {}: copying with {} is working again after {} failed runs", ring_.interface,
                   program, before.failures_in_row);
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A request by which a node asks a peer to copy the peer's writes immediately, and the peer's
-// reply. Each message is one JSON object, sent over the ring and by UDP (diskhbd(8), "REQUESTS OF
+// reply. Each message is one JSON object, sent over the ring and via UDP (diskhbd(8), "REQUESTS OF
 // OTHER NODES"). Received messages are untrusted. Performs no I/O; not thread-safe.
 #pragma once
 
@@ -25,7 +25,7 @@ struct copy_message {
     std::uint32_t from = 0;  // `from` and `to` are node ids
     std::uint32_t to = 0;
     std::uint32_t link = 0;   // Corosync's link number of the ring to copy
-    std::uint64_t token = 0;  // chosen by the requester, repeated in the reply
+    std::uint64_t token = 0;  // chosen by the requester, echoed in the reply
     std::string error;        // in a reply: why the request failed; otherwise empty
     bool operator==(const copy_message&) const = default;
 };
@@ -70,14 +70,14 @@ class answer_budget {
 class copy_request_gate {
   public:
     static constexpr std::uint64_t interval_ns = 1'000'000'000;
-    // A sender repeats its request about three times a second on each path.
+    // Reply rate limits. A requesting node retries about three times a second on each path.
     static constexpr unsigned node_answers_per_s = 4;
     static constexpr unsigned node_answers_at_once = 4;
     static constexpr unsigned answers_per_s = 16;
     static constexpr unsigned answers_at_once = 16;
 
     enum class decision { act, answer_again, ignore };
-    // Judges a request that has just arrived. After `act`, on_done() must be called
+    // Decides how to handle a request that has just arrived. After `act`, on_done() must be called
     // with the same request.
     decision judge(const copy_message& request, message_path path, std::uint64_t now_ns);
     // Stores the result of a request that was executed. `error` is empty on success.

@@ -51,7 +51,7 @@ control::replication_status without_copyd(const std::string& error) {
 control::replication_status builtin_report(const std::string& reply, const std::string& error,
                                            const std::string& interface) {
     if (!error.empty()) {
-        return without_copyd("diskhb-copyd does not answer: " + error);
+        return without_copyd("diskhb-copyd is not responding: " + error);
     }
     const auto object = control::json::parse(reply, nullptr, false);
     control::copy_daemon_status status;

@@ -24,7 +24,7 @@ std::string outcome_text(const run_outcome& outcome, bool was_killed, std::uint6
         return fmt::format("cannot be started: {}", outcome.error);
     }
     const auto end = was_killed ? fmt::format("killed after {} ms", timeout_ns / 1'000'000)
-                     : outcome.signal != 0 ? fmt::format("ended by signal {}", outcome.signal)
+                     : outcome.signal != 0 ? fmt::format("terminated by signal {}", outcome.signal)
                                            : fmt::format("exit status {}", outcome.exit_code);
     return outcome.error.empty() ? end : end + ": " + outcome.error;
 }

@@ -20,7 +20,7 @@ struct copy_runner_options {
 // How a run of the copy command ended.
 struct run_outcome {
     bool has_started = true;  // if false, `error` is the reason
-    int exit_code = 0;        // valid unless a signal ended the command
+    int exit_code = 0;        // valid unless the command was killed by a signal
     int signal = 0;
     std::string error;  // why the command did not start, or its last line on stderr
 
@@ -33,10 +33,10 @@ struct copy_runner_status {
     std::uint64_t runs = 0;      // number of runs that were started
     std::uint64_t failures = 0;  // runs that failed or were killed
     std::uint64_t timeouts = 0;  // runs killed after the timeout; also counted as failures
-    std::uint64_t flushes = 0;   // number of the ring's writes when the last run started
+    std::uint64_t flushes = 0;   // the ring's write count when the last run started
     bool is_running = false;
     std::uint64_t failures_in_row = 0;
-    std::string error;               // error of the last run; empty if it succeeded
+    std::string error;               // error from the last run; empty if it succeeded
     std::uint64_t took_ns = 0;       // duration of the last run
     std::uint64_t succeeded_ns = 0;  // when the last successful run ended; 0 if none has
     // When the oldest write not covered by a successful run was noticed; 0 if there is none.
@@ -47,10 +47,10 @@ class copy_runner {
   public:
     explicit copy_runner(const copy_runner_options& settings) noexcept : settings_(settings) {}
 
-    // `total`: the number of the ring's writes so far.
+    // `total`: the ring's write count so far.
     void on_flushes(std::uint64_t total, std::uint64_t now_ns) noexcept;
-    // Requests a run that starts after this call: at once, or when the run in progress has ended.
-    // Returns the number of the run, for outcome_of().
+    // Requests a run that starts after this call: immediately, or when the run in progress has
+    // finished. Returns the number of the run, for outcome_of().
     std::uint64_t request() noexcept;
     enum class answer { waiting, succeeded, failed };
     answer outcome_of(std::uint64_t run) const noexcept;
@@ -79,7 +79,7 @@ class copy_runner {
 
     copy_runner_options settings_;
     copy_runner_status status_;
-    bool has_news_ = true;  // true at first: earlier writes may not have been copied
+    bool has_news_ = true;  // there may be uncopied writes, as is always the case at startup
     bool is_killed_ = false;
     std::uint64_t flushes_seen_ = 0;
     // Number of writes seen when the last successful run started.

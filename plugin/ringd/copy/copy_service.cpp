@@ -87,7 +87,7 @@ class copy_service::errand : public std::enable_shared_from_this<errand> {
                             message_.to,
                             is_accepted_
                                 ? "accepted the request to copy, but none of its new writes arrived"
-                                : "did not answer over the ring or over the network",
+                                : "did not respond over either the ring or the network",
                             timeout_.count()),
                 exit_failed));
             return;
@@ -305,7 +305,7 @@ void copy_service::copy_ring(copied_ring& ring, bool wait, milliseconds timeout,
         loop_, config_.copy_socket, daemon::to_line(request), timeout + copyd_timeout,
         [done = std::move(done)](const std::string& reply, const std::string& error) {
             if (!error.empty()) {
-                done("diskhb-copyd does not answer: " + error, exit_no_daemon);
+                done("diskhb-copyd is not responding: " + error, exit_no_daemon);
                 return;
             }
             const auto problem = builtin_copy_error(reply);
@@ -361,7 +361,7 @@ void copy_service::ask_node(const control::control_request& request,
     }
     if (chosen == nullptr) {
         answer(daemon::error_reply(
-            fmt::format("this node reads no copy of the writes of node {} on {}", request.node_id,
+            fmt::format("this node does not read from a replica for node {} on {}", request.node_id,
                         request.ring.empty() ? "any ring" : "ring " + request.ring),
             exit_usage));
         return;
@@ -373,7 +373,7 @@ void copy_service::ask_node(const control::control_request& request,
 
 void copy_service::send(const copied_ring& ring, const copy_message& message) {
     const auto text = encode(message);
-    // Use the type `bulk`, so that the message is sent after all waiting packets of Corosync.
+    // Use the type `bulk`, so that the message is sent after all queued Corosync packets.
     ring.access.send(message.to, packet_type::bulk, std::as_bytes(std::span(text)));
     network_.send(message.to, text);
 }

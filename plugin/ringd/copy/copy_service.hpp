@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Manages the copies of the rings' writes: runs the copy commands, watches diskhb-copyd, and
 // handles requests for an immediate copy, made on this node or by other nodes. A request to another
-// node is sent on two paths: over the ring, which may still work in that direction, and by UDP
+// node is sent on two paths: over the ring, which may still work in that direction, and via UDP
 // between the nodes' addresses on Corosync's link 0. Main thread, except on_ring_message().
 #pragma once
 
@@ -52,7 +52,7 @@ class copy_service {
     // Handles a `copy` request from the control socket.
     void handle(const control::control_request& request,
                 const daemon::control_server::answer_function& answer);
-    // Handles a daemon message of the topic `copy`. Callable from any thread; does not block or
+    // Handles a daemon message with the topic `copy`. Callable from any thread; does not block or
     // throw, and drops messages that arrive too fast.
     void on_ring_message(std::uint32_t from, std::span<const std::byte> bytes) noexcept {
         inbox_.put(from, bytes);

@@ -95,7 +95,7 @@ std::uint64_t failures(const statistics& now) {
     return now[counter::read_errors] + now[counter::write_errors];
 }
 
-// The error of the ring itself; errors of receive volumes are logged on separate lines.
+// The ring's own error; errors on receive volumes are logged on separate lines.
 std::string own_error(const statistics& now) {
     const auto& areas = now.receive_areas;
     const bool is_of_area = std::any_of(
@@ -145,7 +145,7 @@ void change_log::observe_stall(const statistics& now, std::chrono::nanoseconds c
         stalled_since_ = clock - now.io_pending;
         failed_before_stall_ = failures(now);
         lines.push_back({log_level::warning,
-                         fmt::format("volume {} has not answered for {:.1f} s", config_.volume,
+                         fmt::format("volume {} has not responded for {:.1f} s", config_.volume,
                                      to_s(now.io_pending)),
                          daemon::message_id::volume_silent});
     } else if (stalled_since_ && now.io_pending < stall_min) {
@@ -157,7 +157,7 @@ void change_log::observe_stall(const statistics& now, std::chrono::nanoseconds c
                              daemon::message_id::volume_answers});
         } else {
             lines.push_back({log_level::warning,
-                             fmt::format("volume {} did not answer for {:.1f} s and then failed",
+                             fmt::format("volume {} did not respond for {:.1f} s and then failed",
                                          config_.volume, lasted_s)});
         }
         stalled_since_.reset();
@@ -177,8 +177,8 @@ void change_log::observe_peers(const statistics& now, std::chrono::nanoseconds c
                                std::vector<log_line>& lines) {
     const bool is_ours = is_our_delay(now, clock);
     for (const auto& peer : now.peers) {
-        // Skip peers about which nothing is known: we have never heard the peer, or cannot read our
-        // volume. observe_ring() logs the latter.
+        // Skip peers about which nothing is known: we have never heard from the peer, or cannot
+        // read our volume. observe_ring() logs the latter.
         if (peer.state == peer_state::unseen || peer.state == peer_state::unknown) {
             continue;
         }
@@ -192,9 +192,9 @@ void change_log::observe_peers(const statistics& now, std::chrono::nanoseconds c
     }
 }
 
-// While our own I/O hangs or fails, peers cannot read our writes in time. Late peers, and peers
-// that do not read our writes, are not logged until the I/O works again and the peers have had time
-// to respond.
+// While our own I/O is hanging or failing, peers cannot read our writes in time. Late peers, and
+// peers that do not read our writes, are not logged until the I/O is working again and the peers
+// have had time to respond.
 bool change_log::is_our_delay(const statistics& now, std::chrono::nanoseconds clock) {
     const auto deadline = config_.engine.read_deadline;
     const auto timeout = deadline.count() != 0 ? std::min(deadline, config_.engine.peer_timeout)
@@ -205,8 +205,9 @@ bool change_log::is_our_delay(const statistics& now, std::chrono::nanoseconds cl
     return clock < our_delay_until_;
 }
 
-// Whether a peer that was late still counts as late, although it now reads our writes in time. This
-// way, a lag that varies around the deadline is logged once, not each time it crosses the deadline.
+// Whether to hold off logging the recovery of a peer that missed the read deadline but is now
+// meeting it. This way, a lag that varies around the deadline is logged once, not each time it
+// crosses the deadline.
 bool change_log::is_late_still(const peer_status& peer, std::chrono::nanoseconds clock) {
     const auto before = peers_.find(peer.node_id);
     if (before == peers_.end() || before->second != peer_state::late ||
@@ -228,7 +229,8 @@ void change_log::observe_state(const peer_status& peer, std::vector<log_line>& l
     const auto who = node_text(config_, peer.node_id);
     if (peer.state == peer_state::alive) {
         lines.push_back(
-            {log_level::info, who + (was_late ? " reads in time again" : " is alive"),
+            {log_level::info,
+             who + (was_late ? " is meeting the read deadline again" : " is alive"),
              was_late ? daemon::message_id::peer_in_time : daemon::message_id::peer_alive});
     } else if (peer.state == peer_state::late) {
         lines.push_back({log_level::warning,
@@ -312,7 +314,7 @@ void change_log::observe_losses(const statistics& now, std::chrono::nanoseconds 
 
 std::string summary(const ring_config& config, const statistics& now) {
     if (now.state == ring_state::running && now.io_pending >= change_log::stall_min) {
-        return config.interface + " gets no answer from its volume";
+        return config.interface + " is getting no response from its volume";
     }
     const auto alive = std::count_if(now.peers.begin(), now.peers.end(), [](const auto& peer) {
         return peer.state == peer_state::alive || peer.state == peer_state::late;

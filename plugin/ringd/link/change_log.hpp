@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Turns snapshots of a ring into log lines: one for each change of the ring or of a peer, one when
-// the volume stops responding or responds again, and an occasional summary of losses. Performs no
-// I/O: the caller passes the time, and logs the lines that are returned. Not thread-safe.
+// Turns snapshots of a ring into log lines: one for each change in the state of the ring or a peer,
+// one when the volume stops responding or responds again, and an occasional summary of losses.
+// Performs no I/O: the caller passes the time, and logs the lines that are returned. Not
+// thread-safe.
 #pragma once
 
 #include <chrono>
@@ -33,7 +34,7 @@ class change_log {
     // After our own I/O has hung, peers have this long to recover before problems with them are
     // logged.
     static constexpr std::chrono::milliseconds recovery{1000};
-    // A peer that was late must read our writes in time for this long before its recovery is
+    // A peer that missed the read deadline must meet it for this long before its recovery is
     // logged.
     static constexpr std::chrono::milliseconds in_time_min{1000};
 
@@ -75,8 +76,8 @@ class change_log {
     std::array<std::uint64_t, counter_count> counters_{};
 };
 
-// A summary for `systemctl status`, such as "dhb0 running, 2 of 2 peers alive" or "dhb0 gets no
-// answer from its volume".
+// A summary for `systemctl status`, such as "dhb0 running, 2 of 2 peers alive" or "dhb0 is getting
+// no response from its volume".
 std::string summary(const ring_config& config, const statistics& now);
 
 }  // namespace diskhb::ringd

@@ -105,7 +105,8 @@ void ring_interface::check_queue(interface_report& report) {
 void ring_interface::check_guards(interface_report& report) {
     for (const auto& peer : config_.peers) {
         if (!own_conflict_.empty() || peer_conflict_.contains(peer.node_id)) {
-            // The host reaches this address over a network of its own.
+            // A ring address conflicts with another network on this host: do not block that network
+            // with a guard route.
             (void)kernel_.remove_route({peer.address, true, 0});
             continue;
         }
@@ -163,7 +164,7 @@ void ring_interface::check_addresses(interface_report& report) {
                 "interface {}: route to {} cannot be set: {}", config_.interface, text,
                 error == EEXIST
                     ? fmt::format("another program has set a route to this address; remove it, and "
-                                  "diskhbd sets its own (ip route show {})",
+                                  "diskhbd will set its own (ip route show {})",
                                   text)
                     : std::strerror(error)));
         }
@@ -187,8 +188,8 @@ interface_report ring_interface::check() {
     if (error == ENODEV || (error == 0 && link.index != index_)) {
         try {
             replace_device();
-            report.repairs.push_back(fmt::format(
-                "interface {} was missing and has been created again", config_.interface));
+            report.repairs.push_back(
+                fmt::format("interface {} was missing and has been recreated", config_.interface));
             report.up = true;
             report.qdisc = kernel_.root_qdisc(index_).kind;
         } catch (const setup_error& failure) {
@@ -237,7 +238,7 @@ void ring_interface::fail(const std::string& what, int error) const {
 }
 
 void remove_stale_routes(const daemon_config& config, net::netlink& kernel) {
-    std::map<int, const ring_config*> ring_of;  // by the index of its interface
+    std::map<int, const ring_config*> ring_of;  // keyed by interface index
     for (const auto& ring : config.rings) {
         net::link_info link;
         if (kernel.find_link(ring.interface, link) == 0) {
@@ -260,7 +261,7 @@ void remove_stale_routes(const daemon_config& config, net::netlink& kernel) {
         if (route.guard || ring != ring_of.end()) {
             continue;
         }
-        // The ring had another interface in an earlier configuration.
+        // The ring had a different interface in an earlier configuration.
         for (const auto& each : addresses) {
             if (each.interface_index == route.interface_index) {
                 (void)kernel.remove_address(each.interface_index, each.address, each.prefix_bits);

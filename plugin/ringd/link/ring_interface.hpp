@@ -43,7 +43,7 @@ class ring_interface {
     // it.
     int fd() const noexcept { return fd_.get(); }
 
-    // Repairs the interface. If an administrator has set the interface down, leaves it down, and
+    // Repairs the interface. If an administrator has taken the interface down, leaves it down, and
     // repairs only the guard routes and the queue discipline.
     interface_report check();
 

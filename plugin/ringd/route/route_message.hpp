@@ -20,8 +20,8 @@ struct route_message {
     std::string cluster_name;
     std::uint32_t from = 0;
     std::uint32_t to = 0;
-    std::vector<std::string> uses;     // routes that the receiver carries for the sender now
-    std::vector<std::string> carries;  // routes that the sender is ready to carry
+    std::vector<std::string> uses;     // routes that node `to` is relaying for node `from`
+    std::vector<std::string> carries;  // routes that node `from` is ready to relay
     bool operator==(const route_message&) const = default;
 };
 

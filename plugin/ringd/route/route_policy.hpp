@@ -16,13 +16,13 @@ namespace diskhb::ringd {
 class route_policy {
   public:
     struct options {
-        unsigned down_after = 3;  // as in route_config
+        unsigned down_after = 3;  // consecutive failed probes before the gateway counts as down
         unsigned up_after = 5;
         std::vector<std::uint32_t> carriers;  // in order of preference, without this node
     };
     struct input {
         std::optional<bool> probe;          // result of the last probe; set once per probe
-        std::vector<std::uint32_t> usable;  // carriers that are alive and ready
+        std::vector<std::uint32_t> usable;  // carriers that are alive and ready to relay
     };
     // The path to use from now on.
     struct action {
@@ -33,7 +33,7 @@ class route_policy {
 
     explicit route_policy(options chosen) : options_(std::move(chosen)) {}
 
-    // Returns an action if anything has changed. `now`: the current time; since() returns a time by
+    // Returns an action if anything has changed. `now`: the current time; since() returns a time on
     // the same clock.
     std::optional<action> step(const input& seen, std::chrono::nanoseconds now) {
         if (seen.probe) {

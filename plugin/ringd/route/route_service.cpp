@@ -190,20 +190,21 @@ void route_service::log_change(const used_route& route, const route_policy::acti
             log_, spdlog::level::warn,
             fmt::format("route {}: {} {}; packets to {} go over {} via node {} ({})", config.name,
                         net::to_string(config.probe),
-                        before.carrier == 0 ? "does not answer" : "does not answer yet",
+                        before.carrier == 0 ? "is not responding" : "is still not responding",
                         prefixes_text(config), config.ring, now.carrier, name_of(now.carrier)),
             daemon::message_id::route_by_ring);
     } else if (now.gateway_answers) {
         daemon::log_event(log_, spdlog::level::info,
-                          fmt::format("route {}: {} answers; packets to {} go via gateway {}",
+                          fmt::format("route {}: {} is responding; packets to {} go via gateway {}",
                                       config.name, net::to_string(config.probe),
                                       prefixes_text(config), net::to_string(config.gateway)),
                           daemon::message_id::route_by_gateway);
     } else {
         daemon::log_event(
             log_, spdlog::level::err,
-            fmt::format("route {}: {} does not answer and no relay node is ready: cannot reach {}",
-                        config.name, net::to_string(config.probe), prefixes_text(config)),
+            fmt::format(
+                "route {}: {} is not responding and no relay node is ready: cannot reach {}",
+                config.name, net::to_string(config.probe), prefixes_text(config)),
             daemon::message_id::route_lost);
     }
 }
@@ -256,7 +257,7 @@ void route_service::check_interfaces() {
             if (!ring->check_route_interface()) {
                 continue;
             }
-            log_.warn("interface {} was missing and has been created again; repaired",
+            log_.warn("interface {} was missing and has been recreated; repaired",
                       ring->config().route_interface);
         } catch (const setup_error& error) {
             log_.error("{}", error.what());

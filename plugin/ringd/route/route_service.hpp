@@ -41,7 +41,7 @@ class route_service {
     // Removes all routes and rules from the kernel and notifies the carriers.
     void stop();
 
-    // Handles a daemon message of the topic `routes`. Called on the engine's threads.
+    // Handles a daemon message with the topic `routes`. Called on the engine's threads.
     void on_ring_message(std::uint32_t from, std::span<const std::byte> bytes) noexcept {
         if (!config_.routes.empty()) {
             inbox_.put(from, bytes);

@@ -198,8 +198,8 @@ void route_service::note(used_route& route, const std::string& what, int error) 
     }
 }
 
-// Makes the kernel forward replies from outside into the ring, for the nodes whose packets we carry
-// now.
+// Makes the kernel forward replies from outside into the ring, for the nodes whose packets we are
+// currently relaying.
 void route_service::keep_carried() {
     for (const auto& each : carried_) {
         const auto& source = each.user.source;

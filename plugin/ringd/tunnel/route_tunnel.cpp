@@ -19,7 +19,7 @@ namespace {
 constexpr std::uint32_t queue_packets = 1000;
 constexpr int reader_niceness = 10;
 
-// The counters for a fault: outbound packets are dropped, inbound packets are refused.
+// The counters for a fault: outbound packets are dropped, inbound packets are rejected.
 struct fault_counters {
     route_counter dropped;
     route_counter refused;

@@ -24,24 +24,24 @@ namespace diskhb::ringd {
 
 // Each line has the enumerator of a counter, which is also its name in the JSON output of diskhb
 // status, and the meaning of the counter.
-#define DISKHB_ROUTE_COUNTERS(X)                                                                 \
-    X(packets_read, "packets that the host sent into the interface of the routes")               \
-    X(bytes_read, "bytes that the host sent into the interface of the routes")                   \
-    X(packets_sent, "packets accepted by the ring")                                              \
-    X(dropped_malformed, "packets dropped: not IP, or with a wrong length field")                \
-    X(dropped_local_address, "packets dropped: multicast, loopback, link-local or zero address") \
-    X(dropped_cluster_address, "packets dropped: from one of Corosync's addresses to another")   \
-    X(dropped_not_configured, "packets dropped: no route has that source and destination")       \
-    X(dropped_no_carrier, "packets dropped: the route had returned to its gateway")              \
-    X(dropped_unread, "packets dropped: the receiving node has too many unread packets")         \
-    X(dropped_by_engine, "packets dropped by the ring engine: queue full, volume missing, ...")  \
-    X(read_errors, "failed reads from the interface")                                            \
-    X(packets_written, "packets from other nodes delivered to the host")                         \
-    X(bytes_written, "bytes from other nodes delivered to the host")                             \
-    X(refused_malformed, "packets refused: not IP, or with a wrong length field")                \
-    X(refused_local_address, "packets refused: multicast, loopback, link-local or zero address") \
-    X(refused_cluster_address, "packets refused: from one of Corosync's addresses to another")   \
-    X(refused_not_configured, "packets refused: no route allows these addresses for that node")  \
+#define DISKHB_ROUTE_COUNTERS(X)                                                                  \
+    X(packets_read, "packets that the host sent into the route interface")                        \
+    X(bytes_read, "bytes that the host sent into the route interface")                            \
+    X(packets_sent, "packets accepted by the ring")                                               \
+    X(dropped_malformed, "packets dropped: not IP, or with a wrong length field")                 \
+    X(dropped_local_address, "packets dropped: multicast, loopback, link-local or zero address")  \
+    X(dropped_cluster_address, "packets dropped: from one of Corosync's addresses to another")    \
+    X(dropped_not_configured, "packets dropped: no route has that source and destination")        \
+    X(dropped_no_carrier, "packets dropped: the route had returned to its gateway")               \
+    X(dropped_unread, "packets dropped: the receiving node has too many unread packets")          \
+    X(dropped_by_engine, "packets dropped by the ring engine: queue full, volume missing, ...")   \
+    X(read_errors, "failed reads from the interface")                                             \
+    X(packets_written, "packets from other nodes delivered to the host")                          \
+    X(bytes_written, "bytes from other nodes delivered to the host")                              \
+    X(refused_malformed, "packets rejected: not IP, or with a wrong length field")                \
+    X(refused_local_address, "packets rejected: multicast, loopback, link-local or zero address") \
+    X(refused_cluster_address, "packets rejected: from one of Corosync's addresses to another")   \
+    X(refused_not_configured, "packets rejected: no route allows these addresses for that node")  \
     X(write_errors, "failed writes to the interface")
 
 DISKHB_DEFINE_COUNTERS(route_counter, DISKHB_ROUTE_COUNTERS)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Limits the routed packets in flight to a node. All packets of a writer are read in order, so a
-// reader that falls behind in a flood would also read Corosync's packets late. No I/O: the caller
+// Limits the routed packets in flight to a node. All packets from one writer are read in order, so
+// a reader that falls behind in a flood would also read Corosync's packets late. No I/O: the caller
 // passes the time and the number of unread packets. Used on the TUN reader's thread.
 #pragma once
 
@@ -14,8 +14,8 @@ class route_window {
   public:
     // The maximum number of packets written for the node but not yet acknowledged, and how long a
     // count of these packets is reused: counting costs more than sending a packet. A node
-    // acknowledges with every block that it writes: at once while TCP replies come back, otherwise
-    // with each beat.
+    // acknowledges with every block that it writes: immediately while TCP replies are flowing,
+    // otherwise with each beat.
     static constexpr std::uint64_t unread_most = 512;
     static constexpr std::chrono::microseconds look_interval{1000};
 

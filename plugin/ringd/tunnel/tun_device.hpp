@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// TUN interfaces (linux/if_tun.h, Documentation/networking/tuntap.rst). Called at start and from
+// TUN interfaces (linux/if_tun.h, Documentation/networking/tuntap.rst). Called at startup and from
 // the main loop.
 #pragma once
 

@@ -60,7 +60,7 @@ void tun_reader::read_packets(int niceness) noexcept {
     }
     while (!stopping_.load(std::memory_order_acquire)) {
         pollfd waiting[2] = {{stop_event_.get(), POLLIN, 0}, {fd_, POLLIN, 0}};
-        // For a failing TUN, poll() always returns at once, so do not poll the TUN.
+        // For a failing TUN, poll() always returns immediately, so do not poll the TUN.
         (void)poll(waiting, failing_ ? 1 : 2, failing_ ? poll_failing_ms : poll_ms);
         while (!stopping_.load(std::memory_order_acquire) && read_one()) {
         }

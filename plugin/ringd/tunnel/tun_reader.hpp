@@ -31,7 +31,7 @@ class tun_reader {
     // Call once. The handlers run on the reader's thread and must not throw. `niceness` is added to
     // the thread's nice value, so that the thread yields to others.
     void start(handlers call, int niceness = 0);
-    // Ends the thread without delay.
+    // Stops the reader thread immediately.
     void stop();
 
   private:

@@ -23,24 +23,24 @@ namespace diskhb::ringd {
 
 // Each line has the enumerator of a counter, which is also its name in the JSON output of diskhb
 // status, and the meaning of the counter.
-#define DISKHB_TUNNEL_COUNTERS(X)                                                                 \
-    X(packets_read, "packets that the host sent into the interface")                              \
-    X(bytes_read, "bytes that the host sent into the interface")                                  \
-    X(packets_control, "packets accepted by the ring: knet's pings and ICMP")                     \
-    X(packets_cluster, "packets accepted by the ring: Corosync's traffic")                        \
-    X(packets_bulk, "packets accepted by the ring: all others")                                   \
-    X(dropped_malformed, "packets dropped: not IP, or with a wrong length field")                 \
-    X(dropped_foreign_source, "packets dropped: not sent from the ring address of this node")     \
-    X(dropped_multicast, "packets dropped: multicast or broadcast")                               \
-    X(dropped_unknown_destination, "packets dropped: no node has that ring address")              \
-    X(dropped_by_engine, "packets dropped by the ring engine: queue full, volume missing, ...")   \
-    X(read_errors, "failed reads from the interface")                                             \
-    X(packets_written, "packets from peers delivered to the host")                                \
-    X(bytes_written, "bytes from peers delivered to the host")                                    \
-    X(refused_malformed, "packets refused: not IP, or with a wrong length field")                 \
-    X(refused_unknown_node, "packets refused: from a node that is not in the nodelist")           \
-    X(refused_foreign_source, "packets refused: the source is not the sending node's address")    \
-    X(refused_foreign_destination, "packets refused: the destination is not this node's address") \
+#define DISKHB_TUNNEL_COUNTERS(X)                                                                  \
+    X(packets_read, "packets that the host sent into the interface")                               \
+    X(bytes_read, "bytes that the host sent into the interface")                                   \
+    X(packets_control, "packets accepted by the ring: knet's pings and ICMP")                      \
+    X(packets_cluster, "packets accepted by the ring: Corosync's traffic")                         \
+    X(packets_bulk, "packets accepted by the ring: all others")                                    \
+    X(dropped_malformed, "packets dropped: not IP, or with a wrong length field")                  \
+    X(dropped_foreign_source, "packets dropped: not sent from the ring address of this node")      \
+    X(dropped_multicast, "packets dropped: multicast or broadcast")                                \
+    X(dropped_unknown_destination, "packets dropped: no node has that ring address")               \
+    X(dropped_by_engine, "packets dropped by the ring engine: queue full, volume missing, ...")    \
+    X(read_errors, "failed reads from the interface")                                              \
+    X(packets_written, "packets from peers delivered to the host")                                 \
+    X(bytes_written, "bytes from peers delivered to the host")                                     \
+    X(refused_malformed, "packets rejected: not IP, or with a wrong length field")                 \
+    X(refused_unknown_node, "packets rejected: from a node that is not in the nodelist")           \
+    X(refused_foreign_source, "packets rejected: the source is not the sending node's address")    \
+    X(refused_foreign_destination, "packets rejected: the destination is not this node's address") \
     X(write_errors, "failed writes to the interface")
 
 DISKHB_DEFINE_COUNTERS(tunnel_counter, DISKHB_TUNNEL_COUNTERS)
@@ -60,9 +60,9 @@ class tunnel {
     tunnel(const tunnel&) = delete;
     tunnel& operator=(const tunnel&) = delete;
 
-    // deliver() calls this function for each packet that it would refuse, usually because the
+    // deliver() calls this function for each packet that it would reject, usually because the
     // packet is not from the sending node's ring address, or not to ours. The function returns true
-    // if it has accepted the packet; the packet is then not counted as refused. Must be set before
+    // if it has accepted the packet; the packet is then not counted as rejected. Must be set before
     // start().
     using foreign_function =
         std::function<bool(std::uint32_t from, std::span<const std::byte> packet)>;
@@ -73,7 +73,7 @@ class tunnel {
 
     // Starts reading. `submit` is called on the reader's thread. Call once.
     void start(submit_function submit);
-    // Ends the reader without delay.
+    // Stops the reader thread immediately.
     void stop();
 
     // Checks a node's datagram, then writes it to the TUN. Called on the engine's receiver threads,

@@ -191,7 +191,7 @@ def daemon_killed(cluster):
         "n1": {"verdict": "storage-lost", "storage": "0", "network": "1", "peers": "0"},
         "n3": {"verdict": "ok", "spare": "0", "peers": "1"}})
     reason = cluster.wait_failure("n1", DEGRADED)
-    report.check("diskhbd is not answering" in reason, f"the reason is: {reason}")
+    report.check("diskhbd is not responding" in reason, f"the reason is: {reason}")
     n1.start_diskhbd()
     cluster.wait_for("diskhbd back", {name: dict(WELL) for name in ALL}, cluster.limit_s + 10)
     cluster.check_calm("diskhbd killed", expected)

@@ -139,12 +139,12 @@ def unsafe(lab, report, stream):
     first, second, third = lab.nodes
     report.step("no agent on n2")
     second.end_process("diskhb-watch")
-    refuses(lab, report, first, "no answer from n2")
+    refuses(lab, report, first, "no response from n2")
     start_watch(lab, second)
 
     report.step("diskhbd of n3 is down")
     third.end_process("diskhbd", signal.SIGKILL)
-    refuses(lab, report, first, "n3: diskhbd does not answer")
+    refuses(lab, report, first, "n3: diskhbd is not responding")
     wait_link(lab, 1, False, 20, [third])
     refuses(lab, report, first, "no connection over the ring")
     third.start_diskhbd()

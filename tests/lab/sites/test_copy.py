@@ -112,7 +112,7 @@ def script(lab, report):
     report.check(before["failures"] == 0, f"runs failed: {before['error']}")
 
     for mode, error in (("fail", "exit status 3: no path to the array"),
-                        ("die", "ended by signal 9"), ("hang", "killed after 2000 ms")):
+                        ("die", "terminated by signal 9"), ("hang", "killed after 2000 ms")):
         report.step(f"the script does this: {mode}")
         lab.set_mode(mode, [node])
         wait_until(lambda text=error: copy()["error"] == text, 30, f"'{error}' in the status")

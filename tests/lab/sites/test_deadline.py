@@ -19,7 +19,7 @@ SECONDS = 20 if SOAK else 5
 # then for the table block.
 OPTIONS = f"read_deadline_ms = {DEADLINE_MS}\nttl_ms = 3000\npeer_timeout_ms = 4000\n"
 LATE = "is late: it reads this node's writes more than"
-AGAIN = "reads in time again"
+AGAIN = "is meeting the read deadline again"
 
 
 def peer_at_other_site(lab, node):

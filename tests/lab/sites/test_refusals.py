@@ -187,7 +187,7 @@ def tools(refusals):
     refusals.expect("copy now of a ring that is not there", refusals.tool(
         "copy", "now", "--ring", "dhb9"), EXIT_USAGE, "no ring dhb9")
     refusals.expect("copy now from a node that is not there", refusals.tool(
-        "copy", "now", "--from", "7"), EXIT_USAGE, "this node reads no copy of the writes of node 7")
+        "copy", "now", "--from", "7"), EXIT_USAGE, "this node does not read from a replica for node 7")
 
 
 def left_behind(lab, report):
@@ -206,7 +206,7 @@ def left_behind(lab, report):
     node.end_process("diskhb-copyd", signal.SIGKILL)
     known = len(node.log_text(log))
     lab.start_copyd(node)
-    wait_until(lambda: "has not yet answered an earlier request" in node.log_text(log)[known:], 30,
+    wait_until(lambda: "has not yet completed an earlier request" in node.log_text(log)[known:], 30,
                "the next copier to wait")
     lab.heal_far()
     lab.wait_whole(60)

@@ -111,13 +111,13 @@ TEST_F(drill_check_test, reports_unsafe_conditions) {
     EXPECT_THAT(wrong(), HasSubstr("volume: n1 does not hear n2"));
     facts_ = whole;
     facts_.views.erase(2);
-    EXPECT_THAT(wrong(), HasSubstr("answers: no answer from n2"));
+    EXPECT_THAT(wrong(), HasSubstr("answers: no response from n2"));
     facts_ = whole;
     facts_.views[2].rings[0].round_trip_us = 2'000'000;
     EXPECT_THAT(wrong(), HasSubstr("rings: n2: ring dhb0 is too slow"));
     facts_ = whole;
-    facts_.views[2].rings[0] = {1, false, 0, "dhb0", "diskhbd does not answer"};
-    EXPECT_THAT(wrong(), HasSubstr("rings: n2: diskhbd does not answer"));
+    facts_.views[2].rings[0] = {1, false, 0, "dhb0", "diskhbd is not responding"};
+    EXPECT_THAT(wrong(), HasSubstr("rings: n2: diskhbd is not responding"));
     facts_ = whole;
     facts_.state.members = {1};
     EXPECT_THAT(wrong(), HasSubstr("n2 is not in the membership"));

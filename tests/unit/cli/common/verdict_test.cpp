@@ -124,7 +124,7 @@ TEST(verdict, treats_a_hung_volume_as_lost_after_two_seconds) {
     const auto report = view{.io_pending_ms = 2000, .peers = {well}}.judged();
     EXPECT_EQ(report.how, verdict::storage_lost);
     EXPECT_EQ(report.reason,
-              "this node has no spare link: volume /dev/x has not answered for 2.0 s");
+              "this node has no spare link: volume /dev/x has not responded for 2.0 s");
 }
 
 TEST(verdict, is_isolated_when_neither_path_reaches_a_peer) {
@@ -191,10 +191,10 @@ TEST(verdict, judges_only_the_network_without_the_daemon) {
     ring_facts ring;
     ring.interface = "dhb0";
     ring.link = 1;
-    const auto facts = facts_without_daemon({ring}, present.links(), "diskhbd is not answering");
+    const auto facts = facts_without_daemon({ring}, present.links(), "diskhbd is not responding");
     const auto report = judge(facts);
     EXPECT_EQ(report.how, verdict::storage_lost);
-    EXPECT_EQ(report.reason, "this node has no spare link: diskhbd is not answering");
+    EXPECT_EQ(report.reason, "this node has no spare link: diskhbd is not responding");
 }
 
 TEST(verdict, does_not_mistake_another_ring_for_the_network) {

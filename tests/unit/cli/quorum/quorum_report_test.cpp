@@ -146,7 +146,7 @@ TEST(quorum_status, shows_voters_holder_and_volume_states) {
                                 "seen 210 ms ago; ring 1.1c with nodes 1 2 3 4\n"));
     EXPECT_THAT(text, HasSubstr("Corosync connected, device registered, quorate; ring 1.1c"));
     EXPECT_THAT(text, HasSubstr("volume /dev/disk/by-id/x: lost, the device reported an error"));
-    EXPECT_THAT(text, HasSubstr("no answer for 3.2 s"));
+    EXPECT_THAT(text, HasSubstr("no response for 3.2 s"));
     EXPECT_THAT(text, HasSubstr("\n  2 (n2)  silent  1.1c  (yes) "));
     EXPECT_THAT(text, HasSubstr("    never  yes\n"));
 }

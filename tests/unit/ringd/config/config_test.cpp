@@ -203,8 +203,8 @@ TEST(config, names_location_key_value_and_range_of_a_bad_value) {
                 HasSubstr("range: it must be between 1048576 and "));
     EXPECT_THAT(error_of_line("io = \"aio\""), HasSubstr("\"auto\", \"uring\" or \"posix\""));
     EXPECT_THAT(error_of_line("interface = \"much-too-long-a-name\""), HasSubstr("1 to 15"));
-    EXPECT_THAT(error_of_line("interface = \"a/b\""), HasSubstr("no blank"));
-    EXPECT_THAT(error_of_line("interface = \"a%d\""), HasSubstr("no blank"));
+    EXPECT_THAT(error_of_line("interface = \"a/b\""), HasSubstr("no space"));
+    EXPECT_THAT(error_of_line("interface = \"a%d\""), HasSubstr("no space"));
     EXPECT_THAT(error_of_line("interface = \"\""), HasSubstr("must be a non-empty string"));
     EXPECT_THAT(error_of("[control]\nsocket = \"x.sock\"\n"), HasSubstr("absolute path"));
     EXPECT_THAT(error_of("[process]\nrealtime = \"yes\"\n"), HasSubstr("true or false"));

@@ -196,7 +196,7 @@ TEST(route_config, refuses_values_out_of_range_and_unknown_keys) {
     EXPECT_THAT(error_with("down_after = 0"),
                 HasSubstr("out of range: it must be between 1 and 100"));
     EXPECT_THAT(error_with("metric = 5"), HasSubstr("'metric' is not a valid key in [[route]]"));
-    EXPECT_THAT(error_with("name = \"two words\""), HasSubstr("without blanks"));
+    EXPECT_THAT(error_with("name = \"two words\""), HasSubstr("without spaces"));
     EXPECT_THAT(error_of("[route]\n"), HasSubstr("must be one or more tables: [[route]]"));
 }
 

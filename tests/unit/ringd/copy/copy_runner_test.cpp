@@ -185,7 +185,7 @@ TEST_F(copy_runner_test, reports_why_a_command_did_not_start) {
     EXPECT_EQ(step(), kind::start);
     runner.on_ended({false, 0, 0, "No such file or directory"}, now);
     EXPECT_EQ(runner.status().error, "cannot be started: No such file or directory");
-    EXPECT_EQ(outcome_text({true, 0, 11, ""}, false, 0), "ended by signal 11");
+    EXPECT_EQ(outcome_text({true, 0, 11, ""}, false, 0), "terminated by signal 11");
 }
 
 }  // namespace

@@ -96,7 +96,7 @@ TEST_F(change_log_test, logs_no_peer_changes_while_the_volume_is_lost) {
 TEST_F(change_log_test, logs_when_the_volume_stops_answering_and_when_it_answers_again) {
     look();
     now_.io_pending = 1200ms;
-    EXPECT_THAT(look().at(0), HasSubstr("/dev/x has not answered for 1.2 s"));
+    EXPECT_THAT(look().at(0), HasSubstr("/dev/x has not responded for 1.2 s"));
     now_.io_pending = 5s;
     EXPECT_THAT(look(3800ms), IsEmpty());
     now_.io_pending = 0ms;
@@ -112,7 +112,7 @@ TEST_F(change_log_test, does_not_log_a_volume_as_answering_after_failed_io) {
     now_.ring_error = "/dev/x: reading failed: Input/output error";
     EXPECT_THAT(look(4s),
                 testing::ElementsAre(HasSubstr("lost its volume /dev/x; retrying: reading failed"),
-                                     HasSubstr("did not answer for 5.2 s and then failed")));
+                                     HasSubstr("did not respond for 5.2 s and then failed")));
     // Now only one of several requests fails, so the ring keeps running.
     now_.state = ring_state::running;
     now_.ring_error.clear();
@@ -134,7 +134,7 @@ TEST_F(change_log_test, blames_no_peer_while_its_own_io_hangs) {
     now_.peers[0].hears_us = false;
     EXPECT_THAT(look(), IsEmpty());
     now_.io_pending = 1500ms;
-    EXPECT_THAT(look(), testing::ElementsAre(HasSubstr("volume /dev/x has not answered")));
+    EXPECT_THAT(look(), testing::ElementsAre(HasSubstr("volume /dev/x has not responded")));
     now_.io_pending = 0ms;
     EXPECT_THAT(look(), testing::ElementsAre(HasSubstr("is responding again")));
     EXPECT_THAT(look(500ms), IsEmpty());
@@ -200,7 +200,7 @@ TEST_F(change_log_test, summarises_a_ring_for_systemd) {
     now_.peers[0].state = peer_state::alive;
     EXPECT_EQ(summary(config_, now_), "dhb0 running, 1 of 2 peers alive");
     now_.io_pending = 32s;
-    EXPECT_EQ(summary(config_, now_), "dhb0 gets no answer from its volume");
+    EXPECT_EQ(summary(config_, now_), "dhb0 is getting no response from its volume");
 }
 
 TEST_F(change_log_test, logs_when_a_peer_becomes_late_and_when_it_recovers) {
@@ -214,7 +214,8 @@ TEST_F(change_log_test, logs_when_a_peer_becomes_late_and_when_it_recovers) {
     EXPECT_THAT(look(), IsEmpty());
     now_.peers[0].state = peer_state::alive;
     EXPECT_THAT(look(), IsEmpty());
-    EXPECT_THAT(look(1s), testing::ElementsAre("ring dhb0: node 2 (n2) reads in time again"));
+    EXPECT_THAT(look(1s),
+                testing::ElementsAre("ring dhb0: node 2 (n2) is meeting the read deadline again"));
     EXPECT_THAT(look(1s), IsEmpty());
 }
 
