@@ -27,15 +27,27 @@ install(FILES
     pacemaker-three-nodes.sh diskhb-routes.nft firewall.nft beside-sbd.sfdisk beside-sbd.default
     65-diskhb-names.rules README.md diskhb-copy-dd
     DESTINATION share/doc/diskhb/examples COMPONENT diskhb)
-set(documents
-    CHANGELOG architecture channel drill emergency engine format glossary hacking messages metrics pacemaker
-    packages paths quorum replication routes timeouts timers)
+# The documents are installed in one folder, which messages name, so their links are adapted.
+set(documents CHANGELOG
+    admin/drill admin/emergency admin/messages admin/metrics admin/pacemaker admin/packages admin/paths
+    admin/routes admin/timers
+    design/architecture design/channel design/engine design/format design/glossary design/hacking
+    design/quorum design/replication design/timeouts)
 foreach(document ${documents})
-    install(FILES ${PROJECT_SOURCE_DIR}/diskhb/doc/${document}.md DESTINATION share/doc/diskhb COMPONENT diskhb)
+    set(source ${PROJECT_SOURCE_DIR}/diskhb/doc/${document}.md)
+    set(adapted ${CMAKE_CURRENT_BINARY_DIR}/doc/${document}.md)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
+    file(READ ${source} text)
+    foreach(folder admin design ../admin ../design)
+        string(REPLACE "](${folder}/" "](" text "${text}")
+    endforeach()
+    string(REPLACE "](../../../ha-configs/" "](examples/" text "${text}")
+    file(WRITE ${adapted} "${text}")
+    install(FILES ${adapted} DESTINATION share/doc/diskhb COMPONENT diskhb)
 endforeach()
 foreach(record 0001-format-2 0002-age-bound 0003-lease-on-the-volume 0004-channel
         0005-typed-json 0006-ip-addresses 0007-folders-and-words)
-    install(FILES ${PROJECT_SOURCE_DIR}/diskhb/doc/adr/${record}.md DESTINATION share/doc/diskhb/adr COMPONENT diskhb)
+    install(FILES ${PROJECT_SOURCE_DIR}/diskhb/doc/design/adr/${record}.md DESTINATION share/doc/diskhb/adr COMPONENT diskhb)
 endforeach()
 
 install(FILES corosync-qdevice.service DESTINATION ${DISKHB_UNIT_DIR} COMPONENT qdevice-shim)

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus about the spare ring and the quorum disk, for the metrics in diskhb/doc/metrics.md.
+# Alert rules for Prometheus about the spare ring and the quorum disk, for the metrics in diskhb/doc/admin/metrics.md.
 # Load the file with rule_files in prometheus.yml. Check it with: promtool check rules prometheus-alerts.yml
 #
 # "critical": the cluster is in danger now, or at the next failure. "warning": look at it today.

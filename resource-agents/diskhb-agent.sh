@@ -116,7 +116,7 @@ publish() {
 }
 
 # log_event MESSAGE_ID PRIORITY TEXT: logs to the journal with the id, or to the cluster's log if there is
-# no journal. doc/messages.md lists the ids.
+# no journal. doc/admin/messages.md lists the ids.
 log_event() {
     # Without a journal logger(1) drops the message and reports no error.
     if [ -S "$JOURNAL" ]; then

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // One side of a channel, as a pure state machine: tracks outstanding messages, chooses the path,
-// and decides when to abandon a path (doc/channel.md). It has no sockets and no clock: times are
-// passed in, in ns of any monotonic clock. Not thread-safe.
+// and decides when to abandon a path (doc/design/channel.md). It has no sockets and no clock: times
+// are passed in, in ns of any monotonic clock. Not thread-safe.
 //
 // Messages are numbered from 0 for each pair of incarnations, regardless of their path. After a
 // path change, everything that the peer's application has not yet consumed is resent on the new
@@ -23,7 +23,7 @@
 
 namespace diskhb::channels {
 
-// Time limits in heartbeats; see doc/channel.md, "When the path changes".
+// Time limits in heartbeats; see doc/design/channel.md, "When the path changes".
 inline constexpr std::uint64_t silence_beats = 2;          // until a silent network is abandoned
 inline constexpr std::uint64_t volume_silence_beats = 10;  // until a silent volume is disconnected
 inline constexpr std::uint64_t return_beats = 5;           // until a working network is used again

@@ -13,7 +13,7 @@ namespace {
 constexpr char hello_magic[] = {'D', 'I', 'S', 'K', 'H', 'B', 'C', 'H'};
 constexpr std::uint16_t wire_version = 1;
 
-// Offsets in a hello; see doc/channel.md.
+// Offsets in a hello; see doc/design/channel.md.
 constexpr std::size_t version_at = 8;
 constexpr std::size_t length_at = 10;
 constexpr std::size_t path_at = 12;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The wire format of a channel connection: hellos, then frames (doc/channel.md, "On the wire").
-// Decoders do not trust the received bytes. Pure functions; thread-safe.
+// The wire format of a channel connection: hellos, then frames (doc/design/channel.md, "On the
+// wire"). Decoders do not trust the received bytes. Pure functions; thread-safe.
 #pragma once
 
 #include <array>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Copies one slot of a send volume to a replica of that volume: first the new data in the log and,
 // only after that data has been written, an exact copy of the table block that refers to it
-// (doc/replication.md). A pure state machine: it takes completions and issues requests for the two
-// devices. Its owner provides the queues and the clock. Not thread-safe.
+// (doc/design/replication.md). A pure state machine: it takes completions and issues requests for
+// the two devices. Its owner provides the queues and the clock. Not thread-safe.
 //
 // At any moment, the target contains the data that its table block refers to, or data of a later
 // lap. Nothing is ever written outside the slot's table block and log.

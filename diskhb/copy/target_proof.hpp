@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Permission for a copier to write to its target, granted when a read has found the copied volume's
-// superblock there (doc/replication.md, "Still the right target"). Each read permits writes for a
-// limited time and up to a limited number of bytes, both counted from the start of the read. The
-// second limit applies even if the clock stopped. Not thread-safe.
+// superblock there (doc/design/replication.md, "Still the right target"). Each read permits writes
+// for a limited time and up to a limited number of bytes, both counted from the start of the read.
+// The second limit applies even if the clock stopped. Not thread-safe.
 #pragma once
 
 #include <algorithm>

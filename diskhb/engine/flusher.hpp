@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The flusher: takes frames from the send queue and writes them to the node's log and table block
-// (doc/engine.md, "The flusher"). The flusher never waits: its owner, a thread or a simulator,
-// waits between calls to step().
+// (doc/design/engine.md, "The flusher"). The flusher never waits: its owner, a thread or a
+// simulator, waits between calls to step().
 //
 // Frames that fit are stored inline in the table block, which takes a single write. If they do not
 // fit, a batch is written to the log first. The table block that refers to the batch is written

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The sender's window for one peer in the reliable, ordered message service. A pure state machine
-// (doc/engine.md, "Messages").
+// (doc/design/engine.md, "Messages").
 //
 // Messages are split into pieces, numbered from 0 for each pair of incarnations. The peer's table
 // block reports (a) how far the peer has read our log and (b) which piece the peer expects next. If

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The receiver of one volume: reads the node table in a single read, then the new parts of the
 // peers' logs; delivers the frames, and tracks the peers' liveness and our acknowledgements
-// (doc/engine.md, "The receiver"). The receiver never waits: its owner, a thread or a simulator,
-// waits between calls to step(). The send volume and each receive volume have their own receiver
-// and thread.
+// (doc/design/engine.md, "The receiver"). The receiver never waits: its owner, a thread or a
+// simulator, waits between calls to step(). The send volume and each receive volume have their own
+// receiver and thread.
 #pragma once
 
 #include <atomic>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Remembers which volume an open device contained when it was accepted, and checks whether the
-// first block of the device still belongs to that volume (doc/engine.md, "Still our volume"). Not
-// thread-safe.
+// first block of the device still belongs to that volume (doc/design/engine.md, "Still our
+// volume"). Not thread-safe.
 #pragma once
 
 #include <cstdint>

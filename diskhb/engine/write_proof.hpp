@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Permission for the flusher to write, granted when a read has found our superblock on the device
-// being written to (doc/engine.md, "Still our volume"). Each read permits writes for a limited time
-// and a limited number of blocks; the second limit applies even if the clock stopped. Thread-safe.
+// being written to (doc/design/engine.md, "Still our volume"). Each read permits writes for a
+// limited time and a limited number of blocks; the second limit applies even if the clock stopped.
+// Thread-safe.
 #pragma once
 
 #include <algorithm>

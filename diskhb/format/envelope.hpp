@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The header of every block and batch on a volume. Readers verify a block by its envelope
-// (doc/format.md, "Envelope"). Pure functions over spans; thread-safe.
+// (doc/design/format.md, "Envelope"). Pure functions over spans; thread-safe.
 #pragma once
 
 #include <cstddef>

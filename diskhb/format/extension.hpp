@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Extension areas: space in every block for records that older readers skip (doc/format.md,
+// Extension areas: space in every block for records that older readers skip (doc/design/format.md,
 // "Extensions"). Pure functions over spans; thread-safe.
 #pragma once
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Feature bits advertised by the nodes on a volume, and which of them are currently usable
-// (doc/format.md, "Features"). Feature bits of the volume itself are in superblock.hpp. Pure
+// (doc/design/format.md, "Features"). Feature bits of the volume itself are in superblock.hpp. Pure
 // functions; thread-safe.
 #pragma once
 

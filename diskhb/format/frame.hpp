@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Frames: the contents of batches and of the inline area of table blocks (doc/format.md, "Frames").
-// Pure functions over spans; thread-safe.
+// Frames: the contents of batches and of the inline area of table blocks (doc/design/format.md,
+// "Frames"). Pure functions over spans; thread-safe.
 #pragma once
 
 #include <cstddef>

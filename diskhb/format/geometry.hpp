@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The layout of a volume (doc/format.md, "Layout"). Pure functions; thread-safe.
+// The layout of a volume (doc/design/format.md, "Layout"). Pure functions; thread-safe.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What a node reports about itself. Its table block and its quorum block contain this data in the
-// same layout (doc/format.md, "What a node states"). Pure functions; thread-safe.
+// same layout (doc/design/format.md, "What a node states"). Pure functions; thread-safe.
 #pragma once
 
 #include <cstddef>

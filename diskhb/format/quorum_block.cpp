@@ -105,8 +105,8 @@ bool is_sound(const quorum_block& content, const geometry& geometry, slot_index 
            grant_is_sound(content, slot);
 }
 
-// linger_ms is the sum of three durations of at most one day each (doc/timeouts.md). The other
-// nodes wait that long after a node has died, so a larger value is rejected.
+// linger_ms is the sum of three durations of at most one day each (doc/design/timeouts.md). The
+// other nodes wait that long after a node has died, so a larger value is rejected.
 constexpr std::uint32_t linger_ms_max = 3 * 24 * 3600 * 1000;
 
 // Checked only when a block is read. A writer chooses ballot numbers above those that it has read

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A node's block in the quorum table: the ballot it has joined, its own grant, its Corosync
-// membership, and what it has read from all other nodes (doc/format.md, "Quorum table";
-// doc/quorum.md explains the protocol). Pure functions; thread-safe.
+// membership, and what it has read from all other nodes (doc/design/format.md, "Quorum table";
+// doc/design/quorum.md explains the protocol). Pure functions; thread-safe.
 #pragma once
 
 #include <array>
@@ -74,8 +74,8 @@ constexpr std::uint64_t next_ballot(std::uint64_t above, slot_index slot) noexce
 }
 
 // The set of quorum volumes in which the block's writer needs a majority, and the state of a change
-// to another set (doc/quorum.md, "Changing the volumes"). Stored in the extension as a volume_set
-// record, which is omitted if phase is not_stated.
+// to another set (doc/design/quorum.md, "Changing the volumes"). Stored in the extension as a
+// volume_set record, which is omitted if phase is not_stated.
 enum class volume_set_phase : std::uint16_t { not_stated = 0, stable = 1, joint = 2, leaving = 3 };
 inline constexpr std::size_t volume_set_size_max = 5;
 struct volume_set {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The superblock: the first block of a volume, with a copy in the last block. Contains the identity
-// and geometry of the volume (doc/format.md, "Superblock"). Pure functions over spans; thread-safe.
+// and geometry of the volume (doc/design/format.md, "Superblock"). Pure functions over spans;
+// thread-safe.
 #pragma once
 
 #include <span>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A node's block in the node table: its beat, the extent of its log, its acknowledgements for all
-// peers, and its newest frames inline (doc/format.md, "Node table"). Pure functions; thread-safe.
+// peers, and its newest frames inline (doc/design/format.md, "Node table"). Pure functions;
+// thread-safe.
 #pragma once
 
 #include <cstdint>

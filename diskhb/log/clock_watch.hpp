@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Records when our own clock was last found to have stopped for a while (age_bound.hpp detects this
 // from the blocks of one peer). All readers and the flusher of a node share this time and discard
-// all frames from before it (doc/engine.md, "Clocks that stand still").
+// all frames from before it (doc/design/engine.md, "Clocks that stand still").
 //
 // A forward jump in a peer's clock looks like a pause in our own clock, so each peer's evidence is
 // accepted at most testimonies_most times per testimony_time_ns; beyond that, only that peer's

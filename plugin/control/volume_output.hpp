@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The JSON output of the commands that access a volume: format, info, dump, capture, measure and
-// quorum dump. command_output.hpp describes the rules for all outputs, and doc/format.md describes
-// the fields of a volume. Random 64-bit numbers, such as incarnations, are strings of 16
+// quorum dump. command_output.hpp describes the rules for all outputs, and doc/design/format.md
+// describes the fields of a volume. Random 64-bit numbers, such as incarnations, are strings of 16
 // hexadecimal digits.
 #pragma once
 

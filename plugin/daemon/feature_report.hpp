@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Adds the versions and features of nodes to the daemons' replies (doc/format.md, "Features").
-// Pure functions; thread-safe.
+// Adds the versions and features of nodes to the daemons' replies (doc/design/format.md,
+// "Features"). Pure functions; thread-safe.
 #pragma once
 
 #include <cstdint>

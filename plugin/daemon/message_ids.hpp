@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Ids of the daemons' messages in the journal (MESSAGE_ID= in systemd.journal-fields(7)), which
 // allow programs to wait for a message regardless of its wording. The meaning of an id never
-// changes. All messages are listed in diskhb/doc/messages.md; the ids of the resource agents'
+// changes. All messages are listed in diskhb/doc/admin/messages.md; the ids of the resource agents'
 // messages are in resource-agents/.
 #pragma once
 

@@ -16,7 +16,7 @@ namespace {
 // Describes why a command failed; empty if its exit status is 0.
 std::string words_of(const child_process::outcome& how) {
     if (how.signal != 0) {
-        return fmt::format("ended by signal {}", how.signal);
+        return fmt::format("terminated by signal {}", how.signal);
     }
     return how.exit_code == 0 ? std::string() : fmt::format("exit status {}", how.exit_code);
 }

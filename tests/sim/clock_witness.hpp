@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Derives from one volume what a node can know about its own clock: examines the table blocks that
 // the node reads there and finds those that show that the clock has stopped for a while. Implements
-// only the rule of diskhb/doc/format.md ("Rules for readers", 4), independently of the engine under
-// test. All times are by the node's clock. Not thread-safe.
+// only the rule of diskhb/doc/design/format.md ("Rules for readers", 4), independently of the
+// engine under test. All times are by the node's clock. Not thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Replaces the send volume of running nodes for a while, then puts it back. Checks that no node
-// begins to write more blocks to the replacement than doc/engine.md allows ("Still our volume").
+// begins to write more blocks to the replacement than doc/design/engine.md allows ("Still our
+// volume").
 #pragma once
 
 #include <memory>

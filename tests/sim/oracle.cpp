@@ -200,8 +200,8 @@ std::uint64_t oracle::stood_together_ns(std::uint32_t one, std::uint32_t other) 
     return until_ns - std::min(until_ns, from_ns);
 }
 
-// Whether the receiver had no way to know the age of this frame (doc/engine.md, "Clocks that stand
-// still").
+// Whether the receiver had no way to know the age of this frame (doc/design/engine.md, "Clocks that
+// stand still").
 bool oracle::is_excused(const delivery& what, std::uint64_t most_ns) {
     const auto found = standstills_.find(what.receiver);
     if (found == standstills_.end() || found->second.is_shown) {

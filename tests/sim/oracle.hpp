@@ -26,8 +26,8 @@ struct letter {
 };
 
 // Number of frames that were too old when they were delivered, while no block had yet shown the
-// receiver that its clock had stopped. diskhb/doc/engine.md, "Clocks that stand still", explains
-// the four cases.
+// receiver that its clock had stopped. diskhb/doc/design/engine.md, "Clocks that stand still",
+// explains the four cases.
 struct excused_frames {
     // Delivered by a read that was under way when the node was paused.
     std::uint64_t under_way = 0;
@@ -68,14 +68,14 @@ class oracle {
 
     // The node is paused from `from_ns` until `until_ns`, and its clock stops for this time. Until
     // the node reads a block that shows this, it may deliver frames that are too old by the length
-    // of the pause (diskhb/doc/engine.md, "Clocks that stand still").
+    // of the pause (diskhb/doc/design/engine.md, "Clocks that stand still").
     void stands_still(std::uint32_t node, std::uint64_t from_ns, std::uint64_t until_ns);
     // The node has read a block that shows that its clock has stopped.
     void standstill_shown(std::uint32_t node);
 
     // The node's clock jumps forward. To a node that reads a copy (see limit_age()), frames may
     // then seem younger than they are: by the length of the jump, but at most by the transit time
-    // of the writer's last block (diskhb/doc/engine.md, "Clocks that stand still").
+    // of the writer's last block (diskhb/doc/design/engine.md, "Clocks that stand still").
     void clock_jumps(std::uint32_t node, std::uint64_t forward_ns) { jumps_[node] += forward_ns; }
 
     // block_written: a node begins to write its table block. block_read: another node has read it.

@@ -174,8 +174,8 @@ TEST_F(calm_sites_test, write_no_more_acknowledgements_than_the_frames_require) 
     EXPECT_GT(world_->node(3).count(counter::wakes_acknowledge) - acknowledged, 5U);
 }
 
-// The cases in which nodes cannot detect that a frame is too old (doc/engine.md, "Clocks that stand
-// still"), and one in which they can.
+// The cases in which nodes cannot detect that a frame is too old (doc/design/engine.md, "Clocks
+// that stand still"), and one in which they can.
 class paused_sites_test : public calm_sites_test {
   protected:
     // Each node sends a datagram to all others; then its clock stops for the given time. 0: the

@@ -115,7 +115,7 @@ class virtual_node {
     // Call when another volume has taken the place of the send volume, or when the old one is back.
     void on_volume_exchanged() { judged_foreign_blocks_ = tally_.foreign_blocks; }
     // Number of blocks that this node has begun to write to a foreign volume since
-    // on_volume_exchanged(). Reports a violation if there are more than doc/engine.md allows
+    // on_volume_exchanged(). Reports a violation if there are more than doc/design/engine.md allows
     // ("Still our volume").
     std::uint64_t judge_foreign_blocks();
     // Whether this process started with a wrong send volume. It then refuses the right volume until

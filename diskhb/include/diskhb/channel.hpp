@@ -13,10 +13,10 @@
 //   to_stock.send(bytes, std::chrono::seconds(1));
 //   auto size = to_stock.receive(buffer, std::chrono::seconds(1));
 //
-// The volume is reached through the IP addresses of the ring provided by diskhbd. doc/channel.md
-// covers the design, the wire format, security, and measurements: 1,000,000 messages each way
-// across 50 network outages, none lost, duplicated or reordered, each failover within three
-// heartbeats.
+// The volume is reached through the IP addresses of the ring provided by diskhbd.
+// doc/design/channel.md covers the design, the wire format, security, and measurements: 1,000,000
+// messages each way across 50 network outages, none lost, duplicated or reordered, each failover
+// within three heartbeats.
 #pragma once
 
 #include <chrono>

@@ -15,7 +15,7 @@ namespace diskhb {
 // Why a block was rejected or a call failed. Values are stable: counters, JSON output and exit
 // codes depend on them.
 enum class errc {
-    // A block read from a volume failed its checks (doc/format.md, "What is checked").
+    // A block read from a volume failed its checks (doc/design/format.md, "What is checked").
     empty_block = 1,    // never written: the header is all zeros
     bad_magic = 2,      // not a diskhb block, or not the expected kind
     other_version = 3,  // format version unknown to this program

@@ -10,7 +10,7 @@
 //   node.submit(2, diskhb::packet_type::cluster, bytes);      // never waits for the disk
 //   auto got = node.receive(buffer, std::chrono::seconds(1));
 //
-// doc/format.md describes the on-disk format, doc/engine.md the threads.
+// doc/design/format.md describes the on-disk format, doc/design/engine.md the threads.
 #pragma once
 
 #include <chrono>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The reply from diskhb-quorumd to "status" as NAME=VALUE lines, which the resource agent publishes
-// (doc/pacemaker.md, "Attributes"). Pure functions; thread-safe.
+// (doc/admin/pacemaker.md, "Attributes"). Pure functions; thread-safe.
 #pragma once
 
 #include <string>

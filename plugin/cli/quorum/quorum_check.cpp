@@ -67,7 +67,7 @@ class checker {
 
     // If diskhb-quorumd hangs, Corosync waits for it in the sync phase, and meanwhile considers its
     // partition quorate. So systemd must restart the daemon before another partition can get the
-    // vote (doc/timeouts.md, "The daemon is frozen").
+    // vote (doc/design/timeouts.md, "The daemon is frozen").
     void restart_check() {
         const auto& times = input_.config.times;
         if (times.take < unit_restart + times.drop) {

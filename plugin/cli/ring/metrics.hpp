@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The state of the daemons as Prometheus metrics (text format 0.0.4). Names and units follow the
-// conventions of Prometheus; doc/metrics.md lists each family. Pure functions; thread-safe.
+// conventions of Prometheus; doc/admin/metrics.md lists each family. Pure functions; thread-safe.
 #pragma once
 
 #include <optional>

@@ -273,7 +273,7 @@ std::string known_content(const std::string& object, const std::string& path) {
             const auto usage = probed_value(probe.get(), "USAGE");
             const std::string what = type.empty() ? fmt::format("a {} partition table", table)
                                      : usage == "filesystem"
-                                         ? fmt::format("an {} file system", type)
+                                         ? fmt::format("a file system of type {}", type)
                                          : fmt::format("{} data", type);
             found += (found.empty() ? "" : " and ") + what;
         }

@@ -44,10 +44,10 @@ std::string why_unseen(const std::string& path);
 // Sector sizes of a block device; zeros for a file, whose underlying device does not matter.
 sector_sizes sectors_of(int fd) noexcept;
 
-// Describes content that libblkid recognises, and an SBD header: for example "an ext4 file system"
-// or "a gpt partition table". Joins multiple descriptions with "and"; returns an empty string if
-// nothing is recognised. Opens `object`, but calls it `path` in error messages. Throws setup_error
-// if the device cannot be read.
+// Describes content that libblkid recognises, and an SBD header: for example "a file system of type
+// ext4" or "a gpt partition table". Joins multiple descriptions with "and"; returns an empty string
+// if nothing is recognised. Opens `object`, but calls it `path` in error messages. Throws
+// setup_error if the device cannot be read.
 std::string known_content(const std::string& object, const std::string& path);
 
 // What is using the device or file now ("mounted at /srv", "swap space", "the backing file of

@@ -47,7 +47,7 @@ std::vector<std::uint32_t> find_written_nodes(const std::string& path, device::b
                                               const format::superblock& content) {
     const auto& geometry = content.geometry;
     // One read covers both tables, because the node table and the quorum table are adjacent
-    // (doc/format.md, "Layout").
+    // (doc/design/format.md, "Layout").
     volume_reader reader(path, device, 2 * geometry.table_bytes());
     const auto tables = reader.read(geometry.table_offset(), 2 * geometry.table_bytes());
     const auto block_of = [&](std::size_t table, format::slot_index slot) {

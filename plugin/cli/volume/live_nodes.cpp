@@ -36,7 +36,7 @@ struct sight {
 sight look(volume_reader& reader, const format::superblock& volume) {
     const auto& geometry = volume.geometry;
     // One read covers both tables, because the node table and the quorum table are adjacent
-    // (doc/format.md, "Layout").
+    // (doc/design/format.md, "Layout").
     const auto tables = reader.read(geometry.table_offset(), 2 * geometry.table_bytes());
     const auto block_of = [&](std::size_t table, format::slot_index slot) {
         return tables.subspan(table * geometry.table_bytes() + slot * geometry.block_bytes,

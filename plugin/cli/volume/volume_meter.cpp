@@ -56,9 +56,10 @@ class scratch_writer {
         // If the volume was reformatted with a different geometry, the previous scratch block may
         // now belong to a node.
         if (!now || *now != volume_) {
-            throw setup_error(exit_volume, fmt::format("{}: the first superblock has changed since "
-                                                       "the volume was opened; nothing was written",
-                                                       path_));
+            throw setup_error(exit_volume,
+                              fmt::format("{}: the first superblock has changed since "
+                                          "the volume was opened; nothing more was written",
+                                          path_));
         }
         const auto start = steady_clock::now();
         const auto error = device::transfer(

@@ -2,10 +2,10 @@
 // whose members may cast the quorum device's vote. A pure state machine, step(input, now) ->
 // actions: no I/O, no clock, no randomness. Not thread-safe.
 //
-// doc/quorum.md defines the terms and explains how the lease works and why no two partitions vote
-// at the same time. lease_safety decides what is safe, lease_policy what is desirable. This class
-// calls both in each step. It also checks whether another daemon is writing to this node's slot,
-// and schedules reads and writes.
+// doc/design/quorum.md defines the terms and explains how the lease works and why no two partitions
+// vote at the same time. lease_safety decides what is safe, lease_policy what is desirable. This
+// class calls both in each step. It also checks whether another daemon is writing to this node's
+// slot, and schedules reads and writes.
 #pragma once
 
 #include <optional>

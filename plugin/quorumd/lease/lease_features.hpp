@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Determines which features may currently be used in the quorum table: those that all live nodes
-// support (doc/format.md, "Features"). No I/O; not thread-safe.
+// support (doc/design/format.md, "Features"). No I/O; not thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The part of the lease that guarantees that no two partitions vote at the same time. Tracks what
 // this node knows about the other nodes, what it has promised, its ballot and grant, and how long
-// its vote may count (doc/quorum.md). No I/O; not thread-safe.
+// its vote may count (doc/design/quorum.md). No I/O; not thread-safe.
 //
 // No sequence of calls can give the vote to more than one partition: a call that would be unsafe is
 // refused. lease_policy decides which node requests a grant, joins a ballot, hands over its grant

@@ -17,9 +17,9 @@
 namespace diskhb::quorumd {
 
 // What a grant holder saves for the next incarnation of its daemon on this host, so that the new
-// incarnation can continue the grant (doc/quorum.md, "After a crash"). It is stored in memory that
-// outlives the process, and is cleared before this node publishes a state that makes the stored
-// grant invalid.
+// incarnation can continue the grant (doc/design/quorum.md, "After a crash"). It is stored in
+// memory that outlives the process, and is cleared before this node publishes a state that makes
+// the stored grant invalid.
 struct kept_grant {
     std::uint64_t incarnation = 0;  // the incarnation that held the grant
     std::uint64_t sequence = 0;     // sequence of the last block written by `incarnation`

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The vote: how long it is valid, and what is reported to Corosync (doc/quorum.md, "A vote").
+// The vote: how long it is valid, and what is reported to Corosync (doc/design/quorum.md, "A
+// vote").
 #include <algorithm>
 
 #include "plugin/quorumd/lease/lease_safety.hpp"

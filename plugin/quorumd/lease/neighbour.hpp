@@ -5,7 +5,7 @@
 // Two kinds of knowledge are kept separate. The contents of a block remain valid no matter what
 // a device returns later, because the block was written. That a node is silent can only be
 // inferred from reads that return nothing new, and is certain only after enough time and
-// repeated reads (doc/quorum.md, "Silence").
+// repeated reads (doc/design/quorum.md, "Silence").
 #pragma once
 
 #include <array>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The timeouts of the quorum lease, and the constraints between them and the timeouts of Corosync
-// and SBD. doc/timeouts.md has a timeline for each kind of failure. Pure functions; thread-safe.
+// and SBD. doc/design/timeouts.md has a timeline for each kind of failure. Pure functions;
+// thread-safe.
 #pragma once
 
 #include <chrono>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Checks whether the other nodes' votes are based on the same volumes as ours. Majorities of two
 // different sets of volumes need not overlap, so nodes with different sets could vote for two
-// partitions (doc/quorum.md, "The same volumes on every node"). No I/O; not thread-safe.
+// partitions (doc/design/quorum.md, "The same volumes on every node"). No I/O; not thread-safe.
 //
 // Decides whether we may write our first block, whether we may vote, and whether we must exit. A
 // node that detects a difference before its first block exits without writing anything. After its

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Compares the sets of quorum volumes that two nodes use, as reported in their blocks
-// (doc/quorum.md, "The same volumes on every node"). Pure functions; thread-safe.
+// (doc/design/quorum.md, "The same volumes on every node"). Pure functions; thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Writes to a volume like a node, following diskhb/doc/format.md and without diskhb's code.
+"""Writes to a volume like a node, following diskhb/doc/design/format.md and without diskhb's code.
 
     fake_node.py VOLUME NODE once     one batch of two frames, then one table block that names it
     fake_node.py VOLUME NODE beat     the table block every 50 ms until killed

@@ -2,7 +2,7 @@
 """The content of the device is replaced under running nodes: dd overwrites the loop device that all
 of them use, while the ring is idle, under flood, and while the daemons are suspended.
 
-No node may overwrite more of the new content than diskhb/doc/engine.md allows ("Still our volume").
+No node may overwrite more of the new content than diskhb/doc/design/engine.md allows ("Still our volume").
 The ring's state must name both volumes, and the cluster must continue undisturbed over the network.
 When the old volume is back, the ring must continue by itself.
 """

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Changes the volumes node by node, as doc/emergency.md instructs the administrator.
+// Changes the volumes node by node, as doc/admin/emergency.md instructs the administrator.
 #include <algorithm>
 #include <bit>
 #include <utility>
@@ -206,8 +206,8 @@ void world::follow_blocks() {
 }
 
 // After an incomplete change, the blocks on either of two sets of volumes may record that the other
-// set has replaced it. Follows doc/quorum.md, "Changing the volumes": first gives the nodes both
-// sets. If this does not help, formats the volumes of `in_force_`.
+// set has replaced it. Follows doc/design/quorum.md, "Changing the volumes": first gives the nodes
+// both sets. If this does not help, formats the volumes of `in_force_`.
 void world::end_contradiction(volume_mask other) {
     left_ = 0;
     if (std::exchange(had_both_sets_, true)) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The simulated administrator, who changes the volumes while faults occur, and by mistake starts a
-// daemon with volumes that differ from those of the other nodes (doc/quorum.md, "The same volumes
-// on every node").
+// daemon with volumes that differ from those of the other nodes (doc/design/quorum.md, "The same
+// volumes on every node").
 //
 // Three cases are excluded, because the proof of safety assumes that they do not happen:
 //   - a daemon is started with differing volumes while there is a node that it reaches neither

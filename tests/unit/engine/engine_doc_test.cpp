@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// doc/engine.md describes every counter, and none that does not exist.
+// doc/design/engine.md describes every counter, and none that does not exist.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -12,7 +12,7 @@ namespace diskhb {
 namespace {
 
 std::string page() {
-    std::ifstream file(DISKHB_SOURCE_DIR "/diskhb/doc/engine.md");
+    std::ifstream file(DISKHB_SOURCE_DIR "/diskhb/doc/design/engine.md");
     return {std::istreambuf_iterator<char>(file), {}};
 }
 

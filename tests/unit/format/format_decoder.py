@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Dumps a diskhb volume as JSON, after diskhb/doc/format.md alone.
+"""Dumps a diskhb volume as JSON, after diskhb/doc/design/format.md alone.
 
 This is the reader of format 2 as it was on its first day, and it is frozen: it reads whatever later
 versions write, skips what it does not know, and calls none of it malformed. A change of the format

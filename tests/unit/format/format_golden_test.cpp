@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Compares the exact bytes on the volume, so that an accidental change to the format makes a test
-// fail. The expected bytes come from a separate program that was written from doc/format.md alone.
-// An intended change to the format needs a new format_version.
+// fail. The expected bytes come from a separate program that was written from doc/design/format.md
+// alone. An intended change to the format needs a new format_version.
 #include "format/program_version.hpp"
 #include "unit/format/format_samples.hpp"
 

@@ -84,7 +84,7 @@ TEST_F(heuristics_run, fails_for_a_command_that_dies) {
     command("mortal", {"/bin/sh", "-c", "kill -TERM $$"});
     start();
     EXPECT_FALSE(result());
-    EXPECT_EQ(why_, "mortal: ended by signal 15");
+    EXPECT_EQ(why_, "mortal: terminated by signal 15");
 }
 
 TEST_F(heuristics_run, kills_a_command_and_its_children_on_timeout) {

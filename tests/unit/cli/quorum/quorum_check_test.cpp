@@ -87,7 +87,7 @@ TEST_F(quorum_check_of, the_example_files_finds_nothing_wrong) {
     EXPECT_TRUE(told(severity::error).empty()) << told(severity::error).front();
     EXPECT_TRUE(told(severity::advice).empty()) << told(severity::advice).front();
     EXPECT_TRUE(is_safe(check_quorum(input())));
-    // These are the results for the second set of times in doc/timeouts.md.
+    // These are the results for the second set of times in doc/design/timeouts.md.
     EXPECT_EQ(input().config.times.take.count(), 15395);
     EXPECT_EQ(quorumd::recovery_max(input().config.times).count(), 20207);
     EXPECT_THAT(to_text(input(), check_quorum(input())), HasSubstr("within 20207 ms"));

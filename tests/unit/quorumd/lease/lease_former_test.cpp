@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A daemon that was killed and restarted may continue the grant of its previous incarnation only if
-// its node is alone (doc/quorum.md, "After a crash").
+// its node is alone (doc/design/quorum.md, "After a crash").
 #include <gtest/gtest.h>
 
 #include <algorithm>

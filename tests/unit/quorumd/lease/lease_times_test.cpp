@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Runs the timelines of doc/timeouts.md with the leases of a few nodes on an in-memory volume, in
-// virtual time. These tests check how long each step takes; tests/sim/quorum checks safety.
+// Runs the timelines of doc/design/timeouts.md with the leases of a few nodes on an in-memory
+// volume, in virtual time. These tests check how long each step takes; tests/sim/quorum checks
+// safety.
 #include <gtest/gtest.h>
 
 #include <memory>

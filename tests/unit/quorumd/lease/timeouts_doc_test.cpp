@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The figures in doc/timeouts.md must match the values that the code computes.
+// The figures in doc/design/timeouts.md must match the values that the code computes.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@ namespace diskhb::quorumd {
 namespace {
 
 std::string page(const std::string& name) {
-    std::ifstream file(DISKHB_SOURCE_DIR "/diskhb/doc/" + name);
+    std::ifstream file(DISKHB_SOURCE_DIR "/diskhb/doc/design/" + name);
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
@@ -70,7 +70,7 @@ TEST(timeouts_doc, has_a_row_for_every_time_with_its_default) {
 TEST(timeouts_doc, matches_the_three_node_example_of_the_readme) {
     const double seconds = std::ceil(static_cast<double>(recovery_max(quick(3)).count()) / 1000);
     const std::string line = fmt::format("quorate again {:.0f} s after its death", seconds);
-    EXPECT_NE(page("../../README.md").find(line), std::string::npos) << line;
+    EXPECT_NE(page("../../../README.md").find(line), std::string::npos) << line;
 }
 
 TEST(timeouts_doc, compares_two_sets_of_times_as_the_code_computes_them) {
