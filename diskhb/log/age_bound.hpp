@@ -176,8 +176,8 @@ class age_bound {
     // 0 if this incarnation has not echoed any of our beats.
     std::uint64_t encoded_after_ns() const noexcept { return encoded_after_ns_; }
 
-    // Upper bound on the time from the encoding of the last block until the last read that did not
-    // return it yet, derived from the intervals between blocks.
+    // Upper bound on how long after its encoding a read still missed the newest block.
+    // Derived from the intervals between blocks.
     std::uint64_t delay_ns() const noexcept {
         return static_cast<std::uint64_t>(delay_ns_ + doubt_ns_);
     }

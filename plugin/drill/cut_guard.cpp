@@ -55,7 +55,7 @@ std::optional<std::string> read_all(int fd, steady::time_point end) {
     }
 }
 
-// Runs a script with `nft -f`. Returns the error text of nft, or an empty string on success. Kills
+// Runs a script with `nft -f`. Returns nft's error output, or an empty string on success. Kills
 // nft if it takes too long.
 std::string run_nft(const std::string& script) {
     std::array<int, 2> in{};

@@ -64,7 +64,7 @@ std::string why_no_vote(const lease& state, std::uint64_t now_ns) {
 std::string withdrawn_words(const lease& state, std::uint64_t now_ns) {
     const vote_order& order = state.vote();
     return order.vote == vote_state::undecided
-               ? fmt::format("vote withdrawn: the ring has changed to {}; no decision yet",
+               ? fmt::format("vote withdrawn: the membership has changed to {}; no decision yet",
                              ring_words(order.ring))
                : fmt::format("vote withdrawn in {}: {}", ring_words(order.ring),
                              why_no_vote(state, now_ns));

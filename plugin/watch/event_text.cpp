@@ -46,7 +46,7 @@ const char* verb_for(const interconnect_event& event) noexcept {
     return event.node_ids.size() == 1 ? "is" : "are";
 }
 
-// Lists the paths that are down, for the text of the event `started`.
+// Lists the paths that are down, for the `started` event.
 std::string ways_down(const interconnect_state& state, const node_names& names) {
     std::vector<std::uint32_t> network;
     std::vector<std::uint32_t> ring;

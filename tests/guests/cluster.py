@@ -15,6 +15,9 @@ volume = "%(volume)s"
 volumes = ["%(volume)s"]
 mode = "last-man-standing"
 """
+# Emulated iSCSI is so slow that polling at the default rates takes most of the processor of each guest.
+SLOW_POLLING = "poll_idle_ms = 100\npoll_hot_us = 25000\nbeat_interval_ms = 250\n"
+VOLUME = "/dev/disk/by-partlabel/diskhb-ring"
 DAEMONS = ("diskhbd", "diskhb-quorumd")
 STORAGE = (1, 2)  # the networks between nodes and array
 EXAMPLES = "/usr/share/doc/diskhb/examples"
@@ -129,8 +132,16 @@ def both_quorate(lab, since):
 def use_volume(lab, volume):
     """Moves ring and quorum device to this volume. First all daemons stop: they must agree on it."""
     lab.on_nodes(f"systemctl stop {' '.join(DAEMONS)}")
-    lab.write("/etc/diskhb/diskhb.toml", TOML % {"volume": volume})
+    lab.write("/etc/diskhb/diskhb.toml", TOML.replace("[quorum]", SLOW_POLLING + "[quorum]") % {"volume": volume})
     lab.on_nodes(f"systemctl start {' '.join(DAEMONS)}")
+
+
+def reduce_load(lab):
+    """Gives the cluster that readme() has made a smaller node table and SLOW_POLLING."""
+    lab.on_nodes(f"systemctl stop {' '.join(DAEMONS)}")
+    lab.n1.run(f"diskhb format {VOLUME} --cluster tide --slots 2 --force")
+    use_volume(lab, VOLUME)
+    whole(lab)
 
 
 def online(lab):

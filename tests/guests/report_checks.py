@@ -3,8 +3,7 @@
 
 import re
 
-from cluster import (DAEMONS, STORAGE, Failed, answer, expect, first_warning, now, setup_errors, start_pacemaker, steady, whole,
-                     without)
+from cluster import DAEMONS, STORAGE, VOLUME, Failed, answer, expect, first_warning, now, setup_errors, steady, whole, without
 from lab import within
 from pace import pace
 
@@ -20,10 +19,9 @@ def tools(lab):
     """Drill, measure, capture, status --cluster and the checks do what their exit codes say"""
     start_watch(lab)
     began = pace.now()
-    volume = lab.n1.run("sed -n 's/^volume = \"\\(.*\\)\"/\\1/p' /etc/diskhb/diskhb.toml").strip()
-    lab.n1.run(f"diskhb measure {volume} --seconds 5")
+    lab.n1.run(f"diskhb measure {VOLUME} --seconds 5")
     lab.n1.run("diskhb quorum check")
-    lab.n1.run(f"diskhb capture {volume} --live --duration 5 --write /tmp/ring.pcapng && test -s /tmp/ring.pcapng")
+    lab.n1.run(f"diskhb capture {VOLUME} --live --duration 5 --write /tmp/ring.pcapng && test -s /tmp/ring.pcapng")
     errors = setup_errors(lab.n1)
     code, drill = lab.n1.call("diskhb drill --rate 10 --size 256", timeout=300)
     steady(lab, began)

@@ -63,7 +63,7 @@ std::string choose_network(const plan_facts& input) {
         }
         if (is_taken(input, stem_of(*address), false)) {
             throw setup_error(exit_usage,
-                              fmt::format("--network {}: is already used by this host or this "
+                              fmt::format("--network {}: already in use by this host or this "
                                           "cluster; a ring needs a separate network",
                                           printable(input.network)));
         }

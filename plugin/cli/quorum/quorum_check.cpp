@@ -166,7 +166,7 @@ class checker {
         });
         if (is_listed && slot.error != errc::empty_block) {
             add(severity::unknown,
-                fmt::format("{}: the block of node {} cannot be read ({}), so its device, volumes "
+                fmt::format("{}: node {}'s block cannot be read ({}), so its device, volumes "
                             "and timeouts cannot be compared; check again",
                             volume.path, slot.slot + 1U, block_state_text(slot.error)));
         }

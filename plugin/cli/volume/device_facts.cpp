@@ -221,7 +221,7 @@ claim::~claim() { close(fd_); }
 std::string why_read_only(const std::string& path) {
     const auto facts = look_at(path);
     if (facts && S_ISREG(facts->st_mode) && (facts->st_mode & 0222) == 0) {
-        return "the file mode has no write permission";
+        return "the file's permissions do not allow writing";
     }
     if (!facts || !S_ISBLK(facts->st_mode)) {
         return {};

@@ -151,7 +151,7 @@ enum class lease_event {
     clock_stood_still,  // our clock was stopped, as the blocks of other nodes show
     grant_overruled,    // another membership has, or had, a later grant than ours
     volumes_joint,      // majorities of both the old and the new volumes are now required
-    volumes_leaving,    // nodes can no longer start with the set being dropped
+    volumes_leaving,    // nodes can no longer start with the outgoing volume set
     volumes_changed,    // the change is complete: only one set is still in use
 };
 const char* name_of(lease_event event) noexcept;

@@ -46,8 +46,8 @@ class own_blocks {
     // is none, or if its record was dropped.
     const record* confirmed() const noexcept { return find(confirmed_); }
     std::uint64_t confirmed_sequence() const noexcept { return confirmed_; }
-    // The record of the block with this sequence. nullptr if we have not created such a block, or
-    // if its record was dropped.
+    // The record of the block with this sequence number. nullptr if we have not created such a
+    // block, or if its record was dropped.
     const record* find(std::uint64_t sequence) const noexcept;
     // Drops the records of all blocks created before `time_ns`, but always keeps the last record.
     void forget_before(std::uint64_t time_ns) noexcept;

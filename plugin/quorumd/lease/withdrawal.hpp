@@ -79,8 +79,8 @@ class withdrawal {
     withdrawal_options options_;
     withdrawal_actions actions_;
     phase phase_ = phase::idle;
-    std::uint64_t generation_ = 0;    // generation of the newest order whose poll was accepted
-    std::uint64_t number_ = 0;        // number of the newest marker
+    std::uint64_t generation_ = 0;    // the newest vote_order that votequorum has accepted
+    std::uint64_t number_ = 0;        // number of the newest CPG marker message
     std::uint64_t first_number_ = 0;  // number of the first marker sent after our "no" poll
     std::uint64_t due_ns_ = 0;        // when to send the next marker
 };

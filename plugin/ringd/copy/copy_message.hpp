@@ -64,9 +64,9 @@ class answer_budget {
 
 // Decides which copy requests are executed: one at a time, and at most one per second, for each
 // node, ring and path. If the same request arrives again, over the other path or because its reply
-// was lost, the first reply is repeated. Replies to requests that are not executed are limited per
-// node and in total, separately for the two paths, so that forged datagrams cannot use up the
-// ring's share. Requests beyond these limits are ignored: the sender repeats them.
+// was lost, the first reply is resent. Replies to requests that are not executed are limited per
+// node and in total, separately for network and ring, so that forged datagrams cannot use up the
+// ring's quota. Requests beyond these limits are ignored: the sender retries.
 class copy_request_gate {
   public:
     static constexpr std::uint64_t interval_ns = 1'000'000'000;

@@ -25,7 +25,7 @@ namespace {
 constexpr milliseconds run_look_interval{5};
 constexpr milliseconds copyd_interval{1000};
 constexpr milliseconds copyd_timeout{2000};
-constexpr milliseconds repeat_interval{300};  // an unanswered request is repeated after this time
+constexpr milliseconds repeat_interval{300};  // retry interval for unanswered requests
 constexpr unsigned datagrams_most = 16;
 
 std::uint64_t clock_ns() {
