@@ -35,7 +35,7 @@ struct routed_share {
 
 class send_queue {
   public:
-    // `capacity_bytes` is the size of each of the two buffers for every packet type except routed.
+    // Each packet type except `routed` has two buffers of `capacity_bytes` each.
     send_queue(std::size_t capacity_bytes, std::size_t fill_bytes, const routed_share& routed = {});
 
     // Copies the frame; wakes the flusher if arm() requested it. Error: full.

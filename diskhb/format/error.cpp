@@ -13,7 +13,7 @@ struct description {
 };
 
 constexpr const char* format_1_sentence =
-    "The volume has format 1, which diskhb " DISKHB_VERSION
+    "The volume uses format 1, which diskhb " DISKHB_VERSION
     " does not support: stop diskhb on all nodes and format it again (diskhb format --force).";
 
 // No default case, so that the compiler reports a missing enumerator.

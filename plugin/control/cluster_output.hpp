@@ -155,7 +155,7 @@ BOOST_DESCRIBE_STRUCT(drill_result_output, (),
 struct drill_output : command_output {
     bool refused = false;  // the drill was not run, because it would be unsafe
     std::vector<drill_check_output> checks;
-    merged<drill_result_output> result;  // missing with --check and if `refused`
+    merged<drill_result_output> result;  // omitted if --check was given or `refused` is set
 };
 BOOST_DESCRIBE_STRUCT(drill_output, (command_output), (refused, checks, result))
 

@@ -135,7 +135,7 @@ class checker {
             }
             add(warning.how_bad == corosync::timer_diagnostic::severity::unsafe ? severity::error
                                                                                 : severity::advice,
-                fmt::format("{} = {}: {} {}", warning.key, warning.value, warning.problem,
+                fmt::format("{} = {}: {}; fix: {}", warning.key, warning.value, warning.problem,
                             warning.fix));
         }
     }

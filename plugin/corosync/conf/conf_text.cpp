@@ -59,7 +59,7 @@ class text_parser {
         line = rest_.substr(0, end);
         rest_ = end == std::string_view::npos ? std::string_view{} : rest_.substr(end + 1);
         if (line.size() > line_bytes_max) {
-            fail(fmt::format("Line too long: {} bytes, at most {}", line.size(), line_bytes_max));
+            fail(fmt::format("Line too long: {} bytes (maximum {})", line.size(), line_bytes_max));
         }
         // Corosync would end the line at a zero byte. Reject such a line, so that we never read a
         // file differently from Corosync.
@@ -130,7 +130,7 @@ class text_parser {
     std::string join(const std::string& parent, std::string_view name) const {
         std::string full = parent.empty() ? std::string(name) : fmt::format("{}.{}", parent, name);
         if (full.size() > path_bytes_max) {
-            fail(fmt::format("Total cmap path too long: {} bytes, at most {}", full.size(),
+            fail(fmt::format("Total cmap path too long: {} bytes (maximum {})", full.size(),
                              path_bytes_max));
         }
         return full;

@@ -264,8 +264,9 @@ timers advise_timers(const ring_times& times, unsigned nodes) {
     chosen.network_ping_timeout_ms = network_timeout_ms;
     chosen.pong_count = 2;
     chosen.token_retransmits_before_loss = retransmits;
-    // The token timeout must cover failure detection, a stall at that moment, one rotation of the
-    // token and one retransmission, which takes token / (retransmits + 0.2) (totemconfig.c).
+    // The token timeout must cover the detection of a link failure, a volume stall during the
+    // failover, one rotation of the token and one retransmission, which takes token / (retransmits
+    // + 0.2) (totemconfig.c).
     const std::uint64_t over_ms =
         network_timeout_ms + knet_tick_ms + stall_ms + rotation_ms(times, nodes);
     chosen.token_ms = round_up(over_ms * (10 * retransmits + 2) / (10 * retransmits - 8), 500);

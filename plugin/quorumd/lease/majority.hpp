@@ -29,7 +29,7 @@ class volume_majority {
     volume_mask volumes() const noexcept { return sets_[0] | sets_[1]; }
     // `by_volume` contains one value per volume. Returns the highest value that a majority of each
     // set has reached. If the values are times or sequence numbers, the result is 0 until a
-    // majority of the volumes has such a value.
+    // majority of each set has a nonzero value.
     std::uint64_t reached(std::span<const std::uint64_t> by_volume) const noexcept;
 
   private:

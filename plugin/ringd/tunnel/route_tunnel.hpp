@@ -28,7 +28,7 @@ namespace diskhb::ringd {
     X(packets_read, "packets that the host sent into the route interface")                        \
     X(bytes_read, "bytes that the host sent into the route interface")                            \
     X(packets_sent, "packets accepted by the ring")                                               \
-    X(dropped_malformed, "packets dropped: not IP, or with a wrong length field")                 \
+    X(dropped_malformed, "packets dropped: not IP, or invalid length field")                      \
     X(dropped_local_address, "packets dropped: multicast, loopback, link-local or zero address")  \
     X(dropped_cluster_address, "packets dropped: from one of Corosync's addresses to another")    \
     X(dropped_not_configured, "packets dropped: no route has that source and destination")        \
@@ -38,7 +38,7 @@ namespace diskhb::ringd {
     X(read_errors, "failed reads from the interface")                                             \
     X(packets_written, "packets from other nodes delivered to the host")                          \
     X(bytes_written, "bytes from other nodes delivered to the host")                              \
-    X(refused_malformed, "packets rejected: not IP, or with a wrong length field")                \
+    X(refused_malformed, "packets rejected: not IP, or invalid length field")                     \
     X(refused_local_address, "packets rejected: multicast, loopback, link-local or zero address") \
     X(refused_cluster_address, "packets rejected: from one of Corosync's addresses to another")   \
     X(refused_not_configured, "packets rejected: no route allows these addresses for that node")  \

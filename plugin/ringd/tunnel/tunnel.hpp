@@ -29,7 +29,7 @@ namespace diskhb::ringd {
     X(packets_control, "packets accepted by the ring: knet's pings and ICMP")                      \
     X(packets_cluster, "packets accepted by the ring: Corosync's traffic")                         \
     X(packets_bulk, "packets accepted by the ring: all others")                                    \
-    X(dropped_malformed, "packets dropped: not IP, or with a wrong length field")                  \
+    X(dropped_malformed, "packets dropped: not IP, or invalid length field")                       \
     X(dropped_foreign_source, "packets dropped: not sent from the ring address of this node")      \
     X(dropped_multicast, "packets dropped: multicast or broadcast")                                \
     X(dropped_unknown_destination, "packets dropped: no node has that ring address")               \
@@ -37,7 +37,7 @@ namespace diskhb::ringd {
     X(read_errors, "failed reads from the interface")                                              \
     X(packets_written, "packets from peers delivered to the host")                                 \
     X(bytes_written, "bytes from peers delivered to the host")                                     \
-    X(refused_malformed, "packets rejected: not IP, or with a wrong length field")                 \
+    X(refused_malformed, "packets rejected: not IP, or invalid length field")                      \
     X(refused_unknown_node, "packets rejected: from a node that is not in the nodelist")           \
     X(refused_foreign_source, "packets rejected: the source is not the sending node's address")    \
     X(refused_foreign_destination, "packets rejected: the destination is not this node's address") \
