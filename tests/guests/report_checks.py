@@ -19,11 +19,12 @@ def tools(lab):
     """Drill, measure, capture, status --cluster and the checks do what their exit codes say"""
     start_watch(lab)
     began = pace.now()
-    lab.n1.run(f"diskhb measure {VOLUME} --seconds 5")
-    lab.n1.run("diskhb quorum check")
-    lab.n1.run(f"diskhb capture {VOLUME} --live --duration 5 --write /tmp/ring.pcapng && test -s /tmp/ring.pcapng")
     errors = setup_errors(lab.n1)
+    lab.n1.run("diskhb quorum check")
     code, drill = lab.n1.call("diskhb drill --rate 10 --size 256", timeout=300)
+    # These come last: they overload the emulated array, and setup --check would report the latency.
+    lab.n1.run(f"diskhb measure {VOLUME} --seconds 5")
+    lab.n1.run(f"diskhb capture {VOLUME} --live --duration 5 --write /tmp/ring.pcapng && test -s /tmp/ring.pcapng")
     steady(lab, began)
     if code or errors:
         raise Failed(f"drill ended with {code}: {drill[-600:]}; setup --check: {errors}")
@@ -38,7 +39,7 @@ def unknown(lab):
     lab.n1.run("systemctl kill -s STOP pacemaker")
     code, said = lab.n1.call("diskhb drill --check")
     lines = [" ".join(line.split()) for line in said.splitlines() if "pacemaker" in line]
-    if code == 0 or not any(line.startswith("unknown") for line in lines):
+    if code == 0 or not any(line.startswith("UNKNOWN") for line in lines):
         raise Failed(f"exit code {code}: {lines or said}")
     return lines[0]
 

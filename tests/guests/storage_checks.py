@@ -107,10 +107,13 @@ def lose_each_path(lab):
     stall = max(map(float, stalls), default=0.0)
     if [ring_losses(node) for node in lab.nodes] != before:
         raise Failed(f"Corosync lost the ring with one path; the volume stalled for {stall} s")
-    stated = re.search(r"a lost path can block its I/O for up to (\d+ s \(.*?\));", lab.n1.call("diskhb setup --check")[1])
+    stated = re.search(r"a lost path can block its I/O for up to (\d+) s", lab.n1.call("diskhb setup --check")[1])
     if not stated:
         raise Failed("setup --check does not say how long a lost path blocks the volume")
-    return f"link 1 stayed; longest stall {stall} s, stated {stated[1]}; {figure}"
+    figure = f"link 1 stayed; longest stall {stall} s, stated {stated[1]} s; {figure}"
+    if int(stall) > int(stated[1]):  # setup --check states whole seconds
+        raise Failed(figure)
+    return figure
 
 
 def paths(lab):

@@ -232,7 +232,7 @@ class checker {
                 add(severity::advice,
                     fmt::format(
                         "{}: when all paths are lost, its I/O waits for {} before it fails; "
-                        "connect {} with --fast_io_fail_tmo (see /usr/share/doc/diskhb/paths.md)",
+                        "set fast_io_fail_tmo for {} (see /usr/share/doc/diskhb/paths.md)",
                         volume.volume,
                         path.last_path_ms ? fmt::format("{} s", *path.last_path_ms / 1000)
                                           : std::string("an unlimited time"),

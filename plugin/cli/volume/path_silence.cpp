@@ -140,6 +140,8 @@ path_silence of_fc(const fs::path& port) {
 }
 
 // A keep-alive is sent within one keep-alive timeout, and must be answered within another.
+// Linux 6.1 then lets it time out a second time before it uses another path. The block layer rounds
+// each of the two timeouts up to a full second (tests/guests/run nvme).
 std::optional<path_silence> of_nvme(const fs::path& controller) {
     const auto transport = read_line(controller / "transport");
     if (transport.empty() || transport == "pcie" || transport == "loop") {
@@ -151,7 +153,8 @@ std::optional<path_silence> of_nvme(const fs::path& controller) {
     found.target = target_of(read_line(controller / "address"));
     wait_sum sum(found);
     const auto keep_alive = read_seconds(controller / "kato");
-    sum.add("keep-alive-tmo", keep_alive, 2);
+    sum.add("keep-alive-tmo", keep_alive, 3);
+    sum.add("timer rounding", {true, 2});
     if (keep_alive.value == 0U) {
         found.longest_ms.reset();
     }

@@ -119,10 +119,10 @@ TEST_F(path_silence_of, nvme_is_read_from_all_controllers_of_the_subsystem) {
     link("dev/block/253:0", "devices/virtual/nvme-subsystem/nvme-subsys0/nvme0n1");
     const auto paths = look();
     ASSERT_EQ(paths.size(), 2U);
-    EXPECT_EQ(paths[0].longest_ms, 10000U);
-    EXPECT_EQ(paths[0].last_path_ms, 610000U);
-    EXPECT_EQ(paths[1].longest_ms, 2000U);
-    EXPECT_EQ(paths[1].last_path_ms, 4000U);
+    EXPECT_EQ(paths[0].longest_ms, 17000U);
+    EXPECT_EQ(paths[0].last_path_ms, 617000U);
+    EXPECT_EQ(paths[1].longest_ms, 5000U);
+    EXPECT_EQ(paths[1].last_path_ms, 7000U);
     EXPECT_TRUE(paths[1].is_shared);
 }
 
