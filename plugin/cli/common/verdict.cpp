@@ -138,6 +138,17 @@ std::string reason_of(const node_report& report, const node_facts& facts) {
     return problems_of(facts);
 }
 
+// The time of one write and one read on the slowest ring that works.
+std::uint64_t slowest_ring_us(const node_facts& facts) {
+    std::uint64_t slowest = 0;
+    for (const auto& ring : facts.rings) {
+        if (ring.works) {
+            slowest = std::max(slowest, rounded_up(ring.write_us + ring.read_us));
+        }
+    }
+    return slowest;
+}
+
 }  // namespace
 
 const char* name_of(verdict value) noexcept {
@@ -218,12 +229,7 @@ node_report judge(const node_facts& facts) {
     if (report.storage) {
         report.network = !corosync::is_network_lost(connected, cut);
         report.how = report.network ? verdict::ok : verdict::network_lost;
-        for (const auto& ring : facts.rings) {
-            if (ring.works) {
-                report.latency_us =
-                    std::max(report.latency_us, rounded_up(ring.write_us + ring.read_us));
-            }
-        }
+        report.latency_us = slowest_ring_us(facts);
     } else {
         // Without the volume, it is unknown whether the other nodes are dead or cut off. So one
         // reachable node is enough to consider the network working.
