@@ -19,6 +19,7 @@ mode = "last-man-standing"
 SLOW_POLLING = "poll_idle_ms = 100\npoll_hot_us = 25000\nbeat_interval_ms = 250\n"
 VOLUME = "/dev/disk/by-partlabel/diskhb-ring"
 DAEMONS = ("diskhbd", "diskhb-quorumd")
+ENABLE = "SYSTEMCTL_SKIP_SYSV=1 systemctl enable"  # update-rc.d would take a minute
 STORAGE = (1, 2)  # the networks between nodes and array
 EXAMPLES = "/usr/share/doc/diskhb/examples"
 # The witness reports whether its state file exists.
@@ -150,7 +151,7 @@ def online(lab):
 
 def start_pacemaker(lab, *configuration):
     """Starts Pacemaker, also at each boot, without fencing; `configuration` has further commands of `crm configure`."""
-    lab.on_nodes("systemctl enable --now pacemaker")
+    lab.on_nodes(f"{ENABLE} --no-reload --now pacemaker")
     online(lab)
     commands = "\n".join(("property stonith-enabled=false", *configuration))
     lab.n1.run(f"crm configure <<'END'\n{commands}\ncommit\nEND", timeout=300)

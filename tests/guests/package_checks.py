@@ -73,8 +73,9 @@ def removal(lab):
     whole(lab, 30)
     node.run(" && ".join(remedy), timeout=300)
     node.run("apt-get purge -y diskhb diskhb-resource-agents", timeout=600)
-    left = node.run("pgrep -a diskhb; find /etc /usr /var/lib /run -xdev -name '*diskhb*'; ip -brief link show type tun").strip()
+    left = node.run("pgrep -a diskhb; find /etc /usr /var/lib /run -xdev -name '*diskhb*' ! -name '*by-partlabel*'; "
+                    "ip -brief link show type tun").strip()
     if left:
         raise Failed(f"left after the purge: {left}")
     steady(lab, began)
-    return "refused, and ring and vote went on; purged: no process, file or interface left, no change of membership"
+    return "refused, and ring and vote went on; purged: no process, unit, file or interface left, no change of membership"

@@ -222,7 +222,7 @@ def stop_times(node):
 def shutdown(lab):
     """A node with everything running reboots, and powers off without the array: no unit of ours takes more than 10 s to stop"""
     node = lab.n2
-    lab.on_nodes("systemctl enable --now diskhb-watch diskhb-metrics")
+    lab.on_nodes("systemctl enable --no-reload --now diskhb-watch diskhb-metrics")
     start_pacemaker(lab, DUMMY)
 
     def judge(what):
