@@ -175,7 +175,11 @@ def expect_takeover(node, since):
 
 def boot_of(node):
     """Changes when the node restarts; empty while it does."""
-    return node.call("cat /proc/sys/kernel/random/boot_id", timeout=5)[1]
+    try:
+        code, boot = node.call("cat /proc/sys/kernel/random/boot_id", timeout=5)
+    except RuntimeError:  # the command started before the restart, so the new agent does not know it
+        return ""
+    return boot if code == 0 else ""
 
 
 def expect_restart(node, boot):

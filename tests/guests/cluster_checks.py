@@ -59,6 +59,8 @@ def clocks(lab):
 
 def pause(lab):
     """The only member is paused for 30 s and 120 s while another partition starts: one of them gives up quorum and resource"""
+    # The session must survive the pause, as with FC or a virtual disk. During a new login, the vote would expire by itself.
+    lab.array.run("echo 0 | tee /sys/kernel/config/target/iscsi/*/tpgt_1/acls/*/attrib/nopin_timeout")
     start_pacemaker(lab, DUMMY)
     lab.n2.run("systemctl stop pacemaker corosync", timeout=300)
     # Blocks both links of Corosync. The partitions never merge, so only the quorum device can decide between them.
