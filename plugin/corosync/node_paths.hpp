@@ -1,5 +1,6 @@
-// SPDX-License-Identifier: BSD-3-Clause Determines from the states of knet's links whether other
-// nodes are reachable over the network or over a ring. Pure functions; thread-safe.
+// SPDX-License-Identifier: BSD-3-Clause
+// Determines from the states of knet's links whether other nodes are reachable over the network or
+// over a ring. Pure functions; thread-safe.
 #pragma once
 
 #include <cstddef>

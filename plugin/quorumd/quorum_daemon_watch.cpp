@@ -1,5 +1,5 @@
-// SPDX-License-Identifier: BSD-3-Clause Logging for diskhb-quorumd, and its status reports to
-// systemd.
+// SPDX-License-Identifier: BSD-3-Clause
+// Logging for diskhb-quorumd, and its status reports to systemd.
 #include <fmt/format.h>
 #include <spdlog/logger.h>
 

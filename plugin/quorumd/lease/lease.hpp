@@ -1,6 +1,7 @@
-// SPDX-License-Identifier: BSD-3-Clause The quorum lease of one node: determines the membership
-// whose members may cast the quorum device's vote. A pure state machine, step(input, now) ->
-// actions: no I/O, no clock, no randomness. Not thread-safe.
+// SPDX-License-Identifier: BSD-3-Clause
+// The quorum lease of one node: determines the membership whose members may cast the quorum
+// device's vote. A pure state machine, step(input, now) -> actions: no I/O, no clock, no
+// randomness. Not thread-safe.
 //
 // doc/design/quorum.md defines the terms and explains how the lease works and why no two partitions
 // vote at the same time. lease_safety decides what is safe, lease_policy what is desirable. This

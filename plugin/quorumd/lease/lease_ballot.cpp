@@ -1,5 +1,6 @@
-// SPDX-License-Identifier: BSD-3-Clause Ballots and promises: how a grant comes into force once no
-// vote in another membership can still count (doc/design/quorum.md, "A ballot").
+// SPDX-License-Identifier: BSD-3-Clause
+// Ballots and promises: how a grant comes into force once no vote in another membership can still
+// count (doc/design/quorum.md, "A ballot").
 #include <algorithm>
 
 #include "plugin/quorumd/lease/lease_safety.hpp"

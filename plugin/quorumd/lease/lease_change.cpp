@@ -1,7 +1,8 @@
-// SPDX-License-Identifier: BSD-3-Clause Switches from one set of volumes to another while the
-// cluster is running (doc/design/quorum.md, "Changing the volumes"). In the joint phase, majorities
-// of both sets are required; in the leaving phase, no node may start with the set being dropped;
-// after that, only the other set counts. Each phase may last for any length of time.
+// SPDX-License-Identifier: BSD-3-Clause
+// Switches from one set of volumes to another while the cluster is running (doc/design/quorum.md,
+// "Changing the volumes"). In the joint phase, majorities of both sets are required; in the leaving
+// phase, no node may start with the set being dropped; after that, only the other set counts. Each
+// phase may last for any length of time.
 #include <algorithm>
 
 #include "plugin/quorumd/lease/lease_safety.hpp"

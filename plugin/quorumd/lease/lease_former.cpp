@@ -1,6 +1,7 @@
-// SPDX-License-Identifier: BSD-3-Clause Continues the grant of our previous incarnation if that
-// incarnation exited without a farewell block (doc/design/quorum.md, "After a crash"). This is safe
-// if no other node has written since, because then no other ballot has started.
+// SPDX-License-Identifier: BSD-3-Clause
+// Continues the grant of our previous incarnation if that incarnation exited without a farewell
+// block (doc/design/quorum.md, "After a crash"). This is safe if no other node has written since,
+// because then no other ballot has started.
 #include "plugin/quorumd/lease/lease_safety.hpp"
 
 namespace diskhb::quorumd {

@@ -1,7 +1,8 @@
-// SPDX-License-Identifier: BSD-3-Clause Decides which node requests a grant, when and for which
-// membership, and which nodes join a ballot, hand over their grant or wait (doc/design/quorum.md,
-// "Which partition"). It only reads lease_safety and returns requests, so it cannot give the vote
-// to two partitions; an unnecessary ballot only costs time. No I/O; not thread-safe.
+// SPDX-License-Identifier: BSD-3-Clause
+// Decides which node requests a grant, when and for which membership, and which nodes join a
+// ballot, hand over their grant or wait (doc/design/quorum.md, "Which partition"). It only reads
+// lease_safety and returns requests, so it cannot give the vote to two partitions; an unnecessary
+// ballot only costs time. No I/O; not thread-safe.
 #pragma once
 
 #include <optional>

@@ -1,11 +1,11 @@
-// SPDX-License-Identifier: BSD-3-Clause Determines when a withdrawn vote no longer counts.
-// votequorum accepts a poll without the vote immediately, but recounts the votes only after its
-// message about the poll has gone around the token ring (exec/votequorum.c: a poll sends a nodeinfo
-// message, and recalculate_quorum runs when that message comes back). While the token is lost, the
-// recount is delayed until the next membership forms. The device's vote flag and the total number
-// of votes prove nothing, since the poll itself changes both. Notifications do not help either,
-// because votequorum sends one only if quorum changes. An earlier "yes" that is still in transit
-// sets the flag again.
+// SPDX-License-Identifier: BSD-3-Clause
+// Determines when a withdrawn vote no longer counts. votequorum accepts a poll without the vote
+// immediately, but recounts the votes only after its message about the poll has gone around the
+// token ring (exec/votequorum.c: a poll sends a nodeinfo message, and recalculate_quorum runs when
+// that message comes back). While the token is lost, the recount is delayed until the next
+// membership forms. The device's vote flag and the total number of votes prove nothing, since the
+// poll itself changes both. Notifications do not help either, because votequorum sends one only if
+// quorum changes. An earlier "yes" that is still in transit sets the flag again.
 //
 // We therefore send a marker, which is a message to a process group, after the poll has been
 // answered. Corosync sends a node's messages in the order in which it received them,

@@ -1,6 +1,7 @@
-// SPDX-License-Identifier: BSD-3-Clause A quorum volume and the thread that performs all I/O on it.
-// A hung device blocks only this thread, not the other volumes, the votes or the exit of the
-// process. The thread opens and checks the volume, and reopens it if it is lost.
+// SPDX-License-Identifier: BSD-3-Clause
+// A quorum volume and the thread that performs all I/O on it. A hung device blocks only this
+// thread, not the other volumes, the votes or the exit of the process. The thread opens and checks
+// the volume, and reopens it if it is lost.
 //
 // A disk_thread object is not thread-safe. The listener is called on the disk thread, and never
 // after the object has been destroyed.

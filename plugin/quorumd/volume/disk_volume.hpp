@@ -1,5 +1,6 @@
-// SPDX-License-Identifier: BSD-3-Clause The device behind a quorum volume: performs the I/O that
-// volume_guard requests. Not thread-safe; blocks for as long as the device does.
+// SPDX-License-Identifier: BSD-3-Clause
+// The device behind a quorum volume: performs the I/O that volume_guard requests. Not thread-safe;
+// blocks for as long as the device does.
 #pragma once
 
 #include <functional>

@@ -1,7 +1,7 @@
-// SPDX-License-Identifier: BSD-3-Clause Stores diskhb-quorumd's grant for its next incarnation, in
-// a memory-mapped file in /run. The file outlives the process, but not a reboot. Once a process has
-// locked the file, the previous process has exited and all of its I/O has completed. Not
-// thread-safe.
+// SPDX-License-Identifier: BSD-3-Clause
+// Stores diskhb-quorumd's grant for its next incarnation, in a memory-mapped file in /run. The file
+// outlives the process, but not a reboot. Once a process has locked the file, the previous process
+// has exited and all of its I/O has completed. Not thread-safe.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
-// SPDX-License-Identifier: BSD-3-Clause The vote thread's connection to Corosync: the device's
-// current settings, registration, polls. Calls block until Corosync responds, however long that
-// takes. Other threads can use call_meter to see how long a call has been blocked. Used only on the
-// vote thread.
+// SPDX-License-Identifier: BSD-3-Clause
+// The vote thread's connection to Corosync: the device's current settings, registration, polls.
+// Calls block until Corosync responds, however long that takes. Other threads can use call_meter to
+// see how long a call has been blocked. Used only on the vote thread.
 #pragma once
 
 #include <atomic>

@@ -240,7 +240,8 @@ TEST_F(quorum_check_of, an_unreadable_block_reports_unknown) {
     torn.slot = 1;
     torn.error = errc::torn;
     volume.slots = {torn};
-    EXPECT_THAT(told(severity::unknown), Contains(HasSubstr("node 2 cannot be read (torn)")));
+    EXPECT_THAT(told(severity::unknown),
+                Contains(HasSubstr("node 2's block cannot be read (torn)")));
     EXPECT_FALSE(is_safe(check_quorum(input())));
     volume.slots[0].error = errc::empty_block;
     EXPECT_THAT(told(severity::unknown), testing::IsEmpty());
