@@ -66,7 +66,8 @@ def access(lab):
         use_volume(lab, volume)
         return f"ring and vote after {whole(lab, 90):.1f} s"
     except (Failed, RuntimeError) as error:
-        raise Failed(lab.n2.run("journalctl -o cat -p warning -n 1 -t diskhb-quorumd").strip() or error) from error
+        denied = lab.n2.run("journalctl -o cat -u 'diskhb*' | grep 'Permission denied' | tail -n 1").strip()
+        raise Failed(denied or error) from error
 
 
 def header(lab):
