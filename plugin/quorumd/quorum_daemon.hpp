@@ -89,7 +89,7 @@ class quorum_daemon {
     void log_actions(const lease_actions& actions, std::uint64_t now_ns);
     void watch();
     bool has_lost_majority() const;
-    void watch_volume(std::size_t index);
+    void watch_volume(std::size_t index, bool is_suspected = false);
     void watch_agreement(bool must_end);
     void watch_warnings(std::uint64_t now_ns);
     volume_snapshot look_at_volume(unsigned index) const;

@@ -29,6 +29,10 @@ void quorum_daemon::log_actions(const lease_actions& actions, std::uint64_t now_
         if (is_stopping_ && event == lease_event::vote_withdrawn) {
             line = {false, "vote released"};
         }
+        // If a volume of this node is the cause, log it before its effect.
+        for (std::size_t index = 0; line.is_warning && index < disks_.size(); ++index) {
+            watch_volume(index, /*is_suspected=*/true);
+        }
         log_.log(line.is_warning ? spdlog::level::warn : spdlog::level::info, "{}", line.text);
     }
     watch_agreement(actions.must_end);
@@ -118,8 +122,9 @@ volume_snapshot quorum_daemon::look_at_volume(unsigned index) const {
     return shown;
 }
 
-// Logs once when a volume is lost, stops responding or recovers.
-void quorum_daemon::watch_volume(std::size_t index) {
+// Logs once when a volume is lost, stops responding or recovers. The vote can expire before I/O has
+// been pending for `drop`, so a suspected volume is reported earlier.
+void quorum_daemon::watch_volume(std::size_t index, bool is_suspected) {
     if (disks_[index] == nullptr) {
         return;
     }
@@ -127,7 +132,7 @@ void quorum_daemon::watch_volume(std::size_t index) {
     volume_view& view = views_[index];
     const auto drop_ns =
         static_cast<std::uint64_t>(std::chrono::nanoseconds(config_.times.drop).count());
-    const bool hangs = shown.io_pending_ns > drop_ns;
+    const bool hangs = shown.io_pending_ns > (is_suspected || view.hangs ? drop_ns / 4 : drop_ns);
     if (hangs && !view.hangs) {
         log_.warn("{}: has not responded for {} ms; check the storage and the paths to it",
                   shown.path, shown.io_pending_ns / 1'000'000);

@@ -73,7 +73,7 @@ def warnings(lab):
     since = now(node)
     with without(lab, node, *STORAGE):
         for unit in DAEMONS:
-            require_warning(unit, since, "volume")
+            require_warning(unit, since, "volume|storage")
         for command, untrue in (("diskhb status", "dhb0: running|unseen"), ("diskhb metrics", 'state="running"} 1'),
                                 ("systemctl show -p StatusText diskhbd", "running")):
             if found := re.search(untrue, node.call(command)[1]):
