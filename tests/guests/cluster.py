@@ -19,7 +19,6 @@ mode = "last-man-standing"
 SLOW_POLLING = "poll_idle_ms = 100\npoll_hot_us = 25000\nbeat_interval_ms = 250\n"
 VOLUME = "/dev/disk/by-partlabel/diskhb-ring"
 DAEMONS = ("diskhbd", "diskhb-quorumd")
-ENABLE = "SYSTEMCTL_SKIP_SYSV=1 systemctl enable"  # update-rc.d would take a minute
 STORAGE = (1, 2)  # the networks between nodes and array
 EXAMPLES = "/usr/share/doc/diskhb/examples"
 # The witness reports whether its state file exists.
@@ -130,18 +129,17 @@ def both_quorate(lab, since):
                        not set(one["members"]) & set(other["members"]))
 
 
-def use_volume(lab, volume):
-    """Moves ring and quorum device to this volume. First all daemons stop: they must agree on it."""
+def use_volume(lab, volume, prepare="true"):
+    """Moves ring and quorum device to this volume. First all daemons stop, and one node runs the command `prepare`."""
     lab.on_nodes(f"systemctl stop {' '.join(DAEMONS)}")
+    lab.n1.run(prepare)
     lab.write("/etc/diskhb/diskhb.toml", TOML.replace("[quorum]", SLOW_POLLING + "[quorum]") % {"volume": volume})
     lab.on_nodes(f"systemctl start {' '.join(DAEMONS)}")
 
 
 def reduce_load(lab):
     """Gives the cluster that readme() has made a smaller node table and SLOW_POLLING."""
-    lab.on_nodes(f"systemctl stop {' '.join(DAEMONS)}")
-    lab.n1.run(f"diskhb format {VOLUME} --cluster tide --slots 2 --force")
-    use_volume(lab, VOLUME)
+    use_volume(lab, VOLUME, f"diskhb format {VOLUME} --cluster tide --slots 2 --force")
     whole(lab)
 
 
@@ -151,7 +149,7 @@ def online(lab):
 
 def start_pacemaker(lab, *configuration):
     """Starts Pacemaker, also at each boot, without fencing; `configuration` has further commands of `crm configure`."""
-    lab.on_nodes(f"{ENABLE} --no-reload --now pacemaker")
+    lab.on_nodes("systemctl enable --no-reload --now pacemaker")
     online(lab)
     commands = "\n".join(("property stonith-enabled=false", *configuration))
     lab.n1.run(f"crm configure <<'END'\n{commands}\ncommit\nEND", timeout=300)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Pacemaker, with SBD on another partition of the ring's disk, as in ha-configs/beside-sbd.*"""
 
-from cluster import (DUMMY, ENABLE, EXAMPLES, STORAGE, Failed, boot_of, expect, expect_restart, expect_takeover, last, on_both,
+from cluster import (DUMMY, EXAMPLES, STORAGE, Failed, boot_of, expect, expect_restart, expect_takeover, last, on_both,
                      online, start_pacemaker, whole, without)
 from cluster_checks import network
 from pace import pace
@@ -21,7 +21,7 @@ def start_sbd(lab):
     lab.n1.run(f"sbd -d {DEVICE} allocate n1 && sbd -d {DEVICE} allocate n2")
     # Debian loads no watchdog module by itself.
     lab.write("/etc/systemd/system/sbd.service.d/watchdog.conf", "[Service]\nExecStartPre=/sbin/modprobe softdog\n")
-    lab.on_nodes(f"cp {EXAMPLES}/beside-sbd.default /etc/default/sbd && systemctl stop corosync && {ENABLE} sbd && "
+    lab.on_nodes(f"cp {EXAMPLES}/beside-sbd.default /etc/default/sbd && systemctl stop corosync && systemctl enable sbd && "
                  "systemctl start corosync")
     whole(lab)
     start_pacemaker(lab, "property stonith-enabled=true stonith-timeout=60s", "primitive fencing stonith:external/sbd", DUMMY)

@@ -206,7 +206,8 @@ class Guest:
         end = pace.now() + timeout
         started = self.agent.ask("guest-exec", {
             "path": "/bin/sh", "arg": ["-c", f"exec 2>&1; {command}"], "capture-output": True,
-            "env": ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8", "DEBIAN_FRONTEND=noninteractive", "HOME=/root"]})
+            "env": ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8", "DEBIAN_FRONTEND=noninteractive", "HOME=/root",
+                    "SYSTEMCTL_SKIP_SYSV=1"]})
         pause = 0.02
         while True:
             answer = self.agent.ask("guest-exec-status", {"pid": started["pid"]})

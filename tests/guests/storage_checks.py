@@ -104,7 +104,9 @@ def lose_each_path(lab):
     figure = stream.end()
     steady(lab, began)
     stalls = re.findall(r"again after ([\d.]+) s", lab.n1.run(f"journalctl -o cat -u diskhbd --since={since}"))
-    stall = max(map(float, stalls), default=0.0)
+    if not stalls:
+        raise Failed("diskhbd has logged no stall, although the path in use was cut")
+    stall = max(map(float, stalls))
     if [ring_losses(node) for node in lab.nodes] != before:
         raise Failed(f"Corosync lost the ring with one path; the volume stalled for {stall} s")
     stated = re.search(r"a lost path can block its I/O for up to (\d+) s", lab.n1.call("diskhb setup --check")[1])
