@@ -16,6 +16,8 @@ def plain(lab):
 
 
 def start_pcsd(lab):
+    # Emulated, pcsd needs more than the default of 60 s to enable a service, also on a node that does not run diskhb.
+    lab.on_nodes("echo default_request_timeout = 600 >>/usr/lib/python3/dist-packages/pcs/settings.py")
     lab.on_nodes("echo hacluster:secret | chpasswd && systemctl start pcsd && apt-get install -y /share/diskhb-qdevice-shim_*.deb")
     lab.n1.run("pcs host auth n1 n2 -u hacluster -p secret", timeout=600)
 
@@ -55,10 +57,9 @@ def nodes(lab):
     start_pcsd(lab)
     began = pace.now()
     address = lab.n1.run("sed -n 's/ *ring1_addr: //p' /etc/corosync/corosync.conf").split()[1]
-    patient = "--force --request-timeout=600"  # pcsd takes minutes for some requests on an emulated machine
-    lab.n1.run(f"pcs cluster node remove n2 {patient}", timeout=1500)
+    lab.n1.run("pcs cluster node remove n2 --force", timeout=1500)
     expect(120, "n1 is the only member", lambda: last(lab.n1)["members"] == [1] and votes(lab.n1))
-    lab.n1.run(f"pcs cluster node add n2 addr=10.77.0.2 addr={address} --start --enable {patient}", timeout=1500)
+    lab.n1.run(f"pcs cluster node add n2 addr=10.77.0.2 addr={address} --start --enable --force", timeout=1500)
     whole(lab, 600)
     if not all(said["quorate"] for at, said in lab.n1.witness if at > began):
         raise Failed("n1 lost quorum when n2 was removed or added")
