@@ -18,7 +18,7 @@ std::uint64_t system_clock::now_ns() const noexcept {
 
 std::uint64_t random_incarnation() {
     std::uint64_t drawn = 0;
-    while (drawn == 0) {
+    while (drawn == 0 || drawn == UINT64_MAX) {  // the highest marks a reserved slot
         if (::getrandom(&drawn, sizeof drawn, 0) != static_cast<ssize_t>(sizeof drawn)) {
             throw setup_error(exit_failed,
                               "cannot get random numbers from the kernel: getrandom(2) failed");

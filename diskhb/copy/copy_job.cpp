@@ -15,6 +15,7 @@
 #include "base/clock.hpp"
 #include "base/latency.hpp"
 #include "copy/copy_pieces.hpp"
+#include "copy/copy_source.hpp"
 #include "copy/copy_target.hpp"
 #include "device/io_error.hpp"
 #include "device/volume.hpp"
@@ -36,11 +37,12 @@ struct device_trouble {
     int io_errno = 0;
 };
 
-copier_options setup_of(const format::superblock& volume, const copy_job_options& options) {
+copier_options setup_of(const format::superblock& volume, format::slot_index slot,
+                        const copy_job_options& options) {
     copier_options setup;
     setup.geometry = volume.geometry;
     setup.volume_uuid = volume.volume_uuid;
-    setup.slot = format::slot_of(options.node_id);
+    setup.slot = slot;
     setup.piece_bytes = piece_bytes_for(volume.geometry, options.rate_bytes_per_s);
     setup.rate_bytes_per_s = options.rate_bytes_per_s;
     return setup;
@@ -128,6 +130,7 @@ class copy_job::implementation : public std::enable_shared_from_this<implementat
     device_side source_;
     device_side target_;
     std::optional<format::superblock> volume_;  // superblock of the source
+    std::atomic<format::slot_index> slot_{0};   // our slot there
     std::optional<format::superblock> target_is_copy_of_;
     std::uint64_t target_superblock_offset_ = 0;
     std::unique_ptr<slot_copier> copier_;
@@ -211,25 +214,17 @@ bool copy_job::implementation::open(device_side& side) {
 }
 
 bool copy_job::implementation::open_source() {
-    device::path_source from(options_.source, device::path_source::access::read_only,
-                             options_.backend);
-    auto opened = device::open_volume(from, options_.cluster_name, engine::superblock_timeout,
-                                      device::volume_use::reading);
-    if (!opened) {
-        fail_open(source_,
-                  {device::volume_error(options_.source, opened.error()).what(),
-                   engine::errno_of(opened.error())},
-                  engine::is_refusal(opened.error()));
+    auto opened = copy::open_source(options_.source, options_.cluster_name, options_.backend,
+                                    options_.node_id);
+    if (!opened.device) {
+        fail_open(source_, {opened.error, opened.io_errno}, opened.is_refused);
         return false;
     }
-    if (options_.node_id > opened->superblock.geometry.slots) {
-        fail_open(source_, {options_.source + ": has no slot for this node"}, true);
-        return false;
-    }
-    source_.device = std::move(opened->device);
+    source_.device = std::move(opened.device);
     source_.queue = source_.device->make_queue(copier_options().reads_most + 1);
     const std::lock_guard guard(lock_);
-    volume_ = std::move(opened->superblock);
+    volume_ = std::move(opened.superblock);
+    slot_ = opened.slot;
     source_.is_ready = true;
     source_.has_failed = false;
     source_.is_refused = false;
@@ -250,8 +245,7 @@ bool copy_job::implementation::open_target() {
     // Use io_uring wherever it is allowed: it keeps multiple writes in flight, even for a file.
     const auto how =
         options_.backend == device::backend::automatic ? device::backend::uring : options_.backend;
-    auto opened = copy::open_target(options_.source, *volume, options_.target, how,
-                                    format::slot_of(options_.node_id));
+    auto opened = copy::open_target(options_.source, *volume, options_.target, how, slot_);
     if (!opened.device) {
         fail_open(target_, {opened.error, opened.io_errno}, opened.is_refused);
         return false;
@@ -383,7 +377,7 @@ void copy_job::implementation::prepare_copier(std::uint64_t now_ns) {
         return;
     }
     if (!copier_ || copier_->volume() != volume_->volume_uuid) {
-        copier_ = std::make_unique<slot_copier>(setup_of(*volume_, options_));
+        copier_ = std::make_unique<slot_copier>(setup_of(*volume_, slot_, options_));
     } else if (copier_->state() == copier_state::failed) {
         copier_->restart(now_ns);
     }

@@ -216,4 +216,18 @@ result<opened_volume> open_volume(device_source& source, const std::string& clus
         std::move(*device), std::move(*found), {first_block.begin(), first_block.end()}};
 }
 
+result<format::slot_map> read_slots(block_device& device, const format::superblock& volume,
+                                    format::block_kind kind, std::chrono::nanoseconds timeout) {
+    const format::geometry& geometry = volume.geometry;
+    const std::uint64_t offset =
+        kind == format::block_kind::table ? geometry.table_offset() : geometry.quorum_offset();
+    const auto table = read_bytes(device, offset, geometry.table_bytes(), timeout);
+    if (!table) {
+        return table.error();
+    }
+    format::slot_map slots(geometry.slots);
+    slots.note_table((*table)->span(), kind, geometry, volume.volume_uuid);
+    return slots;
+}
+
 }  // namespace diskhb::device

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "device/block_device.hpp"
+#include "format/slot_map.hpp"
 #include "format/superblock.hpp"
 
 namespace diskhb::device {
@@ -78,5 +79,10 @@ boost::system::error_code check_superblock(const format::superblock& found,
 result<opened_volume> open_volume(device_source& source, const std::string& cluster_name,
                                   std::chrono::nanoseconds timeout,
                                   volume_use use = volume_use::writing);
+
+// Reads the owners of the slots from the node table or the quorum table (`kind`). Errors: those of
+// the device, and timed_out as for open_volume().
+result<format::slot_map> read_slots(block_device& device, const format::superblock& volume,
+                                    format::block_kind kind, std::chrono::nanoseconds timeout);
 
 }  // namespace diskhb::device

@@ -28,7 +28,8 @@ class engine_holder {
     // Builds the engine on the first call. Error: volume_changed if the engine was built for
     // another volume. Must be called on the thread that reads the send volume (area 0). Throws
     // setup_error like ring_engine's constructor.
-    boost::system::error_code accept(const format::superblock& found) {
+    boost::system::error_code accept(const format::superblock& found,
+                                     const format::slot_map& slots) {
         if (engine_) {
             const format::superblock& known = engine_->superblock();
             return is_of_volume(found, known.volume_uuid, known.geometry)
@@ -37,25 +38,20 @@ class engine_holder {
         }
         const std::lock_guard guard(peers_lock_);  // set_peers() modifies latest_options_
         engine_options_ = latest_options_;
-        engine_ = std::make_unique<ring_engine>(context_, found);
+        engine_ = std::make_unique<ring_engine>(context_, found, slots);
         ready_.store(engine_.get(), std::memory_order_release);
         return {};
     }
 
     // Implements node::set_peers(). REQUIRES: the options have been validated and the number of
     // receive volumes is unchanged. Callable from any thread.
-    boost::system::error_code set_peers(std::vector<std::uint32_t> peers,
-                                        std::vector<receive_volume> receive_from) {
+    void set_peers(std::vector<std::uint32_t> peers, std::vector<receive_volume> receive_from) {
         const std::lock_guard guard(peers_lock_);
         if (ring_engine* const found = get()) {
-            if (!peers.empty() && peers.back() > found->slots()) {
-                return errc::no_such_node;
-            }
             found->set_peers(peers, receive_from);
         }
         latest_options_.peers = std::move(peers);
         latest_options_.receive_from = std::move(receive_from);
-        return {};
     }
 
     // The nodes that are read from the receive volume with this area number; `area` must be at

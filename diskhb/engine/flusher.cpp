@@ -21,7 +21,7 @@ flusher::flusher(const flusher_options& options, send_queue& outgoing, acknowled
                  log::beat_log& beats, log::counters& counts, const clock& time, write_proof& proof,
                  send_observer& observer)
     : options_(options),
-      slot_(format::slot_of(options.node_id)),
+      slot_(options.slot),
       outgoing_(&outgoing),
       board_(&board),
       beats_(&beats),
@@ -37,7 +37,7 @@ flusher::flusher(const flusher_options& options, send_queue& outgoing, acknowled
       padding_(options.geometry.block_bytes),
       batch_(options.batch_bytes),
       superblock_(options.geometry.block_bytes) {
-    DISKHB_ASSERT(options.node_id >= 1 && options.node_id <= options.geometry.slots);
+    DISKHB_ASSERT(options.node_id != 0 && options.slot < options.geometry.slots);
     DISKHB_ASSERT(proof.limits().blocks >= flush_blocks_most(options));
 }
 
@@ -319,7 +319,7 @@ void flusher::write_table(std::uint64_t now_ns) noexcept {
     header.statement = options_.statement;
     format::encode_table(table_.span(), options_.geometry, options_.volume_uuid, header, acks_,
                          std::span(inline_area_).first(inline_bytes_), inline_count_,
-                         fill_extension());
+                         fill_extension(), slot_);
     beats_->on_encoded(beat_, now_ns);
     if (destinations_.any()) {
         observer_->on_announced(next_sequence_, flush_begun_ns_, destinations_);

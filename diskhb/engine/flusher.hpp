@@ -61,6 +61,7 @@ struct flusher_options {
     format::geometry geometry;
     format::uuid volume_uuid{};
     std::uint32_t node_id = 0;
+    format::slot_index slot = 0;
     std::uint32_t batch_bytes = 0;  // a multiple of the block size, at most a third of the log
     std::uint64_t ttl_ns = 0;
     flush_options flush;

@@ -53,6 +53,10 @@ bool flusher_loop::open(ring_engine& engine) {
                 describe_other_volume(known.volume_uuid, opened->superblock)});
         return false;
     }
+    if (const auto loss = engine.check_slot(opened->slots)) {
+        report(*loss);
+        return false;
+    }
     queue_ = std::move(opened->queue);
     engine.flusher().attach(*queue_, context_.waker, std::move(opened->identity));
     context_.waker->use(queue_.get());

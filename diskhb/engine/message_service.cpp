@@ -266,7 +266,8 @@ bool message_service::assemble(format::slot_index from, assembly& whole, std::ui
     const std::size_t used = whole.used + part.size();
     if ((flags & flag_last) != 0) {
         if (used != message_bytes ||
-            !inbox_.put(from + 1U, std::span<const std::byte>(whole.message).first(used))) {
+            !inbox_.put(options_.node_of(from),
+                        std::span<const std::byte>(whole.message).first(used))) {
             return false;  // usually, the inbox is full; the peer will resend the piece
         }
         counts_->add(counter::messages_delivered);

@@ -27,6 +27,8 @@ struct message_options {
     // Messages can be exchanged with these peers only. Each peer requires memory for two windows
     // and one message.
     std::vector<format::slot_index> peers;
+    // The node id that receive() reports for the peer in a slot.
+    std::function<std::uint32_t(format::slot_index)> node_of;
 };
 
 class message_service {

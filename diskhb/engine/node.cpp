@@ -220,7 +220,8 @@ boost::system::error_code node::implementation::set_peers(
     if (!has_same_places) {
         return errc::volume_changed;
     }
-    return engine_.set_peers(std::move(wanted.peers), std::move(wanted.receive_from));
+    engine_.set_peers(std::move(wanted.peers), std::move(wanted.receive_from));
+    return {};
 }
 
 boost::system::error_code node::implementation::submit(
@@ -239,12 +240,11 @@ boost::system::error_code node::implementation::submit(
     if (!is_joined()) {
         return drop(counter::dropped_not_joined, errc::not_joined);
     }
-    if (to > engine_.get()->slots() || to == options_.node_id) {
+    const format::slot_index slot = engine_.get()->directory().slot_of(to);
+    if ((to != every_node && slot == format::no_slot) || to == options_.node_id) {
         return errc::no_such_node;
     }
-    const format::frame frame{.destination = to == every_node
-                                                 ? format::every_slot
-                                                 : static_cast<format::slot_index>(to - 1),
+    const format::frame frame{.destination = to == every_node ? format::every_slot : slot,
                               .kind = kind,
                               .submitted_ns = clock_.now_ns(),
                               .payload = payload};
@@ -285,10 +285,11 @@ boost::system::error_code node::implementation::send_message(
     if (!is_joined()) {
         return errc::not_joined;
     }
-    if (to == 0 || to > engine_.get()->slots() || to == options_.node_id) {
+    const format::slot_index slot = engine_.get()->directory().slot_of(to);
+    if (slot == format::no_slot || to == options_.node_id) {
         return errc::no_such_node;
     }
-    return engine_.get()->messages().send(static_cast<format::slot_index>(to - 1), payload);
+    return engine_.get()->messages().send(slot, payload);
 }
 
 result<received> node::implementation::receive_message(std::span<std::byte> buffer,
@@ -350,6 +351,7 @@ void node::implementation::fill_engine_statistics(diskhb::statistics& now) const
     const std::uint64_t now_ns = clock_.now_ns();
     const auto& writes = found.flusher().write_latency();
     const auto& reads = found.receiver(0)->read_latency();
+    now.slot = found.directory().slot_of(options_.node_id);
     now.cluster_name = found.superblock().cluster_name;
     now.memory_bytes += found.memory_bytes();
     now.write_latency_p50 = nanoseconds(writes.percentile_ns(0.5));
@@ -359,6 +361,9 @@ void node::implementation::fill_engine_statistics(diskhb::statistics& now) const
     now.io_pending = nanoseconds(
         std::max(found.flusher().pending_ns(now_ns), found.receiver(0)->pending_ns(now_ns)));
     now.peers = found.peers(now_ns);
+    if (const auto missing = found.missing_slot(); now.ring_error.empty() && !missing.empty()) {
+        now.ring_error = path_ + ": " + missing;
+    }
 }
 
 receive_area_status node::implementation::area_status(std::size_t area) const {

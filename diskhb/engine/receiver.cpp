@@ -20,25 +20,26 @@ constexpr std::uint64_t table_tag = UINT64_MAX;
 // replication lag, but long enough for the acknowledgement to be sent along with a reply.
 constexpr std::uint64_t acknowledge_within_ns = 1'000'000;
 
-using format::slot_of;
+// One table read per interval covers all slots, to find those that `diskhb slot add` has assigned.
+constexpr std::uint64_t scan_interval_ns = 1'000'000'000;
 
 }  // namespace
 
-receiver::peer_entry::peer_entry(const receiver_options& options, std::uint32_t id,
+receiver::peer_entry::peer_entry(const receiver_options& options, const slotted_node& node,
                                  log::counters& counts)
-    : slot(slot_of(id)),
-      reader({options.geometry, options.volume_uuid, slot_of(options.node_id), slot_of(id),
-              options.ttl_ns, options.source, options.peer_timeout_ns, options.beats},
+    : slot(node.slot),
+      reader({options.geometry, options.volume_uuid, options.own.slot, node.slot, options.ttl_ns,
+              options.source, options.peer_timeout_ns, options.beats, node.node_id},
              counts),
       liveness(options.peer_timeout_ns),
       deadline(options.read_deadline_ns) {
-    published.node_id = id;
+    published.node_id = node.node_id;
 }
 
 receiver::receiver(const receiver_options& options, acknowledgement_board& board,
                    log::counters& counts, receive_observer& observer)
     : options_(options),
-      own_slot_(slot_of(options.node_id)),
+      own_slot_(options.own.slot),
       first_slot_(own_slot_),
       last_slot_(own_slot_),
       board_(&board),
@@ -46,59 +47,11 @@ receiver::receiver(const receiver_options& options, acknowledgement_board& board
       observer_(&observer),
       watch_(options.peer_timeout_ns),
       poll_(options.poll),
+      slots_(options.geometry.slots),
       table_(options.geometry.table_offset() + options.geometry.table_bytes()) {
     set_peers(options.peers);
     take_new_peers();
     has_new_peers_.store(false, std::memory_order_relaxed);
-}
-
-void receiver::set_peers(std::vector<std::uint32_t> ids) {
-    const std::lock_guard guard(lock_);
-    new_peers_ = std::move(ids);
-    has_new_peers_.store(true, std::memory_order_release);  // pairs with the exchange in step()
-}
-
-void receiver::take_new_peers() {
-    std::vector<std::uint32_t> left;
-    {
-        const std::lock_guard guard(lock_);
-        if (!new_peers_) {
-            return;  // an earlier step has already applied the latest set of peers
-        }
-        const auto wanted = *std::exchange(new_peers_, std::nullopt);
-        const auto is_wanted = [&](std::uint32_t id) {
-            return std::find(wanted.begin(), wanted.end(), id) != wanted.end();
-        };
-        for (const auto& each : peers_) {
-            if (!is_wanted(each.slot + 1U)) {
-                left.push_back(each.slot + 1U);
-            }
-        }
-        peers_.remove_if([&](const auto& each) { return !is_wanted(each.slot + 1U); });
-        for (const std::uint32_t id : wanted) {
-            DISKHB_ASSERT(id >= 1 && id <= options_.geometry.slots && id != options_.node_id);
-            const bool is_known = std::any_of(peers_.begin(), peers_.end(), [&](const auto& each) {
-                return each.slot == slot_of(id);
-            });
-            if (!is_known) {
-                peers_.emplace_back(options_, id, *counts_);
-                peers_.back().reader.forget_before(heeded_floor_ns_);
-            }
-        }
-    }
-    for (const std::uint32_t id : left) {
-        board_->set(slot_of(id), {});
-    }
-    next_peer_ = 0;
-    update_slots();
-    const std::size_t reads = std::min<std::size_t>(ring_reads_most, peers_.size());
-    while (ring_reads_.size() < reads) {
-        ring_reads_.emplace_back().buffer =
-            std::make_unique<device::aligned_buffer>(options_.read_bytes);
-    }
-    has_peers_.store(!peers_.empty(), std::memory_order_relaxed);
-    memory_bytes_.store(table_.size() + ring_reads_.size() * options_.read_bytes,
-                        std::memory_order_relaxed);
 }
 
 // Sets the range of table blocks to read.
@@ -110,7 +63,7 @@ void receiver::update_slots() noexcept {
         first_slot_ = std::min(first_slot_, each.slot);
         last_slot_ = std::max(last_slot_, each.slot);
     }
-    DISKHB_ASSERT(first_slot_ <= last_slot_);
+    first_slot_ = std::min(first_slot_, last_slot_);  // for a replica without peers
     read_offset_ = options_.proof == nullptr ? options_.geometry.table_offset(first_slot_) : 0;
 }
 
@@ -178,8 +131,13 @@ void receiver::read_table(std::uint64_t now_ns) noexcept {
     phase_ = phase::table_read;
     frames_came_ = false;
     counts_->add(counter::table_reads);
+    is_scan_ = options_.proof != nullptr && next_scan_ns_ != 0 && now_ns >= next_scan_ns_;
+    if (is_scan_ || next_scan_ns_ == 0) {
+        next_scan_ns_ = now_ns + scan_interval_ns;
+    }
     const std::uint64_t end =
-        options_.geometry.table_offset(last_slot_) + options_.geometry.block_bytes;
+        is_scan_ ? options_.geometry.quorum_offset()
+                 : options_.geometry.table_offset(last_slot_) + options_.geometry.block_bytes;
     proof_blocks_ = options_.proof == nullptr ? 0 : options_.proof->blocks_begun();
     submit(read_offset_, table_.span().first(end - read_offset_), table_tag, now_ns);
 }
@@ -239,7 +197,9 @@ void receiver::on_lost(volume_loss loss, std::uint64_t now_ns) noexcept {
 }
 
 void receiver::on_table(std::uint64_t now_ns) noexcept {
-    if (auto loss = check_identity(now_ns)) {
+    auto loss = check_identity(now_ns);
+    loss = loss ? loss : check_slots();
+    if (loss) {
         on_lost(std::move(*loss), now_ns);
         return;
     }

@@ -24,6 +24,7 @@
 #include "engine/volume_identity.hpp"
 #include "engine/volume_loss.hpp"
 #include "engine/write_proof.hpp"
+#include "format/slot_map.hpp"
 #include "log/clock_watch.hpp"
 #include "log/counters.hpp"
 #include "log/liveness.hpp"
@@ -31,12 +32,18 @@
 
 namespace diskhb::engine {
 
+struct slotted_node {
+    std::uint32_t node_id = 0;
+    format::slot_index slot = 0;
+    bool operator==(const slotted_node&) const = default;
+};
+
 struct receiver_options {
     format::geometry geometry;
     format::uuid volume_uuid{};
-    std::uint32_t node_id = 0;
-    std::vector<std::uint32_t> peers;  // node ids
-    std::uint32_t read_bytes = 0;      // size of one log read; at least the longest batch
+    slotted_node own;
+    std::vector<slotted_node> peers;
+    std::uint32_t read_bytes = 0;  // size of one log read; at least the longest batch
     std::uint64_t ttl_ns = 0;
     std::uint64_t peer_timeout_ns = 0;
     poll_options poll;
@@ -63,6 +70,8 @@ class receive_observer : public log::frame_sink {
     // Returns the message_sequence for our acknowledgement to this peer: the number of the next
     // message piece that we expect from the peer.
     virtual std::uint64_t message_sequence_from(format::slot_index peer) noexcept = 0;
+    // Called when the owners of the send volume's slots have changed.
+    virtual void on_slots(const format::slot_map& slots) noexcept = 0;
 };
 
 class receiver {
@@ -88,9 +97,9 @@ class receiver {
 
     // Replaces the set of peers to read. For a peer that was already in the set, reading continues
     // from the current position; the state of a removed peer is discarded. Takes effect at the next
-    // step with no read in flight. REQUIRES: each id has a slot and is not ours; at least one id if
-    // the source is a replica. Callable from any thread.
-    void set_peers(std::vector<std::uint32_t> ids);
+    // step with no read in flight. REQUIRES: the slots exist and are not ours. Callable from any
+    // thread.
+    void set_peers(std::vector<slotted_node> peers);
 
     // Reaps completions, decides what to do and submits I/O. Returns the time by which step() must
     // be called again; call it earlier if the queue has a completion or the owner is woken.
@@ -139,7 +148,8 @@ class receiver {
 
   private:
     struct peer_entry {
-        peer_entry(const receiver_options& options, std::uint32_t id, log::counters& counts);
+        peer_entry(const receiver_options& options, const slotted_node& node,
+                   log::counters& counts);
 
         format::slot_index slot;
         log::peer_reader reader;
@@ -166,6 +176,7 @@ class receiver {
     bool reap(std::uint64_t now_ns) noexcept;
     void read_table(std::uint64_t now_ns) noexcept;
     void on_table(std::uint64_t now_ns) noexcept;
+    std::optional<volume_loss> check_slots() noexcept;
     void on_own_block(std::uint64_t now_ns) noexcept;
     void on_peer_block(peer_entry& peer, std::uint64_t now_ns) noexcept;
     bool start_ring_reads(std::uint64_t now_ns) noexcept;
@@ -206,7 +217,7 @@ class receiver {
     // read it without the lock.
     std::list<peer_entry> peers_;
     mutable std::mutex lock_;  // guards the data in peers_ that other threads use
-    std::optional<std::vector<std::uint32_t>> new_peers_;  // guarded by lock_
+    std::optional<std::vector<slotted_node>> new_peers_;  // guarded by lock_
     std::atomic<bool> has_new_peers_{false};
     std::atomic<bool> has_peers_{false};
 
@@ -220,6 +231,9 @@ class receiver {
     std::uint64_t next_poll_ns_ = 0;
     std::uint64_t poll_due_ns_ = 0;  // when the last table read was due
     std::uint64_t heeded_floor_ns_ = 0;
+    format::slot_map slots_;          // as of the last read of the entire table
+    std::uint64_t next_scan_ns_ = 0;  // when the next such read is due; 0 before the first read
+    bool is_scan_ = false;            // the last table read covered all slots
     std::size_t next_peer_ = 0;  // index in peers_ of the peer whose log is read first next time
     std::atomic<bool> answer_expected_{false};
     std::atomic<bool> sleeps_long_{false};

@@ -72,11 +72,11 @@ bool receiver_loop::open() {
         return false;
     }
     try {
-        if (const auto error = accept(opened->superblock)) {
+        if (const auto error = accept(*opened)) {
             return false;
         }
     } catch (const setup_error& error) {
-        state_.set(ring_state::refused, error.what());
+        state_.set(ring_state::refused, context_.opener->name() + ": " + error.what());
         return false;
     }
     queue_ = std::move(opened->queue);
@@ -96,9 +96,10 @@ bool receiver_loop::open() {
     return true;
 }
 
-boost::system::error_code receiver_loop::accept(const format::superblock& found) {
+boost::system::error_code receiver_loop::accept(const opened_queue& opened) {
+    const format::superblock& found = opened.superblock;
     ring_engine* const known = context_.engine->get();
-    const auto error = area_ == 0 ? context_.engine->accept(found)
+    const auto error = area_ == 0 ? context_.engine->accept(found, opened.slots)
                                   : context_.engine->get()->accept_area(area_, found);
     if (error == errc::volume_changed && area_ == 0) {
         report(error, describe_other_volume(known->superblock().volume_uuid, found));
@@ -106,6 +107,9 @@ boost::system::error_code receiver_loop::accept(const format::superblock& found)
         report(error);
     } else if (known == nullptr) {
         on_change_();
+    } else if (const auto loss = area_ == 0 ? known->check_slot(opened.slots) : std::nullopt) {
+        state_.set(ring_state::refused, describe_loss(context_.opener->name(), *loss));
+        return loss->error;
     }
     return error;
 }

@@ -28,7 +28,7 @@ class receiver_loop {
 
   private:
     bool open();
-    boost::system::error_code accept(const format::superblock& found);
+    boost::system::error_code accept(const opened_queue& opened);
     void close() noexcept;
     void watch_slot();
     void lose(const volume_loss& loss);

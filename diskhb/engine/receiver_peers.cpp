@@ -1,12 +1,84 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The receiver's functions that report the state of its peers. Callable from any thread.
+// The receiver's set of peers: changes of the set and of their slots, and reports of their state.
 #include <algorithm>
+#include <utility>
 
+#include "base/assert.hpp"
 #include "engine/receiver.hpp"
 #include "format/features.hpp"
 #include "log/sequence.hpp"
 
 namespace diskhb::engine {
+
+void receiver::set_peers(std::vector<slotted_node> peers) {
+    const std::lock_guard guard(lock_);
+    new_peers_ = std::move(peers);
+    has_new_peers_.store(true, std::memory_order_release);  // pairs with the exchange in step()
+}
+
+void receiver::take_new_peers() {
+    std::vector<format::slot_index> left;
+    {
+        const std::lock_guard guard(lock_);
+        if (!new_peers_) {
+            return;  // an earlier step has already applied the latest set of peers
+        }
+        auto added = *std::exchange(new_peers_, std::nullopt);
+        peers_.remove_if([&](const peer_entry& each) {
+            const bool stays =
+                std::erase(added, slotted_node{each.published.node_id, each.slot}) != 0;
+            if (!stays) {
+                left.push_back(each.slot);
+            }
+            return !stays;
+        });
+        for (const slotted_node& node : added) {
+            DISKHB_ASSERT(node.slot < options_.geometry.slots && node.slot != own_slot_);
+            peers_.emplace_back(options_, node, *counts_);
+            peers_.back().reader.forget_before(heeded_floor_ns_);
+        }
+    }
+    for (const format::slot_index slot : left) {
+        board_->set(slot, {});
+    }
+    next_peer_ = 0;
+    update_slots();
+    const std::size_t reads = std::min<std::size_t>(ring_reads_most, peers_.size());
+    while (ring_reads_.size() < reads) {
+        ring_reads_.emplace_back().buffer =
+            std::make_unique<device::aligned_buffer>(options_.read_bytes);
+    }
+    has_peers_.store(!peers_.empty(), std::memory_order_relaxed);
+    memory_bytes_.store(table_.size() + ring_reads_.size() * options_.read_bytes,
+                        std::memory_order_relaxed);
+}
+
+// Evaluates the node ids in the table read that has just completed. Returns a loss if our slot has
+// been given to another node.
+std::optional<volume_loss> receiver::check_slots() noexcept {
+    if (options_.proof == nullptr) {
+        return std::nullopt;
+    }
+    const auto& geometry = options_.geometry;
+    const auto own = block_of(own_slot_);
+    if (format::peek_stamp(own).incarnation != incarnation_.load(std::memory_order_relaxed)) {
+        const auto owner = format::owner_in(own, format::block_kind::table, geometry,
+                                            options_.volume_uuid, own_slot_);
+        if (owner.is_proven() && owner.node_id != options_.own.node_id) {
+            return volume_loss{device::operation::read, errc::slot_reassigned,
+                               format::lost_slot_text(options_.own.node_id, own_slot_)};
+        }
+    }
+    if (is_scan_) {
+        const format::slot_map before = slots_;
+        slots_.note_table(table_.span().subspan(geometry.table_offset(), geometry.table_bytes()),
+                          format::block_kind::table, geometry, options_.volume_uuid);
+        if (slots_ != before) {
+            observer_->on_slots(slots_);
+        }
+    }
+    return std::nullopt;
+}
 
 std::uint64_t receiver::unread_by(const peer_entry& peer, std::uint64_t our_end) noexcept {
     const bool is_behind =

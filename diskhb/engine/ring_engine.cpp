@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "engine/ring_engine.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/bytes.hpp"
@@ -22,18 +20,13 @@ std::uint64_t ns(std::chrono::nanoseconds duration) noexcept {
     return static_cast<std::uint64_t>(duration.count());
 }
 
-void check_ids(const node_options& options, const format::superblock& superblock) {
-    const std::uint32_t slots = superblock.geometry.slots;
-    const auto check = [&](std::uint32_t id) {
-        if (id < 1 || id > slots) {
-            throw setup_error(exit_config,
-                              fmt::format("node id {} has no slot: the volume of cluster '{}' has "
-                                          "slots for node ids 1 to {}; format it with more slots",
-                                          id, superblock.cluster_name, slots));
-        }
-    };
-    check(options.node_id);
-    std::for_each(options.peers.begin(), options.peers.end(), check);
+format::slot_index own_slot(const node_options& options, const format::superblock& superblock,
+                            const format::slot_map& slots) {
+    const format::slot_index slot = slots.slot_of(options.node_id);
+    if (slot >= superblock.geometry.slots) {
+        throw setup_error(exit_config, format::no_slot_text(slots, options.node_id));
+    }
+    return slot;
 }
 
 // A batch also includes the frames that were inline in the table block. The longest frame
@@ -48,15 +41,19 @@ std::uint32_t batch_bytes(const node_options& options, const format::geometry& g
         std::min<std::size_t>(std::max(wanted, needed), log::longest_batch_bytes(geometry)));
 }
 
-message_options messages_of(const node_options& options, const format::superblock& superblock) {
+message_options messages_of(const node_options& options, const format::superblock& superblock,
+                            const format::slot_map& slots, const slot_directory& directory) {
     message_options setup;
     setup.slots = superblock.geometry.slots;
     setup.window_bytes = options.message_window_bytes;
     setup.flight_bytes = static_cast<std::size_t>(superblock.geometry.log_bytes) / 4 /
                          std::max<std::size_t>(1, options.peers.size());
     for (const std::uint32_t id : options.peers) {
-        setup.peers.push_back(static_cast<format::slot_index>(id - 1));
+        if (const auto slot = slots.slot_of(id); slot < setup.slots) {
+            setup.peers.push_back(slot);
+        }
     }
+    setup.node_of = [&directory](format::slot_index slot) { return directory.node_of(slot); };
     return setup;
 }
 
@@ -74,12 +71,13 @@ format::node_statement statement_of(const node_options& options) noexcept {
 }
 
 flusher_options flusher_of(const ring_resources& context, const format::superblock& superblock,
-                           const log::clock_watch& watch) {
+                           format::slot_index slot, const log::clock_watch& watch) {
     const node_options& options = *context.options;
     flusher_options setup;
     setup.geometry = superblock.geometry;
     setup.volume_uuid = superblock.volume_uuid;
     setup.node_id = options.node_id;
+    setup.slot = slot;
     setup.batch_bytes = batch_bytes(options, superblock.geometry);
     setup.ttl_ns = ns(options.ttl);
     setup.flush = {options.flush_when_idle, options.fill_bytes, ns(options.flush_deadline),
@@ -90,30 +88,14 @@ flusher_options flusher_of(const ring_resources& context, const format::superblo
     return setup;
 }
 
-// The peers that are read from the send volume rather than from a replica.
-std::vector<std::uint32_t> peers_here(const std::vector<std::uint32_t>& peers,
-                                      const std::vector<receive_volume>& from) {
-    std::vector<std::uint32_t> here;
-    for (const std::uint32_t id : peers) {
-        const bool is_elsewhere = std::any_of(from.begin(), from.end(), [id](const auto& each) {
-            return std::find(each.nodes.begin(), each.nodes.end(), id) != each.nodes.end();
-        });
-        if (!is_elsewhere) {
-            here.push_back(id);
-        }
-    }
-    return here;
-}
-
 receiver_options receiver_of(const ring_resources& context, const format::superblock& superblock,
                              const log::beat_log& beats, log::clock_watch& watch,
-                             std::vector<std::uint32_t> peers, log::block_source source) {
+                             format::slot_index slot, log::block_source source) {
     const node_options& options = *context.options;
     receiver_options setup;
     setup.geometry = superblock.geometry;
     setup.volume_uuid = superblock.volume_uuid;
-    setup.node_id = options.node_id;
-    setup.peers = std::move(peers);
+    setup.own = {options.node_id, slot};
     setup.read_bytes = log::longest_batch_bytes(superblock.geometry);
     setup.ttl_ns = ns(options.ttl);
     setup.peer_timeout_ns = ns(options.peer_timeout);
@@ -127,11 +109,9 @@ receiver_options receiver_of(const ring_resources& context, const format::superb
 
 receiver_options receiver_of(const ring_resources& context, const format::superblock& superblock,
                              const log::beat_log& beats, log::clock_watch& watch,
-                             write_proof& proof) {
-    const node_options& options = *context.options;
-    auto setup = receiver_of(context, superblock, beats, watch,
-                             peers_here(options.peers, options.receive_from),
-                             log::block_source::shared_volume);
+                             format::slot_index slot, write_proof& proof) {
+    auto setup =
+        receiver_of(context, superblock, beats, watch, slot, log::block_source::shared_volume);
     setup.proof = &proof;
     return setup;
 }
@@ -142,29 +122,26 @@ proof_limits proof_of(const ring_resources& context, const flusher_options& setu
     return {ns(context.options->poll_idle), 2 * flush_blocks_most(setup)};
 }
 
-const format::superblock& checked(const ring_resources& context,
-                                  const format::superblock& superblock) {
-    check_ids(*context.options, superblock);
-    return superblock;
-}
-
 }  // namespace
 
-ring_engine::ring_engine(const ring_resources& context, const format::superblock& superblock)
+ring_engine::ring_engine(const ring_resources& context, const format::superblock& superblock,
+                         const format::slot_map& slots)
     : context_(context),
-      superblock_(checked(context, superblock)),
+      superblock_(superblock),
+      slot_(own_slot(*context.options, superblock, slots)),
+      directory_(slots, superblock.geometry.slots),
+      slots_seen_(slots),
       board_(superblock.geometry.slots),
-      proof_(proof_of(context, flusher_of(context, superblock, watch_))),
-      messages_(messages_of(*context.options, superblock), *context.queue, *context.counts,
-                *context.time),
-      flusher_(flusher_of(context, superblock, watch_), *context.queue, board_, beats_,
+      proof_(proof_of(context, flusher_of(context, superblock, slot_, watch_))),
+      messages_(messages_of(*context.options, superblock, slots, directory_), *context.queue,
+                *context.counts, *context.time),
+      flusher_(flusher_of(context, superblock, slot_, watch_), *context.queue, board_, beats_,
                *context.counts, *context.time, proof_, *this),
-      receiver_(receiver_of(context, superblock, beats_, watch_, proof_), board_, *context.counts,
-                *this),
+      receiver_(receiver_of(context, superblock, beats_, watch_, slot_, proof_), board_,
+                *context.counts, *this),
       copies_(context.options->receive_from.size()) {
-    for (std::size_t index = 0; index < copies_.size(); ++index) {
-        copies_[index].nodes = context.options->receive_from[index].nodes;
-    }
+    directory_.bind(context.options->node_id, slot_);
+    set_peers(context.options->peers, context.options->receive_from);
     board_.set_flusher(context.flusher_waker);
 }
 
@@ -197,25 +174,13 @@ boost::system::error_code ring_engine::accept_area(std::size_t area,
     receive_observer& observer = *this;
     const std::lock_guard guard(incarnations_lock_);
     auto made = std::make_unique<engine::receiver>(
-        receiver_of(context_, found, beats_, watch_, accepted.nodes, log::block_source::copy),
-        board_, *context_.counts, observer);
+        receiver_of(context_, found, beats_, watch_, slot_, log::block_source::copy), board_,
+        *context_.counts, observer);
+    made->set_peers(peers_in(area));
     made->joined_as(incarnation());
     accepted.receiver = std::move(made);
     accepted.ready.store(accepted.receiver.get(), std::memory_order_release);
     return {};
-}
-
-void ring_engine::set_peers(const std::vector<std::uint32_t>& peers,
-                            const std::vector<receive_volume>& from) {
-    DISKHB_ASSERT(from.size() == copies_.size());
-    receiver_.set_peers(peers_here(peers, from));
-    const std::lock_guard guard(incarnations_lock_);
-    for (std::size_t index = 0; index < copies_.size(); ++index) {
-        copies_[index].nodes = from[index].nodes;
-        if (copies_[index].receiver) {
-            copies_[index].receiver->set_peers(from[index].nodes);
-        }
-    }
 }
 
 engine::receiver* ring_engine::receiver(std::size_t area) noexcept {
@@ -229,25 +194,6 @@ void ring_engine::for_each_receiver(Action&& action) {
             action(area, *found);
         }
     }
-}
-
-std::vector<peer_status> ring_engine::peers(std::uint64_t now_ns) noexcept {
-    std::vector<peer_status> all;
-    const std::uint64_t our_end = flusher_.next_sequence();
-    for (std::size_t area = 0; area < areas(); ++area) {
-        if (engine::receiver* const found = receiver(area)) {
-            const auto some = found->peers(now_ns, our_end);
-            all.insert(all.end(), some.begin(), some.end());
-            continue;
-        }
-        const std::lock_guard guard(incarnations_lock_);
-        for (const std::uint32_t id : copies_[area - 1].nodes) {
-            all.emplace_back().node_id = id;
-        }
-    }
-    std::sort(all.begin(), all.end(),
-              [](const auto& left, const auto& right) { return left.node_id < right.node_id; });
-    return all;
 }
 
 bool ring_engine::takes_daemon_messages(std::uint32_t node_id) noexcept {
@@ -270,7 +216,8 @@ std::uint64_t ring_engine::unread_by(std::uint32_t node_id) noexcept {
 
 ring_engine::slot_change ring_engine::watch_slot() {
     const bool has_joined = incarnation_.load(std::memory_order_relaxed) != 0;
-    const slot_state slot = receiver_.slot();
+    const bool is_reassigned = receiver_.lost() && receiver_.loss().error == errc::slot_reassigned;
+    const slot_state slot = is_reassigned ? slot_state::taken : receiver_.slot();
     if (!has_joined && slot == slot_state::free) {
         set_incarnation(context_.draw_incarnation());
         return slot_change::joined;
@@ -368,7 +315,7 @@ void ring_engine::on_datagram(format::slot_index from,
     if (!delivering_) {
         return;
     }
-    const std::uint32_t sender = from + 1U;
+    const std::uint32_t sender = directory_.node_of(from);
     if (context_.options->on_datagram) {
         context_.options->on_datagram(sender, payload);
     } else if (!context_.datagrams->put(sender, payload)) {
@@ -390,7 +337,7 @@ void ring_engine::on_daemon_message(format::slot_index from,
         context_.counts->add(counter::skipped_unknown_frames);
         return;
     }
-    context_.options->on_daemon_message(from + 1U,
+    context_.options->on_daemon_message(directory_.node_of(from),
                                         static_cast<daemon_topic>(load<std::uint16_t>(payload, 0)),
                                         payload.subspan(format::daemon_message_header_bytes));
     context_.counts->add(counter::frames_delivered);

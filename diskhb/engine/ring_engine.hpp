@@ -12,12 +12,14 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 
 #include "engine/echo_table.hpp"
 #include "engine/flusher.hpp"
 #include "engine/message_service.hpp"
 #include "engine/receive_queue.hpp"
 #include "engine/receiver.hpp"
+#include "engine/slot_directory.hpp"
 #include "format/superblock.hpp"
 
 namespace diskhb::engine {
@@ -39,10 +41,12 @@ struct ring_resources {
     std::function<std::uint64_t()> draw_incarnation = random_incarnation;
 };
 
-// The constructor throws setup_error if a node id in the options has no slot on the volume.
+// The constructor throws setup_error if our node has no slot in `slots`, the map of the send
+// volume. A peer without a slot is read from the time it gets one.
 class ring_engine final : private send_observer, private receive_observer {
   public:
-    ring_engine(const ring_resources& context, const format::superblock& superblock);
+    ring_engine(const ring_resources& context, const format::superblock& superblock,
+                const format::slot_map& slots = {});
 
     // Number of areas: the send volume plus the receive volumes.
     std::size_t areas() const noexcept { return 1 + copies_.size(); }
@@ -56,9 +60,15 @@ class ring_engine final : private send_observer, private receive_observer {
 
     // Replaces the set of peers to read. Each peer is read from the receive volume that `from`
     // assigns to it, or else from the send volume; `from` must have as many entries as the
-    // receive_from option. REQUIRES: ids up to slots(), excluding ours. Callable from any thread.
+    // receive_from option. REQUIRES: the ids exclude ours. Callable from any thread.
     void set_peers(const std::vector<std::uint32_t>& peers,
                    const std::vector<receive_volume>& from);
+
+    // Error text if a peer has no slot, otherwise empty. Callable from any thread.
+    std::string missing_slot();
+    // Why we must not write to the send volume if it now has these slots. Callable from any thread.
+    std::optional<volume_loss> check_slot(const format::slot_map& slots) const;
+    const slot_directory& directory() const noexcept { return directory_; }
 
     // Acts on what the receiver of area 0 last saw in our slot: joins if the slot is free, ends our
     // incarnation if another daemon is writing there. Also ends our incarnation if our machine was
@@ -78,8 +88,8 @@ class ring_engine final : private send_observer, private receive_observer {
     std::uint16_t slots() const noexcept { return superblock_.geometry.slots; }
     std::size_t memory_bytes() const noexcept;
 
-    // All peers, sorted by id. A peer is `unknown` until its volume has been accepted. Callable
-    // from any thread.
+    // All peers, sorted by id. A peer is `unknown` until it has a slot and its volume has been
+    // accepted. Callable from any thread.
     std::vector<peer_status> peers(std::uint64_t now_ns) noexcept;
     std::uint64_t unread_by(std::uint32_t node_id) noexcept;  // see node::unread_by
     // Whether the node reported the feature `daemon_messages` in its last block, and all live nodes
@@ -92,13 +102,18 @@ class ring_engine final : private send_observer, private receive_observer {
 
   private:
     struct copy {
-        std::vector<std::uint32_t> nodes;  // guarded by incarnations_lock_
-        format::uuid volume_uuid{};        // used only on the area's thread
+        format::uuid volume_uuid{};  // used only on the area's thread
         std::unique_ptr<engine::receiver>
             receiver;  // set by the area's thread under incarnations_lock_
         std::atomic<engine::receiver*> ready{nullptr};
     };
 
+    // REQUIRES for all three: incarnations_lock_ is held.
+    bool bind_peers() noexcept;  // returns whether a slot has changed
+    void update_receivers();
+    std::vector<slotted_node> peers_in(std::size_t area) const;
+
+    void on_slots(const format::slot_map& slots) noexcept override;
     void set_incarnation(std::uint64_t incarnation) noexcept;
     boost::system::error_code check_area(const copy& known,
                                          const format::superblock& found) const noexcept;
@@ -123,6 +138,10 @@ class ring_engine final : private send_observer, private receive_observer {
 
     ring_resources context_;
     format::superblock superblock_;
+    format::slot_index slot_;  // ours
+    slot_directory directory_;
+    format::slot_map slots_seen_;                 // guarded by incarnations_lock_
+    std::map<std::uint32_t, std::size_t> peers_;  // area by node id; guarded by incarnations_lock_
     acknowledgement_board board_;
     log::beat_log beats_;
     log::clock_watch watch_;

@@ -8,7 +8,7 @@
 namespace diskhb::engine {
 
 void count_loss(log::counters& counts, const volume_loss& loss) noexcept {
-    if (loss.error == errc::volume_changed) {
+    if (loss.error == errc::volume_changed || loss.error == errc::slot_reassigned) {
         counts.add(counter::volume_changes);
         return;
     }
@@ -35,6 +35,9 @@ std::string describe_loss(const std::string& path, const volume_loss& loss) {
         return fmt::format(
             "{} is no longer this ring's volume ({}); diskhb has stopped writing to it", path,
             loss.detail);
+    }
+    if (loss.error == errc::slot_reassigned) {
+        return path + ": " + loss.detail;
     }
     return fmt::format("{}: {} failed: {}", path,
                        loss.what == device::operation::read ? "reading" : "writing",

@@ -8,9 +8,14 @@ result<opened_queue> device_opener::open(unsigned depth) {
     if (!opened) {
         return opened.error();
     }
+    const auto slots = device::read_slots(*opened->device, opened->superblock,
+                                          format::block_kind::table, timeout_);
+    if (!slots) {
+        return slots.error();
+    }
     volume_identity identity(opened->superblock, opened->first_block, opened->device->place());
     return opened_queue{std::move(opened->superblock), std::move(identity),
-                        opened->device->make_queue(depth)};
+                        opened->device->make_queue(depth), *slots};
 }
 
 }  // namespace diskhb::engine

@@ -17,12 +17,13 @@ struct opened_queue {
     format::superblock superblock;
     volume_identity identity;
     std::unique_ptr<device::queue> queue;
+    format::slot_map slots;  // from the node table
 };
 
 class volume_opener {
   public:
     virtual ~volume_opener() = default;
-    // Opens the device, reads and checks its superblock, and creates a queue of the given depth.
+    // Opens the device, reads its superblock and its slots, and creates a queue of the given depth.
     // May block. Errors: see device::open_volume.
     virtual result<opened_queue> open(unsigned depth) = 0;
     virtual std::string name() const = 0;  // the path, for messages

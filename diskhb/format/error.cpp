@@ -51,6 +51,8 @@ description describe(errc code) noexcept {
         case errc::no_such_node:
             return {"no_such_node",
                     "The volume has no slot for that node, or the node id is this node's own."};
+        case errc::slot_reassigned:
+            return {"slot_reassigned", "The slots of the volume have changed."};
         case errc::not_reachable:
             return {"not_reachable", "The peer is not alive on this ring."};
         case errc::timed_out:

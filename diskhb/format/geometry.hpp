@@ -29,13 +29,12 @@ inline constexpr std::uint64_t log_bytes_max = 1ULL << 30;
 inline constexpr std::uint32_t max_payload_bytes = 65536;
 inline constexpr slot_index every_slot = 0xffff;  // as a destination: all nodes except the sender
 
-// Mapping between node ids and slots. slot_of returns no_slot for an id outside 1 .. slots_max; a
-// given volume may have fewer slots.
+// The slot that a node has unless the volume says otherwise (slot_map.hpp). Returns no_slot for an
+// id outside 1 .. slots_max; a given volume may have fewer slots.
 inline constexpr slot_index no_slot = 0xffff;
-constexpr slot_index slot_of(std::uint32_t node_id) noexcept {
+constexpr slot_index default_slot(std::uint32_t node_id) noexcept {
     return node_id >= 1 && node_id <= slots_max ? static_cast<slot_index>(node_id - 1) : no_slot;
 }
-constexpr std::uint32_t node_of(slot_index slot) noexcept { return slot + 1U; }
 
 // Layout parameters, chosen when the volume is formatted. Must be created with make_geometry.
 struct geometry {

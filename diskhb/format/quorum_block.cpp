@@ -240,18 +240,22 @@ void store_fields(std::span<std::byte> block, const quorum_block& content) noexc
 
 }  // namespace
 
-bool slot_set::fits(std::uint16_t slots) const noexcept {
-    for (std::uint16_t slot = slots; slot < slots_max; ++slot) {
+bool slot_set::fits(std::uint16_t slots) const noexcept { return within(slots) == *this; }
+
+slot_set slot_set::within(std::uint16_t slots) const noexcept {
+    slot_set kept;
+    for (slot_index slot = 0; slot < slots; ++slot) {
         if (test(slot)) {
-            return false;
+            kept.set(slot);
         }
     }
-    return true;
+    return kept;
 }
 
 void encode_quorum(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
-                   const quorum_block& content, std::span<const std::byte> more) noexcept {
-    const slot_index slot = slot_of(content.node_id);
+                   const quorum_block& content, std::span<const std::byte> more,
+                   std::optional<slot_index> place) noexcept {
+    const slot_index slot = place.value_or(default_slot(content.node_id));
     DISKHB_ASSERT(block.size() == geometry.block_bytes && slot < geometry.slots);
     DISKHB_ASSERT(more.size() <= quorum_extension_bytes_max && more.size() % 8 == 0);
     DISKHB_ASSERT(is_sound(content, geometry, slot));

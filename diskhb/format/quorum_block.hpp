@@ -7,6 +7,7 @@
 #include <array>
 #include <bit>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "format/envelope.hpp"
@@ -44,6 +45,8 @@ struct slot_set {
     }
     // Whether all slots in the set are below `slots`.
     bool fits(std::uint16_t slots) const noexcept;
+    // The set without the slots that a volume with this number of slots does not have.
+    slot_set within(std::uint16_t slots) const noexcept;
     bool operator==(const slot_set&) const = default;
 };
 
@@ -165,11 +168,12 @@ struct quorum_block {
 };
 
 inline constexpr std::size_t quorum_extension_bytes_max = 1024;
-// Encodes the block for slot_of(content.node_id), with its envelope and checksum. REQUIRES:
-// decode_quorum would accept the fields, except that numbers may be out of range; `more` contains
-// complete records to add to the extension, at most quorum_extension_bytes_max.
+// Encodes the block for `place` (default: the node's default slot), with its envelope and checksum.
+// REQUIRES: decode_quorum would accept the fields, except that numbers may be out of range; `more`
+// contains complete records to add to the extension, at most quorum_extension_bytes_max.
 void encode_quorum(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
-                   const quorum_block& content, std::span<const std::byte> more = {}) noexcept;
+                   const quorum_block& content, std::span<const std::byte> more = {},
+                   std::optional<slot_index> place = {}) noexcept;
 
 // Verifies the envelope, checks that the block belongs to that slot, then validates all fields.
 // Malformed unless node_id, incarnation and sequence are not 0, the echo count is the number of

@@ -95,9 +95,9 @@ std::size_t inline_capacity_bytes(const geometry& geometry) noexcept {
 void encode_table(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
                   const table_header& header, std::span<const acknowledgement> acks,
                   std::span<const std::byte> inline_frames, std::uint32_t inline_count,
-                  std::span<const std::byte> extension) noexcept {
+                  std::span<const std::byte> extension, std::optional<slot_index> place) noexcept {
     DISKHB_ASSERT(block.size() == geometry.block_bytes && acks.size() == geometry.slots);
-    const slot_index slot = slot_of(header.node_id);
+    const slot_index slot = place.value_or(default_slot(header.node_id));
     DISKHB_ASSERT(slot < geometry.slots);
     DISKHB_ASSERT(header.incarnation != 0 && log_is_sound(header, geometry));
     DISKHB_ASSERT(inline_frames.size() <= inline_capacity_bytes(geometry));

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "format/envelope.hpp"
@@ -64,14 +65,15 @@ struct table_view : table_header {
 // Space for inline frames in a table block whose extension has the maximum size.
 std::size_t inline_capacity_bytes(const geometry& geometry) noexcept;
 
-// Encodes the block for slot_of(header.node_id), with its envelope and checksum. REQUIRES:
-// acks.size() == slots; inline_frames contains inline_count complete frames and fits in
+// Encodes the block for `place` (default: the node's default slot), with its envelope and checksum.
+// REQUIRES: acks.size() == slots; inline_frames contains inline_count complete frames and fits in
 // inline_capacity_bytes(); the extension contains complete records, at most
 // table_extension_bytes_max.
 void encode_table(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
                   const table_header& header, std::span<const acknowledgement> acks,
                   std::span<const std::byte> inline_frames, std::uint32_t inline_count,
-                  std::span<const std::byte> extension = {}) noexcept;
+                  std::span<const std::byte> extension = {},
+                  std::optional<slot_index> place = {}) noexcept;
 
 // Verifies the envelope, checks that the block belongs to that slot, then validates all fields.
 // Malformed unless state and ack count are valid, node_id and incarnation are not 0, head - tail <=

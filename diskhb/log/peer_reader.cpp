@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "format/slot_map.hpp"
 #include "log/sequence.hpp"
 #include "log/step_limit.hpp"
 
@@ -28,8 +29,13 @@ peer_reader::news peer_reader::on_table(std::span<const std::byte> block,
         }
         return news::none;
     }
-    const auto seen =
+    auto seen =
         format::decode_table(block, options_.geometry, options_.volume_uuid, options_.peer_slot);
+    if (seen && options_.peer_id != 0 && seen->node_id != options_.peer_id) {
+        seen = errc::misplaced;
+    } else if (seen && seen->incarnation == format::reservation_incarnation) {
+        seen = errc::empty_block;
+    }
     if (!seen) {
         // The slot of a node that has never started is empty; do not count this as an error on
         // every read.

@@ -48,6 +48,7 @@ struct reader_options {
     // another one that is not proven to be newer.
     std::uint64_t silence_ns = 0;
     const beat_log* beats = nullptr;  // when our own blocks were encoded; null: ignore echoes
+    std::uint32_t peer_id = 0;        // blocks with another node id are rejected; 0: any id
 };
 
 // When a read was issued and when its completion was seen, by our clock.

@@ -67,8 +67,8 @@ quorum {
 	*diskhb quorum check* compares it.
 
 _two_node_, _auto_tie_breaker_, _last_man_standing_ and _allow_downscale_ must not be set, nor a
-_quorum_votes_ other than 1, nor a _quorum.expected_votes_ that differs from the sum. Every node id needs a slot
-on the volumes (*diskhb format --slots*). *diskhb quorum check* reports all errors at once.
+_quorum_votes_ other than 1, nor a _quorum.expected_votes_ that differs from the sum. Every node needs the same slot
+on all volumes (*diskhb slot list*). *diskhb quorum check* reports all errors at once.
 
 At its start and after each reload the daemon compares the active settings of the device with those
 in the file, and ends if they differ. To activate the file, run *corosync-cfgtool -R* on one node, and then start the
@@ -101,7 +101,7 @@ The daemon casts no vote, and ends with a one-line error and an exit code, if it
 
 - a configuration that violates one of the relations in _timeouts.md_, votes that do not fit the mode, or an
   even number of volumes;
-- a volume of another cluster or without a slot for each node, a device that is not a diskhb volume, a read-only
+- a volume of another cluster or without a slot for this node, a device that is not a diskhb volume, a read-only
   device;
 - two volumes with the same uuid, one device under two names, a DRBD or md device;
 - a copy of a volume, such as a replica: its blocks show that a node that has not stopped writes to another
@@ -207,7 +207,7 @@ but *crm cluster join* and *remove* set _two_node_: remove it again. *diskhb set
 |  2
 :  wrong command line
 |  3
-:  diskhb.toml or corosync.conf is wrong, or a node has no slot
+:  diskhb.toml or corosync.conf is wrong, or this node has no slot (with *--check*: any node)
 |  4
 :  a volume must not be used, or cannot be opened, and a retry would not help
 |  5

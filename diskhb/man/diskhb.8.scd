@@ -14,6 +14,8 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb dump* _VOLUME_ [--node _ID_] [--json]
 
+*diskhb slot* list | add [_NODE_]... | remove _NODE_ [--volume _VOLUME_]... [--config _FILE_] [--force] [--json]
+
 *diskhb capture* _VOLUME_ -w _FILE_ [--node _NODE_]... [--live [--duration _SECONDS_]] [-c _N_] [--here _ID_]... [--corosync-conf _FILE_] [--json]
 
 *diskhb status* [--cluster [--config _FILE_] [--pacemaker-helper _PATH_]] [--socket _PATH_] [--json]
@@ -54,7 +56,7 @@ diskhb gives an unmodified Corosync a second link that runs over a shared block 
 *diskhbd*(8) carries the packets. *diskhb* formats and inspects volumes, and queries the daemons. A volume can also
 serve, or serve only, as a quorum disk: *diskhb-quorumd*(8) is a quorum device for Corosync that uses it.
 
-*format*, *info*, *dump*, *capture*, *quorum dump* and *measure* access the volume directly and need no daemon.
+*format*, *info*, *dump*, *slot*, *capture*, *quorum dump* and *measure* access the volume directly and need no daemon.
 _VOLUME_ is a block device that all nodes share, preferably named by /dev/disk/by-id, or a regular file. All access uses
 O_DIRECT and bypasses the page cache, so a file must be on a file system with direct I/O (ext4, XFS, tmpfs; not ramfs).
 
@@ -73,8 +75,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	use *--force*.
 
 	*--slots* _N_
-		The highest node id that the volume has room for, 2 to 128 (96 if the device has 4 KiB blocks). Default 16.
-		Additional slots cost space but almost no time: all slots are read at once.
+		The number of nodes that the volume has room for, 2 to 128 (96 if the device has 4 KiB blocks). Default 16.
+		Additional slots cost space but almost no time: all slots are read at once. A node id above _N_ needs *slot add*.
 
 	*--ring-size* _SIZE_
 		Size of the log of each node, which holds the packets that other nodes have not read yet: a power of two, 256K
@@ -106,6 +108,35 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--node* _ID_
 		Shows only this node, with all batches in its log.
+
+*slot list*
+	Shows which node owns which slot on the volumes in diskhb.toml. A slot is _written_ by its node, _reserved_ by
+	*slot add*, _damaged_, or _unused_: nothing was written yet, but it is the default slot of a node in corosync.conf.
+	Exits with 1 if a node in corosync.conf has no slot.
+
+	*--volume* _VOLUME_
+		Uses this volume instead of those in diskhb.toml. Repeat it for several volumes. Also for *add* and *remove*.
+
+*slot add* [_NODE_]...
+	Gives each _NODE_ (an id, or a name in corosync.conf; default: all nodes there) a slot, the same one on all volumes.
+	Node id N has slot N - 1 without this command, if the volume has that slot and no other node owns it. Any other node
+	gets the highest free slot. *setup* runs this command; run it yourself before you add a node to the cluster. Run it on
+	one node, or on one node of each site if the sites have their own volumes.
+
+	It takes 2 s for each volume that changes, may be repeated, and may run on several nodes at once. Running daemons find
+	the new slot by themselves. To give a new volume the slots of an old one, name both with *--volume*. Exits with 7 if no
+	slot is free: the number of slots is fixed by *format*.
+
+	*--force*
+		Accepts volumes of another cluster than the one in this host's corosync.conf. Also for *remove*.
+
+*slot remove* _NODE_
+	Frees the slot of a node that has left the cluster. Refuses a node that is still in corosync.conf (exit code 10) or
+	that still writes (7). It watches the node for 2 s, or, if diskhb-quorumd did not stop cleanly there, until that node's
+	vote has expired.
+
+	*--force*
+		Accepts a node that is in corosync.conf. First make sure that its daemons have stopped: a paused node is also silent.
 
 *capture* _VOLUME_ -w _FILE_
 	Writes the packets in the logs as pcapng, for *wireshark*(1) and *tshark*(1). Each node is an interface, named as in

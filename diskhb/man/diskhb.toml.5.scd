@@ -38,7 +38,7 @@ is a complete file.
 - For each ring, a *ringN_addr* on every node, N being the ring's link. All of them are IPv4 or all IPv6, all are
   different, and none is a multicast, loopback or link-local address. A name is allowed if every node
   can resolve it without the network.
-- Node ids not greater than the number of slots of the volume (*diskhb format --slots*).
+- A slot on the volume for each node. A node id above the number of slots needs *diskhb slot add*.
 - *totem.knet_mtu*, if set, not greater than the ring's *mtu*.
 
 # [corosync]

@@ -187,6 +187,10 @@ a file system that hangs blocks diskhbd's main loop, and so its watchdog.
 *DISKHB_CLUSTER*, *DISKHB_NODE*, *DISKHB_NODE_NAME*
 	The cluster's name, this node's id and its name.
 
+*DISKHB_SLOT*
+	This node's slot on the send volume, counted from 0. Not set while diskhbd has not found the volume. Do not compute
+	the slot from the node id.
+
 *DISKHB_REASON*
 	*start* (diskhbd has started), *flush* (new writes) or *request* (*diskhb copy now*, here or
 	on another node).

@@ -15,6 +15,7 @@ add_library(diskhb_cli STATIC
     quorum/quorum_report.cpp quorum/quorum_status_text.cpp ring/copy_attributes.cpp ring/metrics.cpp
     ring/route_text.cpp ring/top.cpp volume/capture_file.cpp volume/device_facts.cpp
     volume/live_nodes.cpp volume/path_silence.cpp volume/pcapng.cpp volume/slot_capture.cpp
+    volume/slot_change.cpp volume/slot_plan.cpp
     volume/slot_report.cpp volume/unknown_data.cpp volume/volume_access.cpp volume/volume_meter.cpp
     volume/volume_text.cpp)
 each_by_itself(cluster/setup_check.cpp)
@@ -28,7 +29,8 @@ add_executable(diskhb_command main.cpp
     quorum/quorum_check_verb.cpp quorum/quorum_dump_verb.cpp quorum/quorum_status_verb.cpp
     quorum/quorum_verb.cpp quorum/quorum_volumes_verb.cpp ring/copy_verb.cpp ring/metrics_verb.cpp
     ring/ping_verb.cpp ring/status_verb.cpp ring/top_verb.cpp volume/capture_verb.cpp
-    volume/dump_verb.cpp volume/format_verb.cpp volume/info_verb.cpp volume/measure_verb.cpp)
+    volume/dump_verb.cpp volume/format_verb.cpp volume/info_verb.cpp volume/measure_verb.cpp
+    volume/slot_verb.cpp)
 each_by_itself(cluster/verdict_verb.cpp ring/ping_verb.cpp volume/format_verb.cpp)
 set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
 target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)

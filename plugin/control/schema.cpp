@@ -9,6 +9,7 @@
 #include "plugin/control/cluster_output.hpp"
 #include "plugin/control/json_schema.hpp"
 #include "plugin/control/quorum_status.hpp"
+#include "plugin/control/slot_output.hpp"
 #include "plugin/control/volume_output.hpp"
 
 namespace {
@@ -51,6 +52,7 @@ int main(int count, char** words) {
     write_schema<quorum_daemon_status>(folder, "quorum status");
     write_schema<volumes_outcome>(folder, "quorum volumes");
     write_schema<check_output>(folder, "setup");
+    write_schema<slot_output>(folder, "slot");
     write_schema<status_output>(folder, "status");
     write_schema<verdict_output>(folder, "verdict");
     write_schema<watch_output>(folder, "watch");

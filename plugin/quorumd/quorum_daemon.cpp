@@ -31,7 +31,7 @@ constexpr std::chrono::milliseconds stop_at_most{13000};  // limit for the entir
 lease_options options_of(const quorum_config& config, std::uint64_t incarnation,
                          const std::optional<kept_grant>& former) {
     lease_options options;
-    options.slot = format::slot_of(config.node_id);
+    options.node_id = config.node_id;  // its slot follows from the volumes: update_slots()
     // Use the maximum number of slots that a volume can have, because the volumes may not be open
     // yet.
     options.slots = format::slots_max;
@@ -75,6 +75,7 @@ quorum_daemon::quorum_daemon(const quorum_config& config, spdlog::logger& log)
       claims_(std::make_shared<volume_claims>(volumes_max)),
       disks_(volumes_max),
       disk_numbers_(volumes_max),
+      volume_slots_(volumes_max, format::slot_map(0)),
       vote_since_ns_(started_ns_),
       views_(volumes_max) {
     open_volumes();
@@ -89,12 +90,15 @@ int quorum_daemon::run() {
     daemon::repeat(watch_timer_, watch_interval, [this] { watch(); });
     daemon::feed_watchdog(watchdog_timer_);
     heuristics_.start();
-    step(time_has_passed{});
+    update_slots();
     loop_.run();
     return exit_code_;
 }
 
 void quorum_daemon::step(const lease_input& input) {
+    if (loop_.stopped()) {
+        return;  // an earlier step of the same event has closed the volumes
+    }
     const std::uint64_t now_ns = clock_->now_ns();
     const lease_actions& actions = lease_.step(input, now_ns);
     // Update the stored grant before the actions publish the new state: after a crash, the next
@@ -159,6 +163,13 @@ void quorum_daemon::arm(std::uint64_t wake_ns, std::uint64_t now_ns) {
 void quorum_daemon::handle_disk(const disk_result& result) {
     watch_volume(result.index);
     const auto volume = static_cast<unsigned>(result.index);
+    if (result.succeeded && result.slots != volume_slots_[volume]) {
+        volume_slots_[volume] = result.slots;
+        update_slots();
+        if (disks_[volume] == nullptr) {
+            return;  // that step has closed the volume, and result.table is gone with it
+        }
+    }
     if (result.was_write) {
         step(volume_was_written{volume, result.succeeded});
     } else {

@@ -74,12 +74,15 @@ class quorum_daemon {
     void read_nodes();
     void count_with(milliseconds detection);
     void compare_with_file();
-    bool know_all(const slot_set& members) const;
+    bool know_all(const std::vector<std::uint32_t>& members) const;
+    void update_slots();
+    std::vector<std::string> slot_warnings() const;
     void reload();
 
     // quorum_daemon_corosync.cpp: events from Corosync.
     std::unique_ptr<vote_thread> make_vote_thread();
-    void handle_ring(const membership_id& ring, const slot_set& members, bool is_waiting);
+    void handle_ring(const membership_id& ring, const std::vector<std::uint32_t>& members,
+                     bool is_waiting);
     void handle_quorum(const quorum_news& news);
     void handle_accepted(std::uint64_t generation);
     void handle_withdrawn(std::uint64_t generation);
@@ -123,6 +126,7 @@ class quorum_daemon {
     std::vector<std::unique_ptr<disk_thread>> disks_;  // by volume index; nullptr if unused
     std::vector<std::uint64_t> disk_numbers_;          // by volume index: number of the disk thread
     std::uint64_t disks_started_ = 0;
+    std::vector<format::slot_map> volume_slots_;  // by volume index; without slots until it is read
     std::unique_ptr<vote_thread> votes_;
 
     vote_order last_order_;
@@ -131,6 +135,7 @@ class quorum_daemon {
     int exit_code_ = 0;
     bool is_ready_ = false;
     corosync_snapshot corosync_;
+    quorum_news last_news_;
     std::optional<unsigned> votes_in_force_;  // the device's votes, as reported by Corosync
     std::uint64_t vote_since_ns_ = 0;
     volume_objection last_objection_;

@@ -90,6 +90,7 @@ void quorum_daemon::drop_disks() {
             log_.info("{}: no longer used", disks_[index]->snapshot().path);
             disks_[index].reset();
             claims_->release(index);
+            volume_slots_[index] = format::slot_map(0);
         }
     }
 }

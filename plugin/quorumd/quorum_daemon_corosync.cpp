@@ -20,7 +20,8 @@ std::unique_ptr<vote_thread> quorum_daemon::make_vote_thread() {
     options.registration_timeout = std::chrono::hours(24 * 365);
     vote_listener listener;
     // The listener is called on the vote thread, so each handler only posts to the main loop.
-    listener.on_ring = [this](const membership_id& ring, const slot_set& members, bool is_waiting) {
+    listener.on_ring = [this](const membership_id& ring, const std::vector<std::uint32_t>& members,
+                              bool is_waiting) {
         boost::asio::post(loop_, [=, this] { handle_ring(ring, members, is_waiting); });
     };
     listener.on_quorum = [this](const quorum_news& news) {
@@ -41,10 +42,9 @@ std::unique_ptr<vote_thread> quorum_daemon::make_vote_thread() {
     return std::make_unique<vote_thread>(options, clock_, std::move(listener));
 }
 
-void quorum_daemon::handle_ring(const membership_id& ring, const slot_set& members,
-                                bool is_waiting) {
-    const auto nodes = nodes_of(members);
-    log_.info("Corosync: ring {} with nodes {}{}", ring_text(ring), fmt::join(nodes, ", "),
+void quorum_daemon::handle_ring(const membership_id& ring,
+                                const std::vector<std::uint32_t>& members, bool is_waiting) {
+    log_.info("Corosync: ring {} with nodes {}{}", ring_text(ring), fmt::join(members, ", "),
               is_waiting ? ", waiting for this node's vote" : "");
     if (!corosync_.ring.known()) {
         (void)corosync_process_.follow(corosync_pid_file, "corosync");
@@ -52,7 +52,7 @@ void quorum_daemon::handle_ring(const membership_id& ring, const slot_set& membe
     corosync_.ring = ring;
     corosync_.members = members;
     heuristics_.ring_has_changed();
-    step(ring_has_changed{ring, members, is_waiting});
+    step(ring_has_changed{ring, slots_of(members, lease_.slots()), is_waiting});
     if (!know_all(members)) {
         read_nodes();
     }
@@ -74,7 +74,8 @@ void quorum_daemon::handle_quorum(const quorum_news& news) {
                   news.quorum);
     }
     corosync_.is_quorate = news.is_quorate;
-    step(devices_were_counted{news.ring, news.with_device});
+    last_news_ = news;
+    step(devices_were_counted{news.ring, slots_of(news.with_device, lease_.slots())});
 }
 
 void quorum_daemon::handle_accepted(std::uint64_t generation) {

@@ -20,9 +20,8 @@ std::vector<std::uint32_t> ids_of(const std::vector<cluster_node>& nodes) {
     return ids;
 }
 
-bool has_all(const std::vector<cluster_node>& nodes, const slot_set& members) {
-    const auto present = nodes_of(members);
-    return std::all_of(present.begin(), present.end(), [&](std::uint32_t node_id) {
+bool has_all(const std::vector<cluster_node>& nodes, const std::vector<std::uint32_t>& members) {
+    return std::all_of(members.begin(), members.end(), [&](std::uint32_t node_id) {
         return std::any_of(nodes.begin(), nodes.end(),
                            [=](const cluster_node& each) { return each.node_id == node_id; });
     });
@@ -97,7 +96,7 @@ void quorum_daemon::read_nodes() {
             "still using nodes {}: {} does not list all members of the ring (nodes {}); add the "
             "missing ones",
             fmt::join(ids_of(config_.nodes), ", "), config_.corosync_conf_path,
-            fmt::join(nodes_of(corosync_.members), ", "));
+            fmt::join(corosync_.members, ", "));
         return;
     }
     const unsigned votes = votes_in_force_.value_or(fresh.device.votes);
@@ -114,13 +113,44 @@ void quorum_daemon::read_nodes() {
     config_.device = std::move(fresh.device);
     log_.info("{} has changed: now using nodes {}, the device has {} votes",
               config_.corosync_conf_path, fmt::join(ids_of(config_.nodes), ", "), votes);
+    update_slots();
     count_with(fresh.times.detection);
     for (const auto& error : check(config_).errors) {
         log_.error("diskhb-quorumd keeps running, but a restart would fail: {}", error);
     }
 }
 
-bool quorum_daemon::know_all(const slot_set& members) const {
+// Gives the lease the slots of the nodes, after a change of the nodelist or of a volume's slots.
+void quorum_daemon::update_slots() {
+    const auto slots =
+        combine_slots(volume_slots_, ids_of(config_.nodes), config_.node_id, claims_->slot());
+    if (slots == lease_.slots()) {
+        return;
+    }
+    step(slots_have_changed{&slots});
+    if (corosync_.ring.known() && !is_stopping_) {
+        step(ring_has_changed{corosync_.ring, slots_of(corosync_.members, slots)});
+        step(devices_were_counted{last_news_.ring, slots_of(last_news_.with_device, slots)});
+    }
+}
+
+// One line for each node of the nodelist that has no slot on a volume.
+std::vector<std::string> quorum_daemon::slot_warnings() const {
+    std::vector<std::string> lines;
+    for (std::size_t index = 0; index < disks_.size(); ++index) {
+        const format::slot_map& slots = volume_slots_[index];
+        for (const cluster_node& node : config_.nodes) {
+            if (disks_[index] != nullptr && slots.slots() != 0 &&
+                slots.slot_of(node.node_id) == format::no_slot) {
+                lines.push_back(disks_[index]->snapshot().path + ": " +
+                                format::no_slot_text(slots, node.node_id));
+            }
+        }
+    }
+    return lines;
+}
+
+bool quorum_daemon::know_all(const std::vector<std::uint32_t>& members) const {
     return has_all(config_.nodes, members);
 }
 

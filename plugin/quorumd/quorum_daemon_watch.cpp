@@ -68,7 +68,9 @@ void quorum_daemon::watch_agreement(bool must_end) {
 void quorum_daemon::watch_warnings(std::uint64_t now_ns) {
     constexpr std::uint64_t passing_ns = 60'000'000'000;
     std::map<std::string, std::uint64_t> present;
-    for (const auto& line : agreement_warnings(lease_)) {
+    auto lines = agreement_warnings(lease_);
+    std::ranges::move(slot_warnings(), std::back_inserter(lines));
+    for (const auto& line : lines) {
         const auto known = warnings_.find(line);
         std::uint64_t since_ns = known == warnings_.end() ? now_ns : known->second;
         if (since_ns != 0 && now_ns >= since_ns + passing_ns) {
@@ -171,6 +173,7 @@ quorum_snapshot quorum_daemon::snapshot() const {
     shown.vote_since_ns = vote_since_ns_;
     shown.incarnation = incarnation_;
     shown.keeps_grants = memory_.works();
+    shown.slot_warnings = slot_warnings();
     shown.corosync = corosync_;
     const vote_counters& counters = votes_->counters();
     shown.corosync.is_connected = counters.is_connected;

@@ -17,8 +17,8 @@ std::string ring_words(const membership_id& ring) {
     return ring.known() ? "ring " + ring_text(ring) : std::string("no ring");
 }
 
-std::string node_words(const slot_set& members) {
-    const auto nodes = nodes_of(members);
+std::string node_words(const slot_set& members, const lease& state) {
+    const auto nodes = nodes_of(members, state.slots());
     return fmt::format("{} {}", nodes.size() == 1 ? "node" : "nodes", fmt::join(nodes, ", "));
 }
 
@@ -28,15 +28,15 @@ std::string grant_words(const lease& state, std::uint64_t now_ns) {
     if (!holder) {
         return "no node holds a grant";
     }
-    const bool is_ours = *holder + 1U == state.block().node_id;
+    const bool is_ours = state.slots().node_of(*holder) == state.block().node_id;
     const auto* const block = is_ours ? &state.block() : state.seen(*holder).newest();
     if (block == nullptr || block->granting != grant_state::granted) {
-        return fmt::format("node {} holds the grant", *holder + 1U);
+        return fmt::format("node {} holds the grant", state.slots().node_of(*holder));
     }
-    return fmt::format("{} the grant for {} ({}), epoch {}",
-                       is_ours ? "this node holds" : fmt::format("node {} holds", *holder + 1U),
-                       ring_words(block->value.ring), node_words(block->value.members),
-                       block->value.epoch);
+    return fmt::format(
+        "{} the grant for {} ({}), epoch {}",
+        is_ours ? "this node holds" : fmt::format("node {} holds", state.slots().node_of(*holder)),
+        ring_words(block->value.ring), node_words(block->value.members, state), block->value.epoch);
 }
 
 std::string why_no_vote(const lease& state, std::uint64_t now_ns) {
@@ -54,9 +54,10 @@ std::string why_no_vote(const lease& state, std::uint64_t now_ns) {
     }
     const auto holder = state.holder(now_ns);
     const auto* const block = holder ? state.seen(*holder).newest() : nullptr;
-    if (block != nullptr && *holder + 1U != state.block().node_id &&
+    if (block != nullptr && state.slots().node_of(*holder) != state.block().node_id &&
         block->value.ring == state.vote().ring) {
-        return fmt::format("no renewal of node {}'s grant was seen in time", *holder + 1U);
+        return fmt::format("no renewal of node {}'s grant was seen in time",
+                           state.slots().node_of(*holder));
     }
     return grant_words(state, now_ns);
 }
@@ -89,7 +90,7 @@ std::string stated_by(const lease& state, slot_index slot) {
 
 std::string describe(const volume_objection& objection, const lease& state) {
     using reason = volume_objection::reason;
-    const unsigned node_id = objection.slot + 1U;
+    const unsigned node_id = state.slots().node_of(objection.slot);
     switch (objection.why) {
         case reason::none:
             return {};
@@ -130,10 +131,11 @@ std::vector<std::string> agreement_warnings(const lease& state) {
             lines.push_back(fmt::format(
                 "node {} does not report its quorum volumes: it runs an earlier version of "
                 "diskhb-quorumd, so its volumes cannot be compared with those of this node",
-                slot + 1U));
+                state.slots().node_of(slot)));
         }
         if (agreement.without_device().test(slot)) {
-            lines.push_back(fmt::format("node {} has no active quorum device", slot + 1U));
+            lines.push_back(
+                fmt::format("node {} has no active quorum device", state.slots().node_of(slot)));
         }
     }
     if (const auto foreign = agreement.foreign_volume()) {

@@ -123,7 +123,7 @@ const char* agreement_state(const volume_agreement& agreement) {
     return passes ? "waiting" : "refused";
 }
 
-control::quorum_volume_set volume_set_of(const lease& state) {
+control::quorum_volume_set volume_set_of(const lease& state, const quorum_snapshot& snapshot) {
     const volume_agreement& agreement = state.volumes();
     const format::volume_set& ours = agreement.statement();
     control::quorum_volume_set status;
@@ -135,8 +135,10 @@ control::quorum_volume_set volume_set_of(const lease& state) {
     for (std::size_t index = 0; index < ours.count; ++index) {
         status.uuids.push_back(format::to_string(ours.uuids[index]));
     }
-    status.change_waits_for = nodes_of(state.change_waits_for());
+    status.change_waits_for = nodes_of(state.change_waits_for(), state.slots());
     status.warnings = agreement_warnings(state);
+    status.warnings.insert(status.warnings.end(), snapshot.slot_warnings.begin(),
+                           snapshot.slot_warnings.end());
     return status;
 }
 
@@ -160,7 +162,7 @@ control::quorum_vote vote_of(const lease& state, const quorum_snapshot& snapshot
 // The newest block read from the slot; for this node's own slot, the last block that this node
 // created. nullptr if there is none.
 const quorum_block* block_of(const lease& state, slot_index slot) {
-    if (slot + 1U == state.block().node_id) {
+    if (state.slots().node_of(slot) == state.block().node_id) {
         return state.block().sequence != 0 ? &state.block() : nullptr;
     }
     return state.seen(slot).newest();
@@ -178,7 +180,7 @@ control::nullable<control::quorum_grant> grant_of(const lease& state,
     control::quorum_grant status;
     status.holder = block->node_id;
     status.ring = ring_text(block->value.ring);
-    status.members = nodes_of(block->value.members);
+    status.members = nodes_of(block->value.members, state.slots());
     status.epoch = block->value.epoch;
     if (block->granted_at_ns != 0) {
         status.held_for_ms = to_ms(since(block->granted_at_ns, until_ns));
@@ -190,8 +192,8 @@ control::nullable<control::quorum_grant> grant_of(const lease& state,
 }
 
 control::quorum_corosync corosync_of(const corosync_snapshot& snapshot) {
-    return {snapshot.is_connected,    snapshot.is_registered,     snapshot.is_quorate,
-            ring_text(snapshot.ring), nodes_of(snapshot.members), to_ms(snapshot.in_call_ns),
+    return {snapshot.is_connected,    snapshot.is_registered, snapshot.is_quorate,
+            ring_text(snapshot.ring), snapshot.members,       to_ms(snapshot.in_call_ns),
             snapshot.polls,           snapshot.polls_refused};
 }
 
@@ -235,8 +237,8 @@ const char* node_state(const quorum_config& config, const lease& state, const qu
 
 control::quorum_node status_of(const quorum_config& config, const lease& state,
                                const cluster_node& node, std::uint64_t now_ns) {
-    const auto slot = format::slot_of(node.node_id);
-    const auto own_slot = format::slot_of(config.node_id);
+    const auto slot = state.slots().slot_of(node.node_id);
+    const auto own_slot = state.slots().slot_of(config.node_id);
     const quorum_block* const block = block_of(state, slot);
     const bool is_ours = slot == own_slot;
     quorum_block shown = block != nullptr ? *block : quorum_block();
@@ -254,7 +256,7 @@ control::quorum_node status_of(const quorum_config& config, const lease& state,
     status.name = node.name;
     status.state = node_state(config, state, block, slot, now_ns);
     status.ring = ring_text(shown.ring);
-    status.members = nodes_of(shown.ring_members);
+    status.members = nodes_of(shown.ring_members, state.slots());
     status.vote = name_of(shown.vote);
     status.score = shown.score;
     status.heuristics = name_of(shown.heuristics);
@@ -277,7 +279,7 @@ std::vector<format::feature_voice> voices_of(const quorum_config& config, const 
                                              std::uint64_t now_ns) {
     std::vector<format::feature_voice> voices;
     for (const auto& node : config.nodes) {
-        const slot_index slot = format::slot_of(node.node_id);
+        const slot_index slot = state.slots().slot_of(node.node_id);
         const quorum_block* const block = block_of(state, slot);
         if (block == nullptr || node.node_id == config.node_id) {
             continue;
@@ -364,7 +366,7 @@ std::string quorum_status_reply(const quorum_config& config, const lease& state,
     for (const auto& node : config.nodes) {
         status.nodes.push_back(status_of(config, state, node, snapshot.now_ns));
     }
-    status.volume_set = volume_set_of(state);
+    status.volume_set = volume_set_of(state, snapshot);
     status.timings = status_of(config.times);
     const lease_counters& counters = state.counters();
     status.faults = {counters.blocks_disappeared, counters.clock_standstills,

@@ -36,7 +36,7 @@ struct corosync_snapshot {
     bool is_registered = false;
     bool is_quorate = false;
     membership_id ring;
-    slot_set members;
+    std::vector<std::uint32_t> members;
     std::uint64_t in_call_ns = 0;
     std::uint64_t polls = 0;
     std::uint64_t polls_refused = 0;
@@ -47,7 +47,8 @@ struct quorum_snapshot {
     std::uint64_t started_ns = 0;
     std::uint64_t vote_since_ns = 0;
     std::uint64_t incarnation = 0;
-    bool keeps_grants = false;  // whether grants are stored for the next incarnation
+    bool keeps_grants = false;               // whether grants are stored for the next incarnation
+    std::vector<std::string> slot_warnings;  // about nodes that have no slot on a volume
     corosync_snapshot corosync;
     std::vector<volume_snapshot> volumes;
 };

@@ -39,9 +39,6 @@ disk_options disk_options_for(const quorum_config& config, const std::string& pa
     options.path = path;
     options.cluster_name = config.cluster_name;
     options.node_id = config.node_id;
-    for (const auto& node : config.nodes) {
-        options.highest_node_id = std::max(options.highest_node_id, node.node_id);
-    }
     options.incarnation = incarnation;
     options.poll_interval = config.times.interval / 2;
     options.reopen_interval = config.times.interval;
@@ -64,6 +61,13 @@ std::string check_volumes(const quorum_config& config) {
         const auto& failure = volume.failure();
         if (failure && failure->is_lasting) {
             throw setup_error(failure->exit_code, failure->text);
+        }
+        for (const auto& node : config.nodes) {
+            if (!failure && volume.slots().slot_of(node.node_id) == format::no_slot) {
+                throw setup_error(
+                    exit_config,
+                    options.path + ": " + format::no_slot_text(volume.slots(), node.node_id));
+            }
         }
         const auto closed =
             daemon::why_closed_to_service(options.path, daemon::volume_access::write);

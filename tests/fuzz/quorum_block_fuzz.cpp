@@ -32,7 +32,7 @@ void decode(std::span<const std::byte> block) {
                   "no vote outlives its block for long");
     // Encoding and decoding the content again must not change it. This only applies if the node id
     // belongs to this slot and no record was skipped.
-    if (format::slot_of(content->node_id) != fuzz::slot || content->unknown_records != 0) {
+    if (format::default_slot(content->node_id) != fuzz::slot || content->unknown_records != 0) {
         return;
     }
     std::vector<std::byte> again(volume.block_bytes);

@@ -162,6 +162,23 @@ add_lab_test(talk 120 channel/talk)
 # Tests `diskhb capture`, which recovers packets from the logs on a volume.
 add_lab_test(capture 300 tools/test_capture.py)
 
+# Node ids that are not slot + 1. Corosync accepts 1084779009 only with udpu, so without a ring.
+set(three_ids --ids 7,100,65535)
+set(four_ids --ids 7,100,3000,65535)
+set(udpu_ids --ids 7,100,1084779009,4294967295)
+add_lab_test(ids_slots 400 ${three_ids} tools/test_slots.py)
+add_lab_test(ids_split_highest 600 ${udpu_ids} quorum/test_split.py highest)
+add_lab_test(ids_split_lowest 600 ${udpu_ids} quorum/test_split.py lowest)
+add_lab_test(ids_last_man 1200 ${udpu_ids} quorum/test_last_man.py)
+add_lab_test(ids_change 900 ${udpu_ids} quorum/test_change.py)
+add_lab_test(ids_cuts 900 ${three_ids} ring/test_cuts.py 3 1000)
+add_lab_test(ids_routes 1800 ${three_ids} routes/test_routes.py)
+add_lab_test(ids_sites 600 ${four_ids} sites/test_sites.py 0)
+add_lab_test(ids_sites_command 600 ${four_ids} sites/test_copy.py command)
+side_by_side(ids_slots ids_split_highest ids_split_lowest ids_last_man ids_change)
+long_run_only(ids_split_lowest ids_last_man ids_change ids_cuts ids_routes ids_sites
+    ids_sites_command)
+
 # Tests of single programs, most of them without a cluster.
 foreach(program volume_tool daemon at_boot measure_tool io_errors)
     add_lab_test(${program} 300 tools/${program})

@@ -37,8 +37,12 @@ class sim_opener final : public engine::volume_opener {
         }
         engine::volume_identity identity(*found, bytes.first(found->geometry.block_bytes),
                                          volume.place());
+        const format::geometry& geometry = found->geometry;
+        format::slot_map slots(geometry.slots);
+        slots.note_table(bytes.subspan(geometry.table_offset(), geometry.table_bytes()),
+                         format::block_kind::table, geometry, found->volume_uuid);
         return engine::opened_queue{std::move(*found), std::move(identity),
-                                    ring_->open(port_, slot_, depth, tally_)};
+                                    ring_->open(port_, slot_, depth, tally_), slots};
     }
     std::string name() const override { return "simulated volume"; }
     std::uint64_t tries() const noexcept { return tries_; }  // calls to open()

@@ -11,7 +11,7 @@ set(single_threaded
     cli/quorum/quorum_check_test.cpp cli/quorum/quorum_report_test.cpp
     cli/ring/copy_attributes_test.cpp
     cli/volume/path_silence_test.cpp cli/volume/slot_capture_test.cpp
-    cli/volume/slot_report_test.cpp
+    cli/volume/slot_plan_test.cpp cli/volume/slot_report_test.cpp
     control/record_test.cpp control/reply_test.cpp
     copy/slot_copier_test.cpp
     corosync/conf/corosync_conf_test.cpp corosync/conf/timer_advice_test.cpp
@@ -23,7 +23,7 @@ set(single_threaded
     format/batch_test.cpp format/envelope_test.cpp format/error_test.cpp format/features_test.cpp
     format/format_decoder_test.cpp format/format_golden_test.cpp format/frame_test.cpp
     format/geometry_test.cpp format/quorum_block_test.cpp format/superblock_test.cpp
-    format/table_block_test.cpp
+    format/slot_map_test.cpp format/table_block_test.cpp
     log/age_bound_test.cpp log/clock_watch_test.cpp log/liveness_test.cpp
     log/peer_reader_copy_test.cpp log/peer_reader_limits_test.cpp log/peer_reader_test.cpp
     log/send_log_test.cpp
@@ -34,6 +34,7 @@ set(single_threaded
     quorumd/lease/lease_clock_test.cpp quorumd/lease/lease_former_test.cpp
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
     quorumd/lease/lease_times_test.cpp quorumd/lease/lease_volumes_test.cpp
+    quorumd/lease/node_slots_test.cpp
     quorumd/lease/poll_plan_test.cpp quorumd/lease/timeouts_doc_test.cpp
     quorumd/lease/volume_agreement_test.cpp quorumd/lease/withdrawal_test.cpp
     ringd/config/address_conflict_test.cpp ringd/config/config_test.cpp

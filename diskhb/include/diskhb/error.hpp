@@ -38,14 +38,15 @@ enum class errc {
     not_joined = 27,     // the volume is missing or the join has not finished
 
     // Problems with a volume or a slot.
-    slot_in_use = 40,     // another daemon is alive in our slot
-    slot_stolen = 41,     // another daemon started writing to our slot while we were running
-    volume_changed = 42,  // the path now refers to a different volume
-    wrong_cluster = 43,   // the volume's cluster name is not the expected one
-    io_failed = 44,       // the device reported an error
-    same_volume = 45,     // a receive volume is the send volume or a copy of it
-    other_measures = 46,  // a receive volume's geometry differs from the send volume's
-    format_1 = 47,        // the volume uses format 1, which is no longer supported
+    slot_in_use = 40,      // another daemon is alive in our slot
+    slot_stolen = 41,      // another daemon started writing to our slot while we were running
+    volume_changed = 42,   // the path now refers to a different volume
+    wrong_cluster = 43,    // the volume's cluster name is not the expected one
+    io_failed = 44,        // the device reported an error
+    same_volume = 45,      // a receive volume is the send volume or a copy of it
+    other_measures = 46,   // a receive volume's geometry differs from the send volume's
+    format_1 = 47,         // the volume uses format 1, which is no longer supported
+    slot_reassigned = 48,  // `diskhb slot` has given our slot to another node, or us another one
 
     // The volume requires a feature unknown to this program. The feature's bit number (0 .. 63) is
     // added to these values, see unknown_feature_bit().

@@ -101,7 +101,7 @@ class node {
 
     // Changes the set of peers without interrupting traffic. The arguments are as in node_options;
     // the paths in receive_from must not change. Messages cannot be exchanged with peers added in
-    // this way. Errors, which leave everything unchanged: no_such_node (an id has no slot),
+    // this way, or with peers that get their slot later. Error, which leaves everything unchanged:
     // volume_changed (the paths differ). Throws like the constructor.
     boost::system::error_code set_peers(std::vector<std::uint32_t> peers,
                                         std::vector<receive_volume> receive_from = {});

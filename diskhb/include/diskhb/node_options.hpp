@@ -28,7 +28,8 @@ struct receive_volume {
 };
 
 struct node_options {
-    std::uint32_t node_id = 0;         // our node id, 1 .. number of slots
+    // Our node id, not 0. An id above the number of slots needs `diskhb slot add` first.
+    std::uint32_t node_id = 0;
     std::vector<std::uint32_t> peers;  // node ids of the peers; other nodes are ignored
     // The data of peers not listed here is read from the send volume.
     std::vector<receive_volume> receive_from;

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -84,7 +85,8 @@ struct statistics {
     std::string volume;
     std::string cluster_name;  // empty until the volume has been read
     std::uint64_t incarnation = 0;
-    std::uint64_t memory_bytes = 0;  // size of all buffers allocated so far
+    std::optional<std::uint16_t> slot;  // ours, from 0; unset until the volume has been found
+    std::uint64_t memory_bytes = 0;     // size of all buffers allocated so far
     // Latencies over the last 10 to 20 minutes. I/O that failed or took 2 s or more is excluded,
     // because it means that the volume was lost.
     std::chrono::nanoseconds write_latency_p50{0};

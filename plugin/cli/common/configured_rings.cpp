@@ -43,6 +43,24 @@ bool has_quorum_section(const std::string& path) {
     return daemon::parse_toml(daemon::read_text(path), path).contains("quorum");
 }
 
+configured_volumes volumes_in(const std::string& path) {
+    configured_volumes found;
+    for (const auto& ring : configured_rings(path)) {
+        if (!ring.written.empty()) {
+            found.shared.push_back(ring.written.front());  // the copy target comes last
+        }
+        found.received.insert(found.received.end(), ring.received.begin(), ring.received.end());
+    }
+    const auto root = daemon::parse_toml(daemon::read_text(path), path);
+    for (const char* const key : {"volumes", "new_volumes"}) {
+        for (std::size_t index = 0; root["quorum"][key][index]; ++index) {
+            found.shared.push_back(root["quorum"][key][index].value_or(std::string()));
+        }
+    }
+    found.corosync_conf = root["corosync"]["conf"].value_or(found.corosync_conf);
+    return found;
+}
+
 std::vector<unsigned> links_of(const std::vector<configured_ring>& rings) {
     std::vector<unsigned> links;
     for (const auto& ring : rings) {

@@ -21,6 +21,14 @@ std::vector<configured_ring> configured_rings(const std::string& path);
 // Whether the file has a [quorum] section. Throws setup_error.
 bool has_quorum_section(const std::string& path);
 
+struct configured_volumes {
+    std::vector<std::string> shared;    // of rings and the quorum device, without copy targets
+    std::vector<std::string> received;  // the receive volumes
+    std::string corosync_conf = "/etc/corosync/corosync.conf";
+};
+// Throws setup_error.
+configured_volumes volumes_in(const std::string& path);
+
 std::vector<unsigned> links_of(const std::vector<configured_ring>& rings);
 
 }  // namespace diskhb::cli

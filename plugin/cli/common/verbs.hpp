@@ -17,6 +17,7 @@ struct verb {
 verb add_format(CLI::App& app);
 verb add_info(CLI::App& app);
 verb add_dump(CLI::App& app);
+verb add_slot(CLI::App& app);
 verb add_status(CLI::App& app);
 verb add_ping(CLI::App& app);
 verb add_measure(CLI::App& app);
@@ -31,8 +32,8 @@ verb add_capture(CLI::App& app);
 verb add_quorum(CLI::App& app);  // has subcommands: quorum_commands.hpp
 
 inline constexpr verb (*all_verbs[])(CLI::App&) = {
-    add_format, add_info,  add_dump, add_status, add_ping,  add_measure, add_verdict, add_metrics,
-    add_top,    add_setup, add_copy, add_watch,  add_drill, add_capture, add_quorum};
+    add_format,  add_info, add_dump,  add_slot, add_status, add_ping,  add_measure, add_verdict,
+    add_metrics, add_top,  add_setup, add_copy, add_watch,  add_drill, add_capture, add_quorum};
 
 // Adds the option --socket to a verb that queries diskhbd. `socket` must outlive the command.
 inline void add_socket_option(CLI::App& command, std::string& socket) {

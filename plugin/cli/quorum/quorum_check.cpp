@@ -113,21 +113,11 @@ class checker {
     }
 
     void volume_check(const quorum_volume_facts& volume) {
-        const auto& config = input_.config;
         if (!volume.error.empty()) {
             add(severity::error, volume.error);
             return;
         }
-        const auto slots = volume.content.geometry.slots;
-        for (const auto& node : config.nodes) {
-            if (node.node_id > slots) {
-                add(severity::error,
-                    fmt::format("{}: has slots for nodes 1 to {}, but corosync.conf has node {}; "
-                                "format it with --slots {} or more",
-                                volume.path, slots, node.node_id, node.node_id));
-                break;
-            }
-        }
+        slots_check(volume);
         if (std::count(input_.ring_volumes.begin(), input_.ring_volumes.end(), volume.path) != 0) {
             add(severity::note, fmt::format("{}: also carries a ring: a node that loses this "
                                             "volume loses both the ring and the quorum device",
@@ -142,6 +132,24 @@ class checker {
                 unreadable_block_check(volume, slot);
             } else if (slot.block.state != format::quorum_state::stopped) {
                 block_check(volume, slot);
+            }
+        }
+    }
+
+    // Each node needs a slot, and the same one on all volumes.
+    void slots_check(const quorum_volume_facts& volume) {
+        const auto& first = *std::ranges::find(input_.volumes, "", &quorum_volume_facts::error);
+        for (const auto& node : input_.config.nodes) {
+            const auto slot = volume.owners.slot_of(node.node_id);
+            const auto other = first.owners.slot_of(node.node_id);
+            if (slot == format::no_slot) {
+                add(severity::error,
+                    volume.path + ": " + format::no_slot_text(volume.owners, node.node_id));
+            } else if (other != format::no_slot && other != slot) {
+                add(severity::error,
+                    fmt::format("{}: node {} has slot {} here, but slot {} on {}; a node needs the "
+                                "same slot on all quorum volumes: see 'diskhb slot list'",
+                                volume.path, node.node_id, slot, other, first.path));
             }
         }
     }
@@ -162,13 +170,13 @@ class checker {
     void unreadable_block_check(const quorum_volume_facts& volume, const quorum_slot_report& slot) {
         const auto& nodes = input_.config.nodes;
         const bool is_listed = std::any_of(nodes.begin(), nodes.end(), [&](const auto& node) {
-            return node.node_id == slot.slot + 1U;
+            return node.node_id == slot.node_id();
         });
         if (is_listed && slot.error != errc::empty_block) {
             add(severity::unknown,
                 fmt::format("{}: node {}'s block cannot be read ({}), so its device, volumes "
                             "and timeouts cannot be compared; check again",
-                            volume.path, slot.slot + 1U, block_state_text(slot.error)));
+                            volume.path, slot.node_id(), block_state_text(slot.error)));
         }
     }
 
@@ -180,7 +188,7 @@ class checker {
             add(severity::error,
                 fmt::format("{}: node {} writes to a different device, and this one is a copy of "
                             "it; all nodes must use the same device",
-                            volume.path, slot.slot + 1U));
+                            volume.path, slot.node_id()));
         }
         const auto ours = quorumd::linger(input_.config.times).count();
         if (slot.block.linger_ms != ours) {
@@ -188,7 +196,7 @@ class checker {
                 fmt::format("{}: node {}'s vote may outlive its block by {} ms, but drop, "
                             "quorum.device.timeout, token and consensus result in {} ms on this "
                             "node; use the same corosync.conf and diskhb.toml on all nodes",
-                            volume.path, slot.slot + 1U, slot.block.linger_ms, ours));
+                            volume.path, slot.node_id(), slot.block.linger_ms, ours));
         }
     }
 
@@ -210,13 +218,13 @@ class checker {
                 const bool differs = !slot.error && quorumd::is_stated(stated) &&
                                      stated.digest != digest && stated.other != digest &&
                                      slot.block.state != format::quorum_state::stopped;
-                if (differs && reported.insert(slot.slot + 1U).second) {
+                if (differs && reported.insert(slot.node_id()).second) {
                     add(severity::error,
                         fmt::format(
                             "{}: node {} uses different volumes or a different mode: "
                             "diskhb-quorumd will not start on this node while that node is alive; "
                             "set the same 'volumes' and 'mode' in [quorum] on all nodes",
-                            volume.path, slot.slot + 1U));
+                            volume.path, slot.node_id()));
                 }
             }
         }

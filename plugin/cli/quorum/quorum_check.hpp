@@ -30,6 +30,7 @@ struct quorum_volume_facts {
     std::string error;  // why the volume cannot be used; if empty, the members below are valid
     format::superblock content;
     std::vector<quorum_slot_report> slots;
+    format::slot_map owners;
     quorumd::device_report device;  // as identified on this host
     std::vector<path_silence> paths;
 };

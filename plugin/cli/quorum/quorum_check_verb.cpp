@@ -39,6 +39,7 @@ quorum_volume_facts facts_of(const std::string& path, const std::string& cluster
         const auto volume = open_for_reading(path, cluster_name);
         facts.content = volume.superblock;
         facts.slots = read_quorum_table(path, volume);
+        facts.owners = facts.slots.front().slots;
         facts.device = quorumd::identify_device(path);
         facts.paths = path_silences(device_number(path));
         if (const auto why = why_read_only(path); !why.empty()) {
@@ -59,7 +60,7 @@ sbd_device_facts read_sbd_device(const std::string& path) {
     constexpr std::size_t sector_bytes = 4096;
     try {
         const auto device = open_device(path, device::path_source::access::read_only);
-        volume_reader reader(path, *device, sector_bytes);
+        volume_io reader(path, *device, sector_bytes);
         const auto timeout = quorumd::watchdog_in_header(reader.read(0, sector_bytes));
         return {path, timeout, timeout ? "" : path + ": has no SBD header"};
     } catch (const setup_error& problem) {

@@ -6,6 +6,7 @@
 #include "plugin/cli/common/text.hpp"
 #include "plugin/cli/volume/volume_access.hpp"
 #include "plugin/cli/volume/volume_text.hpp"
+#include "plugin/quorumd/lease/node_slots.hpp"
 #include "plugin/quorumd/lease/partition.hpp"
 
 namespace diskhb::cli {
@@ -15,25 +16,26 @@ using format::quorum_block;
 
 namespace {
 
-control::nullable<control::dumped_grant> grant_of(const quorum_block& block) {
+control::nullable<control::dumped_grant> grant_of(const quorum_block& block,
+                                                  const format::slot_map& map) {
     if (block.granting == grant_state::none) {
         return {};
     }
     return control::dumped_grant{name_of(block.granting),
                                  block.value.epoch,
                                  quorumd::ring_text(block.value.ring),
-                                 quorumd::nodes_of(block.value.members),
+                                 quorumd::nodes_of(block.value.members, map),
                                  block.renewal,
                                  {block.granted_at_ns},
                                  quorumd::ring_text(block.successor)};
 }
 
-std::vector<control::dumped_echo> heard_by(const quorum_block& block) {
+std::vector<control::dumped_echo> heard_by(const quorum_block& block, const format::slot_map& map) {
     std::vector<control::dumped_echo> list;
-    for (std::uint32_t peer = 0; peer < block.echoes.size(); ++peer) {
+    for (format::slot_index peer = 0; peer < block.echoes.size(); ++peer) {
         const auto& each = block.echoes[peer];
         if (each.incarnation != 0) {
-            list.push_back({peer + 1, incarnation_text(each.incarnation), each.sequence});
+            list.push_back({map.node_of(peer), incarnation_text(each.incarnation), each.sequence});
         }
     }
     return list;
@@ -54,14 +56,14 @@ control::nullable<control::dumped_volume_set> output_of(const format::volume_set
 
 std::string or_none(const std::string& text) { return text.empty() ? "none" : text; }
 
-std::string nodes_text(const format::slot_set& slots) {
-    return or_none(fmt::format("{}", fmt::join(quorumd::nodes_of(slots), " ")));
+std::string nodes_text(const format::slot_set& slots, const format::slot_map& map) {
+    return or_none(fmt::format("{}", fmt::join(quorumd::nodes_of(slots, map), " ")));
 }
 
-std::string grant_line(const quorum_block& block) {
+std::string grant_line(const quorum_block& block, const format::slot_map& map) {
     std::string line = fmt::format("grant {}: {}, for ring {} with nodes {}", block.value.epoch,
                                    name_of(block.granting), quorumd::ring_text(block.value.ring),
-                                   nodes_text(block.value.members));
+                                   nodes_text(block.value.members, map));
     if (block.granting == grant_state::granted && block.clock_ns >= block.granted_at_ns) {
         line += fmt::format(", held for {:.1f} s, renewed {} times",
                             static_cast<double>(block.clock_ns - block.granted_at_ns) / 1e9,
@@ -91,13 +93,16 @@ quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
 std::vector<quorum_slot_report> read_quorum_table(const std::string& path,
                                                   const device::opened_volume& volume) {
     const auto& geometry = volume.superblock.geometry;
-    volume_reader reader(path, *volume.device, geometry.table_bytes());
+    volume_io reader(path, *volume.device, geometry.table_bytes());
     const auto table = reader.read(geometry.quorum_offset(), geometry.table_bytes());
+    format::slot_map map(geometry.slots);
+    map.note_table(table, format::block_kind::quorum, geometry, volume.superblock.volume_uuid);
     std::vector<quorum_slot_report> slots;
     for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
         slots.push_back(report_quorum_slot(
             table.subspan(std::size_t{slot} * geometry.block_bytes, geometry.block_bytes),
             volume.superblock, slot));
+        slots.back().slots = map;
     }
     return slots;
 }
@@ -170,7 +175,7 @@ const char* name_of(format::volume_set_phase phase) noexcept {
 
 control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_report& report) {
     control::dumped_slot<control::dumped_quorum_block> slot{
-        report.slot + 1U, block_state_text(report.error), {}};
+        report.node_id(), block_state_text(report.error), {}};
     if (report.error) {
         return slot;
     }
@@ -187,10 +192,10 @@ control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_r
     output.score = block.score;
     output.heuristics = name_of(block.heuristics);
     output.ring = quorumd::ring_text(block.ring);
-    output.members = quorumd::nodes_of(block.ring_members);
+    output.members = quorumd::nodes_of(block.ring_members, report.slots);
     output.vote = name_of(block.vote);
     output.vote_epoch = block.vote_epoch;
-    output.grant = grant_of(block);
+    output.grant = grant_of(block, report.slots);
     output.joined = block.joined.number;
     output.joined_incarnation = incarnation_text(block.joined.incarnation);
     output.accepted = block.accepted;
@@ -198,18 +203,21 @@ control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_r
     output.clock_ns = {block.clock_ns};
     output.device_domain = incarnation_text(block.device.domain);
     output.device_value = incarnation_text(block.device.value);
-    output.heard = heard_by(block);
+    output.heard = heard_by(block, report.slots);
     return slot;
 }
 
 std::vector<std::string> to_lines(const quorum_slot_report& report) {
-    const auto name = fmt::format("node {:<3}  ", report.slot + 1U);
+    const auto name = fmt::format("node {:<3}  ", report.node_id());
     if (report.error) {
         return {name + (report.error == errc::empty_block
                             ? std::string("never seen")
                             : in_colour(colour::bad, block_state_text(report.error)))};
     }
     const quorum_block& block = report.block;
+    if (block.incarnation == format::reservation_incarnation) {
+        return {name + "reserved, never seen"};
+    }
     const bool votes = block.vote == format::vote_state::yes;
     const auto vote = votes ? fmt::format("yes, under grant {}", block.vote_epoch)
                             : std::string(name_of(block.vote));
@@ -219,10 +227,10 @@ std::vector<std::string> to_lines(const quorum_slot_report& report) {
         in_colour(block.state == format::quorum_state::running ? colour::good : colour::bold,
                   name_of(block.state)),
         block.ready ? "" : in_colour(colour::bad, ", not ready"),
-        or_none(quorumd::ring_text(block.ring)), nodes_text(block.ring_members),
+        or_none(quorumd::ring_text(block.ring)), nodes_text(block.ring_members, report.slots),
         votes ? in_colour(colour::good, vote) : vote));
     if (block.granting != grant_state::none) {
-        lines.push_back("    " + grant_line(block));
+        lines.push_back("    " + grant_line(block, report.slots));
     }
     lines.push_back("    " + statement_text(block.statement));
     if (block.unknown_records > 0) {
@@ -236,9 +244,10 @@ std::vector<std::string> to_lines(const quorum_slot_report& report) {
         fmt::format("    score {}  heuristics {}  its vote may outlive a block by {} ms",
                     block.score, name_of(block.heuristics), block.linger_ms));
     std::string heard;
-    for (std::size_t peer = 0; peer < block.echoes.size(); ++peer) {
+    for (format::slot_index peer = 0; peer < block.echoes.size(); ++peer) {
         if (block.echoes[peer].incarnation != 0 && peer != report.slot) {
-            heard += fmt::format("  node {} block {}", peer + 1, block.echoes[peer].sequence);
+            heard += fmt::format("  node {} block {}", report.slots.node_of(peer),
+                                 block.echoes[peer].sequence);
         }
     }
     if (!heard.empty()) {

@@ -16,6 +16,9 @@ struct quorum_slot_report {
     format::slot_index slot = 0;
     boost::system::error_code error;  // if not set, `block` is valid
     format::quorum_block block;
+    format::slot_map slots{};  // of the volume, to name nodes
+
+    std::uint32_t node_id() const noexcept { return slots.node_of(slot); }
 };
 
 quorum_slot_report report_quorum_slot(std::span<const std::byte> block,

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 
+#include "control/control_request.hpp"
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
@@ -117,7 +118,7 @@ verb add_copy(CLI::App& app) {
                     "only the ring with this interface; default: all");
     now->add_option("--from", options->request.from_node,
                     "ask the node with this id to replicate its writes")
-        ->check(CLI::Range(1, 128));
+        ->check(CLI::Range(1U, control::node_id_max));
     now->add_flag("--wait", options->request.wait,
                   "wait until the writes are replicated; with --from: until they are read here");
     now->add_option("--timeout", options->timeout_s, "maximum time to wait, in seconds")

@@ -98,16 +98,17 @@ class capture {
     bool is_over(const capture_file& file, steady::time_point begin) const;
     void report(const capture_file& file) const;
     std::string name_of(format::slot_index slot) const {
-        const auto found = names_.find(slot + 1U);
-        return found == names_.end() ? fmt::format("node{}", slot + 1U) : found->second;
+        const auto found = names_.find(owners_.node_of(slot));
+        return found == names_.end() ? fmt::format("node{}", owners_.node_of(slot)) : found->second;
     }
 
     const capture_command& command_;
     device::opened_volume volume_;
-    volume_reader tables_;
-    volume_reader rings_;
+    volume_io tables_;
+    volume_io rings_;
     std::map<std::uint32_t, std::string> names_;  // by node id
     std::set<std::uint32_t> here_;                // nodes that use this host's clock
+    format::slot_map owners_;
     std::vector<format::slot_index> slots_;
     std::map<format::slot_index, node_clock> clocks_;
     // For each slot, the number of the interface in the capture file that represents the node's
@@ -152,23 +153,17 @@ void capture::read_names() {
 }
 
 void capture::choose_slots() {
+    owners_ = format::slot_map(geometry().slots);
+    owners_.note_table(read_table(), format::block_kind::table, geometry(),
+                       volume_.superblock.volume_uuid);
     for (const auto& wanted : command_.nodes) {
-        auto id = std::find_if(names_.begin(), names_.end(),
-                               [&](const auto& each) { return each.second == wanted; });
-        std::uint32_t number = id == names_.end() ? 0 : id->first;
-        if (number == 0 && wanted.size() < 6 &&
-            std::all_of(wanted.begin(), wanted.end(),
-                        [](char c) { return c >= '0' && c <= '9'; })) {
-            number = static_cast<std::uint32_t>(std::stoul("0" + wanted));
+        slots_.push_back(owners_.slot_of(node_named(wanted, names_)));
+        if (slots_.back() == format::no_slot) {
+            throw setup_error(exit_usage,
+                              fmt::format("--node {}: neither a node name in corosync.conf nor the "
+                                          "id of a node with a slot on {}",
+                                          printable(wanted), command_.path));
         }
-        if (number == 0 || number > geometry().slots) {
-            throw setup_error(
-                exit_usage,
-                fmt::format("--node {}: neither a node name in corosync.conf nor a "
-                            "valid node id for volume {}, which has slots for nodes 1 to {}",
-                            printable(wanted), command_.path, geometry().slots));
-        }
-        slots_.push_back(static_cast<format::slot_index>(number - 1));
     }
     if (command_.nodes.empty()) {
         for (format::slot_index slot = 0; slot < geometry().slots; ++slot) {
@@ -193,7 +188,7 @@ void capture::read_clocks() {
             if (!decoded) {
                 continue;
             }
-            if (here_.count(slot + 1U) != 0) {
+            if (here_.count(owners_.node_of(slot)) != 0) {
                 clocks_[slot] = {node_clock::source::host, host_offset_ns()};
             } else if (is_first) {
                 beats[slot] = decoded->sequence;
@@ -233,7 +228,7 @@ void capture::snapshot(capture_file& file) {
             capture_slot(block, rings_.read(geometry().log_offset(slot), geometry().log_bytes),
                          volume_.superblock, slot);
         if (captured.table_error && captured.table_error != errc::empty_block) {
-            problems_.push_back({slot + 1U, block_state_text(captured.table_error)});
+            problems_.push_back({owners_.node_of(slot), block_state_text(captured.table_error)});
             problems_text_ += fmt::format("{}: its table block is {}\n", name_of(slot),
                                           block_state_text(captured.table_error));
         }
@@ -242,7 +237,8 @@ void capture::snapshot(capture_file& file) {
                                   ? name_of(slot)
                                   : fmt::format("{}/{}", name_of(slot),
                                                 incarnation_text(one.incarnation).substr(0, 8));
-            const auto number = file.open_interface({slot + 1U, name, one.incarnation, clock});
+            const auto number =
+                file.open_interface({owners_.node_of(slot), name, one.incarnation, clock});
             std::uint64_t reported = 0;
             for (auto& frame : one.frames) {
                 reported += frame.missing_before;
@@ -277,16 +273,18 @@ bool capture::follow_slot(capture_file& file, slot_follower& follower, format::s
         range = follower.on_ring(
             rings_.read(geometry().log_offset(slot, range->position), range->bytes));
     }
-    if (follower.incarnation() == 0) {
+    if (follower.incarnation() == 0 || follower.incarnation() == format::reservation_incarnation) {
         return true;
     }
     if (follower.incarnation() != before) {
+        owners_.note(slot, format::owner_in(block_of(table, slot), format::block_kind::table,
+                                            geometry(), volume_.superblock.volume_uuid, slot));
         const auto name = before == 0
                               ? name_of(slot)
                               : fmt::format("{}/{}", name_of(slot),
                                             incarnation_text(follower.incarnation()).substr(0, 8));
-        live_interfaces_[slot] =
-            file.open_interface({slot + 1U, name, follower.incarnation(), clocks_[slot]});
+        live_interfaces_[slot] = file.open_interface(
+            {owners_.node_of(slot), name, follower.incarnation(), clocks_[slot]});
     }
     for (const auto& frame : follower.take()) {
         file.add(live_interfaces_[slot], frame);

@@ -24,28 +24,29 @@ struct dump_command {
     bool json = false;
 };
 
-void check_node(const dump_command& command, const format::geometry& geometry) {
-    if (command.node > geometry.slots) {
-        throw setup_error(exit_usage, fmt::format("--node {}: {} has slots for nodes 1 to {}",
-                                                  command.node, command.path, geometry.slots));
-    }
-}
-
 std::vector<slot_report> gather(const dump_command& command, const device::opened_volume& volume) {
     const auto& geometry = volume.superblock.geometry;
-    check_node(command, geometry);
-    volume_reader tables(command.path, *volume.device, geometry.table_bytes());
-    volume_reader rings(command.path, *volume.device, geometry.log_bytes);
+    volume_io tables(command.path, *volume.device, geometry.table_bytes());
+    volume_io rings(command.path, *volume.device, geometry.log_bytes);
     // Read the table once, then the logs that it refers to.
     const auto table = tables.read(geometry.table_offset(), geometry.table_bytes());
+    format::slot_map slots(geometry.slots);
+    slots.note_table(table, format::block_kind::table, geometry, volume.superblock.volume_uuid);
+    if (command.node != 0 && slots.slot_of(command.node) == format::no_slot) {
+        throw setup_error(
+            exit_usage,
+            fmt::format("--node {}: {} has no slot for this node; see 'diskhb slot list'",
+                        command.node, command.path));
+    }
     std::vector<slot_report> reports;
     for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
-        if (command.node != 0 && command.node != slot + 1U) {
+        if (command.node != 0 && command.node != slots.node_of(slot)) {
             continue;
         }
         const auto block =
             table.subspan(std::size_t{slot} * geometry.block_bytes, geometry.block_bytes);
         auto report = report_table(block, volume.superblock, slot);
+        report.slots = slots;
         if (!report.table_error && report.header.head != report.header.tail) {
             report_ring(report, rings.read(geometry.log_offset(slot), geometry.log_bytes),
                         volume.superblock);
@@ -56,13 +57,13 @@ std::vector<slot_report> gather(const dump_command& command, const device::opene
 }
 
 void print_acknowledgements(const slot_report& report) {
-    for (std::size_t peer = 0; peer < report.acknowledgements.size(); ++peer) {
+    for (format::slot_index peer = 0; peer < report.acknowledgements.size(); ++peer) {
         const auto& each = report.acknowledgements[peer];
         if (each.incarnation != 0) {
             fmt::print(
                 "    has read node {:<3}  incarnation {}  frames before {}  messages before {}  "
                 "beat {}\n",
-                peer + 1, incarnation_text(each.incarnation), each.read_sequence,
+                report.slots.node_of(peer), incarnation_text(each.incarnation), each.read_sequence,
                 each.message_sequence, each.beat);
         }
     }
@@ -72,7 +73,8 @@ void print_batches(const slot_report& report, bool all) {
     const std::size_t count = report.batches.size();
     const std::size_t hidden = all ? 0 : count - std::min(count, batches_shown);
     if (hidden > 0) {
-        fmt::print("    {} earlier batches (--node {} lists them)\n", hidden, report.slot + 1U);
+        fmt::print("    {} earlier batches (--node {} lists them)\n", hidden,
+                   report.slots.node_of(report.slot));
     }
     for (std::size_t index = hidden; index < count; ++index) {
         const auto& each = report.batches[index];
@@ -92,13 +94,17 @@ void print_slot(const slot_report& report, bool all) {
     const auto& header = report.header;
     if (report.table_error) {
         const auto state = block_state_text(report.table_error);
-        fmt::print("node {:<3}  {}\n", report.slot + 1U,
+        fmt::print("node {:<3}  {}\n", report.slots.node_of(report.slot),
                    report.table_error == errc::empty_block ? std::string("never seen")
                                                            : in_colour(colour::bad, state));
         return;
     }
+    if (header.incarnation == format::reservation_incarnation) {
+        fmt::print("node {:<3}  reserved, never seen\n", header.node_id);
+        return;
+    }
     const bool running = header.state == format::node_state::running;
-    fmt::print("node {:<3}  {}  incarnation {}  beat {}\n", report.slot + 1U,
+    fmt::print("node {:<3}  {}  incarnation {}  beat {}\n", report.slots.node_of(report.slot),
                in_colour(running ? colour::good : colour::bold, node_state_text(header.state)),
                incarnation_text(header.incarnation), header.sequence);
     fmt::print("    {}\n", statement_text(header.statement));
@@ -113,7 +119,7 @@ void print_slot(const slot_report& report, bool all) {
     print_acknowledgements(report);
     for (const auto& each : report.inline_frames) {
         fmt::print("    frame in the table block: {} to {}, {} B\n", frame_kind_text(each.kind),
-                   destination_text(each.destination), each.length_bytes);
+                   destination_text(each.destination, report.slots), each.length_bytes);
     }
     print_batches(report, all);
 }

@@ -5,12 +5,11 @@
 #include <unistd.h>
 
 #include "format/program_version.hpp"
-#include "format/quorum_block.hpp"
-#include "format/table_block.hpp"
 #include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/volume/device_facts.hpp"
+#include "plugin/cli/volume/slot_change.hpp"
 #include "plugin/cli/volume/volume_access.hpp"
 #include "plugin/cli/volume/volume_text.hpp"
 
@@ -45,27 +44,15 @@ sector_sizes sectors_of_path(const std::string& path) {
 
 std::vector<std::uint32_t> find_written_nodes(const std::string& path, device::block_device& device,
                                               const format::superblock& content) {
-    const auto& geometry = content.geometry;
-    // One read covers both tables, because the node table and the quorum table are adjacent
-    // (doc/design/format.md, "Layout").
-    volume_reader reader(path, device, 2 * geometry.table_bytes());
-    const auto tables = reader.read(geometry.table_offset(), 2 * geometry.table_bytes());
-    const auto block_of = [&](std::size_t table, format::slot_index slot) {
-        return tables.subspan(table * geometry.table_bytes() + slot * geometry.block_bytes,
-                              geometry.block_bytes);
-    };
-    const auto is_written = [](const auto& decoded) {
-        return decoded || decoded.error() != errc::empty_block;
-    };
+    const auto slots = read_volume_slots(path, device, content).both();
     std::vector<std::uint32_t> nodes;
-    for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
-        if (is_written(
-                format::decode_table(block_of(0, slot), geometry, content.volume_uuid, slot)) ||
-            is_written(
-                format::decode_quorum(block_of(1, slot), geometry, content.volume_uuid, slot))) {
-            nodes.push_back(slot + 1U);
+    for (format::slot_index slot = 0; slot < slots.slots(); ++slot) {
+        const auto found = slots.owner(slot).content;
+        if (found == format::slot_content::written || found == format::slot_content::damaged) {
+            nodes.push_back(slots.node_of(slot));
         }
     }
+    std::ranges::sort(nodes);
     return nodes;
 }
 

@@ -2,7 +2,7 @@
 #include "plugin/cli/volume/live_nodes.hpp"
 
 #include <algorithm>
-#include <optional>
+#include <map>
 #include <thread>
 
 #include "format/quorum_block.hpp"
@@ -22,18 +22,27 @@ constexpr auto foreign_look_interval = std::chrono::milliseconds(250);
 
 // The result of one read of the node table and the quorum table.
 struct sight {
-    // Two per slot, for the node table and the quorum table; nullopt if the block is not intact.
-    std::vector<std::optional<format::block_stamp>> stamps;
+    std::map<std::uint32_t, node_trace> nodes;  // by node id
     // The longest write interval advertised by a node that has not stopped.
     std::chrono::milliseconds write_interval{0};
 
-    void expect(const format::node_statement& statement) {
-        const std::chrono::milliseconds stated(statement.write_interval_us / 1000);
-        write_interval = std::clamp(stated, write_interval, write_interval_max);
+    template <class Block>
+    void note(const Block& block, bool has_stopped, std::uint64_t linger_ms) {
+        node_trace& node = nodes[block.node_id];
+        node.stamps.push_back({block.incarnation, block.sequence});
+        if (!has_stopped) {
+            const auto stated =
+                std::min(std::chrono::milliseconds(block.statement.write_interval_us / 1000),
+                         write_interval_max);
+            write_interval = std::max(write_interval, stated);
+            // A tenth more, because the node's clock may be slower than ours.
+            node.dead_after =
+                std::max(node.dead_after, stated + std::chrono::milliseconds(linger_ms * 11 / 10));
+        }
     }
 };
 
-sight look(volume_reader& reader, const format::superblock& volume) {
+sight look(volume_io& reader, const format::superblock& volume) {
     const auto& geometry = volume.geometry;
     // One read covers both tables, because the node table and the quorum table are adjacent
     // (doc/design/format.md, "Layout").
@@ -44,21 +53,13 @@ sight look(volume_reader& reader, const format::superblock& volume) {
     };
     sight seen;
     for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
-        auto& beat = seen.stamps.emplace_back();
         if (const auto block =
                 format::decode_table(block_of(0, slot), geometry, volume.volume_uuid, slot)) {
-            beat = format::block_stamp{block->incarnation, block->sequence};
-            if (block->state != format::node_state::stopped) {
-                seen.expect(block->statement);
-            }
+            seen.note(*block, block->state == format::node_state::stopped, 0);
         }
-        auto& quorum = seen.stamps.emplace_back();
         if (const auto block =
                 format::decode_quorum(block_of(1, slot), geometry, volume.volume_uuid, slot)) {
-            quorum = format::block_stamp{block->incarnation, block->sequence};
-            if (block->state != format::quorum_state::stopped) {
-                seen.expect(block->statement);
-            }
+            seen.note(*block, block->state == format::quorum_state::stopped, block->linger_ms);
         }
     }
     return seen;
@@ -69,17 +70,15 @@ sight look(volume_reader& reader, const format::superblock& volume) {
 std::vector<std::uint32_t> nodes_alive(const std::string& path, device::block_device& device,
                                        const format::superblock& volume,
                                        std::chrono::nanoseconds watch_time) {
-    volume_reader reader(path, device, 2 * volume.geometry.table_bytes());
+    volume_io reader(path, device, 2 * volume.geometry.table_bytes());
     const sight first = look(reader, volume);
     std::vector<std::uint32_t> alive;
     const auto deadline = std::chrono::steady_clock::now() + watch_time + first.write_interval;
     while (alive.empty() && std::chrono::steady_clock::now() < deadline) {
         std::this_thread::sleep_for(look_interval);
         const sight now = look(reader, volume);
-        for (std::size_t index = 0; index < now.stamps.size(); ++index) {
-            const auto node = static_cast<std::uint32_t>(index / 2 + 1);
-            if (now.stamps[index] && now.stamps[index] != first.stamps[index] &&
-                (alive.empty() || alive.back() != node)) {
+        for (const auto& [node, trace] : now.nodes) {
+            if (!first.nodes.contains(node) || first.nodes.at(node) != trace) {
                 // Includes a block that was torn in the first read and is intact now. Even if its
                 // content is old, a node must have been writing it.
                 alive.push_back(node);
@@ -89,10 +88,16 @@ std::vector<std::uint32_t> nodes_alive(const std::string& path, device::block_de
     return alive;
 }
 
+node_trace trace_of(const std::string& path, device::block_device& device,
+                    const format::superblock& volume, std::uint32_t node_id) {
+    volume_io reader(path, device, 2 * volume.geometry.table_bytes());
+    return look(reader, volume).nodes[node_id];
+}
+
 bool is_written_to(const std::string& path, device::block_device& device) {
     const std::uint64_t whole = device.size_bytes() / device.block_bytes() * device.block_bytes();
     const auto bytes = static_cast<std::size_t>(std::min(whole, foreign_bytes_max));
-    volume_reader reader(path, device, bytes);
+    volume_io reader(path, device, bytes);
     const auto begin = reader.read(0, bytes);
     const std::vector<std::byte> first(begin.begin(), begin.end());
     const auto deadline =

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "device/block_device.hpp"
+#include "format/envelope.hpp"
 #include "format/superblock.hpp"
 
 namespace diskhb::cli {
@@ -19,6 +20,16 @@ namespace diskhb::cli {
 std::vector<std::uint32_t> nodes_alive(const std::string& path, device::block_device& device,
                                        const format::superblock& volume,
                                        std::chrono::nanoseconds watch_time);
+
+// The intact blocks of one node, in one read of both tables.
+struct node_trace {
+    std::vector<format::block_stamp> stamps;
+    // If the stamps do not change for this long, the node is not writing, and its vote has expired.
+    std::chrono::milliseconds dead_after{0};
+    bool operator==(const node_trace&) const = default;
+};
+node_trace trace_of(const std::string& path, device::block_device& device,
+                    const format::superblock& volume, std::uint32_t node_id);
 
 // For a volume of unknown format: whether its first 4 MiB change within 10.5 s, which is longer
 // than any node's write interval. Throws setup_error if the device cannot be read.

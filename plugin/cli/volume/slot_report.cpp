@@ -24,11 +24,11 @@ std::vector<frame_report> report_frames(std::span<const std::byte> area) {
 
 std::vector<control::dumped_acknowledgement> output_of_acknowledgements(const slot_report& report) {
     std::vector<control::dumped_acknowledgement> list;
-    for (std::uint32_t peer = 0; peer < report.acknowledgements.size(); ++peer) {
+    for (format::slot_index peer = 0; peer < report.acknowledgements.size(); ++peer) {
         const auto& each = report.acknowledgements[peer];
         if (each.incarnation != 0) {
-            list.push_back({peer + 1, incarnation_text(each.incarnation), each.read_sequence,
-                            each.message_sequence, each.beat});
+            list.push_back({report.slots.node_of(peer), incarnation_text(each.incarnation),
+                            each.read_sequence, each.message_sequence, each.beat});
         }
     }
     return list;
@@ -106,13 +106,13 @@ std::string frame_kind_text(format::frame_kind kind) {
     return "kind_" + std::to_string(static_cast<unsigned>(kind));
 }
 
-std::string destination_text(format::slot_index destination) {
-    return destination == format::every_slot ? "all" : std::to_string(destination + 1U);
+std::string destination_text(format::slot_index destination, const format::slot_map& slots) {
+    return destination == format::every_slot ? "all" : std::to_string(slots.node_of(destination));
 }
 
 control::dumped_slot<control::dumped_block> output_of(const slot_report& report) {
     control::dumped_slot<control::dumped_block> slot{
-        report.slot + 1U, block_state_text(report.table_error), {}};
+        report.slots.node_of(report.slot), block_state_text(report.table_error), {}};
     if (report.table_error) {
         return slot;
     }
@@ -132,7 +132,7 @@ control::dumped_slot<control::dumped_block> output_of(const slot_report& report)
     block.acknowledgements = output_of_acknowledgements(report);
     for (const auto& each : report.inline_frames) {
         block.inline_frames.push_back({each.length_bytes,
-                                       destination_text(each.destination),
+                                       destination_text(each.destination, report.slots),
                                        frame_kind_text(each.kind),
                                        {each.submitted_ns}});
     }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "format/batch.hpp"
+#include "format/slot_map.hpp"
 #include "format/superblock.hpp"
 #include "format/table_block.hpp"
 #include "plugin/control/volume_output.hpp"
@@ -35,6 +36,7 @@ struct batch_report {
 
 struct slot_report {
     format::slot_index slot = 0;
+    format::slot_map slots;                 // of the volume, to name nodes
     boost::system::error_code table_error;  // if not set, the fields below are valid
     format::table_header header;
     std::uint32_t unknown_records = 0;
@@ -57,7 +59,8 @@ void report_ring(slot_report& report, std::span<const std::byte> ring,
 
 const char* node_state_text(format::node_state state) noexcept;
 std::string frame_kind_text(format::frame_kind kind);
-std::string destination_text(format::slot_index destination);  // a node id, or "all"
+// A node id, or "all".
+std::string destination_text(format::slot_index destination, const format::slot_map& slots);
 
 control::dumped_slot<control::dumped_block> output_of(const slot_report& report);
 

@@ -57,7 +57,7 @@ std::string unknown_data(const std::string& path, device::block_device& device,
     const std::uint64_t edge = std::min(edge_bytes, end);
     auto areas = device::extents_to_clear(geometry, device.size_bytes(), fill_rings);
     areas.insert(areas.begin(), {{0, edge}, {end - edge, edge}});
-    volume_reader reader(path, device, edge_bytes);
+    volume_io reader(path, device, edge_bytes);
     for (const auto& area : areas) {
         for (std::uint64_t at = 0; at < area.bytes; at += edge_bytes) {
             const std::uint64_t offset = area.offset + at;

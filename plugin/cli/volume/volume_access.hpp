@@ -25,18 +25,25 @@ std::unique_ptr<device::block_device> open_device(const std::string& path,
 device::opened_volume open_for_reading(const std::string& path,
                                        const std::string& cluster_name = "");
 
-// Reads a volume, using one queue and one buffer for all reads.
-class volume_reader {
+// Like open_for_reading(), for a volume of any cluster.
+device::opened_volume open_for_writing(const std::string& path);
+
+// Reads and writes a volume, using one queue and one buffer.
+class volume_io {
   public:
-    volume_reader(std::string path, device::block_device& device, std::size_t bytes_max);
-    ~volume_reader();
-    volume_reader(const volume_reader&) = delete;
-    volume_reader& operator=(const volume_reader&) = delete;
+    volume_io(std::string path, device::block_device& device, std::size_t bytes_max);
+    ~volume_io();
+    volume_io(const volume_io&) = delete;
+    volume_io& operator=(const volume_io&) = delete;
 
     // The bytes are valid until the next read. REQUIRES: bytes <= bytes_max. Throws setup_error.
     std::span<const std::byte> read(std::uint64_t offset, std::size_t bytes);
+    // REQUIRES: bytes.size() <= bytes_max. Throws setup_error.
+    void write(std::uint64_t offset, std::span<const std::byte> bytes);
 
   private:
+    std::span<std::byte> transfer(device::operation what, std::uint64_t offset, std::size_t bytes);
+
     std::string path_;
     std::unique_ptr<device::queue> queue_;
     std::unique_ptr<device::aligned_buffer> buffer_;

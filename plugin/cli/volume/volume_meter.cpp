@@ -80,7 +80,7 @@ class scratch_writer {
     std::unique_ptr<device::block_device> device_;
     std::unique_ptr<device::queue> queue_;
     std::unique_ptr<device::aligned_buffer> block_;
-    volume_reader reader_;
+    volume_io reader_;
     bool hangs_ = false;
 };
 
@@ -102,7 +102,7 @@ io_times summarise_times(std::vector<std::uint64_t> times_ns) {
 volume_times measure_volume(const meter_options& settings) {
     const auto opened = open_for_reading(settings.path);
     const auto& geometry = opened.superblock.geometry;
-    volume_reader reader(settings.path, *opened.device, geometry.table_bytes());
+    volume_io reader(settings.path, *opened.device, geometry.table_bytes());
     std::optional<scratch_writer> writer;
     if (!settings.read_only) {
         writer.emplace(settings.path, opened.superblock);

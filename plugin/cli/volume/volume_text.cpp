@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <charconv>
 #include <ctime>
 
 #include "format/features.hpp"
@@ -86,6 +87,21 @@ std::string block_state_text(const boost::system::error_code& error) {
     }
     return error.category() == error_category() ? error_name(static_cast<errc>(error.value()))
                                                 : error.message();
+}
+
+std::uint32_t node_named(const std::string& word,
+                         const std::map<std::uint32_t, std::string>& names) {
+    std::uint32_t id = 0;
+    const char* const end = word.data() + word.size();
+    if (std::from_chars(word.data(), end, id).ptr == end) {
+        return id;
+    }
+    for (const auto& [node_id, name] : names) {
+        if (name == word) {
+            return node_id;
+        }
+    }
+    return 0;
 }
 
 }  // namespace diskhb::cli

@@ -146,12 +146,15 @@ std::vector<conf_node> read_nodes(const conf_text& text, const std::string& path
     return nodes;
 }
 
-void check_nodes(const std::vector<conf_node>& nodes, const std::string& path) {
+void check_nodes(const std::vector<conf_node>& nodes, bool is_knet, const std::string& path) {
     for (const auto& node : nodes) {
         if (node.node_id == 0) {
-            throw_conf_error(path, node.line, "Knet requires an explicit nodeid for this node");
+            throw_conf_error(path, node.line,
+                             is_knet ? "Knet requires an explicit nodeid for this node"
+                                     : "diskhb needs a nodeid for this node; add the one that "
+                                       "corosync-quorumtool shows");
         }
-        if (node.node_id > node_id_max) {
+        if (is_knet && node.node_id > node_id_max) {
             throw_conf_error(path, node.line,
                              fmt::format("Knet requires nodeid to be less than {}, but {} was "
                                          "given",
@@ -279,8 +282,8 @@ corosync_conf parse_corosync_conf(std::string_view text, const std::string& path
     corosync_conf conf;
     conf.path = path;
     conf.nodes = read_nodes(parsed, path);
-    check_nodes(conf.nodes, path);
     const item_finder finder(parsed.items, path);
+    check_nodes(conf.nodes, finder.text("totem.transport", "knet") == "knet", path);
     conf.totem = read_totem(finder, conf.nodes);
     for (std::size_t number = 0; number < link_count_max; ++number) {
         auto& link = conf.links[number];

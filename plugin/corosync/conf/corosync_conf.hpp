@@ -17,8 +17,8 @@
 
 namespace diskhb::corosync {
 
-inline constexpr std::size_t link_count_max = 8;  // INTERFACE_MAX
-inline constexpr std::uint32_t node_id_max = 65535;
+inline constexpr std::size_t link_count_max = 8;     // INTERFACE_MAX
+inline constexpr std::uint32_t node_id_max = 65535;  // with knet; udp and udpu have no limit
 inline constexpr std::uint16_t default_port = 5405;  // for link 0; link N uses default_port + N
 
 // One "key: value" as written in the file, with the full path ("totem.token"). Keys of a node in
@@ -68,7 +68,7 @@ struct knet_link {
 
 struct conf_node {
     std::string name;                                      // empty if not given
-    std::uint32_t node_id = 0;                             // 1 .. node_id_max
+    std::uint32_t node_id = 0;                             // not 0
     std::array<std::string, link_count_max> ring_address;  // by link, as written; empty if unset
     unsigned line = 0;                                     // line where the node's section starts
 };

@@ -61,11 +61,7 @@ std::string ties_text(const tie_breaker& ties) {
         case tie_breaker::rule::list:
             break;
     }
-    std::vector<unsigned> ids;
-    for (const auto slot : ties.list) {
-        ids.push_back(slot + 1U);
-    }
-    return fmt::format("the first of nodes {}", fmt::join(ids, ", "));
+    return fmt::format("the first of nodes {}", fmt::join(ties.list, ", "));
 }
 
 std::string heuristics_text(const heuristics_config& heuristics) {

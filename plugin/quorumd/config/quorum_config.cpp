@@ -104,18 +104,17 @@ mode read_mode(toml_section& section) {
 
 tie_breaker read_ties(toml_section& section, const corosync_conf& conf) {
     tie_breaker ties;
-    if (const auto list = section.integers("tie_breaker", 1, format::slots_max); list) {
+    if (const auto list = section.integers("tie_breaker", 1, UINT32_MAX); list) {
         ties.by = tie_breaker::rule::list;
         for (const auto node_id : *list) {
             if (conf.find_node(static_cast<std::uint32_t>(node_id)) == nullptr) {
                 section.fail("tie_breaker",
                              fmt::format("{} has no node with id {}", conf.path, node_id));
             }
-            const auto slot = format::slot_of(static_cast<std::uint32_t>(node_id));
-            if (std::count(ties.list.begin(), ties.list.end(), slot) != 0) {
+            if (std::count(ties.list.begin(), ties.list.end(), node_id) != 0) {
                 section.fail("tie_breaker", fmt::format("lists node {} twice", node_id));
             }
-            ties.list.push_back(slot);
+            ties.list.push_back(static_cast<std::uint32_t>(node_id));
         }
         if (ties.list.empty()) {
             section.fail("tie_breaker", "lists no nodes");
@@ -341,15 +340,11 @@ heuristics_config read_heuristics(const toml::table& table, const std::string& p
     return config;
 }
 
-// Rejects node ids for which no volume can have a slot.
-void check_node_ids(const corosync_conf& conf) {
-    for (const conf_node& node : conf.nodes) {
-        if (node.node_id > format::slots_max) {
-            throw setup_error(exit_config,
-                              fmt::format("{}:{}: node id {}: a volume has slots for node ids 1 to "
-                                          "{}; give the node a lower id",
-                                          conf.path, node.line, node.node_id, format::slots_max));
-        }
+void check_node_count(const corosync_conf& conf) {
+    if (conf.nodes.size() > format::slots_max) {
+        throw setup_error(exit_config,
+                          fmt::format("{}: has {} nodes, but a volume has at most {} slots",
+                                      conf.path, conf.nodes.size(), format::slots_max));
     }
 }
 
@@ -381,7 +376,7 @@ quorum_config parse_quorum_config(std::string_view text, const std::string& path
             fmt::format("{}: table [quorum] is missing; add it, or disable diskhb-quorumd", path));
     }
     const auto conf = daemon::read_cluster(root, path, host);
-    check_node_ids(conf);
+    check_node_count(conf);
     const auto& local = daemon::local_node(conf, host);
     toml_section section(*node, "[quorum]", path);
     quorum_config config;
@@ -412,7 +407,7 @@ quorum_config read_quorum_config(const std::string& path, const quorum_host& hos
 
 quorum_config with_nodes_of_now(const quorum_config& config, const quorum_host& host) {
     const auto conf = host.corosync_conf(config.corosync_conf_path);
-    check_node_ids(conf);
+    check_node_count(conf);
     if (conf.find_node(config.node_id) == nullptr) {
         throw setup_error(exit_config,
                           fmt::format("{}: node id {}, the id of this node, is not in the nodelist",

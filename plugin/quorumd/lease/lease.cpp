@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/assert.hpp"
+
 namespace diskhb::quorumd {
 
 using format::grant_state;
@@ -177,6 +179,18 @@ void lease::handle(const score_has_changed& change) {
     score_ = change.score;
     heuristics_ = change.heuristics;
     policy_.set_score(score_);
+}
+
+void lease::handle(const slots_have_changed& change) {
+    slots_ = *change.slots;
+    lease_options options = safety_.options();
+    options.slot = slots_.slot_of(options.node_id);
+    if (options.slot != safety_.options().slot) {
+        DISKHB_ASSERT(safety_.block().sequence == 0);
+        const std::uint64_t now_ns = safety_.now_ns();
+        safety_ = lease_safety(options);
+        safety_.pass_time(now_ns);
+    }
 }
 
 void lease::handle(const stop_was_asked&) {

@@ -32,6 +32,8 @@ class lease {
     const format::quorum_block& block() const noexcept { return safety_.block(); }
     const vote_order& vote() const noexcept { return safety_.order(); }
     const neighbour& seen(slot_index slot) const noexcept { return safety_.seen(slot); }
+    // Which node has which slot.
+    const format::slot_map& slots() const noexcept { return slots_; }
     // Whether our blocks are reaching a majority of the volumes in time.
     bool is_ready(std::uint64_t now_ns) const noexcept { return now_ns < safety_.chain_end_ns(); }
     // Slot of the node that holds the grant, as far as this node knows. It may be this node's own
@@ -76,6 +78,7 @@ class lease {
     void handle(const change_was_taken_back&) { safety_.take_back_change(); }
     void handle(const score_has_changed& change);
     void handle(const times_were_raised& change) { safety_.raise_times(change.times); }
+    void handle(const slots_have_changed& change);
     void handle(const stop_was_asked&);
     void look_at_own_slot(const volume_was_read& done);
     void watch();
@@ -89,6 +92,7 @@ class lease {
 
     lease_safety safety_;
     lease_policy policy_;
+    format::slot_map slots_;
     lease_actions actions_;
     phase phase_ = phase::watching;
     std::vector<volume_state> volumes_;

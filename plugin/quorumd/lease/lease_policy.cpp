@@ -230,13 +230,13 @@ std::vector<partition> lease_policy::live_partitions(const lease_safety& safety)
     for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
         if (slot == safety.options().slot) {
             if (safety.is_ready() && safety.ring().known()) {
-                live.push_back({slot, safety.ring(), score_});
+                live.push_back({slot, safety.ring(), score_, safety.options().node_id});
             }
             continue;
         }
         const quorum_block* const block = newest(safety, slot);
         if (is_live(safety, slot) && block->ready && block->ring_members.test(slot)) {
-            live.push_back({slot, block->ring, block->score});
+            live.push_back({slot, block->ring, block->score, block->node_id});
         }
     }
     return partitions_of(live);

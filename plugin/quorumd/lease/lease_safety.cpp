@@ -54,7 +54,7 @@ lease_safety::lease_safety(const lease_options& options)
       former_(options.former) {
     DISKHB_ASSERT(options.slot < options.slots && options.slots <= format::slots_max);
     DISKHB_ASSERT(options.incarnation != 0 && check(options.times).safe());
-    block_.node_id = options.slot + 1U;
+    block_.node_id = options.node_id;
     block_.incarnation = options.incarnation;
     block_.statement = options.statement;
     block_.linger_ms = static_cast<std::uint32_t>(linger(options.times).count());
@@ -275,6 +275,12 @@ void lease_safety::change_ring(const ring_has_changed& change) {
     const bool is_ours = change.ring.known() && change.members.test(options_.slot);
     const membership_id ring = is_ours ? change.ring : membership_id{};
     if (ring == ring_) {
+        // The same membership, but a member may have got its slot since. A grant is for the
+        // membership, so it extends to that member.
+        ring_members_ = is_ours ? change.members : slot_set{};
+        if (is_ours && granting_ != grant_state::none && value_.ring == ring_) {
+            value_.members = ring_members_;
+        }
         return;
     }
     // Our vote in the previous membership has ended: votequorum rejects polls for that membership

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "plugin/quorumd/lease/majority.hpp"
+#include "plugin/quorumd/lease/node_slots.hpp"
 #include "plugin/quorumd/lease/partition.hpp"
 #include "plugin/quorumd/lease/table_reader.hpp"
 #include "plugin/quorumd/lease/timing.hpp"
@@ -33,6 +34,7 @@ struct kept_grant {
 };
 
 struct lease_options {
+    std::uint32_t node_id = 0;
     slot_index slot = 0;
     std::uint16_t slots = 0;  // number of slots in volume_was_read::table
     unsigned volumes = 1;     // number of volumes: 1, 3 or 5; their indices start at 0
@@ -115,13 +117,18 @@ struct score_has_changed {
 struct times_were_raised {
     timings times;
 };
+// The slots of the nodes, from combine_slots(). REQUIRES: this node's slot changes only before the
+// first successful read.
+struct slots_have_changed {
+    const format::slot_map* slots = nullptr;
+};
 struct stop_was_asked {};
 struct time_has_passed {};
 using lease_input =
     std::variant<time_has_passed, volume_was_read, volume_was_written, ring_has_changed,
                  poll_was_accepted, withdrawal_took_effect, devices_were_counted, change_was_begun,
                  change_was_finished, change_was_taken_back, score_has_changed, times_were_raised,
-                 stop_was_asked>;
+                 slots_have_changed, stop_was_asked>;
 
 // What to report to votequorum until the next order. yes: poll with the vote until valid_until_ns,
 // and without the vote after that, even if the lease gives no further order. no: poll without the

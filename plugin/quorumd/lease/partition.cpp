@@ -8,38 +8,32 @@
 namespace diskhb::quorumd {
 namespace {
 
-slot_index lowest(const slot_set& nodes) noexcept {
-    for (slot_index slot = 0; slot < format::slots_max; ++slot) {
-        if (nodes.test(slot)) {
-            return slot;
-        }
-    }
-    return format::slots_max;
+std::uint32_t lowest(const partition& part) noexcept {
+    return *std::min_element(part.node_ids.begin(), part.node_ids.end());
 }
 
-slot_index highest(const slot_set& nodes) noexcept {
-    for (slot_index slot = format::slots_max; slot > 0; --slot) {
-        if (nodes.test(static_cast<slot_index>(slot - 1))) {
-            return static_cast<slot_index>(slot - 1);
-        }
-    }
-    return 0;
+std::uint32_t highest(const partition& part) noexcept {
+    return *std::max_element(part.node_ids.begin(), part.node_ids.end());
+}
+
+bool has_node(const partition& part, std::uint32_t node_id) noexcept {
+    return std::find(part.node_ids.begin(), part.node_ids.end(), node_id) != part.node_ids.end();
 }
 
 // Whether the tie-breaker prefers `left`. There is always a winner, since two
 // partitions have no node in common.
 bool wins_tie(const partition& left, const partition& right, const tie_breaker& ties) noexcept {
     if (ties.by == tie_breaker::rule::highest) {
-        return highest(left.nodes) > highest(right.nodes);
+        return highest(left) > highest(right);
     }
     if (ties.by == tie_breaker::rule::list) {
-        for (const slot_index slot : ties.list) {
-            if (left.nodes.test(slot) || right.nodes.test(slot)) {
-                return left.nodes.test(slot);
+        for (const std::uint32_t node_id : ties.list) {
+            if (has_node(left, node_id) || has_node(right, node_id)) {
+                return has_node(left, node_id);
             }
         }
     }
-    return lowest(left.nodes) < lowest(right.nodes);
+    return lowest(left) < lowest(right);
 }
 
 bool is_better(const partition& left, const partition& right, const tie_breaker& ties) noexcept {
@@ -58,16 +52,6 @@ std::string ring_text(const membership_id& ring) {
     return ring.known() ? fmt::format("{:x}.{:x}", ring.node_id, ring.sequence) : std::string();
 }
 
-std::vector<std::uint32_t> nodes_of(const slot_set& slots) {
-    std::vector<std::uint32_t> nodes;
-    for (slot_index slot = 0; slot < format::slots_max; ++slot) {
-        if (slots.test(slot)) {
-            nodes.push_back(slot + 1U);
-        }
-    }
-    return nodes;
-}
-
 std::vector<partition> partitions_of(std::span<const candidate> live) {
     std::vector<partition> all;
     for (const candidate& node : live) {
@@ -77,9 +61,10 @@ std::vector<partition> partitions_of(std::span<const candidate> live) {
         auto found = std::find_if(all.begin(), all.end(),
                                   [&](const partition& each) { return each.ring == node.ring; });
         if (found == all.end()) {
-            found = all.insert(all.end(), partition{node.ring, {}, 0});
+            found = all.insert(all.end(), partition{node.ring, {}, 0, {}});
         }
         found->nodes.set(node.slot);
+        found->node_ids.push_back(node.node_id);
         found->score += node.score;
     }
     return all;

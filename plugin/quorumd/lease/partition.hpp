@@ -19,14 +19,13 @@ using format::slot_set;
 
 // Formats a ring id as Corosync does, e.g. "1.1c"; empty if the membership is unknown.
 std::string ring_text(const membership_id& ring);
-// Returns the node ids for these slots, in ascending order.
-std::vector<std::uint32_t> nodes_of(const slot_set& slots);
 
 // A live node, with the membership and score that it publishes.
 struct candidate {
     slot_index slot = 0;
     membership_id ring;
     std::uint32_t score = 0;
+    std::uint32_t node_id = 0;
 };
 
 struct tie_breaker {
@@ -34,13 +33,14 @@ struct tie_breaker {
     rule by = rule::lowest;
     // For `list`: the partition that contains the first listed live node wins. If no listed
     // node is live, `lowest` applies.
-    std::vector<slot_index> list;
+    std::vector<std::uint32_t> list;  // node ids
 };
 
 struct partition {
     membership_id ring;
     slot_set nodes;
     std::uint64_t score = 0;  // sum of its nodes' scores
+    std::vector<std::uint32_t> node_ids;
 };
 
 // Returns one partition per membership, in no particular order. Ignores nodes without a membership.

@@ -13,7 +13,8 @@ table_reader::table_reader(const format::geometry& geometry, const format::uuid&
       volume_uuid_(volume_uuid),
       bytes_(geometry.table_bytes()),
       blocks_(geometry.slots),
-      sightings_(geometry.slots) {}
+      sightings_(geometry.slots),
+      slots_(geometry.slots) {}
 
 std::span<const sighting> table_reader::read(std::span<const std::byte> table) {
     DISKHB_ASSERT(table.size() == bytes_.size());
@@ -33,16 +34,17 @@ std::span<const sighting> table_reader::read(std::span<const std::byte> table) {
 
 sighting table_reader::decode(format::slot_index slot, std::span<const std::byte> block) {
     auto decoded = format::decode_quorum(block, geometry_, volume_uuid_, slot);
-    // The lease identifies nodes by slot, so a node's block must be in its own slot.
-    if (decoded && format::slot_of(decoded->node_id) != slot) {
-        decoded = errc::misplaced;
-    }
-    if (decoded) {
+    const bool is_written = decoded && decoded->incarnation != format::reservation_incarnation;
+    slots_.note(slot, is_written
+                          ? format::slot_owner{decoded->node_id, format::slot_content::written}
+                          : format::owner_in(block, format::block_kind::quorum, geometry_,
+                                             volume_uuid_, slot));
+    if (is_written) {
         blocks_[slot] = std::move(*decoded);
         const auto& content = blocks_[slot];
         return {sighting::kind::intact, {content.incarnation, content.sequence}, &content};
     }
-    if (decoded.error() == errc::empty_block) {
+    if (decoded || decoded.error() == errc::empty_block) {
         return {};
     }
     crc32c sum;

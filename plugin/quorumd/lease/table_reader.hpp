@@ -7,13 +7,14 @@
 #include <vector>
 
 #include "format/quorum_block.hpp"
+#include "format/slot_map.hpp"
 
 namespace diskhb::quorumd {
 
 // The contents of one slot on a volume, as returned by one read.
 struct sighting {
     enum class kind : std::uint8_t {
-        empty,       // never written
+        empty,       // never written, or only reserved
         unreadable,  // torn, foreign, misplaced, wrong version, ...
         intact,
     };
@@ -35,6 +36,8 @@ class table_reader {
     // Returns one sighting per slot; the blocks that they point to are valid until the next read. A
     // block is decoded only if its bytes have changed. REQUIRES: table.size() == table_bytes().
     std::span<const sighting> read(std::span<const std::byte> table);
+    // The owners of the slots, as of the last read.
+    const format::slot_map& slots() const noexcept { return slots_; }
 
   private:
     sighting decode(format::slot_index slot, std::span<const std::byte> block);
@@ -44,6 +47,7 @@ class table_reader {
     std::vector<std::byte> bytes_;  // the table as of the last read
     std::vector<format::quorum_block> blocks_;
     std::vector<sighting> sightings_;
+    format::slot_map slots_;
 };
 
 }  // namespace diskhb::quorumd

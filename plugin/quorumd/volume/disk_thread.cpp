@@ -159,6 +159,7 @@ disk_result disk_thread::worker::perform(task what) {
         (result.was_write ? writes_ : reads_).record(result.issued_ns, clock_->now_ns());
         result.table = result.was_write ? std::span<const sighting>() : volume_.table();
         result.uuid = volume_.uuid();
+        result.slots = volume_.slots();
     }
     if (result.was_write) {
         write_failure_ = volume_.failure();

@@ -32,7 +32,8 @@ struct disk_result {
     // After a successful read: slots_max entries, which are empty for slots that this volume does
     // not have. Valid until the next request. No entries if the read failed.
     std::span<const sighting> table;
-    format::uuid uuid{};  // the volume's uuid, if the request succeeded
+    format::uuid uuid{};       // the volume's uuid, if the request succeeded
+    format::slot_map slots{};  // the owners of its slots, if the request succeeded
 };
 
 class disk_thread {

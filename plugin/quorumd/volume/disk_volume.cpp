@@ -22,7 +22,6 @@ disk_volume::disk_volume(const disk_options& options, std::unique_ptr<device::de
     : source_(std::move(source)),
       identify_(std::move(identify)),
       clock_(std::move(clock)),
-      own_slot_(format::slot_of(options.node_id)),
       guard_(options, std::move(claims)),
       table_(format::slots_max) {}
 
@@ -91,7 +90,7 @@ volume_step disk_volume::read_table() {
     const auto shown = reader_->read(table_bytes_->span());
     count_rejected(shown);
     std::copy(shown.begin(), shown.end(), table_.begin());
-    return guard_.read_table(table_, clock_->now_ns());
+    return guard_.read_table(table_, reader_->slots(), clock_->now_ns());
 }
 
 // Counts each rejected block once, when it first appears.
@@ -129,13 +128,16 @@ volume_step disk_volume::write_block(const format::quorum_block& block) {
     const auto& superblock = guard_.superblock();
     format::quorum_block content = block;
     content.device = guard_.identity();
+    // A member may have no slot on this volume.
+    content.ring_members = block.ring_members.within(superblock.geometry.slots);
+    content.value.members = block.value.members.within(superblock.geometry.slots);
     format::encode_quorum(block_bytes_->span(), superblock.geometry, superblock.volume_uuid,
-                          content);
-    const auto error =
-        device::transfer(*queue_,
-                         {device::operation::write, superblock.geometry.quorum_offset(own_slot_),
-                          block_bytes_->span(), 0},
-                         timeout);
+                          content, {}, guard_.slot());
+    const auto error = device::transfer(
+        *queue_,
+        {device::operation::write, superblock.geometry.quorum_offset(guard_.slot()),
+         block_bytes_->span(), 0},
+        timeout);
     return error ? guard_.io_failed(error, clock_->now_ns()) : guard_.written();
 }
 

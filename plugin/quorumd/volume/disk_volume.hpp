@@ -35,6 +35,8 @@ class disk_volume {
     // The result of the last read: slots_max entries, which are empty for slots
     // that this volume does not have.
     std::span<const sighting> table() const noexcept { return table_; }
+    // The owners of the slots. REQUIRES: is_open().
+    const format::slot_map& slots() const noexcept { return reader_->slots(); }
     // Number of blocks read that were neither empty nor torn, but belonged to another volume, slot
     // or version, or had a field out of range.
     std::uint64_t blocks_rejected() const noexcept { return blocks_rejected_; }
@@ -51,7 +53,6 @@ class disk_volume {
     std::unique_ptr<device::device_source> source_;
     std::function<device_report()> identify_;
     std::shared_ptr<const clock> clock_;
-    format::slot_index own_slot_;
     volume_guard guard_;
 
     std::unique_ptr<device::block_device> device_;

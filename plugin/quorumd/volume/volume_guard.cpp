@@ -58,7 +58,9 @@ volume_step volume_guard::opened(const format::superblock& found,
     return volume_step::read_table;
 }
 
-volume_step volume_guard::read_table(std::span<const sighting> table, std::uint64_t now_ns) {
+volume_step volume_guard::read_table(std::span<const sighting> table, const format::slot_map& slots,
+                                     std::uint64_t now_ns) {
+    slots_ = slots;
     if (const auto why = check_writers(table)) {
         return refuse(why->exit_code, why->reason, now_ns);
     }
@@ -76,6 +78,9 @@ volume_step volume_guard::read_superblock(const format::superblock& found, std::
             now_ns);
     }
     if (const auto why = check_superblock(found)) {
+        return refuse(why->exit_code, why->reason, now_ns);
+    }
+    if (const auto why = check_slot()) {
         return refuse(why->exit_code, why->reason, now_ns);
     }
     is_open_ = true;
@@ -98,12 +103,6 @@ std::optional<volume_guard::refusal> volume_guard::check_superblock(
                                    "'{}': set the right volume in diskhb.toml",
                                    found.cluster_name, options_.cluster_name)};
     }
-    if (options_.highest_node_id > found.geometry.slots) {
-        return refusal{exit_config, fmt::format("has slots for node ids 1 to {}, but corosync.conf "
-                                                "has node id {}: format it with --slots {} or more",
-                                                found.geometry.slots, options_.highest_node_id,
-                                                options_.highest_node_id)};
-    }
     if (const auto why =
             claims_->claim(options_.index, options_.path, found.volume_uuid, identity_)) {
         return refusal{exit_volume, *why};
@@ -112,6 +111,29 @@ std::optional<volume_guard::refusal> volume_guard::check_superblock(
         return refusal{exit_volume,
                        "was reformatted with different sizes while diskhb-quorumd was running; "
                        "restart diskhb-quorumd on all nodes"};
+    }
+    return std::nullopt;
+}
+
+// The lease has one slot for all volumes, and no other node may write to it.
+std::optional<volume_guard::refusal> volume_guard::check_slot() {
+    const std::uint32_t id = options_.node_id;
+    if (slot_ == format::no_slot) {
+        const format::slot_index found = slots_.slot_of(id);
+        if (found == format::no_slot) {
+            return refusal{exit_config, format::no_slot_text(slots_, id)};
+        }
+        if (claims_->claim_slot(found) != found) {
+            return refusal{
+                exit_config,
+                fmt::format("node {} has slot {} here, but slot {} on another quorum volume; a "
+                            "node needs the same slot on all: compare with 'diskhb slot list'",
+                            id, found, claims_->slot())};
+        }
+        slot_ = found;
+    }
+    if (slots_.has_lost(id, slot_)) {
+        return refusal{exit_in_use, format::lost_slot_text(id, slot_)};
     }
     return std::nullopt;
 }

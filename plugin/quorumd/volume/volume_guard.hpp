@@ -27,8 +27,6 @@ struct disk_options {
     std::string path;       // used in messages
     std::string cluster_name;
     std::uint32_t node_id = 0;
-    // Highest node id in the nodelist; the volume needs a slot for it.
-    std::uint32_t highest_node_id = 0;
     std::uint64_t incarnation = 0;  // the incarnation in our blocks
     std::chrono::nanoseconds poll_interval{};
     std::chrono::nanoseconds reopen_interval{};
@@ -64,13 +62,16 @@ class volume_guard {
     // The superblock found when the volume was opened.
     const format::superblock& superblock() const noexcept { return superblock_; }
     const format::device_identity& identity() const noexcept { return identity_; }
+    // This node's slot. REQUIRES: the volume is open.
+    format::slot_index slot() const noexcept { return slot_; }
 
     // REQUIRES: the previous request is complete. If the volume is not open, it is opened first, at
     // most once per reopen_interval.
     volume_step begin(volume_request what, std::uint64_t now_ns);
     volume_step opened(const format::superblock& found, const format::device_identity& identity);
     // `table` has one entry per slot.
-    volume_step read_table(std::span<const sighting> table, std::uint64_t now_ns);
+    volume_step read_table(std::span<const sighting> table, const format::slot_map& slots,
+                           std::uint64_t now_ns);
     volume_step read_superblock(const format::superblock& found, std::uint64_t issued_ns,
                                 std::uint64_t now_ns);
     volume_step written() noexcept { return volume_step::done; }
@@ -88,6 +89,7 @@ class volume_guard {
 
     std::optional<refusal> check_superblock(const format::superblock& found) const;
     std::optional<refusal> check_writers(std::span<const sighting> table) const;
+    std::optional<refusal> check_slot();
     bool is_fresh(std::uint64_t now_ns) const noexcept;
     volume_step fail(disk_failure why, std::uint64_t now_ns);
 
@@ -99,6 +101,8 @@ class volume_guard {
     std::uint64_t next_open_ns_ = 0;
     format::superblock superblock_;
     format::device_identity identity_;
+    format::slot_map slots_;  // as of the last read of the table
+    format::slot_index slot_ = format::no_slot;
     // Start and duration of the last read that returned our superblock. The start is 0 if there was
     // no such read since the volume was opened.
     std::uint64_t look_issued_ns_ = 0;

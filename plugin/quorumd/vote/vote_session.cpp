@@ -284,7 +284,7 @@ result<quorum_news> vote_session::news() {
     news.quorum = info->quorum;
     news.is_device_alive = (info->flags & VOTEQUORUM_INFO_QDEVICE_ALIVE) != 0;
     news.has_device_vote = (info->flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0;
-    const result<slot_set> with_device = count_devices();
+    const auto with_device = count_devices();
     if (!with_device) {
         return with_device.error();
     }
@@ -295,22 +295,19 @@ result<quorum_news> vote_session::news() {
 
 // Returns the members whose device is registered and alive. A device that is registered but not
 // alive casts no vote: its daemon has exited.
-result<slot_set> vote_session::count_devices() {
+result<std::vector<std::uint32_t>> vote_session::count_devices() {
     constexpr std::uint32_t wanted =
         VOTEQUORUM_INFO_QDEVICE_REGISTERED | VOTEQUORUM_INFO_QDEVICE_ALIVE;
-    slot_set slots;
+    std::vector<std::uint32_t> nodes;
     for (const std::uint32_t node_id : members_) {
-        if (node_id < 1 || node_id > format::slots_max) {
-            continue;
-        }
         const auto info = meter_.measure([&] { return votequorum_.info(node_id); });
         if (info && (info->flags & wanted) == wanted) {
-            slots.set(format::slot_of(node_id));
+            nodes.push_back(node_id);
         } else if (!info && !is(info.error(), CS_ERR_NOT_EXIST)) {
             return info.error();
         }
     }
-    return slots;
+    return nodes;
 }
 
 error_code vote_session::send_marker(std::uint64_t number) {

@@ -96,7 +96,7 @@ class vote_session {
     std::optional<session_failure> register_device();
     corosync::error_code join_group();
     void handle_message(std::span<const std::byte> message);
-    result<slot_set> count_devices();
+    result<std::vector<std::uint32_t>> count_devices();
 
     const vote_thread_options& options_;
     call_meter& meter_;

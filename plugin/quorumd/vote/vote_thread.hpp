@@ -55,15 +55,18 @@ struct quorum_news {
     bool is_device_alive = false;
     bool has_device_vote = false;
     membership_id ring;
-    slot_set with_device;  // members of `ring` whose device is registered and alive
+    // The members of `ring` whose device is registered and alive.
+    std::vector<std::uint32_t> with_device;
 };
 
 // All functions are called on the vote thread, and never after stop() has returned. They must only
 // forward the event and return. All of them must be set.
 struct vote_listener {
     // A new membership, which always includes this node. is_waiting: Corosync's sync phase is
-    // waiting for our poll. Node ids above slots_max are omitted.
-    std::function<void(const membership_id&, const slot_set& members, bool is_waiting)> on_ring;
+    // waiting for our poll. The ids are in ascending order.
+    std::function<void(const membership_id&, const std::vector<std::uint32_t>& members,
+                       bool is_waiting)>
+        on_ring;
     // The votes were recounted, or a poll was accepted.
     std::function<void(const quorum_news&)> on_quorum;
     // votequorum has accepted the latest poll for the order `generation`. Not called for polls that

@@ -61,16 +61,6 @@ poll_plan_options plan_options(const vote_thread_options& options) {
     return {in_ns(options.expected.timeout) / 2, in_ns(poll_retry), in_ns(options.answer_timeout)};
 }
 
-slot_set slots_of(std::span<const std::uint32_t> node_ids) {
-    slot_set slots;
-    for (const std::uint32_t node_id : node_ids) {
-        if (node_id >= 1 && node_id <= format::slots_max) {
-            slots.set(format::slot_of(node_id));
-        }
-    }
-    return slots;
-}
-
 }  // namespace
 
 vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const clock> clock,
@@ -180,14 +170,17 @@ void vote_thread::worker::connect_later(const session_failure& failure) {
 // until that function has returned, so the work is posted to the loop.
 void vote_thread::worker::handle_nodelist(const membership_id& ring,
                                           std::span<const std::uint32_t> node_ids) {
-    boost::asio::post(loop_, [this, ring, members = slots_of(node_ids)] {
+    std::vector<std::uint32_t> members(node_ids.begin(), node_ids.end());
+    std::sort(members.begin(), members.end());
+    boost::asio::post(loop_, [this, ring, members] {
         if (session_.is_registered()) {
             notify_ring(ring, members);
         }
     });
 }
 
-void vote_thread::worker::notify_ring(const membership_id& ring, const slot_set& members) {
+void vote_thread::worker::notify_ring(const membership_id& ring,
+                                      const std::vector<std::uint32_t>& members) {
     const result<quorum_news> news = session_.news();
     // votequorum_sync_init waits for a poll only if the device is alive, which depends only on
     // whether we have been polling. The first membership is reported by trackstart, not

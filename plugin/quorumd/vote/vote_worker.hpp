@@ -35,7 +35,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     void connect();
     void connect_later(const session_failure& failure);
     void handle_nodelist(const membership_id& ring, std::span<const std::uint32_t> node_ids);
-    void notify_ring(const membership_id& ring, const slot_set& members);
+    void notify_ring(const membership_id& ring, const std::vector<std::uint32_t>& members);
     void notify_quorum();
     void check_settings_soon();
     void check_settings();

@@ -16,22 +16,39 @@ namespace {
 
 using access = device::path_source::access;
 
-void check_slots(const daemon_config& config, const ring_config& ring, std::uint32_t slots) {
-    std::uint32_t highest = config.node_id;
-    for (const auto& peer : ring.peers) {
-        highest = std::max(highest, peer.node_id);
-    }
-    if (highest > slots) {
-        throw setup_error(exit_config,
-                          fmt::format("{}: has slots for node ids 1 to {}, but corosync.conf has "
-                                      "node id {}: format it with --slots {} or more",
-                                      ring.volume, slots, highest, highest));
+struct checked_volume : format::superblock {
+    format::slot_map slots;
+};
+
+void check_slots(const daemon_config& config, const ring_config& ring,
+                 const format::slot_map& slots) {
+    auto nodes = ring.engine.peers;
+    nodes.insert(nodes.begin(), config.node_id);
+    for (const std::uint32_t id : nodes) {
+        if (slots.slot_of(id) == format::no_slot) {
+            throw setup_error(exit_config, ring.volume + ": " + format::no_slot_text(slots, id));
+        }
     }
 }
 
-// Opens and checks a volume. Returns its superblock; nullopt if the volume does not exist.
-std::optional<format::superblock> look_at(const daemon_config& config, const std::string& path,
-                                          access how) {
+// A node is read from the slot that it has on our send volume.
+void check_same_slots(const receive_volume& area, const format::slot_map& theirs,
+                      const std::string& send_path, const format::slot_map& ours) {
+    for (const std::uint32_t id : area.nodes) {
+        if (theirs.has_lost(id, ours.slot_of(id))) {
+            throw setup_error(
+                exit_config,
+                fmt::format(
+                    "{}: node {} does not have slot {}, as it has on the send volume {}; a node "
+                    "needs the same slot at all sites: compare with 'diskhb slot list'",
+                    area.path, id, ours.slot_of(id), send_path));
+        }
+    }
+}
+
+// Opens and checks a volume. Returns nullopt if the volume does not exist.
+std::optional<checked_volume> look_at(const daemon_config& config, const std::string& path,
+                                      access how) {
     device::path_source source(path, how);
     const auto opened = device::open_volume(source, "", device::volume_timeout);
     if (opened.has_error() && opened.error() == boost::system::errc::no_such_file_or_directory) {
@@ -52,7 +69,12 @@ std::optional<format::superblock> look_at(const daemon_config& config, const std
     if (const auto why = daemon::why_closed_to_service(path, needed); !why.empty()) {
         throw setup_error(exit_permission, why);
     }
-    return found;
+    const auto slots = device::read_slots(*opened->device, found, format::block_kind::table,
+                                          device::volume_timeout);
+    if (!slots) {
+        throw device::volume_error(path, slots.error());
+    }
+    return checked_volume{found, *slots};
 }
 
 std::string geometry_text(const format::geometry& geometry) {
@@ -83,7 +105,7 @@ void check_receive_volume(const std::string& path, const format::superblock& fou
 }
 
 std::string check_receive_volumes(const daemon_config& config, const ring_config& ring,
-                                  const std::optional<format::superblock>& send) {
+                                  const std::optional<checked_volume>& send) {
     std::string text;
     for (const auto& area : ring.roles.receive_from) {
         const auto found = look_at(config, area.path, access::read_only);
@@ -95,6 +117,7 @@ std::string check_receive_volumes(const daemon_config& config, const ring_config
         }
         if (send) {
             check_receive_volume(area.path, *found, ring.volume, *send);
+            check_same_slots(area, found->slots, ring.volume, send->slots);
         }
         text += fmt::format("ring {}: {} is a copy of volume {}\n", ring.interface, area.path,
                             format::to_string(found->volume_uuid));
@@ -121,7 +144,7 @@ std::string check_ring(const daemon_config& config, const ring_config& ring,
     std::string text;
     if (found) {
         refuse_twin(ring, *found, paths);
-        check_slots(config, ring, found->geometry.slots);
+        check_slots(config, ring, found->slots);
         text = fmt::format("ring {}: {} is a volume of cluster '{}' with {} slots\n",
                            ring.interface, ring.volume, found->cluster_name, found->geometry.slots);
     } else {

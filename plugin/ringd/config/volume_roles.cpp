@@ -15,7 +15,6 @@ namespace diskhb::ringd {
 
 namespace {
 
-constexpr std::uint32_t node_id_max = 128;
 // Keys that are valid only in one copy mode.
 constexpr std::array<std::pair<std::string_view, copy_mode>, 5> mode_keys = {{
     {"copy_command", copy_mode::command},
@@ -135,7 +134,7 @@ void read_receive_table(daemon::toml_section& section, reading_places& places,
     receive_volume area;
     area.path = section.required_text("volume");
     check_absolute(section, "volume", area.path);
-    const auto nodes = section.integers("nodes", 1, node_id_max);
+    const auto nodes = section.integers("nodes", 1, corosync::node_id_max);
     if (!nodes || nodes->empty()) {
         section.fail(section.has("nodes") ? "nodes" : "",
                      "needs nodes = [ID, ...]: the nodes whose writes are copied to this volume");
@@ -235,7 +234,7 @@ volume_roles read_volume_roles(daemon::toml_section& section, std::uint32_t node
     check_absolute(section, "send_volume", roles.send_volume);
     reading_places places(node_id, peers);
     // All nodes of a site have the same shared_with list, so the list may contain our own id.
-    const auto shared = section.integers("shared_with", 1, node_id_max);
+    const auto shared = section.integers("shared_with", 1, corosync::node_id_max);
     refuse_no_array(section, "shared_with", shared);
     for (const std::int64_t node : shared.value_or(std::vector<std::int64_t>())) {
         if (!places.is_us(node)) {

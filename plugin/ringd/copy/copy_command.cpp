@@ -41,10 +41,11 @@ std::vector<std::string> environment_of(const daemon_config& config, const ring_
 
 copy_command::copy_command(boost::asio::io_context& loop, const daemon_config& config,
                            const ring_config& ring, std::function<std::uint64_t()> count_writes,
-                           spdlog::logger& log)
+                           std::function<diskhb::statistics()> statistics, spdlog::logger& log)
     : loop_(loop),
       ring_(ring),
       count_writes_(std::move(count_writes)),
+      statistics_(std::move(statistics)),
       log_(log),
       environment_(environment_of(config, ring)),
       runner_({to_ns(ring.roles.copy.interval), to_ns(ring.roles.copy.timeout)}),
@@ -92,6 +93,10 @@ void copy_command::arm() {
 
 void copy_command::run(const copy_runner::action& wanted) {
     auto environment = environment_;
+    slot_ = slot_ ? slot_ : statistics_().slot;
+    if (slot_) {
+        environment.push_back(fmt::format("DISKHB_SLOT={}", *slot_));
+    }
     environment.push_back(fmt::format("DISKHB_REASON={}", copy_reason_name(wanted.reason)));
     environment.push_back(fmt::format("DISKHB_RUN={}", wanted.run));
     environment.push_back(fmt::format("DISKHB_FLUSHES={}", wanted.flushes));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Runs the copy command of a ring as a child process whenever copy_runner requests a run, and logs
-// the outcome. Reads only one counter of the engine, and never blocks the engine's threads. Main
-// thread only.
+// the outcome. Reads only our slot and one counter from the engine, and never blocks the engine's
+// threads. Main thread only.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -28,7 +28,7 @@ class copy_command {
     // must outlive this object.
     copy_command(boost::asio::io_context& loop, const daemon_config& config,
                  const ring_config& ring, std::function<std::uint64_t()> count_writes,
-                 spdlog::logger& log);
+                 std::function<diskhb::statistics()> statistics, spdlog::logger& log);
     ~copy_command();  // kills a running command
     copy_command(const copy_command&) = delete;
     copy_command& operator=(const copy_command&) = delete;
@@ -51,6 +51,8 @@ class copy_command {
     boost::asio::io_context& loop_;
     const ring_config& ring_;
     std::function<std::uint64_t()> count_writes_;
+    std::function<diskhb::statistics()> statistics_;
+    std::optional<std::uint16_t> slot_;  // ours; it never changes once the engine knows it
     spdlog::logger& log_;
     const std::vector<std::string> environment_;
     copy_runner runner_;

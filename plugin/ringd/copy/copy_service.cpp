@@ -166,7 +166,8 @@ copy_service::copy_service(asio::io_context& loop, const daemon_config& config,
         const auto& ring_config = *ring.access.config;
         if (ring_config.roles.copy.mode == copy_mode::command) {
             ring.command = std::make_unique<copy_command>(loop_, config_, ring_config,
-                                                          ring.access.count_writes, log_);
+                                                          ring.access.count_writes,
+                                                          ring.access.statistics, log_);
         }
         rings_.push_back(std::move(ring));
     }

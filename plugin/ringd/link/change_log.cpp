@@ -135,7 +135,9 @@ void change_log::observe_ring(const statistics& now, std::vector<log_line>& line
             const auto name = config_.volume + ": ";
             text += ": " + (error.starts_with(name) ? error.substr(name.size()) : error);
         }
-        lines.push_back({level_of(now.state), std::move(text), message_id_of(now.state)});
+        const auto level =
+            error.empty() ? level_of(now.state) : std::max(level_of(now.state), log_level::warning);
+        lines.push_back({level, std::move(text), message_id_of(now.state)});
     }
 }
 

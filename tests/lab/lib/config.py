@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The configuration files of a lab's nodes."""
+import os
 
 # Timers of knet and totem in ms. Each can be set by its name: Lab(timers={"token": 3000}). A link
 # is down if no pong has arrived for its ping_timeout, which a thread checks every 200 ms
@@ -17,16 +18,30 @@ TIMERS = {
 }
 KNET_TICK_MS = 200
 CLUSTER = "lab"
+# The ids of n1, n2, ... if they are not 1, 2, ...: see `tests/lab/run --ids`.
+IDS = [int(word) for word in os.environ.get("DISKHB_LAB_IDS", "").split(",") if word]
+# Corosync accepts higher ids only without knet, and so without a ring.
+IS_KNET = max(IDS, default=0) <= 65535
+
+
+def id_of(number):
+    """The node id of n1, n2, ..."""
+    return IDS[number - 1] if IDS else number
+
+
+def number_of(node_id):
+    """The number in a node's name and addresses."""
+    return IDS.index(node_id) + 1 if node_id in IDS else node_id
 
 
 def network_address(node_id):
     """A node's address on the network link."""
-    return f"10.77.0.{node_id}"
+    return f"10.77.0.{number_of(node_id)}"
 
 
 def ring_address(node_id):
     """A node's address on the disk link."""
-    return f"10.77.1.{node_id}"
+    return f"10.77.1.{number_of(node_id)}"
 
 
 def corosync_conf(node_ids, ring, timers, encrypted=False, device=()):
@@ -35,12 +50,12 @@ def corosync_conf(node_ids, ring, timers, encrypted=False, device=()):
     `device`: lines that configure a quorum device, in the quorum section. Corosync does not accept
     two_node together with a quorum device.
     """
-    links = [0, 1] if ring else [0]
+    links = [0, 1] if ring else [0] if IS_KNET else []
     lines = [
         "totem {",
         "    version: 2",
         f"    cluster_name: {CLUSTER}",
-        "    transport: knet",
+        f"    transport: {'knet' if IS_KNET else 'udpu'}",
         "    link_mode: passive",
         f"    crypto_cipher: {'aes256' if encrypted else 'none'}",
         f"    crypto_hash: {'sha256' if encrypted else 'none'}",
@@ -59,7 +74,7 @@ def corosync_conf(node_ids, ring, timers, encrypted=False, device=()):
         ]
     lines += ["}", "nodelist {"]
     for node_id in node_ids:
-        lines += ["    node {", f"        name: n{node_id}", f"        nodeid: {node_id}",
+        lines += ["    node {", f"        name: n{number_of(node_id)}", f"        nodeid: {node_id}",
                   f"        ring0_addr: {network_address(node_id)}"]
         if ring:
             lines += [f"        ring1_addr: {ring_address(node_id)}"]

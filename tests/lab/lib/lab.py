@@ -57,7 +57,7 @@ class Lab:
         self.on_failed_start = lambda: None  # called before a failed start is cleaned up
         self.hub = None
         self.cuts = []
-        self.nodes = [Node(self, node_id) for node_id in range(1, nodes + 1)]
+        self.nodes = [Node(self, config.id_of(number)) for number in range(1, nodes + 1)]
         self.volume = Volume(self, volume, volume_bytes)
         self.quorum = None if quorum is None else QuorumDisk(self, **quorum)
         if self.quorum and self.quorum.is_on_ring and not ring:
@@ -149,6 +149,13 @@ class Lab:
         """Formats the ring's volume, or the given one, for diskhb."""
         self.hub_run([self.binary("bin/diskhb"), "format", (volume or self.volume).device,
                       "--cluster", config.CLUSTER, "--slots", self.slots, "--force", *options])
+        self.add_slots((volume or self.volume).device)
+
+    def add_slots(self, path):
+        """Gives the nodes their slots on a volume, if their ids need it."""
+        if config.IDS:
+            self.hub_run([self.binary("bin/diskhb"), "slot", "add", "--force", "--volume", path,
+                          *(node.id for node in self.nodes)])
 
     def wait_whole(self, timeout_s):
         """Waits until is_whole() is true."""
@@ -159,7 +166,7 @@ class Lab:
         """Whether every node is quorate, has all nodes as members and all links up, and gets the
         votes of the quorum device, if there is one."""
         ids = [node.id for node in self.nodes]
-        links = {0, 1} if self.ring else {0}
+        links = {0, 1} if self.ring else {0} if config.IS_KNET else set()
         for node in self.nodes:
             if not node.is_up("corosync"):
                 raise LabError(f"corosync has ended on {node.name}:\n" + node.log_tail())

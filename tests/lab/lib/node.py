@@ -51,7 +51,7 @@ class Node:
     def __init__(self, lab, node_id):
         self.lab = lab
         self.id = node_id
-        self.name = f"n{node_id}"
+        self.name = f"n{config.number_of(node_id)}"
         self.dir = os.path.join(lab.dir, self.name)
         self.holder = None
         self.pids = {}

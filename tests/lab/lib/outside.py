@@ -24,7 +24,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 
 def network_address6(node_id):
     """A node's IPv6 address on the network; Corosync does not use it."""
-    return f"fd77::{node_id}"
+    return f"fd77::{config.number_of(node_id)}"
 
 
 class Outside:
@@ -93,16 +93,16 @@ class Outside:
 def route_toml(carriers=(2,), extra=""):
     """[[route]] tables for all IPv4 and IPv6 addresses outside the cluster, through the gateway."""
     gateway = carriers[0]
-    sources = ", ".join(f'{node_id} = "{network_address6(node_id)}"' for node_id in (1, 2, 3)
-                        if node_id not in carriers)
+    sources = ", ".join(f'{config.id_of(number)} = "{network_address6(number)}"'
+                        for number in (1, 2, 3) if number not in carriers)
     return ("\n[[route]]\n"
             'name = "internet"\n'
             'prefixes = ["0.0.0.0/0"]\n'
             f'gateway = "{config.network_address(gateway)}"\n'
-            f"carriers = {list(carriers)}\n{extra}"
+            f"carriers = {list(map(config.id_of, carriers))}\n{extra}"
             "\n[[route]]\n"
             'name = "internet6"\n'
             'prefixes = ["::/0"]\n'
             f'gateway = "{network_address6(gateway)}"\n'
-            f"carriers = {list(carriers)}\n"
+            f"carriers = {list(map(config.id_of, carriers))}\n"
             f"sources = {{ {sources} }}\n{extra}")

@@ -88,7 +88,7 @@ class Sites(Lab):
 
     def site(self, node):
         """The site of a node: 0 or 1."""
-        return 0 if node.id <= len(self.nodes) // 2 else 1
+        return 0 if config.number_of(node.id) <= len(self.nodes) // 2 else 1
 
     def nodes_of(self, site):
         """The nodes at a site."""
@@ -118,6 +118,7 @@ class Sites(Lab):
         for array in self.arrays:
             self.hub_run([tool, "format", array.send, "--cluster", config.CLUSTER, "--slots",
                           self.slots, "--ring-size", "2M"])
+            self.add_slots(array.send)
         for array in self.arrays:
             self.hub_run([tool, "format", array.copy, "--copy-of",
                           self.arrays[1 - array.site].send])
@@ -127,7 +128,7 @@ class Sites(Lab):
         self.hub_run(["ip", "link", "add", port, "type", "veth", "peer", "name", "eth1",
                       "netns", node.holder.pid])
         self.hub_run(["ip", "link", "set", port, "master", "far", "up"])
-        node.run(["ip", "address", "add", f"{FAR}{node.id}/24", "dev", "eth1"])
+        node.run(["ip", "address", "add", f"{FAR}{config.number_of(node.id)}/24", "dev", "eth1"])
         node.run(["ip", "link", "set", "eth1", "up"])
         # TCP gives up on an unreachable array within seconds, like multipath.
         node.run(["sh", "-c", "echo 4 >/proc/sys/net/ipv4/tcp_retries2; "

@@ -65,12 +65,13 @@ class probe {
         // Corosync's events arrive on the vote thread and are passed to the loop.
         const auto hand_over = [this](auto action) { boost::asio::post(loop_, std::move(action)); };
         return {
-            [=, this](const membership_id& ring, const slot_set& members, bool is_waiting) {
+            [=, this](const membership_id& ring, const std::vector<std::uint32_t>& members,
+                      bool is_waiting) {
                 hand_over([=, this] {
                     ring_ = ring;
-                    print("ring", {{"ring", ring_text(ring)},
-                                   {"members", nodes_of(members)},
-                                   {"waiting", is_waiting}});
+                    print(
+                        "ring",
+                        {{"ring", ring_text(ring)}, {"members", members}, {"waiting", is_waiting}});
                 });
             },
             [=, this](const quorum_news& news) {

@@ -18,7 +18,7 @@ name = "narrow"
 prefixes = ["10.77.0.0/24", "192.0.2.0/24"]
 gateway = "{config.network_address(2)}"
 probe = "{ADDRESS}"
-carriers = [2]
+carriers = [{config.id_of(2)}]
 probe_interval_ms = 200
 """
 

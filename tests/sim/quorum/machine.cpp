@@ -386,6 +386,7 @@ void machine::start_daemon(std::uint64_t now_ns) {
     const std::uint64_t local_ns = clock_.local(now_ns);
     quorumd::lease_options options;
     options.slot = static_cast<format::slot_index>(index_);
+    options.node_id = options.slot + 1U;
     options.slots = own_.slots;
     options.volumes = static_cast<unsigned>(std::popcount(file_.in_force));
     options.incarnation = random_.next() | 1;

@@ -144,7 +144,7 @@ volume_step machine::complete(unsigned index, int error, std::uint64_t local_ns)
         }
         case volume_step::read_table:
             volume.shown = volume.reader->read(std::as_const(*volume.table).span());
-            return volume.guard.read_table(volume.shown, local_ns);
+            return volume.guard.read_table(volume.shown, volume.reader->slots(), local_ns);
         default:
             return volume.guard.written();
     }

@@ -16,7 +16,6 @@ void machine::add_volume(unsigned index, unsigned place) {
     options.path = "volume";
     options.cluster_name = cluster_name;
     options.node_id = index_ + 1;
-    options.highest_node_id = own_.slots;
     options.incarnation = daemon_->logic.block().incarnation;
     options.poll_interval = own_.times.interval / 2;
     options.reopen_interval = own_.times.interval;

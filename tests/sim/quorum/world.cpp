@@ -55,7 +55,7 @@ void world::choose_settings() {
     common_.poll_slow_ns = 150 * ms;
     common_.rotation_max_ns = 5 * ms;
     common_.ties.by = static_cast<quorumd::tie_breaker::rule>(random_.below(3));
-    common_.ties.list = {1, 0};
+    common_.ties.list = {2, 1};
     slowest_ = times;
 }
 

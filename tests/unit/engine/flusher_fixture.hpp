@@ -56,6 +56,7 @@ class flusher_test : public testing::Test {
         options.geometry = ring_.content().geometry;
         options.volume_uuid = ring_.content().volume_uuid;
         options.node_id = 2;
+        options.slot = 1;
         options.batch_bytes = log::longest_batch_bytes(options.geometry);
         options.ttl_ns = 200 * ms;
         options.flush = settings;

@@ -19,7 +19,9 @@ struct hand_clock final : clock {
 // One node with its message service.
 struct side {
     side(format::slot_index own, format::slot_index peer, const hand_clock& time)
-        : slot(own), service({4, 3 << 20, 1 << 20, {peer}}, queue, counts, time) {}
+        : slot(own),
+          service({4, 3 << 20, 1 << 20, {peer}, [](auto from) { return from + 1U; }}, queue, counts,
+                  time) {}
 
     boost::system::error_code send(const std::string& text) {
         return service.send(1 - slot, std::as_bytes(std::span(text)));

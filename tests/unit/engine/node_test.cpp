@@ -8,6 +8,7 @@
 #include <future>
 #include <thread>
 
+#include "plugin/cli/volume/slot_change.hpp"
 #include "support/real_node.hpp"
 #include "support/volume_file.hpp"
 
@@ -144,15 +145,39 @@ TEST_P(node_test, changes_peers_at_run_time_without_loss) {
     }
 }
 
-TEST_P(node_test, changes_nothing_for_peers_that_the_volume_has_no_slot_for) {
+TEST_P(node_test, keeps_running_and_names_a_peer_without_a_slot) {
     node one(volume_.path(), options(1, {2}));
     EXPECT_THROW((void)one.set_peers({1, 2}), setup_error);
     EXPECT_EQ(one.set_peers({2}, {{"/nowhere/else", {2}}}), errc::volume_changed);
     one.start();
     ASSERT_TRUE(eventually([&] { return one.statistics().state == ring_state::running; }));
-    EXPECT_EQ(one.set_peers({2, 100}), errc::no_such_node);
-    ASSERT_EQ(one.statistics().peers.size(), 1U);
-    EXPECT_EQ(one.statistics().peers.front().node_id, 2U);
+    EXPECT_FALSE(one.set_peers({2, 100}));
+    EXPECT_EQ(one.submit(100, packet_type::cluster, {}), errc::no_such_node);
+    EXPECT_EQ(one.statistics().state, ring_state::running);
+    EXPECT_EQ(one.statistics().peers.size(), 2U);
+    EXPECT_NE(one.statistics().ring_error.find("has no slot for node 100"), std::string::npos);
+}
+
+TEST_P(node_test, carries_datagrams_and_messages_between_any_ids) {
+    constexpr std::uint32_t large = 1084779009;
+    std::vector<cli::slot_volume> volumes;
+    volumes.push_back({volume_.path(), cli::open_for_writing(volume_.path())});
+    cli::add_slots(volumes, {7, 100, large}, {});
+    node one(volume_.path(), options(7, {100, large}));
+    node other(volume_.path(), options(large, {7, 100}));
+    one.start();
+    other.start();
+    ASSERT_TRUE(eventually([&] { return hears(one, large) && hears(other, 7); }));
+    std::vector<std::byte> buffer(max_message_bytes);
+    ASSERT_FALSE(one.submit(100, packet_type::cluster, payload(1, 1)));
+    ASSERT_FALSE(one.submit(large, packet_type::cluster, payload(9000, 1)));
+    const auto datagram = other.receive(buffer, 20s).value();
+    EXPECT_EQ(datagram.from, 7U);
+    EXPECT_EQ(datagram.size_bytes, 9000U);
+    ASSERT_FALSE(other.send_message(7, payload(100, 2)));
+    EXPECT_EQ(one.receive_message(buffer, 20s).value().from, large);
+    EXPECT_TRUE(one.echo(large, 20s).has_value());
+    EXPECT_EQ(one.statistics().peers.front().state, peer_state::unknown);
 }
 
 TEST_P(node_test, measures_the_round_trip_of_an_echo) {

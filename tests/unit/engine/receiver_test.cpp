@@ -29,6 +29,7 @@ struct noting_observer final : receive_observer {
     std::uint64_t message_sequence_from(format::slot_index peer) noexcept override {
         return 1000U + peer;
     }
+    void on_slots(const format::slot_map&) noexcept override {}
     std::vector<std::string> texts;
     int blocks = 0;
 };
@@ -42,8 +43,8 @@ class receiver_test : public testing::Test {
         receiver_options options;
         options.geometry = ring_.content().geometry;
         options.volume_uuid = ring_.content().volume_uuid;
-        options.node_id = 1;
-        options.peers = {2, 3};
+        options.own = {1, 0};
+        options.peers = {{2, 1}, {3, 2}};
         options.read_bytes = log::longest_batch_bytes(options.geometry);
         options.ttl_ns = 200 * ms;
         options.peer_timeout_ns = 1000 * ms;
@@ -387,8 +388,8 @@ class copy_receiver_test : public receiver_test {
         receiver_options options;
         options.geometry = ring_.content().geometry;
         options.volume_uuid = ring_.content().volume_uuid;
-        options.node_id = 1;
-        options.peers = {2, 3};
+        options.own = {1, 0};
+        options.peers = {{2, 1}, {3, 2}};
         options.read_bytes = log::longest_batch_bytes(options.geometry);
         options.ttl_ns = 2000 * ms;
         options.peer_timeout_ns = 1000 * ms;

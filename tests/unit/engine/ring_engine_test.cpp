@@ -64,6 +64,27 @@ TEST_F(ring_engine_test, a_new_incarnation_does_not_acknowledge_reads_of_a_previ
     EXPECT_EQ(board_of(2), format::acknowledgement());
 }
 
+TEST_F(ring_engine_test, stops_writing_when_its_slot_belongs_to_another_node) {
+    ASSERT_EQ(watch(), ring_engine::slot_change::joined);
+    format::encode_reservation(ring_.block(own_slot), format::block_kind::table,
+                               ring_.content().geometry, ring_.content().volume_uuid, own_slot,
+                               100);
+    EXPECT_EQ(watch(), ring_engine::slot_change::stolen);
+    EXPECT_NE(watch(), ring_engine::slot_change::joined);
+    EXPECT_EQ(engine_->incarnation(), 0U);
+}
+
+TEST_F(ring_engine_test, reads_no_other_node_in_the_slot_of_a_peer) {
+    const std::vector<format::acknowledgement> none(ring_.content().geometry.slots);
+    for (std::uint64_t beat = 1; beat <= 3; ++beat) {
+        format::encode_table(ring_.block(0), ring_.content().geometry, ring_.content().volume_uuid,
+                             {100, format::node_state::running, 55, beat}, none, {}, 0, {}, 0);
+        (void)watch();
+    }
+    EXPECT_EQ(board_of(0), format::acknowledgement());
+    EXPECT_EQ(engine_->peers(ring_.now_ns()).front().state, peer_state::unknown);
+}
+
 // A node that has joined and written, and a peer that acknowledges what it has read.
 class restored_engine_test : public ring_engine_test {
   protected:

@@ -36,6 +36,7 @@ const std::map<std::string, std::pair<errc, int>> every_error = {
     {"same_volume", {errc::same_volume, 45}},
     {"other_measures", {errc::other_measures, 46}},
     {"format_1", {errc::format_1, 47}},
+    {"slot_reassigned", {errc::slot_reassigned, 48}},
 };
 
 TEST(error, keeps_its_name_and_number) {

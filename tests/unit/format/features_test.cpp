@@ -49,14 +49,14 @@ TEST(program_version, is_one_number_with_a_text_form) {
     EXPECT_EQ(version_text(~std::uint64_t{0}), "65535.65535.65535.65535");
 }
 
-TEST(slot_of, gives_every_id_one_slot_or_none) {
-    EXPECT_EQ(slot_of(1), 0);
-    EXPECT_EQ(slot_of(slots_max), slots_max - 1);
+TEST(default_slot, gives_every_id_one_slot_or_none) {
+    EXPECT_EQ(default_slot(1), 0);
+    EXPECT_EQ(default_slot(slots_max), slots_max - 1);
     for (const std::uint32_t node_id : {0U, slots_max + 1U, 65536U, 65537U, 0xffffffffU}) {
-        EXPECT_EQ(slot_of(node_id), no_slot) << node_id;
+        EXPECT_EQ(default_slot(node_id), no_slot) << node_id;
     }
     for (slot_index slot = 0; slot < slots_max; ++slot) {
-        EXPECT_EQ(slot_of(node_of(slot)), slot);
+        EXPECT_EQ(default_slot(slot + 1U), slot);
     }
 }
 

@@ -35,6 +35,7 @@ quorum_config two_nodes() {
 lease_options options_for(const quorum_config& config) {
     lease_options options;
     options.slot = 0;
+    options.node_id = options.slot + 1U;
     options.slots = format::slots_max;
     options.incarnation = 0x9c41;
     options.times = config.times;
@@ -155,7 +156,7 @@ TEST(quorum_status, formats_memberships_and_nodes_as_corosync_does) {
     slot_set slots;
     slots.set(0);
     slots.set(127);
-    EXPECT_THAT(nodes_of(slots), ElementsAre(1, 128));
+    EXPECT_THAT(nodes_of(slots, {}), ElementsAre(1, 128));
 }
 
 TEST(quorum_status, accepts_only_its_own_requests) {

@@ -181,7 +181,12 @@ TEST_F(quorum_check_of, an_unusable_volume_reports_the_reason) {
 
 TEST_F(quorum_check_of, a_volume_without_a_slot_for_a_node_names_the_node) {
     conf_text = replaced(conf_text, "nodeid: 2", "nodeid: 9");
-    EXPECT_THAT(told(severity::error), Contains(HasSubstr("corosync.conf has node 9")));
+    volume.owners = format::slot_map(4);
+    EXPECT_THAT(told(severity::error), Contains(HasSubstr("has no slot for node 9")));
+    more_volumes = {volume, volume};
+    volume.owners.note(3, {9, format::slot_content::reserved});
+    more_volumes[0].owners.note(2, {9, format::slot_content::reserved});
+    EXPECT_THAT(told(severity::error), Contains(HasSubstr("node 9 has slot 2 here, but slot 3")));
 }
 
 TEST_F(quorum_check_of, a_replica_that_another_node_does_not_write_to_is_an_error) {

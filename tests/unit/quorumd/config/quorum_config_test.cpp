@@ -185,7 +185,7 @@ TEST(quorum_config, reads_a_tie_breaker_of_each_kind) {
               tie_breaker::rule::highest);
     const auto list = parse(std::string(smallest) + "tie_breaker = [3, 1]\n").ties;
     EXPECT_EQ(list.by, tie_breaker::rule::list);
-    EXPECT_THAT(list.list, ElementsAre(2, 0));
+    EXPECT_THAT(list.list, ElementsAre(3, 1));
     EXPECT_THAT(error_of_line("tie_breaker = \"first\""), HasSubstr("\"lowest\", \"highest\""));
     EXPECT_THAT(error_of_line("tie_breaker = [9]"), HasSubstr("has no node with id 9"));
     EXPECT_THAT(error_of_line("tie_breaker = [1, 1]"), HasSubstr("lists node 1 twice"));
@@ -202,9 +202,11 @@ TEST(quorum_config, names_the_line_of_a_wrong_value) {
     EXPECT_THAT(error_of_line("socket = \"q.sock\""), HasSubstr("must be an absolute path"));
 }
 
-TEST(quorum_config, refuses_node_ids_beyond_the_slots_of_any_volume) {
-    EXPECT_THAT(error_of(smallest, replaced(four_nodes, "nodeid: 4", "nodeid: 129")),
-                HasSubstr("node id 129: a volume has slots for node ids 1 to 128"));
+TEST(quorum_config, refuses_only_the_node_ids_that_corosync_refuses) {
+    const auto conf = replaced(four_nodes, "nodeid: 4", "nodeid: 1084779009");
+    EXPECT_THAT(error_of(smallest, conf), HasSubstr("Knet requires nodeid to be less than 65536"));
+    EXPECT_EQ(error_of(smallest, replaced(conf, "cluster_name:", "transport: udpu\ncluster_name:")),
+              error_of(smallest, four_nodes));
 }
 
 TEST(quorum_config, refuses_another_provider_or_model) {

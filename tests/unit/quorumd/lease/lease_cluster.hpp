@@ -42,6 +42,7 @@ class small_cluster {
         node& each = nodes_[index];
         lease_options options;
         options.slot = static_cast<slot_index>(index);
+        options.node_id = options.slot + 1U;
         options.slots = geometry_.slots;
         options.incarnation = ++incarnations_;
         options.times = times_;
@@ -106,6 +107,12 @@ class small_cluster {
                 notify_ring(index, ring, slots, is_waiting);
             }
         }
+    }
+
+    // The daemons learn other slots for the members of the last membership.
+    void repeat_ring(const std::vector<unsigned>& members) {
+        --rings_;
+        form_ring(members, false);
     }
 
     bool votes(unsigned index) const {

@@ -36,6 +36,7 @@ class lease_promise : public testing::Test {
     void start(slot_index slot, const membership_id& ring, const slot_set& ring_members) {
         lease_options options;
         options.slot = slot;
+        options.node_id = options.slot + 1U;
         options.slots = slots;
         options.incarnation = 1000;
         options.times = times_ = complete(timings{});

@@ -34,6 +34,7 @@ class lease_safety_test : public testing::Test {
     void start(bool was_clean) {
         lease_options options;
         options.slot = own;
+        options.node_id = options.slot + 1U;
         options.slots = slots;
         options.incarnation = 1000;
         options.times = times_;

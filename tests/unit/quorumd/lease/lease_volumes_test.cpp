@@ -39,6 +39,7 @@ class lease_volumes : public testing::Test {
   protected:
     lease_volumes() {
         lease_options options;
+        options.node_id = options.slot + 1U;
         options.slots = slots;
         options.incarnation = 1000;
         options.times = times_;

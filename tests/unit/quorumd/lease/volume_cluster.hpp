@@ -54,6 +54,7 @@ class volume_cluster : public testing::Test {
         each = {};
         lease_options options;
         options.slot = slot;
+        options.node_id = options.slot + 1U;
         options.slots = slots;
         options.incarnation = each.incarnation = ++incarnations_;
         options.times = times_;

@@ -169,7 +169,6 @@ class disk_thread_on_file : public testing::Test {
         options_.path = file_.path();
         options_.cluster_name = "test";
         options_.node_id = 1;
-        options_.highest_node_id = 4;
         options_.incarnation = our_incarnation;
         options_.reopen_interval = std::chrono::nanoseconds(0);
     }
@@ -329,11 +328,10 @@ TEST_F(disk_thread_on_file, refuses_the_volume_of_another_cluster) {
     EXPECT_FALSE(write(1).succeeded);
 }
 
-TEST_F(disk_thread_on_file, refuses_a_volume_without_a_slot_for_every_node) {
-    options_.highest_node_id = 5;
+TEST_F(disk_thread_on_file, refuses_a_volume_without_a_slot_for_this_node) {
+    options_.node_id = 5;
     open();
-    EXPECT_THAT(failure_text(), HasSubstr("has slots for node ids 1 to 4, but corosync.conf has "
-                                          "node id 5"));
+    EXPECT_THAT(failure_text(), HasSubstr("has no slot for node 5"));
     EXPECT_EQ(disk_->failure()->exit_code, exit_config);
 }
 

@@ -29,7 +29,6 @@ class volume_guard_test : public testing::Test {
         made.path = "/dev/sdx";
         made.cluster_name = "test";
         made.node_id = 1;
-        made.highest_node_id = 4;
         made.incarnation = our_incarnation;
         made.poll_interval = 100ms;
         made.reopen_interval = 500ms;
@@ -39,7 +38,7 @@ class volume_guard_test : public testing::Test {
     void open_at(std::uint64_t now_ns) {
         ASSERT_EQ(guard_.begin(volume_request::read, now_ns), volume_step::open);
         ASSERT_EQ(guard_.opened(ours_, {}), volume_step::read_table);
-        ASSERT_EQ(guard_.read_table(table_, now_ns), volume_step::read_superblock);
+        ASSERT_EQ(guard_.read_table(table_, slots_, now_ns), volume_step::read_superblock);
         ASSERT_EQ(guard_.read_superblock(ours_, now_ns, now_ns), volume_step::done);
     }
     std::string failure_text() const { return guard_.failure() ? guard_.failure()->text : "none"; }
@@ -47,14 +46,16 @@ class volume_guard_test : public testing::Test {
     format::superblock ours_;
     format::superblock foreign_;
     std::vector<sighting> table_{4};
-    volume_guard guard_{options(), std::make_shared<volume_claims>(1)};
+    format::slot_map slots_{4};
+    std::shared_ptr<volume_claims> claims_ = std::make_shared<volume_claims>(1);
+    volume_guard guard_{options(), claims_};
 };
 
 TEST_F(volume_guard_test, counts_a_table_only_if_the_superblock_read_after_it_is_ours) {
     open_at(1000 * ms);
     EXPECT_TRUE(guard_.is_open());
     EXPECT_EQ(guard_.begin(volume_request::read, 1050 * ms), volume_step::read_table);
-    EXPECT_EQ(guard_.read_table(table_, 1051 * ms), volume_step::read_superblock);
+    EXPECT_EQ(guard_.read_table(table_, slots_, 1051 * ms), volume_step::read_superblock);
     EXPECT_EQ(guard_.read_superblock(foreign_, 1051 * ms, 1052 * ms), volume_step::failed);
     EXPECT_FALSE(guard_.is_open());
     EXPECT_THAT(failure_text(), HasSubstr("/dev/sdx: is not the same volume as before"));
@@ -100,7 +101,7 @@ TEST_F(volume_guard_test, periodically_reopens_a_lost_volume) {
     EXPECT_EQ(guard_.begin(volume_request::write, 1600 * ms), volume_step::open);
     EXPECT_EQ(guard_.opened(ours_, {}), volume_step::read_table);
     EXPECT_FALSE(guard_.is_open());
-    EXPECT_EQ(guard_.read_table(table_, 1601 * ms), volume_step::read_superblock);
+    EXPECT_EQ(guard_.read_table(table_, slots_, 1601 * ms), volume_step::read_superblock);
     EXPECT_EQ(guard_.read_superblock(ours_, 1601 * ms, 1602 * ms), volume_step::write_block);
     EXPECT_EQ(failure_text(), "none");
 }
@@ -110,7 +111,7 @@ TEST_F(volume_guard_test, periodically_reopens_a_lost_volume) {
 TEST_F(volume_guard_test, reopens_a_volume_that_was_replaced_while_being_opened) {
     EXPECT_EQ(guard_.begin(volume_request::read, 1000 * ms), volume_step::open);
     EXPECT_EQ(guard_.opened(foreign_, {}), volume_step::read_table);
-    EXPECT_EQ(guard_.read_table(table_, 1001 * ms), volume_step::read_superblock);
+    EXPECT_EQ(guard_.read_table(table_, slots_, 1001 * ms), volume_step::read_superblock);
     EXPECT_EQ(guard_.read_superblock(ours_, 1001 * ms, 1002 * ms), volume_step::failed);
     EXPECT_THAT(failure_text(),
                 HasSubstr("was replaced by another volume while it was being opened"));
@@ -124,9 +125,27 @@ TEST_F(volume_guard_test, refuses_the_volume_of_another_cluster) {
     foreign_.cluster_name = "other";
     EXPECT_EQ(guard_.begin(volume_request::open, 1000 * ms), volume_step::open);
     EXPECT_EQ(guard_.opened(foreign_, {}), volume_step::read_table);
-    EXPECT_EQ(guard_.read_table(table_, 1000 * ms), volume_step::read_superblock);
+    EXPECT_EQ(guard_.read_table(table_, slots_, 1000 * ms), volume_step::read_superblock);
     EXPECT_EQ(guard_.read_superblock(foreign_, 1000 * ms, 1000 * ms), volume_step::failed);
     EXPECT_EQ(guard_.failure()->exit_code, exit_cluster);
+}
+
+TEST_F(volume_guard_test, stops_when_its_slot_belongs_to_another_node) {
+    open_at(1000 * ms);
+    slots_.note(0, {100, format::slot_content::reserved});
+    guard_.begin(volume_request::read, 1100 * ms);
+    guard_.read_table(table_, slots_, 1100 * ms);
+    EXPECT_EQ(guard_.read_superblock(ours_, 1100 * ms, 1100 * ms), volume_step::failed);
+    EXPECT_THAT(failure_text(), HasSubstr("slot 0 no longer belongs to node 1"));
+}
+
+TEST_F(volume_guard_test, needs_the_same_slot_on_all_volumes) {
+    claims_->claim_slot(3);
+    guard_.begin(volume_request::write, 1000 * ms);
+    guard_.opened(ours_, {});
+    guard_.read_table(table_, slots_, 1000 * ms);
+    EXPECT_EQ(guard_.read_superblock(ours_, 1000 * ms, 1000 * ms), volume_step::failed);
+    EXPECT_THAT(failure_text(), HasSubstr("node 1 has slot 0 here, but slot 3 on another"));
 }
 
 }  // namespace

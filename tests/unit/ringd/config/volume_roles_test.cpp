@@ -123,7 +123,7 @@ TEST(volume_roles, refuses_duplicate_unknown_or_local_nodes) {
     EXPECT_THAT(error_with("[3, 4]", "[3, 4, 1]"), HasSubstr("node 1 is this node"));
     EXPECT_THAT(error_with("[3, 4]", "[]"), HasSubstr("needs nodes"));
     EXPECT_THAT(error_with("nodes = [3, 4]", ""), HasSubstr("needs nodes"));
-    EXPECT_THAT(error_with("[3, 4]", "[0]"), HasSubstr("whole numbers from 1 to 128"));
+    EXPECT_THAT(error_with("[3, 4]", "[0]"), HasSubstr("whole numbers from 1 to 65535"));
     EXPECT_THAT(error_with("[1, 2]", "2"), HasSubstr("must be an array"));
 }
 
