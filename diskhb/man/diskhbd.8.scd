@@ -84,6 +84,7 @@ minus one, see diskhb-quorumd(8).
 
 To add a node:
 
+. On one node (of each site), _diskhb slot add ID_. It fails if the volumes have no room for the node.
 . On every node, add it to corosync.conf (the same file everywhere), and for two sites to diskhb.toml.
 . On every node, _systemctl reload diskhbd_.
 . On one node, _corosync-cfgtool -R_.
@@ -95,6 +96,7 @@ To remove a node:
 . On every other node, remove it from corosync.conf (and diskhb.toml).
 . On one of these nodes, _corosync-cfgtool -R_.
 . On each of these nodes, _systemctl reload diskhbd_.
+. On one node (of each site), _diskhb slot remove ID_.
 
 The rings continue to work meanwhile: interfaces stay up, incarnations do not change, no packet is dropped. A
 reload changes only the nodes. Interfaces, links, volumes, times and *[[route]]*
@@ -141,8 +143,8 @@ each change, which routes are carried and which nodes are ready. A report is val
 
 *SIGHUP*
 	Reads diskhb.toml and corosync.conf again and applies changes of the nodes, without losing a packet: see
-	"NODES". Logs other changes that need a restart. If a file is wrong, or a new node has
-	no slot on a volume, nothing is changed. _systemctl reload diskhbd_ sends this signal.
+	"NODES". Logs other changes that need a restart. If a file is wrong, nothing is changed.
+	_systemctl reload diskhbd_ sends this signal.
 
 # CONTROL SOCKET
 

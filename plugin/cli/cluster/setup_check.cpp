@@ -312,6 +312,9 @@ class checker {
             }
         }
         for (const auto& ring : rings()) {
+            if (ring.state == "running" && !ring.error.empty()) {
+                add(severity::error, ring.error);  // of a receive volume, or a peer's slot
+            }
             if (ring.interface_error) {
                 add(severity::error, *ring.interface_error);
             }
