@@ -46,6 +46,7 @@ class lease_safety {
     explicit lease_safety(const lease_options& options);
     lease_safety(const lease_safety&) = delete;
     lease_safety& operator=(const lease_safety&) = delete;
+    lease_safety& operator=(lease_safety&&) = default;
 
     // --- State.
     const lease_options& options() const noexcept { return options_; }
@@ -213,7 +214,7 @@ class lease_safety {
     // lease_vote.cpp
     std::uint64_t vote_end_under(slot_index holder) const noexcept;
 
-    const lease_options options_;
+    lease_options options_;
     lease_times times_;
     volume_majority majority_;
     std::uint64_t now_ns_ = 0;
