@@ -249,7 +249,7 @@ class Node:
         """The node's own quorum device according to its votequorum."""
         shown = self.run(["corosync-quorumtool", "-s"], check=False).stdout
         for line in shown.splitlines():
-            found = re.match(r"\s+(\d+)\s+\d+\s+([\w,]+)\s.*\(local\)", line)
+            found = re.match(r"\s*(\d+)\s+\d+\s+([\w,]+)\s.*\(local\)", line)
             if found:
                 flags = found[2].split(",")
                 return Device("A" in flags, "V" in flags, shown)
