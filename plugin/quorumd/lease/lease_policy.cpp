@@ -92,6 +92,19 @@ std::optional<slot_index> highest_ballot(const lease_safety& safety) noexcept {
     return highest;
 }
 
+// Whether the ballot that we have joined is for our membership and still under way. A ballot of our
+// own would only end that one, and be ended by the next.
+bool has_joined_open_ballot(const lease_safety& safety) noexcept {
+    const slot_index slot = format::ballot_slot(safety.joined_number());
+    const quorum_block* const block = slot < safety.options().slots && slot != safety.options().slot
+                                          ? newest(safety, slot)
+                                          : nullptr;
+    return block != nullptr && block->value.epoch == safety.joined_number() &&
+           block->value.ring == safety.ring() &&
+           (block->granting == grant_state::claimed || block->granting == grant_state::accepted) &&
+           safety.now_ns() < safety.seen(slot).sighted_ns() + safety.times().drop_ns / 2;
+}
+
 // The block with the newest grant that was released by its holder within the last `drop`; nullptr
 // if none.
 const quorum_block* newest_revoked(const lease_safety& safety) noexcept {
@@ -320,7 +333,7 @@ lease_decision lease_policy::choose_beside(const lease_safety& safety, slot_inde
     const unsigned before_us = rank - (rank > 0 && holder < safety.options().slot ? 1 : 0);
     // If the holder is in our own membership and is silent, we can take over immediately, because
     // no votes in other memberships have to expire first.
-    if (newest(safety, holder)->value.ring == safety.ring() &&
+    if (newest(safety, holder)->value.ring == safety.ring() && !has_joined_open_ballot(safety) &&
         safety.now_ns() >= safety.seen(holder).sighted_ns() + safety.times().drop_ns / 2 +
                                before_us * safety.times().interval_ns) {
         return ballot_is_wanted{};

@@ -149,5 +149,25 @@ TEST_F(lease_former, grant_is_not_saved_if_a_later_ballot_exists) {
     EXPECT_FALSE(nodes_.kept(0));
 }
 
+TEST(silent_holder, is_replaced_without_a_duel_of_ballots) {
+    for (int delay_ms = 0; delay_ms <= 6000; delay_ms += 500) {
+        small_cluster cluster(3);
+        cluster.form_ring({0, 1, 2}, false);
+        ASSERT_TRUE(cluster.run_until(milliseconds(30000),
+                                      [&] { return cluster.votes(1) && cluster.votes(2); }));
+        for (const unsigned index : {1U, 2U}) {
+            cluster.stop(index);
+            cluster.run(milliseconds(1000));
+        }
+        cluster.start(1);
+        cluster.start(2);
+        cluster.run(milliseconds(delay_ms));
+        cluster.kill(0);
+        cluster.run(milliseconds(40000));
+        EXPECT_TRUE(cluster.votes(1) && cluster.votes(2)) << delay_ms;
+        EXPECT_LE(std::ranges::count(cluster.events(), lease_event::ballot_lost), 3) << delay_ms;
+    }
+}
+
 }  // namespace
 }  // namespace diskhb::quorumd
