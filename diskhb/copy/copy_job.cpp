@@ -43,6 +43,7 @@ copier_options setup_of(const format::superblock& volume, format::slot_index slo
     setup.geometry = volume.geometry;
     setup.volume_uuid = volume.volume_uuid;
     setup.slot = slot;
+    setup.node_id = options.node_id;
     setup.piece_bytes = piece_bytes_for(volume.geometry, options.rate_bytes_per_s);
     setup.rate_bytes_per_s = options.rate_bytes_per_s;
     return setup;

@@ -172,6 +172,10 @@ void slot_copier::on_source_table(std::uint64_t now_ns) {
         on_rejected(seen ? errc::malformed : seen.error(), now_ns);
         return;
     }
+    if (options_.node_id != 0 && seen->node_id != options_.node_id) {
+        on_rejected(errc::misplaced, now_ns);
+        return;
+    }
     rejected_ = {};
     torn_in_row_ = 0;
     if (!is_proven_) {

@@ -33,6 +33,7 @@ struct copier_options {
     format::geometry geometry;
     format::uuid volume_uuid{};
     format::slot_index slot = 0;
+    std::uint32_t node_id = 0;  // the blocks of another node are not copied; 0: any node
     std::uint32_t piece_bytes = 256 * 1024;     // log I/O size; a multiple of the block size
     std::uint64_t memory_bytes_max = 64 << 20;  // for piece buffers; limited to the log size
     unsigned reads_most = 4;                    // maximum number of concurrent piece reads

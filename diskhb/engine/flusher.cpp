@@ -36,7 +36,7 @@ flusher::flusher(const flusher_options& options, send_queue& outgoing, acknowled
       table_(options.geometry.block_bytes),
       padding_(options.geometry.block_bytes),
       batch_(options.batch_bytes),
-      superblock_(options.geometry.block_bytes) {
+      superblock_(options.geometry.table_offset(slot_) + options.geometry.block_bytes) {
     DISKHB_ASSERT(options.node_id != 0 && options.slot < options.geometry.slots);
     DISKHB_ASSERT(proof.limits().blocks >= flush_blocks_most(options));
 }
@@ -170,8 +170,16 @@ void flusher::on_io_ended(const io_group::outcome& ended, std::uint64_t now_ns) 
 
 // Checks the superblock that has just been read.
 std::optional<volume_loss> flusher::check_identity() noexcept {
-    return identity_.verify(std::as_const(superblock_).span(), *proof_,
-                            write_proof::reader::flusher, proof_blocks_, identity_read_ns_);
+    const auto& geometry = options_.geometry;
+    const auto read = std::as_const(superblock_).span();
+    if (reads_own_block_) {
+        if (auto loss = check_own_block(read.last(geometry.block_bytes), geometry,
+                                        options_.volume_uuid, options_.node_id, slot_)) {
+            return loss;
+        }
+    }
+    return identity_.verify(read.first(geometry.block_bytes), *proof_, write_proof::reader::flusher,
+                            proof_blocks_, identity_read_ns_);
 }
 
 // Our incarnation ended during a write. The frames of that write may or may not be on the volume;
@@ -385,8 +393,12 @@ void flusher::read_identity(std::uint64_t now_ns) noexcept {
     reads_identity_ = true;
     proof_blocks_ = proof_->blocks_begun();
     counts_->add(counter::identity_reads);
-    counts_->add(counter::bytes_read, superblock_.size());
-    io_.submit(*queue_, {device::operation::read, 0, superblock_.span(), identity_tag}, now_ns);
+    reads_own_block_ = last_write_ns_ != 0 &&
+                       now_ns > last_write_ns_ + options_.flush.beat_ns + format::slot_recheck_ns;
+    const auto into = superblock_.span().first(reads_own_block_ ? superblock_.size()
+                                                                : options_.geometry.block_bytes);
+    counts_->add(counter::bytes_read, into.size());
+    io_.submit(*queue_, {device::operation::read, 0, into, identity_tag}, now_ns);
 }
 
 std::size_t flusher::memory_bytes() const noexcept {

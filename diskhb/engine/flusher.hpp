@@ -192,6 +192,7 @@ class flusher {
     io_group io_;
     bool has_written_ = false;            // the I/O in flight includes writes
     bool reads_identity_ = false;         // the superblock is being read
+    bool reads_own_block_ = false;        // that read extends to our table block
     std::uint64_t proof_blocks_ = 0;      // write_proof::blocks_begun() before the superblock read
     std::uint64_t identity_read_ns_ = 0;  // when the superblock read completed
     bool just_written_ = false;           // a write completed since the last flush or sleep
@@ -213,7 +214,7 @@ class flusher {
     device::aligned_buffer table_;
     device::aligned_buffer padding_;
     device::aligned_buffer batch_;
-    device::aligned_buffer superblock_;
+    device::aligned_buffer superblock_;  // and the table up to our block
     recent_latency write_latency_;
 };
 

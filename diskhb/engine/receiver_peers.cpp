@@ -62,11 +62,10 @@ std::optional<volume_loss> receiver::check_slots() noexcept {
     const auto& geometry = options_.geometry;
     const auto own = block_of(own_slot_);
     if (format::peek_stamp(own).incarnation != incarnation_.load(std::memory_order_relaxed)) {
-        const auto owner = format::owner_in(own, format::block_kind::table, geometry,
-                                            options_.volume_uuid, own_slot_);
-        if (owner.is_proven() && owner.node_id != options_.own.node_id) {
-            return volume_loss{device::operation::read, errc::slot_reassigned,
-                               format::lost_slot_text(options_.own.node_id, own_slot_)};
+        if (auto loss = check_own_block(own, geometry, options_.volume_uuid, options_.own.node_id,
+                                        own_slot_)) {
+            options_.proof->revoke();
+            return loss;
         }
     }
     if (is_scan_) {

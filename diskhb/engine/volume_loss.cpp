@@ -44,4 +44,17 @@ std::string describe_loss(const std::string& path, const volume_loss& loss) {
                        device::describe_io_error(loss.error));
 }
 
+std::optional<volume_loss> check_own_block(std::span<const std::byte> block,
+                                           const format::geometry& geometry,
+                                           const format::uuid& volume_uuid, std::uint32_t node_id,
+                                           format::slot_index slot) {
+    const auto owner =
+        format::owner_in(block, format::block_kind::table, geometry, volume_uuid, slot);
+    if (!owner.is_proven() || owner.node_id == node_id) {
+        return std::nullopt;
+    }
+    return volume_loss{device::operation::read, errc::slot_reassigned,
+                       format::lost_slot_text(node_id, slot)};
+}
+
 }  // namespace diskhb::engine

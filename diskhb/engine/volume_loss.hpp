@@ -5,6 +5,7 @@
 #include <string>
 
 #include "device/block_device.hpp"
+#include "format/slot_map.hpp"
 #include "log/counters.hpp"
 
 namespace diskhb::engine {
@@ -25,5 +26,11 @@ inline int errno_of(const boost::system::error_code& error) noexcept {
 
 // One line: the path, what failed and why, and the remedy if one is known.
 std::string describe_loss(const std::string& path, const volume_loss& loss);
+
+// Returns a loss if `block`, the table block in our slot, belongs to another node.
+std::optional<volume_loss> check_own_block(std::span<const std::byte> block,
+                                           const format::geometry& geometry,
+                                           const format::uuid& volume_uuid, std::uint32_t node_id,
+                                           format::slot_index slot);
 
 }  // namespace diskhb::engine

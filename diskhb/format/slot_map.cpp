@@ -110,11 +110,9 @@ std::uint32_t slot_map::node_of(slot_index slot) const noexcept {
 }
 
 bool slot_map::has_lost(std::uint32_t node_id, slot_index slot) const noexcept {
-    if (owners_[slot].is_proven()) {
-        return owners_[slot].node_id != node_id;
-    }
     const slot_index now = slot_of(node_id);
-    return now != no_slot && owners_[now].is_proven();
+    return now != slot &&
+           (owners_[slot].is_proven() || (now != no_slot && owners_[now].is_proven()));
 }
 
 std::string no_slot_text(const slot_map& slots, std::uint32_t node_id) {

@@ -16,6 +16,10 @@ namespace diskhb::format {
 // The incarnation in a reservation: the stopped block that `diskhb slot add` writes for a node.
 inline constexpr std::uint64_t reservation_incarnation = UINT64_MAX;
 
+// `diskhb slot remove` frees the slot of a node whose block is 2 s overdue. A node that is overdue
+// by more than this therefore reads its block before it writes again.
+inline constexpr std::uint64_t slot_recheck_ns = 1'000'000'000;
+
 // What a slot contains, from the weakest evidence of an owner to the strongest.
 enum class slot_content : std::uint8_t {
     empty,

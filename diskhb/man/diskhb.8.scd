@@ -112,7 +112,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 *slot list*
 	Shows which node owns which slot on the volumes in diskhb.toml. A slot is _written_ by its node, _reserved_ by
 	*slot add*, _damaged_, or _unused_: nothing was written yet, but it is the default slot of a node in corosync.conf.
-	Exits with 1 if a node in corosync.conf has no slot.
+	Exits with 1 if a volume cannot be opened, or if a node in corosync.conf has no slot, or different ones on two volumes
+	or at two sites.
 
 	*--volume* _VOLUME_
 		Uses this volume instead of those in diskhb.toml. Repeat it for several volumes. Also for *add* and *remove*.
@@ -131,7 +132,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Accepts volumes of another cluster than the one in this host's corosync.conf. Also for *remove*.
 
 *slot remove* _NODE_
-	Frees the slot of a node that has left the cluster. Refuses a node that is still in corosync.conf (exit code 10) or
+	Frees the slot of a node that has left the cluster, and is not merely paused. Refuses a node that is still in corosync.conf (exit code 10) or
 	that still writes (7). It watches the node for 2 s, or, if diskhb-quorumd did not stop cleanly there, until that node's
 	vote has expired.
 

@@ -194,7 +194,7 @@ a file system that hangs blocks diskhbd's main loop, and so its watchdog.
 	the slot from the node id.
 
 *DISKHB_REASON*
-	*start* (diskhbd has started), *flush* (new writes) or *request* (*diskhb copy now*, here or
+	*start* (diskhbd has found the volume), *flush* (new writes) or *request* (*diskhb copy now*, here or
 	on another node).
 
 *DISKHB_RUN*, *DISKHB_FLUSHES*

@@ -25,7 +25,8 @@ BOOST_DESCRIBE_STRUCT(listed_volume, (), (volume, slots, taken, without_slot))
 
 struct slot_output : command_output {
     std::vector<listed_volume> volumes;
+    std::vector<std::string> problems;  // volumes that cannot be opened, and slots that differ
 };
-BOOST_DESCRIBE_STRUCT(slot_output, (command_output), (volumes))
+BOOST_DESCRIBE_STRUCT(slot_output, (command_output), (volumes, problems))
 
 }  // namespace diskhb::control

@@ -60,7 +60,11 @@ void quorum_daemon::open_volumes() {
                std::chrono::steady_clock::now() < deadline) {
             daemon::notify_watchdog();
         }
-        if (const auto failure = disk->failure(); failure && failure->is_lasting) {
+    }
+    for (std::size_t index = 0; index < paths.size(); ++index) {
+        const auto failure = disks_[index]->failure();
+        if (failure && failure->is_lasting &&
+            (!failure->lacks_slot || claims_->slot() == format::no_slot)) {
             throw setup_error(failure->exit_code, failure->text);
         }
     }

@@ -356,7 +356,7 @@ verb add_format(CLI::App& app) {
         command->add_option("--cluster", options->cluster, "cluster_name as in corosync.conf");
     auto* const slots = command
                             ->add_option("--slots", options->slots,
-                                         "the highest node id that the volume has room for")
+                                         "the number of nodes that the volume has room for")
                             ->capture_default_str();
     auto* const ring_size =
         command->add_option("--ring-size", options->ring_size,

@@ -146,6 +146,12 @@ void remove_slot(const std::vector<slot_volume>& volumes, std::uint32_t node_id)
         }
         return traces;
     };
+    if (std::ranges::all_of(
+            volumes, [&](const auto& each) { return clearing(slots_on(each), node_id).empty(); })) {
+        fmt::print(stderr, "diskhb: node {} has no block on the volumes; nothing to remove\n",
+                   node_id);
+        return;
+    }
     const auto first = look();
     const auto time =
         read_back_after + std::ranges::max(first, {}, &node_trace::dead_after).dead_after;

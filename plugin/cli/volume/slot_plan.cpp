@@ -27,6 +27,13 @@ format::slot_index recorded_slot(const std::vector<volume_slots>& volumes, std::
             continue;
         }
         for (const auto& other : volumes) {
+            if (!other.is_replica && slot >= other.ring.slots()) {
+                throw setup_error(exit_in_use,
+                                  fmt::format("node {} has slot {} on {}, but {} has only {} "
+                                              "slots; format it with --slots {}",
+                                              node_id, slot, volume.path, other.path,
+                                              other.ring.slots(), map.slots()));
+            }
             if (!is_open_to(other, node_id, slot)) {
                 throw setup_error(
                     exit_in_use,
@@ -133,6 +140,27 @@ std::vector<slot_write> corrections(const volume_slots& volume,
         }
     }
     return writes;
+}
+
+std::vector<std::string> slot_conflicts(const std::vector<volume_slots>& volumes,
+                                        const std::set<std::uint32_t>& nodes) {
+    std::vector<std::string> lines;
+    for (const std::uint32_t id : nodes) {
+        const auto first = volumes.front().both().slot_of(id);
+        for (const auto& volume : volumes) {
+            const auto map = volume.both();
+            const auto slot = map.slot_of(id);
+            // A replica has only the blocks of the nodes at its own site.
+            if (slot != first && slot != format::no_slot && first != format::no_slot &&
+                (!volume.is_replica || map.owner(slot).is_proven())) {
+                lines.push_back(
+                    fmt::format("node {} has slot {} on {}, but slot {} on {}; remove its slot "
+                                "from one of them, and add it again",
+                                id, first, volumes.front().path, slot, volume.path));
+            }
+        }
+    }
+    return lines;
 }
 
 std::uint16_t slots_for(const std::set<std::uint32_t>& nodes) {

@@ -51,6 +51,11 @@ std::vector<slot_write> missing_reservations(const volume_slots& volume,
 std::vector<slot_write> corrections(const volume_slots& volume,
                                     const std::vector<slot_write>& written);
 
+// One line for each of `nodes` whose slot on a volume is not that on the first one. REQUIRES: there
+// is a volume.
+std::vector<std::string> slot_conflicts(const std::vector<volume_slots>& volumes,
+                                        const std::set<std::uint32_t>& nodes);
+
 // The number of slots to format a volume with: for these nodes, and room for as many again.
 std::uint16_t slots_for(const std::set<std::uint32_t>& nodes);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb slot: shows which node owns which slot, gives nodes a slot, and frees one.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <filesystem>
 
@@ -30,6 +30,7 @@ struct slot_scope {
     std::vector<slot_volume> volumes;
     std::map<std::uint32_t, std::string> names;  // empty if this host is not in that cluster
     std::set<std::uint32_t> nodelist;
+    std::vector<std::string> problems;
 };
 
 void add_to_scope(slot_scope& scope, slot_volume volume) {
@@ -51,6 +52,32 @@ void add_to_scope(slot_scope& scope, slot_volume volume) {
     scope.volumes.push_back(std::move(volume));
 }
 
+// A list goes on without a volume that cannot be opened; a change does not.
+void open_scope(slot_scope& scope, const configured_volumes& configured, bool writes) {
+    int exit_code = exit_ok;
+    const auto open = [&](const std::string& path, bool is_replica) {
+        try {
+            add_to_scope(
+                scope,
+                {path, writes && !is_replica ? open_for_writing(path) : open_for_reading(path),
+                 is_replica});
+        } catch (const setup_error& problem) {
+            exit_code = problem.exit_code();
+            scope.problems.emplace_back(problem.what());
+        }
+    };
+    std::ranges::for_each(configured.shared, [&](const auto& path) { open(path, false); });
+    std::ranges::for_each(configured.received, [&](const auto& path) { open(path, true); });
+    if (scope.volumes.empty()) {
+        throw setup_error(exit_code, scope.problems.back());
+    }
+    if (writes && exit_code != exit_ok) {
+        throw setup_error(
+            exit_code,
+            scope.problems.back() + "; to go on without it, name the other volumes with --volume");
+    }
+}
+
 slot_scope scope_of(const slot_command& command, bool writes) {
     const bool is_named = !command.volumes.empty();
     auto configured = is_named && !std::filesystem::exists(command.config)
@@ -64,12 +91,7 @@ slot_scope scope_of(const slot_command& command, bool writes) {
         throw setup_error(exit_config, command.config + ": names no volume; use --volume");
     }
     slot_scope scope;
-    for (const auto& path : configured.shared) {
-        add_to_scope(scope, {path, writes ? open_for_writing(path) : open_for_reading(path)});
-    }
-    for (const auto& path : writes ? configured.received : std::vector<std::string>()) {
-        add_to_scope(scope, {path, open_for_reading(path), /*is_replica=*/true});
-    }
+    open_scope(scope, configured, writes);
     if (!std::filesystem::exists(configured.corosync_conf)) {
         return scope;
     }
@@ -134,25 +156,32 @@ void print_listing(const control::listed_volume& volume, const format::slot_map&
     }
 }
 
-// Prints the slots. Returns whether each node in corosync.conf has one on each volume.
+// Prints the slots. Returns whether each node in corosync.conf has the same one on each volume.
 bool show_slots(const slot_command& command, const slot_scope& scope) {
     control::slot_output output;
+    std::vector<volume_slots> all;
     for (const auto& each : scope.volumes) {
+        auto slots = read_volume_slots(each.path, *each.opened.device, each.opened.superblock);
+        slots.is_replica = each.is_replica;
+        all.push_back(slots);
         if (each.is_replica) {
             continue;
         }
-        const auto slots =
-            read_volume_slots(each.path, *each.opened.device, each.opened.superblock);
         output.volumes.push_back(listing_of(scope, slots));
         if (!command.json) {
             print_listing(output.volumes.back(), slots.both());
         }
     }
+    output.problems = scope.problems;
+    std::ranges::move(slot_conflicts(all, scope.nodelist), std::back_inserter(output.problems));
     if (command.json) {
         print_output(output);
+    } else if (!output.problems.empty()) {
+        fmt::print("{}\n", fmt::join(output.problems, "\n"));
     }
-    return std::ranges::all_of(output.volumes,
-                               [](const auto& each) { return each.without_slot.empty(); });
+    return output.problems.empty() && std::ranges::all_of(output.volumes, [](const auto& each) {
+               return each.without_slot.empty();
+           });
 }
 
 int run_slot_add(const slot_command& command) {

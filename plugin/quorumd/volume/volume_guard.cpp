@@ -44,7 +44,9 @@ volume_step volume_guard::begin(volume_request what, std::uint64_t now_ns) {
         const bool is_due = what == volume_request::open || now_ns >= next_open_ns_;
         return is_due ? volume_step::open : volume_step::failed;
     }
-    if (what == volume_request::write) {
+    const bool is_overdue = now_ns > table_read_ns_ + in_ns(options_.poll_interval) +
+                                         look_took_ns_ + format::slot_recheck_ns;
+    if (what == volume_request::write && !is_overdue) {
         return is_fresh(now_ns) ? volume_step::write_block : volume_step::read_superblock;
     }
     return volume_step::read_table;
@@ -61,6 +63,7 @@ volume_step volume_guard::opened(const format::superblock& found,
 volume_step volume_guard::read_table(std::span<const sighting> table, const format::slot_map& slots,
                                      std::uint64_t now_ns) {
     slots_ = slots;
+    table_read_ns_ = now_ns;
     if (const auto why = check_writers(table)) {
         return refuse(why->exit_code, why->reason, now_ns);
     }
@@ -81,7 +84,9 @@ volume_step volume_guard::read_superblock(const format::superblock& found, std::
         return refuse(why->exit_code, why->reason, now_ns);
     }
     if (const auto why = check_slot()) {
-        return refuse(why->exit_code, why->reason, now_ns);
+        refuse(why->exit_code, why->reason, now_ns);
+        failure_->lacks_slot = slots_.slot_of(options_.node_id) == format::no_slot;
+        return volume_step::failed;
     }
     is_open_ = true;
     failure_.reset();

@@ -38,6 +38,7 @@ struct disk_failure {
     int exit_code = 0;
     bool is_lasting = false;  // an administrator must act; the daemon does not start
     int io_errno = 0;         // errno from the device, if I/O failed
+    bool lacks_slot = false;  // the daemon starts nevertheless if another volume has its slot
 };
 
 enum class volume_request { open, read, write };
@@ -102,6 +103,7 @@ class volume_guard {
     format::superblock superblock_;
     format::device_identity identity_;
     format::slot_map slots_;  // as of the last read of the table
+    std::uint64_t table_read_ns_ = 0;
     format::slot_index slot_ = format::no_slot;
     // Start and duration of the last read that returned our superblock. The start is 0 if there was
     // no such read since the volume was opened.

@@ -58,7 +58,19 @@ copy_command::~copy_command() {
     }
 }
 
-void copy_command::start() { look(); }
+// The first run waits until the engine has found the volume, and with it our slot.
+void copy_command::start() {
+    if (statistics_().slot) {
+        look();
+        return;
+    }
+    timer_.expires_after(std::chrono::nanoseconds(look_ns_max));
+    timer_.async_wait([this](const boost::system::error_code& error) {
+        if (!error) {
+            start();
+        }
+    });
+}
 
 std::uint64_t copy_command::request() {
     const std::uint64_t run = runner_.request();

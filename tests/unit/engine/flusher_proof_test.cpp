@@ -148,5 +148,16 @@ TEST_F(flusher_proof_test, reports_the_device_error) {
     EXPECT_EQ(count(counter::read_errors), 1U);
 }
 
+TEST_F(flusher_proof_test, writes_nothing_to_a_slot_reassigned_while_it_was_stopped) {
+    start();
+    run(50 * ms);
+    ring_.clock().advance_to(ring_.now_ns() + 2100 * ms);
+    format::encode_reservation(ring_.block(1), format::block_kind::table, ring_.content().geometry,
+                               ring_.content().volume_uuid, 1, 100);
+    run(500 * ms);
+    EXPECT_EQ(flusher_->loss().error, errc::slot_reassigned);
+    EXPECT_EQ(format::peek_stamp(ring_.block(1)).incarnation, format::reservation_incarnation);
+}
+
 }  // namespace
 }  // namespace diskhb::engine

@@ -78,6 +78,7 @@ TEST_P(slot_map_test, prefers_the_slot_in_which_the_node_runs) {
     map.note(3, {100, slot_content::written});
     EXPECT_EQ(map.slot_of(100), 3);
     EXPECT_EQ(map.node_of(7), 0U);
+    EXPECT_TRUE(map.has_lost(100, 7));
 }
 
 TEST_P(slot_map_test, names_the_remedy_for_a_missing_slot) {

@@ -77,5 +77,13 @@ TEST(slot_plan, clears_the_second_slot_of_a_node) {
               (slot_writes{{block_kind::table, 2, 0}}));
 }
 
+TEST(slot_plan, names_a_node_with_another_slot_at_another_site) {
+    auto replica = volume_with(8, {{200, 7}});
+    replica.is_replica = true;
+    EXPECT_THAT(
+        slot_conflicts({volume_with(8, {{100, 7}, {200, 6}, {7, 5}}), replica}, {7, 100, 200}),
+        testing::ElementsAre(testing::HasSubstr("node 200 has slot 6")));
+}
+
 }  // namespace
 }  // namespace diskhb::cli

@@ -148,5 +148,10 @@ TEST_F(volume_guard_test, needs_the_same_slot_on_all_volumes) {
     EXPECT_THAT(failure_text(), HasSubstr("node 1 has slot 0 here, but slot 3 on another"));
 }
 
+TEST_F(volume_guard_test, reads_its_slot_before_an_overdue_write) {
+    open_at(1000 * ms);
+    EXPECT_EQ(guard_.begin(volume_request::write, 3000 * ms), volume_step::read_table);
+}
+
 }  // namespace
 }  // namespace diskhb::quorumd

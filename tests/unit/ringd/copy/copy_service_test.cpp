@@ -41,7 +41,11 @@ class two_nodes : public testing::Test {
         one.config.rings.push_back(ring);
         ring_access access;
         access.config = &one.config.rings.front();
-        access.statistics = [] { return diskhb::statistics(); };
+        access.statistics = [] {
+            diskhb::statistics now;
+            now.slot = 0;
+            return now;
+        };
         // Delivers each message twice, because copy_service sends each message over the ring and
         // the network.
         access.send = [this, id](std::uint32_t to, packet_type type,
