@@ -40,6 +40,8 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb setup* --pcs | --crm --volume _VOLUME_ [--apply] [--quorum] [--network _NETWORK_] [--link _N_] [--no-agents]
 
+*diskhb setup* --pcs | --crm --remove [--apply] [--keep-timers] [--no-agents]
+
 *diskhb setup* --check [--json]
 
 *diskhb quorum status* [--socket _PATH_] [--json | --attributes]
@@ -434,9 +436,9 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	*--apply*
 		Runs the steps on this host instead of printing them, and stops at the first failure. Steps to do by hand are only
 		printed. After a failure, fix the cause and run it again while Corosync runs; it continues with what is missing. Run
-		it on one node first, then on the others, with *--link*. Files that diskhb itself replaces are kept with the suffix
-		_.before-diskhb_; pcs keeps no backup of corosync.conf. Before *--pcs --quorum*, install diskhb-qdevice-shim on all
-		nodes.
+		it on one node first, then on the others, with *--link*. Before it changes corosync.conf, it has Corosync check the
+		new text, and saves the old and the new text with the suffixes _.before-diskhb_ and _.with-diskhb_, for *--remove*.
+		Before *--pcs --quorum*, install diskhb-qdevice-shim on all nodes.
 
 	*--link* _N_
 		Link number of the ring in corosync.conf. Default: the link in diskhb.toml, otherwise the first number above all
@@ -444,7 +446,9 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		distinguish the ring from a network whose address is missing.
 
 	*--quorum*
-		Also sets up a quorum device on the volume, in mode last-man-standing: see diskhb-quorumd(8).
+		Also sets up a quorum device on the volume, in mode last-man-standing: see diskhb-quorumd(8). Refused if *quorum check*
+		would find an error in the result, for example a watchdog timeout of SBD below 15 s, or if _auto_tie_breaker_,
+		_last_man_standing_ or _allow_downscale_ is set: a running Corosync cannot turn these off.
 
 	*--network* _NETWORK_
 		IPv4 network for the ring's addresses, such as 10.255.77.0/24. The host part of an address is the node id. Default: a
@@ -452,13 +456,30 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--interface* _NAME_, *--config* _FILE_, *--corosync* _FILE_
 		The interface of the ring, diskhb.toml and corosync.conf. Defaults: dhb0, _/etc/diskhb/diskhb.toml_ and
-		_/etc/corosync/corosync.conf_.
+		the file that the daemons read: _conf_ of _[corosync]_, or _/etc/corosync/corosync.conf_.
 
 	*--seconds* _N_
 		Seconds to measure the volume after formatting. Default 3; 0: no measurement, and timers for a slow array.
 
 	*--no-agents*
 		Does not set up resource agents, for a cluster without Pacemaker.
+
+*setup* *--pcs* | *--crm* *--remove*
+	Prints the shell commands that take the resource agents, the quorum device and all rings of diskhb.toml out of the running
+	cluster; *--apply* runs them. No node leaves the membership or loses quorum. Run it first on the node where *setup --apply*
+	ran first, then on the others. After a failure, run it again.
+
+	corosync.conf becomes the file of before. Values and comments that you have changed since then stay. _two_node_ and
+	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces are
+	deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes and Pacemaker's alerts are not changed.
+
+	Exits with 10, also without *--apply*, unless all nodes are members, have quorum without the device, and are known to reach
+	each other over a network. With more than two nodes, this needs diskhb-watch.service on the other nodes. Also exits with 10
+	while a rule or constraint of Pacemaker depends on one of the agents.
+
+	*--keep-timers*
+		Takes only the rings and the device out of corosync.conf, and restores no value, not even _two_node_. For a cluster
+		that was set up by hand, or whose backups are lost.
 
 *setup* *--check*
 	Checks the running cluster and its configuration files, as *quorum check* does for the quorum disk. Each finding is an
@@ -587,7 +608,7 @@ The exit codes are the same for all diskhb programs; scripts may rely on them.
 |  *9*
 :  Not permitted, or read-only.
 |  *10*
-:  Refused, because it would not be safe: a drill now, a change of the quorum volumes, or a *diskhb-quorumd* with other
+:  Refused, because it would not be safe: a drill or a removal now, a change of the quorum volumes, or a *diskhb-quorumd* with other
    volumes than the running nodes.
 
 # FILES

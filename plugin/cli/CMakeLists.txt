@@ -2,7 +2,7 @@
 # Builds the diskhb command. Each verb (subcommand) has a file NAME_verb.cpp and an entry in
 # common/verbs.hpp. The code that the verbs use is in a library, so that the unit tests can use it
 # as well. A folder may include headers only from the folders to its left:
-#   common <- volume <- quorum;  common <- volume <- cluster <- ring
+#   common <- volume <- quorum <- cluster <- ring
 add_library(diskhb_cli STATIC
     cluster/cluster_session.cpp cluster/cluster_status.cpp cluster/conf_edit.cpp
     cluster/corosync_answer.cpp cluster/drill_check.cpp cluster/drill_text.cpp
@@ -19,6 +19,9 @@ add_library(diskhb_cli STATIC
     volume/slot_report.cpp volume/unknown_data.cpp volume/volume_access.cpp volume/volume_meter.cpp
     volume/volume_text.cpp)
 each_by_itself(cluster/setup_check.cpp)
+target_sources(diskhb_cli PRIVATE cluster/removal.cpp cluster/removal_plan.cpp
+    cluster/setup_apply.cpp cluster/setup_quorum.cpp quorum/sbd_devices.cpp)
+each_by_itself(cluster/removal_plan.cpp)  # tests/mutants replaces it
 target_link_libraries(diskhb_cli PUBLIC
     diskhb_drill diskhb_quorumd_config nlohmann_json::nlohmann_json PRIVATE
     PkgConfig::blkid)

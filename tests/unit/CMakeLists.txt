@@ -6,6 +6,7 @@ set(single_threaded
     base/latency_test.cpp
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
     cli/cluster/drill_check_test.cpp
+    cli/cluster/removal_plan_test.cpp
     cli/common/copy_lag_test.cpp cli/common/text_test.cpp cli/common/verdict_test.cpp
     cli/common/version_text_test.cpp
     cli/quorum/quorum_check_test.cpp cli/quorum/quorum_report_test.cpp
@@ -81,6 +82,7 @@ list(SORT single_threaded COMPARE FILE_BASENAME)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
+    cli/cluster/removal_plan_test.cpp
     cli/volume/slot_report_test.cpp
     format/table_block_test.cpp
     log/clock_watch_test.cpp log/peer_reader_limits_test.cpp

@@ -4,13 +4,27 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+#include <set>
 #include <sstream>
 #include <vector>
 
 namespace diskhb::cli {
 
 namespace {
+
+// Corosync rejects these options together with a quorum device (exec/votequorum.c), except
+// expected_votes. That one is removed because it omits the device's votes; without it, Corosync
+// computes the total itself.
+constexpr std::array keys_without_device = {"two_node",          "auto_tie_breaker",
+                                            "last_man_standing", "last_man_standing_window",
+                                            "allow_downscale",   "expected_votes"};
+
+bool is_comment(std::string_view line) {
+    const auto first = line.find_first_not_of(" \t");
+    return first != std::string_view::npos && line[first] == '#';
+}
 
 // Edits corosync.conf line by line: replaces and removes lines, and inserts text after them. Lines
 // are numbered from 1, as in conf_item. Keeps the line endings of the file (LF or CRLF).
@@ -58,6 +72,14 @@ class line_editor {
         lines_.at(item.line - 1).text = indent_of(item) + line + carriage_return_;
     }
     void remove(const corosync::conf_item& item) { lines_.at(item.line - 1).is_removed = true; }
+    // Removes each section that has an item with this prefix, including its subsections.
+    void remove_sections(std::string_view prefix) {
+        for (const auto& item : conf_.items) {
+            if (item.path.starts_with(prefix)) {
+                remove_section_around(item.line - 1);
+            }
+        }
+    }
 
     std::string text() const {
         std::string all;
@@ -73,6 +95,27 @@ class line_editor {
         std::string after;
         bool is_removed = false;
     };
+    // 1 if the line opens a section, -1 if it closes one, otherwise 0.
+    int depth_change(std::size_t index) const {
+        const auto& line = lines_.at(index).text;
+        if (is_comment(line)) {
+            return 0;
+        }
+        if (line.find('{') != std::string::npos) {
+            return 1;
+        }
+        return line.find(':') == std::string::npos && line.find('}') != std::string::npos ? -1 : 0;
+    }
+    void remove_section_around(std::size_t index) {
+        for (int depth = 0; depth < 1;) {
+            depth += depth_change(--index);
+        }
+        int depth = 0;
+        do {
+            depth += depth_change(index);
+            lines_.at(index++).is_removed = true;
+        } while (depth > 0);
+    }
     std::string indent_of(const corosync::conf_item& item) const {
         const auto& line = lines_.at(item.line - 1).text;
         return line.substr(0, line.find_first_not_of(" \t"));
@@ -139,12 +182,7 @@ void raise(line_editor& file, const corosync::conf_item& after, const std::strin
 
 void add_device(line_editor& file, const device_values& device) {
     const auto& provider = file.place_in("quorum");
-    // Corosync rejects these options together with a quorum device (exec/votequorum.c), except
-    // expected_votes. That one is removed because it omits the device's votes; without it, Corosync
-    // computes the total itself.
-    for (const auto* const key :
-         {"two_node", "auto_tie_breaker", "last_man_standing", "last_man_standing_window",
-          "allow_downscale", "expected_votes"}) {
+    for (const auto* const key : keys_without_device) {
         if (const auto* const given = file.find(fmt::format("quorum.{}", key)); given != nullptr) {
             file.remove(*given);
         }
@@ -157,7 +195,110 @@ void add_device(line_editor& file, const device_values& device) {
     file.add_after(provider, "}");
 }
 
+// The values whose paths have this prefix. Omits "quorum_votes: 1", a default that pcs deletes.
+std::map<std::string, std::string> values_of(const corosync::corosync_conf& conf,
+                                             std::string_view prefix) {
+    std::map<std::string, std::string> values;
+    for (const auto& item : conf.items) {
+        if (item.path.starts_with(prefix) &&
+            !(item.path.ends_with(".quorum_votes") && item.value == "1")) {
+            values[item.path] = item.value;
+        }
+    }
+    return values;
+}
+
+std::set<std::string> comments_of(std::string_view text) {
+    std::set<std::string> comments;
+    std::istringstream stream{std::string(text)};
+    for (std::string line; std::getline(stream, line);) {
+        if (is_comment(line)) {
+            comments.insert(line);
+        }
+    }
+    return comments;
+}
+
+struct conf_versions {
+    corosync::corosync_conf before;
+    corosync::corosync_conf with;
+    corosync::corosync_conf now;
+
+    bool is_as_set_up(const std::string& path) const { return now.find(path) == with.find(path); }
+    bool has_same_size() const { return now.nodes.size() == before.nodes.size(); }
+};
+
+void restore_totem(line_editor& file, const conf_versions& versions) {
+    std::vector<std::string> keys = {"token", "token_retransmits_before_loss_const", "join"};
+    // The former consensus timeout only suits the former token timeout.
+    if (versions.now.totem.token_ms == versions.with.totem.token_ms) {
+        keys.emplace_back("consensus");
+    }
+    for (const auto& key : keys) {
+        const auto path = fmt::format("totem.{}", key);
+        const auto* const given = file.find(path);
+        const auto former = versions.before.find(path);
+        if (given == nullptr || former == given->value || !versions.is_as_set_up(path)) {
+            continue;
+        }
+        if (former) {
+            file.replace(*given, fmt::format("{}: {}", key, *former));
+        } else {
+            file.remove(*given);
+        }
+    }
+}
+
+// Removes the interface sections that setup has added for the networks. If any network was changed
+// later, all sections stay, because their priorities are relative to each other.
+void restore_networks(line_editor& file, const conf_versions& versions,
+                      const std::vector<unsigned>& ring_links) {
+    std::vector<std::string> added;
+    for (unsigned link = 0; link < corosync::link_count_max; ++link) {
+        if (!versions.now.links[link].configured || std::ranges::count(ring_links, link) != 0) {
+            continue;
+        }
+        const auto prefix = fmt::format("totem.interface.{}.", link);
+        if (values_of(versions.now, prefix) != values_of(versions.with, prefix)) {
+            return;
+        }
+        if (values_of(versions.before, prefix).empty()) {
+            added.push_back(prefix);
+        }
+    }
+    for (const auto& prefix : added) {
+        file.remove_sections(prefix);
+    }
+}
+
+void remove_device(line_editor& file, const conf_versions& versions) {
+    file.remove_sections("quorum.device.");
+    // An expected_votes beside a device includes the votes of the device.
+    if (const auto* const expected = file.find("quorum.expected_votes")) {
+        file.remove(*expected);
+    }
+    // With a different number of nodes, two_node or expected_votes could give two partitions
+    // quorum.
+    if (!versions.has_same_size() || has_disk_device(versions.before)) {
+        return;
+    }
+    for (const auto* const key : keys_without_device) {
+        const auto path = fmt::format("quorum.{}", key);
+        if (const auto former = versions.before.find(path); former && !versions.now.find(path)) {
+            file.add_after(file.place_in("quorum"), fmt::format("{}: {}", key, *former));
+        }
+    }
+}
+
 }  // namespace
+
+unsigned network_priority(const corosync::corosync_conf& conf, unsigned link) {
+    return values_of(conf, "totem.interface.").empty() ? 10 : conf.links[link].priority;
+}
+
+bool has_disk_device(const corosync::corosync_conf& conf) {
+    return conf.find("quorum.device.model") == "disk";
+}
 
 std::uint32_t needed_consensus_ms(const corosync::corosync_conf& conf, std::uint32_t token_ms) {
     const auto more_nodes = std::max<std::size_t>(conf.nodes.size(), 2) - 2;
@@ -186,8 +327,9 @@ std::string edited(std::string_view text, const corosync::corosync_conf& conf,
         // changes nothing.
         for (unsigned link = 0; link < conf.links.size(); ++link) {
             if (conf.links[link].configured) {
-                add_interface(file, *place, link, 10, timers.network_ping_interval_ms,
-                              timers.network_ping_timeout_ms, timers.pong_count);
+                add_interface(file, *place, link, network_priority(conf, link),
+                              timers.network_ping_interval_ms, timers.network_ping_timeout_ms,
+                              timers.pong_count);
             }
         }
         add_interface(file, *place, *change.ring_link, 1, timers.ring_ping_interval_ms,
@@ -197,6 +339,34 @@ std::string edited(std::string_view text, const corosync::corosync_conf& conf,
         add_device(file, *change.device);
     }
     return file.text();
+}
+
+std::string undone(std::string_view text, const corosync::corosync_conf& conf,
+                   const std::vector<unsigned>& ring_links, const conf_record& record) {
+    const auto name = fmt::format("a backup of {}", conf.path);
+    const conf_versions versions{corosync::parse_corosync_conf(record.before, name),
+                                 corosync::parse_corosync_conf(record.with, name), conf};
+    line_editor file(text, conf);
+    for (const auto link : ring_links) {
+        file.remove_sections(fmt::format("totem.interface.{}.", link));
+        const auto address = fmt::format(".ring{}_addr", link);
+        for (const auto& item : conf.items) {
+            if (item.path.ends_with(address)) {
+                file.remove(item);
+            }
+        }
+    }
+    restore_totem(file, versions);
+    restore_networks(file, versions, ring_links);
+    if (has_disk_device(conf)) {
+        remove_device(file, versions);
+    }
+    // pcs rewrites the layout and drops comments. The former text has them.
+    const auto rest = file.text();
+    const bool is_as_before = values_of(corosync::parse_corosync_conf(rest, conf.path), "") ==
+                                  values_of(versions.before, "") &&
+                              std::ranges::includes(comments_of(record.before), comments_of(rest));
+    return is_as_before ? record.before : rest;
 }
 
 }  // namespace diskhb::cli

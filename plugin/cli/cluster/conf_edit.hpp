@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Adds a ring and a quorum device to the text of a corosync.conf. Only adds, replaces or removes
-// individual lines; everything else, including comments, is preserved. Pure functions; thread-safe.
+// Adds a ring and a quorum device to the text of a corosync.conf, and takes them out again. Only
+// adds, replaces or removes individual lines; everything else, including comments, is preserved.
+// Pure functions; thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
@@ -37,5 +39,22 @@ std::uint32_t needed_consensus_ms(const corosync::corosync_conf& conf, std::uint
 // setup_error(exit_config) if the text has no place for a change.
 std::string edited(std::string_view text, const corosync::corosync_conf& conf,
                    const conf_change& change);
+
+// The knet_link_priority for a network link that keeps the order of the networks as it is.
+unsigned network_priority(const corosync::corosync_conf& conf, unsigned link);
+
+bool has_disk_device(const corosync::corosync_conf& conf);
+
+// The text of corosync.conf before `diskhb setup`, and with its changes.
+struct conf_record {
+    std::string before;
+    std::string with;
+};
+
+// Returns the text without these rings and without a quorum device of model "disk". Other values
+// that setup has changed are restored, unless they were changed again later. Throws
+// setup_error(exit_config) if a text cannot be parsed.
+std::string undone(std::string_view text, const corosync::corosync_conf& conf,
+                   const std::vector<unsigned>& ring_links, const conf_record& record);
 
 }  // namespace diskhb::cli

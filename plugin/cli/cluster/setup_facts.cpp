@@ -5,12 +5,15 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <sstream>
 #include <utility>
 
 #include "diskhb/error.hpp"
+#include "plugin/cli/cluster/setup_plan.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/volume/device_facts.hpp"
+#include "plugin/daemon/cluster_config.hpp"
 #include "plugin/daemon/service_account.hpp"
 
 namespace diskhb::cli {
@@ -61,6 +64,22 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
 
 }  // namespace
 
+std::string corosync_path_in(const std::string& config) {
+    if (!exists_anywhere({config.c_str()})) {
+        return corosync_path_default;
+    }
+    const auto root = daemon::parse_toml(daemon::read_text(config), config);
+    return root["corosync"]["conf"].value_or(std::string(corosync_path_default));
+}
+
+std::string corosync_section(const std::string& conf_path) {
+    std::ostringstream text;
+    if (conf_path != corosync_path_default) {
+        text << "\n[corosync]\n" << toml::table{{"conf", conf_path}} << "\n";
+    }
+    return text.str();
+}
+
 bool has_qdevice_shim() {
     return exists_anywhere({"/lib/systemd/system/corosync-qdevice.service",
                             "/etc/systemd/system/corosync-qdevice.service"});
@@ -73,6 +92,14 @@ setup_check_facts gather_setup(const setup_places& places) {
         const auto rings = configured_rings(places.config);
         input.ring_links = links_of(rings);
         look_at_volumes(rings, places.sys_root, input);
+    }
+    for (const auto& file : {places.config, places.conf}) {
+        if (!daemon::why_closed_to_service(file, daemon::volume_access::read).empty()) {
+            input.closed.push_back(
+                fmt::format("{}: the daemons' user {} is not allowed to read it: give the file "
+                            "mode 644, and its folders mode 755",
+                            file, daemon::service_account));
+        }
     }
     input.users = find_network_users(input.conf, input.ring_links);
     try {

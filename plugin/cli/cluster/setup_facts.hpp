@@ -18,6 +18,12 @@ struct setup_places {
 // Gathers everything except Corosync's links. Throws setup_error if a file cannot be read.
 setup_check_facts gather_setup(const setup_places& places);
 
+// The corosync.conf that the daemons read with this diskhb.toml, which need not exist. Throws
+// setup_error.
+std::string corosync_path_in(const std::string& config);
+// The text for diskhb.toml that makes the daemons read this corosync.conf; empty for the default.
+std::string corosync_section(const std::string& conf_path);
+
 // Whether the unit that replaces corosync-qdevice is installed.
 bool has_qdevice_shim();
 

@@ -8,6 +8,7 @@
 #include <charconv>
 
 #include "diskhb/error.hpp"
+#include "plugin/cli/cluster/setup_facts.hpp"
 #include "plugin/cli/common/text.hpp"
 
 namespace diskhb::cli {
@@ -99,34 +100,18 @@ unsigned choose_link(const corosync_conf& conf) {
     return link;
 }
 
-void refuse_other_device(const plan_facts& input) {
-    const auto model = input.conf.find("quorum.device.model");
-    if (model && *model != "disk") {
-        throw setup_error(
-            exit_config,
-            fmt::format("{}: the cluster already has a quorum device (model {}), and Corosync "
-                        "supports only one; remove that device first, or run this without --quorum",
-                        input.conf.path, printable(*model)));
-    }
-    if (input.shell == cluster_shell::pcs && !model && input.conf.find("quorum.expected_votes")) {
-        throw setup_error(
-            exit_config,
-            fmt::format("{}: expected_votes does not count a quorum device, and pcs does not "
-                        "change it; remove it from the quorum section on all nodes, run "
-                        "corosync-cfgtool -R on one node, then run this again",
-                        input.conf.path));
-    }
-}
-
 class planner {
   public:
     explicit planner(const plan_facts& input) : input_(input) {}
 
     setup_plan make() {
-        if (input_.with_quorum) {
-            refuse_other_device(input_);
-        }
         find_ring();
+        if (has_to_add_device()) {
+            change_.device = input_.device;
+        }
+        if (change_.ring_link || change_.device) {
+            plan_.new_conf = edited(input_.conf_text, input_.conf, change_);
+        }
         add_volume_steps();
         if (input_.shell == cluster_shell::pcs) {
             add_pcs_steps();
@@ -221,6 +206,7 @@ class planner {
             if (input_.with_quorum) {
                 content += fmt::format("\n[quorum]\nvolumes = [\"{}\"]\n", input_.volume);
             }
+            content += corosync_section(input_.conf.path);
             plan_.steps.push_back({"on every node: write the diskhb configuration",
                                    {},
                                    input_.config_path,
@@ -229,16 +215,9 @@ class planner {
         }
     }
 
-    void start_ring() {
-        run("on every node: start the ring now, and enable it to start before Corosync",
-            {"systemctl", "enable", "--now", "diskhbd.service"});
-    }
-
     void add_pcs_steps() {
-        if (change_.ring_link || !input_.conf.find("totem.token")) {
-            add_pcs_totem();
-        }
         if (change_.ring_link) {
+            add_pcs_totem();
             words add = {"pcs", "cluster", "link", "add"};
             for (const auto& node : input_.conf.nodes) {
                 add.push_back(fmt::format("{}={}", node.name, change_.ring_addrs.at(node.node_id)));
@@ -260,7 +239,7 @@ class planner {
                 }
             }
         }
-        start_ring();
+        activate(may_lack_reload());
         if (has_to_add_device()) {
             if (!input_.with_shim) {
                 add_manual_step(
@@ -285,7 +264,8 @@ class planner {
             "in a maintenance window: shorten the link timers to detect a network failure sooner; "
             "pcs can change them only while the cluster is stopped",
             {"pcs", "cluster", "link", "update", std::to_string(link), "options",
-             "link_priority=10", fmt::format("ping_interval={}", timers.network_ping_interval_ms),
+             fmt::format("link_priority={}", network_priority(input_.conf, link)),
+             fmt::format("ping_interval={}", timers.network_ping_interval_ms),
              fmt::format("ping_timeout={}", timers.network_ping_timeout_ms),
              fmt::format("pong_count={}", timers.pong_count)});
     }
@@ -322,13 +302,19 @@ class planner {
         return input_.with_quorum && !input_.conf.find("quorum.device.model");
     }
 
-    void add_crm_steps() {
-        if (has_to_add_device()) {
-            change_.device = input_.device;
+    // Whether an earlier run may have failed between the change of the file and the reload.
+    bool may_lack_reload() const {
+        const bool has_link = !change_.ring_link;
+        if (!input_.running) {
+            return has_link && input_.record;
         }
-        const bool is_changed = change_.ring_link || change_.device;
+        return (has_link && !input_.running->links.contains(plan_.link)) ||
+               (has_disk_device(input_.conf) && !input_.running->has_device);
+    }
+
+    void add_crm_steps() {
+        const bool is_changed = !plan_.new_conf.empty();
         if (is_changed) {
-            plan_.new_conf = edited(input_.conf_text, input_.conf, change_);
             plan_.steps.push_back(
                 {fmt::format(
                      "on one node: crmsh has no command for links, so write the whole file, with "
@@ -339,19 +325,18 @@ class planner {
                  plan_.new_conf,
                  false});
         }
-        // An earlier run may have failed after it had written the file.
-        const bool is_reloaded =
-            !input_.running ||
-            (input_.running->links.contains(plan_.link) &&
-             (input_.running->has_device || !input_.conf.find("quorum.device.model")));
-        const bool has_to_copy = is_changed || !is_reloaded;
+        activate(is_changed || may_lack_reload());
+    }
+
+    void activate(bool has_to_copy) {
         if (has_to_copy) {
-            run("copy the file to all other nodes", {"crm", "corosync", "push"});
+            run("copy the file to all other nodes", push_command(input_.shell));
         }
-        start_ring();
+        run("on every node: start the ring now, and enable it to start before Corosync",
+            {"systemctl", "enable", "--now", "diskhbd.service"});
         if (has_to_copy) {
             run("reload the file in the running Corosync; no node leaves the cluster",
-                {"crm", "corosync", "reload"});
+                reload_command(input_.shell));
         }
     }
 

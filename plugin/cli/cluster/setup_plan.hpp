@@ -18,6 +18,10 @@ namespace diskhb::cli {
 enum class cluster_shell { pcs, crm };
 
 inline constexpr const char* interface_default = "dhb0";
+inline constexpr const char* corosync_path_default = "/etc/corosync/corosync.conf";
+// The files of a conf_record are beside corosync.conf.
+inline constexpr const char* before_suffix = ".before-diskhb";
+inline constexpr const char* with_suffix = ".with-diskhb";
 
 // What the running Corosync uses, which may differ from corosync.conf.
 struct running_corosync {
@@ -48,24 +52,35 @@ struct plan_facts {
     bool with_quorum = false;                 // add a quorum device
     bool with_shim = false;                   // the unit corosync-qdevice is installed
     bool with_agents = true;
+    std::optional<conf_record> record;  // from an earlier run on this node
     corosync::timers timers;
     device_values device;
+};
+
+// What --apply verifies immediately before a step.
+enum class precondition {
+    none,
+    independent,  // the cluster needs neither a ring nor the vote
+    released,     // the running Corosync has neither a ring nor the quorum device
 };
 
 struct setup_step {
     std::string what;                  // description of the step, one sentence
     std::vector<std::string> command;  // empty if there is no command to run
-    std::string file;                  // file to write `content` to; an existing one is backed up
+    std::string file;                  // file to write `content` to
     std::string content;
     bool by_hand = false;   // a manual step, not run by --apply; `what` says why
     bool may_fail = false;  // --apply continues if the command fails
     bool is_first = false;  // a manual step that must be done before --apply can run
+    precondition needs = precondition::none;
 };
 
 struct setup_plan {
     unsigned link = 0;
     std::vector<setup_step> steps;
-    std::string new_conf;  // for crm: the new corosync.conf; empty if unchanged
+    // The new corosync.conf; empty if unchanged. pcs writes its own version of it.
+    std::string new_conf;
+    std::optional<conf_record> record;  // --apply saves it before the first step
 };
 
 // Throws setup_error(exit_config) for a cluster that cannot have a ring.
@@ -83,6 +98,10 @@ setup_plan plan_setup(const plan_facts& input);
 
 // The command that sets up the ring on another node after this one has added it as `link`.
 std::vector<std::string> command_for_others(const plan_facts& input, unsigned link);
+
+// The commands that copy this node's corosync.conf to all nodes, and that make all nodes read it.
+std::vector<std::string> push_command(cluster_shell shell);
+std::vector<std::string> reload_command(cluster_shell shell);
 
 // The plan as shell commands with comments, ready to paste into a terminal.
 std::string to_text(const setup_plan& plan);

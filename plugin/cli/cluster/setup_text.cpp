@@ -6,6 +6,20 @@
 
 namespace diskhb::cli {
 
+std::vector<std::string> push_command(cluster_shell shell) {
+    if (shell == cluster_shell::pcs) {
+        return {"pcs", "cluster", "sync", "corosync"};
+    }
+    return {"crm", "corosync", "push"};
+}
+
+std::vector<std::string> reload_command(cluster_shell shell) {
+    if (shell == cluster_shell::pcs) {
+        return {"pcs", "cluster", "reload", "corosync"};
+    }
+    return {"crm", "corosync", "reload"};
+}
+
 std::string quoted(const std::string& word) {
     constexpr const char* plain =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_@%+=:,./-";
@@ -38,7 +52,8 @@ std::string to_text(const setup_plan& plan) {
     for (const auto& step : plan.steps) {
         text += fmt::format("# {}. {}\n", ++number, step.what);
         if (!step.file.empty()) {
-            text += fmt::format("cat > {} <<'END'\n{}END\n", quoted(step.file), step.content);
+            text += fmt::format("cat > {} <<'END'\n{}{}END\n", quoted(step.file), step.content,
+                                step.content.ends_with('\n') ? "" : "\n");
         }
         if (const auto line = command_line(step); !line.empty()) {
             // Comment out a manual step, so that it does not run when the whole text is pasted into

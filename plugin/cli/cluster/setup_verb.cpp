@@ -1,17 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb setup: prints or runs the steps that add a ring with pcs or crmsh, or checks whether a
 // cluster with a ring is safe.
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <spawn.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <memory>
 
@@ -19,10 +11,12 @@
 #include "diskhb/node.hpp"
 #include "plugin/cli/cluster/corosync_answer.hpp"
 #include "plugin/cli/cluster/network_users.hpp"
+#include "plugin/cli/cluster/removal.hpp"
+#include "plugin/cli/cluster/setup_apply.hpp"
 #include "plugin/cli/cluster/setup_facts.hpp"
 #include "plugin/cli/cluster/setup_plan.hpp"
+#include "plugin/cli/cluster/setup_quorum.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
-#include "plugin/cli/common/file.hpp"
 #include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/volume/volume_access.hpp"
@@ -36,13 +30,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* backup_suffix = ".before-diskhb";
-
 struct setup_command {
     bool pcs = false;
     bool crm = false;
     bool check = false;
     bool apply = false;
+    bool remove = false;
+    bool keep_timers = false;
     bool json = false;
     bool with_quorum = false;
     bool without_agents = false;
@@ -50,7 +44,7 @@ struct setup_command {
     std::string interface = interface_default;
     std::optional<unsigned> link;
     std::string network;
-    std::string conf = "/etc/corosync/corosync.conf";
+    std::string conf;
     std::string config = daemon::config_path_default;
     std::string socket = control_socket_default;
     unsigned seconds = 3;
@@ -184,49 +178,22 @@ bool is_formatted_for(const std::string& volume, const std::string& cluster_name
     return true;
 }
 
-// `output`: the descriptor for stdout and stderr of the command; -1: our own.
-bool run_command(const std::vector<std::string>& words, int output = -1) {
-    std::vector<char*> arguments;
-    for (const auto& word : words) {
-        arguments.push_back(const_cast<char*>(word.c_str()));
+// The record leads back to the file before the first run, also after a run that has failed half
+// way or has added only a part. Without diskhb.toml, an existing record is a leftover.
+setup_plan plan_with_record(plan_facts input) {
+    if (input.has_config) {
+        input.record = read_record(input.conf.path);
     }
-    arguments.push_back(nullptr);
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    if (output >= 0) {
-        posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-        posix_spawn_file_actions_adddup2(&actions, output, STDERR_FILENO);
-    }
-    pid_t child = 0;
-    const int error =
-        posix_spawnp(&child, arguments[0], &actions, nullptr, arguments.data(), environ);
-    posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) {
-        throw setup_error(exit_failed, fmt::format("{}: {}", words[0], std::strerror(error)));
-    }
-    int status = 0;
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    return WIFEXITED(status) && WEXITSTATUS(status) == 0;
-}
-
-std::optional<running_corosync> ask_what_runs() {
-    running_corosync running;
-    try {
-        for (const auto& node : ask_corosync().others) {
-            for (unsigned link = 0; link < node.links.size(); ++link) {
-                if (node.links[link].enabled) {
-                    running.links.insert(link);
-                }
-            }
+    auto plan = input.with_quorum ? plan_with_quorum(input) : plan_setup(input);
+    if (!plan.new_conf.empty()) {
+        plan.record = conf_record{input.conf_text, plan.new_conf};
+        if (input.record) {
+            plan.record->before =
+                undone(input.conf_text, input.conf, links_of(configured_rings(input.config_path)),
+                       *input.record);
         }
-    } catch (const setup_error&) {
-        return std::nullopt;
     }
-    const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
-    running.has_device = run_command({"corosync-cmapctl", "-g", "quorum.device.model"}, nowhere);
-    close(nowhere);
-    return running;
+    return plan;
 }
 
 setup_plan make_plan(const setup_command& command) {
@@ -275,88 +242,7 @@ setup_plan make_plan(const setup_command& command) {
     input.with_agents = !command.without_agents;
     const auto nodes = std::max<std::size_t>(input.conf.nodes.size(), 2);
     input.timers = timers_for(command, input.is_formatted, nodes);
-    // In last-man-standing mode, the number of device votes must be the number of nodes minus one.
-    // The values of timeout and sync_timeout are from the example corosync-quorum.conf.
-    input.device = {static_cast<unsigned>(nodes - 1), 5000, 15000};
-    return plan_setup(input);
-}
-
-// Has Corosync itself validate the text of a new corosync.conf (corosync(8), -t). Throws
-// setup_error(exit_config) with Corosync's reason if it rejects the text.
-void check_conf(const std::string& path, const std::string& text) {
-    const int conf = memfd_create("corosync.conf", MFD_CLOEXEC);
-    const int output = memfd_create("output", MFD_CLOEXEC);
-    const auto name = fmt::format("/proc/{}/fd/{}", getpid(), conf);
-    // Corosync logs errors wherever the file specifies, so direct them to stderr.
-    const auto tested = text + "logging {\n    to_stderr: yes\n}\n";
-    const bool is_written =
-        write(conf, tested.data(), tested.size()) == static_cast<ssize_t>(tested.size());
-    const bool is_accepted = is_written && run_command({"corosync", "-t", "-c", name}, output);
-    const auto said = daemon::read_text(fmt::format("/proc/self/fd/{}", output));
-    close(conf);
-    close(output);
-    if (is_accepted) {
-        return;
-    }
-    // The reason is in a line such as "parse error in config: ..." or "parser error: FILE:28: ...".
-    const auto at_reason = said.find("parse");
-    std::string reason = at_reason == std::string::npos ? said : said.substr(at_reason);
-    reason.resize(std::min(reason.find('\n'), reason.size()));
-    if (const auto at = reason.find(name + ":"); at != std::string::npos) {
-        reason.replace(at, name.size() + 1, "line ");
-    }
-    throw setup_error(exit_config,
-                      fmt::format("{}: not changed, because Corosync rejects the new content: {}; "
-                                  "to see that content, leave out --apply",
-                                  path, reason));
-}
-
-// Writes the step's file; backs up an existing one as FILE.before-diskhb.
-void write_file(const setup_step& step, const std::string& conf_path) {
-    if (step.file == conf_path) {
-        check_conf(step.file, step.content);
-    }
-    make_folder(fs::path(step.file).parent_path());
-    if (fs::exists(step.file)) {
-        if (daemon::read_text(step.file) == step.content) {
-            return;  // keep the backup from an earlier run
-        }
-        copy_with_attributes(step.file, step.file + backup_suffix);
-    }
-    replace_file(step.file, step.content);
-}
-
-void apply(const setup_plan& plan, const std::string& conf_path) {
-    for (const auto& step : plan.steps) {
-        if (step.is_first) {
-            throw setup_error(exit_failed,
-                              fmt::format("nothing was changed: run {} on every node, then run "
-                                          "diskhb setup again",
-                                          command_line(step)));
-        }
-    }
-    unsigned number = 0;
-    for (const auto& step : plan.steps) {
-        fmt::print("# {}. {}\n", ++number, step.what);
-        std::fflush(stdout);
-        if (step.by_hand) {
-            fmt::print("# do this step by hand: {}\n", command_line(step));
-            continue;
-        }
-        if (!step.file.empty()) {
-            fmt::print("# writing {}\n", step.file);
-            write_file(step, conf_path);
-        }
-        if (!step.command.empty()) {
-            const bool is_done = run_command(step.command);
-            if (!is_done && !step.may_fail) {
-                throw setup_error(exit_failed,
-                                  fmt::format("{} failed; the earlier steps are not undone: fix "
-                                              "the cause and run diskhb setup again",
-                                              step.command[0]));
-            }
-        }
-    }
+    return plan_with_record(std::move(input));
 }
 
 int run_check(const setup_command& command) {
@@ -375,16 +261,55 @@ int run_check(const setup_command& command) {
     return is_safe(diagnostics) ? exit_ok : exit_failed;
 }
 
-int run_setup(const setup_command& command) {
+int run_remove(const setup_command& command) {
+    removal_facts input;
+    input.shell = command.pcs ? cluster_shell::pcs : cluster_shell::crm;
+    input.conf_text = daemon::read_text(command.conf);
+    input.conf = corosync::parse_corosync_conf(input.conf_text, command.conf);
+    input.config_path = command.config;
+    std::error_code error;
+    if (!fs::exists(command.config, error) && !error) {
+        fmt::print("# {} does not exist: there is nothing to remove on this node\n",
+                   command.config);
+        return exit_ok;
+    }
+    const auto& node = daemon::local_node(input.conf, daemon::real_host());
+    const auto present = net::netlink().addresses();
+    for (const auto& ring : configured_rings(command.config)) {
+        if (ring.link >= corosync::link_count_max) {
+            continue;
+        }
+        refuse_network(input.conf, node, ring.link, ring.interface, present);
+        input.ring_links.push_back(ring.link);
+        if (net::link_info link;
+            net::netlink().find_link(ring.interface, link) == 0 && link.kind == "tun") {
+            input.interfaces.push_back(ring.interface);
+        }
+    }
+    input.record = read_record(command.conf);
+    input.keep_timers = command.keep_timers;
+    input.running = ask_what_runs();
+    input.cib = command.without_agents ? "" : stored_cib();
+    input.with_shim = has_qdevice_shim();
+    remove_from_cluster(input, command.socket, command.apply);
+    return exit_ok;
+}
+
+int run_setup(setup_command command) {
     if (command.pcs + command.crm + command.check != 1) {
         throw setup_error(exit_usage, "choose one of --pcs, --crm and --check");
+    }
+    command.conf = command.conf.empty() ? corosync_path_in(command.config)
+                                        : fs::absolute(command.conf).string();
+    if (command.remove) {
+        return run_remove(command);
     }
     if (command.check) {
         return run_check(command);
     }
     const auto plan = make_plan(command);
     if (command.apply) {
-        apply(plan, command.conf);
+        apply_plan(plan, command.conf);
     } else {
         fmt::print("{}", to_text(plan));
     }
@@ -396,7 +321,7 @@ int run_setup(const setup_command& command) {
 verb add_setup(CLI::App& app) {
     auto options = std::make_shared<setup_command>();
     CLI::App* const command = app.add_subcommand(
-        "setup", "Add a ring to the cluster with pcs or crmsh, or check the configuration");
+        "setup", "Add or remove a ring with pcs or crmsh, or check the configuration");
     command->add_flag("--pcs", options->pcs, "use pcs");
     command->add_flag("--crm", options->crm, "use crmsh");
     command->add_flag("--check", options->check,
@@ -419,10 +344,18 @@ verb add_setup(CLI::App& app) {
     command->add_option("--seconds", options->seconds, "how long to measure the volume, in seconds")
         ->check(CLI::Range(0, 3600))
         ->capture_default_str();
-    command->add_option("--corosync", options->conf, "corosync.conf")->capture_default_str();
+    command->add_option("--corosync", options->conf,
+                        "corosync.conf; default: the file that the daemons read");
     command->add_option("--config", options->config, "diskhb.toml")->capture_default_str();
     add_socket_option(*command, options->socket);
     command->add_flag("--json", options->json, "with --check: print JSON");
+    auto* const remove = command->add_flag(
+        "--remove", options->remove, "take agents, quorum device and all rings out of the cluster");
+    remove->excludes("--check", "--volume", "--interface", "--link", "--network", "--quorum");
+    command
+        ->add_flag("--keep-timers", options->keep_timers,
+                   "with --remove: do not restore the former values in corosync.conf")
+        ->needs(remove);
     return {command, [options] { return run_setup(*options); }};
 }
 

@@ -11,10 +11,10 @@
 #include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/quorum/quorum_check.hpp"
 #include "plugin/cli/quorum/quorum_commands.hpp"
+#include "plugin/cli/quorum/sbd_devices.hpp"
 #include "plugin/cli/volume/device_facts.hpp"
 #include "plugin/cli/volume/volume_access.hpp"
 #include "plugin/daemon/service_account.hpp"
-#include "plugin/quorumd/config/sbd_settings.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -56,18 +56,6 @@ quorum_volume_facts facts_of(const std::string& path, const std::string& cluster
     return facts;
 }
 
-sbd_device_facts read_sbd_device(const std::string& path) {
-    constexpr std::size_t sector_bytes = 4096;
-    try {
-        const auto device = open_device(path, device::path_source::access::read_only);
-        volume_io reader(path, *device, sector_bytes);
-        const auto timeout = quorumd::watchdog_in_header(reader.read(0, sector_bytes));
-        return {path, timeout, timeout ? "" : path + ": has no SBD header"};
-    } catch (const setup_error& problem) {
-        return {path, std::nullopt, problem.what()};
-    }
-}
-
 int run_quorum_check(const quorum_check_command& command) {
     quorum_check_facts input;
     input.config = quorumd::read_quorum_config(command.config, quorumd::real_quorum_host());
@@ -76,9 +64,7 @@ int run_quorum_check(const quorum_check_command& command) {
     for (const auto& path : input.config.volumes) {
         input.volumes.push_back(facts_of(path, input.config.cluster_name));
     }
-    for (const auto& path : quorumd::sbd_devices(quorumd::sbd_settings())) {
-        input.sbd_devices.push_back(read_sbd_device(path));
-    }
+    input.sbd_devices = read_sbd_devices();
     const auto diagnostics = check_quorum(input);
     if (command.json) {
         print_output(output_of(input, diagnostics));

@@ -35,7 +35,24 @@ start() {
         corosync | pacemaker) echo "$1" >>STARTED ;;  # they run
     esac
 }
+stop() {
+    case $1 in
+        diskhbd | diskhb-quorumd)
+            systemctl is-active $1 || return 0
+            pid=$(cat /run/$1.pid)
+            kill $pid
+            while [ -e /proc/$pid/exe ]; do sleep 0.1; done
+            rm /run/$1.pid
+            ;;
+    esac
+}
 case $verb in
+    disable | stop)
+        for unit in $units; do
+            if [ $verb = disable ]; then rm -f /etc/systemd/system/corosync.service.wants/$unit.service; fi
+            if [ $verb = stop ] || [ -n "$now" ]; then stop $unit; fi
+        done
+        ;;
     list-unit-files) ls /etc/systemd/system /lib/systemd/system | grep '\\.service$' | sed 's/$/ disabled enabled/' ;;
     is-active) [ -e "/proc/$(cat /run/${units# }.pid 2>/dev/null || echo none)" ] ;;
     is-enabled) [ -e "/etc/systemd/system/corosync.service.wants/${units# }.service" ] ;;

@@ -2,22 +2,28 @@
 """Adds a ring and a quorum disk to a running cluster with one link, using "diskhb setup --apply"
 through pcs (with pcsd) or crmsh. Then the network is cut, and the cluster runs on the ring. Also
 checks that pcs or crmsh really cannot do what the documentation says they cannot. What pcs cannot
-do without the package diskhb-qdevice-shim is only checked in the long run.
+do without the package diskhb-qdevice-shim is only checked in the long run. At the end,
+"diskhb setup --remove" takes everything out again under a CPG stream.
 
 test_setup.py pcs|crm
 """
 import os
+import re
 import sys
 import time
 
+import config
 import shells
 from lab import SOURCE, Lab, build_dir
 from pacemaker import Pacemaker
 from sandbox import LabError, wait_until
 from scenario import SOAK, only_timers_are_short, run, settle, wait_link
+from stream import Stream
 
 SHELL = sys.argv[1] if len(sys.argv) > 1 else "pcs"
 NODES = 2 if SHELL == "pcs" else 3
+CONF = "/etc/corosync/corosync.conf"
+REMOVE = ["diskhb", "setup", f"--{SHELL}", "--remove", "--apply"]
 
 
 class PlainLab(Lab):
@@ -65,6 +71,12 @@ class Administrator:
                  "--seconds", "1", "--apply"]
         if node is not self.first:
             words += ["--link", "1"]
+        else:
+            # The first run fails half way: after the change of corosync.conf, when it starts diskhbd.
+            unit = "/etc/systemd/system/diskhbd.service"
+            node.run(["mv", unit, "/run/"])
+            self.fails(node, words, "systemctl failed", 1)
+            node.run(["mv", "/run/diskhbd.service", unit])
         done = node.run(words, check=False, timeout_s=600)
         if done.returncode != 0:
             raise LabError(f"{node.name}: {' '.join(words)}: {done.returncode}\n{done.stdout}{done.stderr}")
@@ -118,6 +130,55 @@ def add_shim(lab):
         node.run(["install", "-m", "755", f"{SOURCE}/ha-configs/corosync-qdevice-tool", "/usr/sbin/"])
 
 
+def state_of(node):
+    """What the removal must restore: the file, the values in force, and the host's network."""
+    timers = {key: value for key, value in node.cmap("runtime.config.totem.").items()
+              if ".interface.1." not in key}  # Corosync never deletes the keys of a link here
+    votes = re.findall(r"^(?:Expected votes|Total votes|Quorum|Flags):.*", node.device().shown, re.M)
+    return {"file": node.log_text(CONF), "votes": votes, **timers,
+            "links": {peer: sorted(links) for peer, links in node.links().items()},
+            "routes": node.run(["ip", "route"]).stdout,
+            "interfaces": re.findall(r"^\w+", node.run(["ip", "-brief", "link"]).stdout, re.M)}
+
+
+def refused_for_other_nodes(administrator):
+    """Two other nodes depend on the ring, which the first node cannot see in its own links."""
+    lab, first = administrator.lab, administrator.first
+    administrator.fails(first, REMOVE, "it is not known whether n2 and n3 depend on the ring", 10)
+    for node in lab.nodes:
+        node.start_process("diskhb-watch", [lab.binary("bin/diskhb"), "watch", "--serve"])
+    wait_until(lambda: first.run(REMOVE[:-1], check=False).returncode == 0, 30, "the watches")
+    second = lab.nodes[1]
+    second.run(["nft", "add table ip pair; add chain ip pair in { type filter hook input priority 0; };"
+                f" add rule ip pair in ip saddr {config.network_address(3)} drop"])
+    wait_until(lambda: not second.links()[3][0]["connected"], 30, "the link from n2 to n3 to go down")
+    administrator.fails(first, REMOVE, "n2 and n3 depend on the ring; repair", 10)
+
+
+def remove(administrator, before):
+    lab, report, first = administrator.lab, administrator.report, administrator.first
+    report.step(f"diskhb setup --{SHELL} --remove --apply")
+    stream = Stream(lab, rate=50).start()
+    administrator.fails(lab.nodes[1], REMOVE, "begin on the node where", 3)
+    # The first run cannot write the file, after it has deleted the agents.
+    read_only = ["unshare", "--mount", "sh", "-c",
+                 'mount --bind -o ro /etc/corosync /etc/corosync && exec "$@"', "sh"]
+    administrator.fails(first, read_only + REMOVE, "Read-only file system", 9)
+    for node in [*lab.nodes, first]:
+        node.run(REMOVE, timeout_s=600)
+    stream.run_for(2)
+    verdict = stream.stop()
+    report.check_unshaken(verdict)
+    report.check_exact(verdict)
+    for node in lab.nodes:
+        now = state_of(node)
+        for key, value in before[node.id].items():
+            report.check(now[key] == value, f"{node.name}: {key} was {value!r}, and is {now[key]!r}")
+        report.check(not node.is_up("diskhbd"), f"diskhbd still runs on {node.name}")
+    resources = first.run(["cibadmin", "--query", "--scope", "resources"]).stdout
+    report.check("diskhb" not in resources, f"resources are left: {resources}")
+
+
 def body(lab, report):
     report.step("a cluster with one link and Pacemaker")
     pacemaker = Pacemaker(lab)
@@ -134,6 +195,7 @@ def body(lab, report):
     else:
         impossible_with_crmsh(administrator)
 
+    before = {node.id: state_of(node) for node in lab.nodes}
     for node in lab.nodes:
         report.step(f"diskhb setup --{SHELL} --apply on {node.name}")
         text = administrator.setup(node)
@@ -154,6 +216,8 @@ def body(lab, report):
         done = node.run(["diskhb", "setup", "--check"], check=False)
         report.check(done.returncode == 0 or only_timers_are_short(done.stdout),
                      f"setup --check on {node.name}: {done.stdout}{done.stderr}")
+        done = node.run(["diskhb", "quorum", "check"], check=False)
+        report.check(done.returncode == 0 and "advice" not in done.stdout, f"quorum check: {done.stdout}")
     if SHELL == "pcs":
         # These checks come before the cut, because pcsd waits for its peers while the network is
         # cut.
@@ -167,12 +231,15 @@ def body(lab, report):
         for words in ("create id=diskhb-alert path=/usr/sbin/diskhb-alert",
                       f"recipient add diskhb-alert value={pacemaker.alert_file}"):
             lab.nodes[0].run(["pcs", "alert", *words.split()], timeout_s=300)
+    else:
+        refused_for_other_nodes(administrator)
     report.step("the network is cut")
     starts = pacemaker.starts("diskhb-ring")
     lab.cut("all")
     wait_link(lab, 0, False, 15)
     wait_until(lambda: pacemaker.written_attributes("diskhb-on-ring") == dict.fromkeys(names, "1"), 30,
                "the cluster to know that it runs on the ring")
+    administrator.fails(lab.nodes[0], REMOVE, "n1 and n2 depend on the ring; repair", 10)
     time.sleep(10)
     for node in lab.nodes:
         report.check(node.members() == [each.id for each in lab.nodes], f"{node.name}: a node has left")
@@ -186,11 +253,15 @@ def body(lab, report):
                           '<alert id="diskhb-alert"><select><select_attributes/></select></alert>'])
         wait_until(lambda: all("select_attributes" in node.run(["cibadmin", "-Q", "-l"]).stdout
                                for node in lab.nodes), 30, "the selection on all nodes", 1)
+    else:
+        lab.nodes[1].run(["nft", "delete table ip pair"])
     lab.heal("all")
     wait_link(lab, 0, True, 30)
     if SHELL == "pcs":
         wait_until(lambda: {("off-ring", node.name) for node in lab.nodes} <= set(pacemaker.alerts()),
                    60, "an alert of each node", 0.5)
+    remove(administrator, before)
+    report.check(pacemaker.all_online() and not pacemaker.fenced(), "the removal has cost a node")
 
 
 if __name__ == "__main__":
