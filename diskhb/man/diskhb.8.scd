@@ -452,7 +452,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--network* _NETWORK_
 		IPv4 network for the ring's addresses, such as 10.255.77.0/24. The host part of an address is the node id. Default: a
-		free private one.
+		free private one; with _ip_version: ipv6_ in corosync.conf, a unique local IPv6 network.
 
 	*--interface* _NAME_, *--config* _FILE_, *--corosync* _FILE_
 		The interface of the ring, diskhb.toml and corosync.conf. Defaults: dhb0, _/etc/diskhb/diskhb.toml_ and

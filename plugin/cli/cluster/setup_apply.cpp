@@ -53,8 +53,10 @@ void check_conf(const std::string& path, const std::string& text) {
     const int conf = memfd_create("corosync.conf", MFD_CLOEXEC);
     const int output = memfd_create("output", MFD_CLOEXEC);
     const auto name = fmt::format("/proc/{}/fd/{}", getpid(), conf);
-    // Corosync logs errors wherever the file specifies, so direct them to stderr.
-    const auto tested = text + "\nlogging {\n    to_stderr: yes\n}\n";
+    // Corosync logs errors wherever the file specifies, so direct them to stderr. Its last line,
+    // "exiting normally", must not appear in the log of the running Corosync.
+    const auto tested =
+        text + "\nlogging {\n    to_stderr: yes\nto_logfile: no\nto_syslog: no\n}\n";
     const bool is_written =
         write(conf, tested.data(), tested.size()) == static_cast<ssize_t>(tested.size());
     const bool is_accepted = is_written && run_command({"corosync", "-t", "-c", name}, output);

@@ -106,6 +106,12 @@ class planner {
 
     setup_plan make() {
         find_ring();
+        if (input_.conf.totem.ip_version == net::ip_preference::v6_only && input_.network.empty()) {
+            for (auto& [id, address] : change_.ring_addrs) {  // unique local addresses, RFC 4193
+                address =
+                    fmt::format("fd5d:91c4:7b3e:{}::{:x}:{:x}", plan_.link, id >> 16, id & 0xffff);
+            }
+        }
         if (has_to_add_device()) {
             change_.device = input_.device;
         }

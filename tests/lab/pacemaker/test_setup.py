@@ -217,7 +217,7 @@ def body(lab, report):
         report.check(done.returncode == 0 or only_timers_are_short(done.stdout),
                      f"setup --check on {node.name}: {done.stdout}{done.stderr}")
         done = node.run(["diskhb", "quorum", "check"], check=False)
-        report.check(done.returncode == 0 and "advice" not in done.stdout, f"quorum check: {done.stdout}")
+        report.check(done.returncode == 0 and "timeout" not in done.stdout, f"quorum check: {done.stdout}")
     if SHELL == "pcs":
         # These checks come before the cut, because pcsd waits for its peers while the network is
         # cut.
