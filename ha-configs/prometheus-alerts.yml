@@ -7,7 +7,7 @@ groups:
     rules:
       - alert: DiskhbDaemonDown
         # diskhb_up is also 0 for a daemon that a node does not use. If some nodes have no ring, exclude them here.
-        expr: diskhb_up{daemon="diskhbd"} == 0
+        expr: diskhb_up{daemon="diskhbd"} == 0 unless on(instance) diskhb_maintenance == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -16,13 +16,23 @@ groups:
             See systemctl status diskhbd.
       - alert: DiskhbQuorumDaemonDown
         # Only where the daemon has run: it is optional.
-        expr: diskhb_up{daemon="diskhb-quorumd"} == 0 and on(instance) count_over_time(diskhb_quorum_ready[7d]) > 0
+        expr: >-
+          diskhb_up{daemon="diskhb-quorumd"} == 0 and on(instance) count_over_time(diskhb_quorum_ready[7d]) > 0
+          unless on(instance) diskhb_maintenance == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: diskhb-quorumd does not answer on {{ $labels.instance }}
           description: The quorum device does not vote for this node. After the next failure the cluster may lose quorum.
             See systemctl status diskhb-quorumd.
+      - alert: DiskhbMaintenanceForgotten
+        expr: diskhb_maintenance == 1
+        for: 12h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has been in maintenance for 12 hours"
+          description: Neither ring nor quorum device protects this node. After the work on the storage, run
+            diskhb maintenance off there.
       - alert: DiskhbRingDown
         expr: diskhb_ring_state{state="running"} == 0
         for: 1m
@@ -39,7 +49,7 @@ groups:
           summary: "{{ $labels.instance }} cannot read the copies of the other site's writes: {{ $labels.volume }}"
           description: The ring does not hear the other site. diskhb status shows the reason.
       - alert: DiskhbPeerSilent
-        expr: diskhb_peer_alive == 0
+        expr: diskhb_peer_alive == 0 unless on(job, name) diskhb_maintenance == 1
         for: 2m
         labels: {severity: warning}
         annotations:

@@ -185,6 +185,16 @@ was() {
     sed -n "s/^$1=//p" "$(state_file)" 2>/dev/null
 }
 
+# During maintenance of the storage, replaces each NAME=VALUE of ALARMS by the previous value, so that no
+# alert is sent and no resource moves. Without a previous value, the attribute is not set.
+hold_alarms() {
+    [ "$(value_of maintenance)" = 1 ] || return 0
+    for hold_alarm in $ALARMS; do
+        hold_name=${hold_alarm%=*}
+        VALUES=$(printf '%s\n' "$VALUES" | sed "s/^$hold_alarm\$/$hold_name=$(was "$hold_name")/")
+    done
+}
+
 # Gathers and publishes the values, and logs changes. HOW is passed to publish.
 refresh() { # HOW
     if VALUES=$(gather_values 2>&1); then
@@ -192,9 +202,11 @@ refresh() { # HOW
     else
         refuse_as_diskhb_does "$?" "$VALUES"
     fi
+    hold_alarms
     judge_values
     for refresh_name in $ATTRIBUTES; do
-        publish "$1" "${OCF_RESKEY_prefix}-$refresh_name" "$(value_of "$refresh_name")"
+        refresh_value=$(value_of "$refresh_name")
+        [ -z "$refresh_value" ] || publish "$1" "${OCF_RESKEY_prefix}-$refresh_name" "$refresh_value"
     done
     if [ -n "${HEALTH_ATTRIBUTE:-}" ]; then
         publish "$1" "$HEALTH_ATTRIBUTE" "$(value_of health)"

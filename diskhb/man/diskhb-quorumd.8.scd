@@ -145,6 +145,7 @@ change that started it, and the previous result counts.
 	Reads the nodes in corosync.conf again and uses them. The daemon does the same when Corosync reloads the file
 	(*corosync-cfgtool -R*) and when an unknown node joins. Logs whether other changes need a restart. If a node joins
 	that is not in the file, the daemon writes its farewell block and ends.
+	While _/etc/diskhb/maintenance_ exists, the daemon releases its volumes instead, and waits: see *maintenance* in diskhb(8).
 
 # CONTROL SOCKET
 

@@ -32,6 +32,8 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb metrics* [--output _FILE_ | --listen _ADDRESS_:_PORT_] [--socket _PATH_] [--quorum-socket _PATH_]
 
+*diskhb maintenance* [on | off [--timeout _SECONDS_]] [--config _FILE_] [--socket _PATH_] [--quorum-socket _PATH_] [--copy-socket _PATH_] [--json]
+
 *diskhb top* [-i _SECONDS_] [-c _N_] [--socket _PATH_] [--quorum-socket _PATH_]
 
 *diskhb watch* [--serve [--no-cut]] [--exec _PROGRAM_ [--exec-timeout _SECONDS_]] [--interval _MS_] [--config _FILE_] [--socket _PATH_] [--json]
@@ -296,10 +298,28 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	*diskhbd* (at *--socket*) for the round trip to the nodes of the other site, and calculates the timers from that if it is
 	longer. Measure on one node of each site and use the longer timers.
 
+*maintenance* [*on* | *off*]
+	For planned work on the storage; see _storage.md_ of the documentation. Without an argument, shows the state of this node
+	(_off_, _on_, or _incomplete_ with exit code 1) and of its daemons, and which nodes are in maintenance.
+
+	*on* makes diskhb-quorumd, diskhbd and diskhb-copyd of this node close their volumes, in this order. They wait until *off*,
+	also after a reboot. Alerts are quiet meanwhile, and diskhb does not protect the node. Exits with 10 if the node needs the
+	ring or the vote now, or if that is not known, and with 1 if a daemon has not confirmed in time.
+
+	*off* lets the daemons use their volumes again. Exits with 1 if rings and vote are not back in time; the maintenance
+	has ended nevertheless.
+
+	*--timeout* _SECONDS_
+		How long *on* waits for each daemon, and *off* for rings and vote. Default: 60.
+
+	*--config* _FILE_, *--socket* _PATH_, *--quorum-socket* _PATH_, *--copy-socket* _PATH_
+		diskhb.toml, and the control sockets of diskhbd, diskhb-quorumd and diskhb-copyd.
+
 *verdict*
 	Reports whether this node has lost its network, its storage, or both: _ok_, _network-lost_, _storage-lost_ or
 	_isolated_, with the reason and the state of each node. Queries diskhbd and Corosync. Exits with 0 for _ok_, 1 for the
-	others, and 8 if Corosync does not answer. The rules are in _pacemaker.md_ of the documentation.
+	others, and 8 if Corosync does not answer. The rules are in _pacemaker.md_ of the documentation. During maintenance
+	the verdict is _maintenance_, with exit code 0 while the network reaches another node.
 
 	*--ring* _INTERFACE_
 		Only the ring with this interface. Default: all rings of the node; one working ring is enough.
@@ -608,7 +628,7 @@ The exit codes are the same for all diskhb programs; scripts may rely on them.
 |  *9*
 :  Not permitted, or read-only.
 |  *10*
-:  Refused, because it would not be safe: a drill or a removal now, a change of the quorum volumes, or a *diskhb-quorumd* with other
+:  Refused, because it would not be safe: a drill, a removal or maintenance now, a change of the quorum volumes, or a *diskhb-quorumd* with other
    volumes than the running nodes.
 
 # FILES
@@ -618,6 +638,9 @@ _/run/diskhb/diskhbd.sock_
 
 _/run/diskhb/diskhb-quorumd.sock_
 	The control socket of diskhb-quorumd.
+
+_/etc/diskhb/maintenance_
+	Exists while this node is in maintenance.
 
 _/usr/share/diskhb/schema/\*.json_
 	The JSON Schemas of what the commands print with *--json*.

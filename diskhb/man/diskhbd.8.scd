@@ -145,6 +145,7 @@ each change, which routes are carried and which nodes are ready. A report is val
 	Reads diskhb.toml and corosync.conf again and applies changes of the nodes, without losing a packet: see
 	"NODES". Logs other changes that need a restart. If a file is wrong, nothing is changed.
 	_systemctl reload diskhbd_ sends this signal.
+	While _/etc/diskhb/maintenance_ exists, the daemon releases its volumes instead, and waits: see *maintenance* in diskhb(8).
 
 # CONTROL SOCKET
 

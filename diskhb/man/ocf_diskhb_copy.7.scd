@@ -55,7 +55,8 @@ place or monitor the replication.
 
 *diskhb-copy-state*
 	_copying_, _proving_, _waiting_for_target_, _waiting_for_source_ or _refused_, see diskhb-copyd(8);
-	with several rings the worst state.
+	with several rings the worst state. After *diskhb maintenance on* it is _maintenance_, which does not set
+	diskhb-copy-ready to 0, and does not degrade the resource.
 
 *diskhb-copy-ready*
 	1 if all writes of this node are replicated in time.

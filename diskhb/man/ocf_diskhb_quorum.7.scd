@@ -34,7 +34,8 @@ daemon does not answer, the monitor returns 190 (degraded): Pacemaker shows this
 # ATTRIBUTES
 
 *diskhb-quorum-state*
-	_starting_, _running_, _stopped_, or _unreachable_ if the daemon does not answer.
+	_starting_, _running_, _stopped_, _maintenance_, or _unreachable_ if the daemon does not answer. Maintenance does not
+	set diskhb-quorum-ready to 0, and does not degrade the resource.
 
 *diskhb-quorum-vote*
 	_yes_, _no_ or _undecided_: the vote of the device for this node.

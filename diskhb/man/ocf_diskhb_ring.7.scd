@@ -47,7 +47,8 @@ monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing.
 # ATTRIBUTES
 
 *diskhb-verdict*
-	_ok_, _network-lost_, _storage-lost_ or _isolated_; *diskhb verdict* prints the same with its reason.
+	_ok_, _network-lost_, _storage-lost_, _isolated_ or _maintenance_; *diskhb verdict* prints the same with its reason.
+	Maintenance does not set diskhb-storage or diskhb-spare to 0, and does not degrade the resource.
 
 *diskhb-storage*
 	1 if a ring works here: this node reads and writes the volume.

@@ -20,8 +20,9 @@ add_library(diskhb_cli STATIC
     volume/volume_text.cpp)
 each_by_itself(cluster/setup_check.cpp)
 target_sources(diskhb_cli PRIVATE cluster/removal.cpp cluster/removal_plan.cpp
-    cluster/setup_apply.cpp cluster/setup_quorum.cpp quorum/sbd_devices.cpp)
-each_by_itself(cluster/removal_plan.cpp)  # tests/mutants replaces it
+    cluster/setup_apply.cpp cluster/setup_quorum.cpp quorum/sbd_devices.cpp
+    cluster/maintenance_check.cpp)
+each_by_itself(cluster/maintenance_check.cpp cluster/removal_plan.cpp)  # tests/mutants replaces them
 target_link_libraries(diskhb_cli PUBLIC
     diskhb_drill diskhb_quorumd_config nlohmann_json::nlohmann_json PRIVATE
     PkgConfig::blkid)
@@ -33,8 +34,10 @@ add_executable(diskhb_command main.cpp
     quorum/quorum_verb.cpp quorum/quorum_volumes_verb.cpp ring/copy_verb.cpp ring/metrics_verb.cpp
     ring/ping_verb.cpp ring/status_verb.cpp ring/top_verb.cpp volume/capture_verb.cpp
     volume/dump_verb.cpp volume/format_verb.cpp volume/info_verb.cpp volume/measure_verb.cpp
-    volume/slot_verb.cpp)
-each_by_itself(cluster/verdict_verb.cpp ring/ping_verb.cpp volume/format_verb.cpp)
+    volume/slot_verb.cpp
+    ring/maintenance_verb.cpp)
+each_by_itself(cluster/verdict_verb.cpp ring/ping_verb.cpp volume/format_verb.cpp
+    ring/maintenance_verb.cpp)
 set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
 target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)
 install(TARGETS diskhb_command DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)

@@ -50,7 +50,7 @@ struct verdict_peer {
 BOOST_DESCRIBE_STRUCT(verdict_peer, (), (node, name, on_network, on_ring, heard, late))
 
 struct verdict_output : command_output {
-    std::string verdict;  // "ok", "network-lost", "storage-lost", "isolated"
+    std::string verdict;  // "ok", "network-lost", "storage-lost", "isolated", "maintenance"
     bool network = false;
     bool storage = false;
     bool on_ring = false;  // at least one node is reachable only over the ring

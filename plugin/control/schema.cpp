@@ -8,6 +8,7 @@
 
 #include "plugin/control/cluster_output.hpp"
 #include "plugin/control/json_schema.hpp"
+#include "plugin/control/maintenance_output.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/slot_output.hpp"
 #include "plugin/control/volume_output.hpp"
@@ -45,6 +46,7 @@ int main(int count, char** words) {
     write_schema<dump_output>(folder, "dump");
     write_schema<format_output>(folder, "format");
     write_schema<info_output>(folder, "info");
+    write_schema<maintenance_output>(folder, "maintenance");
     write_schema<measure_output>(folder, "measure");
     write_schema<ping_output>(folder, "ping");
     write_schema<quorum_check_output>(folder, "quorum check");

@@ -5,6 +5,7 @@
 
 #include "plugin/corosync/cfg.hpp"
 #include "plugin/corosync/cmap.hpp"
+#include "plugin/corosync/maintenance_group.hpp"
 
 namespace diskhb::corosync {
 
@@ -52,7 +53,11 @@ result<link_report> read_link_states() {
     for (const auto& node : *nodes) {
         ids.push_back(node.node_id);
     }
-    return read_link_states(links, ids);
+    auto report = read_link_states(links, ids);
+    if (report) {
+        report->in_maintenance = maintenance_group().nodes();
+    }
+    return report;
 }
 
 }  // namespace diskhb::corosync

@@ -3,6 +3,7 @@
 // (corosync_cfg_node_status_get in corosync/cfg.h, called for the nodes in cmap's nodelist).
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <functional>
@@ -32,11 +33,17 @@ struct node_links {
 
 struct link_report {
     std::uint32_t local_node_id = 0;
-    std::vector<node_links> others;  // all other nodes in the nodelist
+    std::vector<node_links> others;             // all other nodes in the nodelist
+    std::vector<std::uint32_t> in_maintenance;  // node ids; see maintenance_group.hpp
+
+    bool is_in_maintenance(std::uint32_t node_id) const {
+        return std::ranges::find(in_maintenance, node_id) != in_maintenance.end();
+    }
 };
 
 // Queries the given nodes over an existing connection. Omits nodes that have left the nodelist in
 // the meantime. There is no timeout: blocks while Corosync hangs. Calls on_answer after each node.
+// Leaves `in_maintenance` empty.
 result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t>& node_ids,
                                      const std::function<void()>& on_answer = {});
 

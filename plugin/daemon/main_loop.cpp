@@ -6,6 +6,7 @@
 #include <csignal>
 #include <utility>
 
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/daemon/process.hpp"
 
 namespace diskhb::daemon {
@@ -37,9 +38,15 @@ void handle_signals(boost::asio::signal_set& signals, spdlog::logger& log,
         if (error) {
             return;
         }
-        if (signal == SIGHUP) {
+        auto& phase = this_process_phase();
+        if (signal == SIGHUP && phase == process_phase::running && is_in_maintenance()) {
+            phase = process_phase::entering_maintenance;
+            log.info("releasing the volumes for maintenance");
+            on_stop();
+        } else if (signal == SIGHUP) {
             on_hangup();
         } else {
+            phase = process_phase::exiting;
             log.info("received signal {}, stopping", signal);
             on_stop();
         }

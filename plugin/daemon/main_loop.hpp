@@ -22,7 +22,8 @@ void repeat(boost::asio::steady_timer& timer, std::chrono::steady_clock::duratio
 // Periodically notifies systemd's watchdog from the loop, if the watchdog is enabled.
 void feed_watchdog(boost::asio::steady_timer& timer);
 
-// SIGHUP calls `on_hangup`; every other signal in the set is logged and calls `on_stop`. Both
+// SIGHUP calls `on_hangup`; every other signal in the set is logged and calls `on_stop`. If the
+// node is in maintenance, SIGHUP calls `on_stop` of a running daemon (maintenance.hpp). Both
 // functions may be called more than once. The set must outlive the loop.
 void handle_signals(boost::asio::signal_set& signals, spdlog::logger& log,
                     std::function<void()> on_hangup, std::function<void()> on_stop);

@@ -25,6 +25,8 @@
 #include <cstring>
 #include <fstream>
 
+#include "plugin/daemon/maintenance.hpp"
+
 namespace diskhb::daemon {
 
 namespace {
@@ -135,7 +137,12 @@ void notify_ready(const std::string& status) {
     (void)sd_notify(0, ("READY=1\nSTATUS=" + status).c_str());
 }
 void notify_status(const std::string& status) { (void)sd_notify(0, ("STATUS=" + status).c_str()); }
-void notify_stopping() { (void)sd_notify(0, "STOPPING=1"); }
+void notify_stopping() {
+    // systemd would kill a process that stays.
+    if (this_process_phase() != process_phase::entering_maintenance) {
+        (void)sd_notify(0, "STOPPING=1");
+    }
+}
 void notify_watchdog() { (void)sd_notify(0, "WATCHDOG=1"); }
 
 std::optional<std::chrono::microseconds> watchdog_interval() {
@@ -147,7 +154,9 @@ std::optional<std::chrono::microseconds> watchdog_interval() {
 }
 
 void end_at_the_latest(std::chrono::milliseconds after, int exit_code) {
-    late_exit_code = exit_code;
+    // A daemon that exits instead of entering maintenance has failed, so that systemd restarts it.
+    late_exit_code =
+        this_process_phase() == process_phase::entering_maintenance ? EXIT_FAILURE : exit_code;
     struct sigaction action {};
     action.sa_handler = [](int) { _exit(late_exit_code); };
     (void)sigaction(SIGALRM, &action, nullptr);

@@ -11,6 +11,7 @@
 
 #include "diskhb/error.hpp"
 #include "plugin/daemon/cluster_config.hpp"
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/daemon/process.hpp"
 
 namespace diskhb::daemon {
@@ -38,7 +39,11 @@ int run_program(int argc, char** argv, const std::string& name, const std::strin
     try {
         app.parse(argc, argv);
         use_small_stacks();
-        return run(chosen);
+        const int exit_code = run(chosen);
+        if (this_process_phase() == process_phase::entering_maintenance) {
+            execute_again(argv);
+        }
+        return exit_code;
     } catch (const CLI::ParseError& problem) {
         if (problem.get_exit_code() == 0) {
             return app.exit(problem);

@@ -15,9 +15,11 @@
 #include <thread>
 #include <utility>
 
+#include "plugin/corosync/maintenance_group.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/control_server.hpp"
 #include "plugin/daemon/main_loop.hpp"
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/daemon/process.hpp"
 
 namespace diskhb::daemon {
@@ -145,7 +147,8 @@ class startup_loop {
         const auto next = machine_.step(finished ? std::optional(finished->result) : std::nullopt,
                                         steady_clock::now());
         if (!next.log.empty()) {
-            log_.log(next.end ? spdlog::level::info : spdlog::level::warn, "{}", next.log);
+            const bool is_normal = next.end || is_maintenance_reply(next.log);
+            log_.log(is_normal ? spdlog::level::info : spdlog::level::warn, "{}", next.log);
         }
         if (next.end) {
             end_ = finished;
@@ -212,14 +215,32 @@ class startup_loop {
     std::optional<attempt_end> end_;
 };
 
+// Postpones `attempt` while the node is in maintenance, and announces that to the other nodes.
+// diskhb-copyd leaves the announcement to diskhbd, because its account may have no access to
+// Corosync.
+std::function<void()> after_maintenance(const std::string& program, std::function<void()> attempt) {
+    return [announces = program != "diskhb-copyd", start = std::move(attempt),
+            announcement = std::make_shared<std::optional<corosync::maintenance_announcement>>()] {
+        if (is_in_maintenance()) {
+            if (announces && !*announcement) {
+                announcement->emplace();
+            }
+            throw not_yet(maintenance_text);
+        }
+        announcement->reset();
+        start();
+    };
+}
+
 }  // namespace
 
 bool wait_for_start(const startup_options& options, std::function<void()> attempt,
                     spdlog::logger& log) {
     bool is_hanging = false;
     {
-        startup_loop loop(options, std::move(attempt), log);
+        startup_loop loop(options, after_maintenance(options.program, std::move(attempt)), log);
         if (loop.run()) {
+            this_process_phase() = process_phase::running;
             return true;
         }
         is_hanging = loop.is_hanging();

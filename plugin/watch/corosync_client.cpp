@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "plugin/corosync/cfg.hpp"
+#include "plugin/corosync/maintenance_group.hpp"
 #include "plugin/corosync/quorum.hpp"
 
 namespace diskhb::watch {
@@ -186,6 +187,11 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
         }
         auto report = corosync::read_link_states(links_, node_ids_, [this] { on_sign_of_life(); });
         if (report) {
+            // Ask only if it matters, so that the report of a lost network does not wait.
+            const auto paths = corosync::paths_of(*report, how_.ring_links, how_.ring_links);
+            if (!std::ranges::all_of(paths, &corosync::node_path::on_ring)) {
+                report->in_maintenance = maintenance_.nodes();
+            }
             pass_on(std::move(*report));
         } else if (report.error() != corosync::to_error(CS_ERR_TRY_AGAIN)) {
             give_up(report.error());
@@ -300,6 +306,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
     corosync::cfg links_;
     corosync::quorum quorum_;
     corosync::cpg group_;
+    corosync::maintenance_group maintenance_;
     bool is_connected_ = false;
     std::vector<std::uint32_t> node_ids_;
     std::chrono::steady_clock::time_point sign_of_life_at_{};

@@ -33,6 +33,7 @@ class corosync_client {
     struct options {
         std::chrono::milliseconds poll_interval{100};
         std::string group;  // the process group to join; empty: none
+        std::vector<unsigned> ring_links;
     };
     // Any handler may be left unset.
     struct handlers {

@@ -82,6 +82,11 @@ void interconnect::take(const corosync::link_report& report, steady_time now) {
     for (const auto& path : corosync::paths_of(report, ring_links_, ring_links_)) {
         state_.others.push_back({path.node_id, false, path.on_network, path.on_ring});
     }
+    for (auto& [node_id, memory] : memory_) {
+        if (report.is_in_maintenance(node_id) || report.is_in_maintenance(report.local_node_id)) {
+            memory.planned_until = now + settle_time;
+        }
+    }
     answered(now);
 }
 
@@ -178,7 +183,7 @@ void interconnect::remember_members(steady_time now) {
     for (auto& node : state_.others) {
         node.is_member = is_member(node.node_id);
         if (node.is_member) {
-            memory_.try_emplace(node.node_id, member_memory{now, {}, {}});
+            memory_.try_emplace(node.node_id, member_memory{now, {}, {}, {}});
         }
     }
 }
@@ -208,7 +213,9 @@ void interconnect::look_at_ways(steady_time now) {
             const bool is_settled = now - memory.since > settle_time;
             look_at(memory.network, node.on_network, is_settled, node.node_id, network_lost,
                     network_back);
-            look_at(memory.ring, node.on_ring, is_settled, node.node_id, ring_lost, ring_back);
+            if (node.on_ring || now >= memory.planned_until) {
+                look_at(memory.ring, node.on_ring, is_settled, node.node_id, ring_lost, ring_back);
+            }
         }
     }
     // Members for which the ring has become the only path during this call to step().

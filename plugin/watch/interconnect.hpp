@@ -6,7 +6,8 @@
 // Events refer only to members of the current membership, not to nodes that have left it or have
 // not joined it yet. A node that has died remains a member until totem declares it lost, so its
 // loss is reported first as a lost network, then as `members`. A link to a new member may take time
-// to come up: it counts as lost only if it is not up within settle_time.
+// to come up: it counts as lost only if it is not up within settle_time. The same
+// time applies to the ring after maintenance; during maintenance, its loss is not reported.
 #pragma once
 
 #include <chrono>
@@ -127,6 +128,7 @@ class interconnect {
         steady_time since;  // when the node became a member
         reported_state network = reported_state::nothing;
         reported_state ring = reported_state::nothing;
+        steady_time planned_until;  // until then, a ring that is down is not reported
     };
 
     void take(const corosync::link_report& report, steady_time now);

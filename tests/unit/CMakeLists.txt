@@ -46,7 +46,8 @@ set(single_threaded
     ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
     ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
-    watch/interconnect_test.cpp watch/stream_record_test.cpp)
+    watch/interconnect_test.cpp watch/stream_record_test.cpp
+    cli/cluster/maintenance_check_test.cpp)
 foreach(source ${single_threaded})
     file(STRINGS ${source} starts_thread REGEX "std::j?thread|std::async|boost/asio")
     if(starts_thread)
@@ -83,6 +84,7 @@ add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
     cli/cluster/removal_plan_test.cpp
+    cli/cluster/maintenance_check_test.cpp
     cli/volume/slot_report_test.cpp
     format/table_block_test.cpp
     log/clock_watch_test.cpp log/peer_reader_limits_test.cpp

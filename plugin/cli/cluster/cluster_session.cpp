@@ -60,6 +60,7 @@ void cluster_session::make_agent() {
 void cluster_session::run() {
     watch::corosync_client::options how;
     how.poll_interval = options_.poll_interval;
+    how.ring_links = ring_links_;
     how.group = options_.in_group ? drill::group_name : "";
     watch::corosync_client::handlers call;
     call.on_input = [this](const auto& input) { take(input); };

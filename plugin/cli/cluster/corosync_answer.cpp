@@ -8,6 +8,8 @@
 #include <memory>
 #include <thread>
 
+#include "plugin/corosync/votequorum.hpp"
+
 namespace diskhb::cli {
 
 namespace {
@@ -15,14 +17,13 @@ namespace {
 // Corosync's libraries have no timeout, but a resource agent must not hang.
 constexpr std::chrono::seconds corosync_timeout{5};
 
-}  // namespace
-
-corosync::link_report ask_corosync() {
+template <class Answer>
+Answer ask_in_time(std::function<result<Answer>()> query) {
     // The thread shares ownership of the promise, because it outlives this function if Corosync
     // hangs.
-    auto promise = std::make_shared<std::promise<result<corosync::link_report>>>();
+    auto promise = std::make_shared<std::promise<result<Answer>>>();
     auto answer = promise->get_future();
-    std::thread([promise] { promise->set_value(corosync::read_link_states()); }).detach();
+    std::thread([promise, query] { promise->set_value(query()); }).detach();
     if (answer.wait_for(corosync_timeout) != std::future_status::ready) {
         throw setup_error(exit_no_daemon, fmt::format("Corosync has not responded for {} s",
                                                       corosync_timeout.count()));
@@ -39,6 +40,38 @@ corosync::link_report ask_corosync() {
                                      : "is it running?"));
     }
     return *report;
+}
+
+result<vote_count> read_votes(const corosync::link_report& links) {
+    boost::asio::io_context never_run;
+    corosync::votequorum service(never_run, {});
+    if (const auto error = service.connect()) {
+        return error;
+    }
+    const auto own = service.info(links.local_node_id);
+    if (!own) {
+        return own.error();
+    }
+    vote_count count{{{links.local_node_id, own->node_votes}}, own->quorum};
+    for (const auto& node : links.others) {
+        const auto info = service.info(node.node_id);
+        if (info && info->node_state == VOTEQUORUM_NODESTATE_MEMBER) {
+            count.members[node.node_id] = info->node_votes;
+        } else if (!info && info.error() != corosync::to_error(CS_ERR_NOT_EXIST)) {
+            return info.error();
+        }
+    }
+    return count;
+}
+
+}  // namespace
+
+corosync::link_report ask_corosync() {
+    return ask_in_time<corosync::link_report>([] { return corosync::read_link_states(); });
+}
+
+vote_count ask_votes(const corosync::link_report& links) {
+    return ask_in_time<vote_count>([links] { return read_votes(links); });
 }
 
 }  // namespace diskhb::cli

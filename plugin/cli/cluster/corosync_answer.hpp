@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Queries the link states of the running Corosync. Adds a timeout, because Corosync's libraries
-// have none.
+// Queries the link states and votes of the running Corosync. Adds a timeout, because Corosync's
+// libraries have none.
 #pragma once
+
+#include <map>
 
 #include "plugin/corosync/link_states.hpp"
 
@@ -10,5 +12,12 @@ namespace diskhb::cli {
 // Takes at most five seconds. Throws setup_error: exit_no_daemon, exit_permission. Not thread-safe.
 // For short-lived processes only: leaks a thread if Corosync hangs.
 corosync::link_report ask_corosync();
+
+struct vote_count {
+    std::map<std::uint32_t, std::uint32_t> members;  // votes by node id, without the quorum device
+    std::uint32_t needed = 0;                        // for quorum
+};
+// Queries the nodes of `links`. Otherwise like ask_corosync().
+vote_count ask_votes(const corosync::link_report& links);
 
 }  // namespace diskhb::cli

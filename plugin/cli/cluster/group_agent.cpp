@@ -10,6 +10,7 @@
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/verdict.hpp"
 #include "plugin/daemon/control_call.hpp"
+#include "plugin/daemon/maintenance.hpp"
 
 namespace diskhb::cli {
 
@@ -136,7 +137,10 @@ drill::view group_agent::make_view(std::uint64_t token, const std::string& reply
         for (const auto link : options_.ring_links) {
             drill::ring_view ring;
             ring.link = static_cast<std::uint8_t>(link);
-            ring.problem = "diskhbd is not responding" + (problem.empty() ? "" : ": " + problem);
+            ring.problem =
+                daemon::is_in_maintenance()
+                    ? "the node is in maintenance"
+                    : "diskhbd is not responding" + (problem.empty() ? "" : ": " + problem);
             seen.rings.push_back(ring);
         }
     } else {

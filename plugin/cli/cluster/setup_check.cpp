@@ -348,6 +348,11 @@ class checker {
                     fmt::format("cannot check whether {} is heard over the volume: the volume is "
                                 "not responding on this node",
                                 who));
+            } else if (peer.in_maintenance && !peer.heard) {
+                add(severity::error,
+                    who +
+                        " is in maintenance, so the ring does not reach it; after the work on the "
+                        "storage, run diskhb maintenance off there");
             } else if (peer.on_network && !peer.heard) {
                 add(severity::error,
                     fmt::format("{} is reachable over the network but not heard over the volume: "

@@ -14,6 +14,7 @@
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/volume/device_facts.hpp"
 #include "plugin/daemon/cluster_config.hpp"
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/daemon/service_account.hpp"
 
 namespace diskhb::cli {
@@ -91,7 +92,12 @@ setup_check_facts gather_setup(const setup_places& places) {
     if (exists_anywhere({places.config.c_str()})) {
         const auto rings = configured_rings(places.config);
         input.ring_links = links_of(rings);
-        look_at_volumes(rings, places.sys_root, input);
+        if (daemon::is_in_maintenance()) {
+            input.closed.emplace_back(std::string("the volumes were not checked: ") +
+                                      daemon::maintenance_text);
+        } else {
+            look_at_volumes(rings, places.sys_root, input);
+        }
     }
     for (const auto& file : {places.config, places.conf}) {
         if (!daemon::why_closed_to_service(file, daemon::volume_access::read).empty()) {

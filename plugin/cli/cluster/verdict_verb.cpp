@@ -16,6 +16,7 @@
 #include "plugin/cli/common/verdict.hpp"
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/daemon/cluster_config.hpp"
+#include "plugin/daemon/maintenance.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -59,10 +60,11 @@ node_facts gather(const verdict_command& command) {
 }
 
 int run_verdict(const verdict_command& command) {
-    const auto facts = gather(command);
+    auto facts = gather(command);
+    facts.in_maintenance = daemon::is_outage_planned();
     const auto report = judge(facts);
     if (command.attributes) {
-        fmt::print("{}", to_attributes(report));
+        fmt::print("{}{}", to_attributes(report), maintenance_attribute(report.maintenance));
         return exit_ok;
     }
     if (command.json) {
@@ -70,7 +72,9 @@ int run_verdict(const verdict_command& command) {
     } else {
         fmt::print("{}", to_text(report, facts));
     }
-    return report.how == verdict::ok ? exit_ok : exit_failed;
+    return report.how == verdict::ok || (report.how == verdict::maintenance && report.network)
+               ? exit_ok
+               : exit_failed;
 }
 
 }  // namespace

@@ -35,6 +35,12 @@ Status ask_status(const std::string& socket, std::chrono::milliseconds timeout =
     return read_status<Status>(status_reply(socket, Status::daemon, timeout));
 }
 
+// The line of --attributes that makes a resource agent hold back its alarms; empty unless
+// `is_planned`.
+inline const char* maintenance_attribute(bool is_planned) {
+    return is_planned ? "maintenance=1\n" : "";
+}
+
 // The result of a query that does not treat an unresponsive daemon as an error. The functions that
 // return it throw setup_error only if the caller lacks permission (exit_permission).
 template <class Status>

@@ -25,6 +25,7 @@ verb add_verdict(CLI::App& app);
 verb add_metrics(CLI::App& app);
 verb add_top(CLI::App& app);
 verb add_setup(CLI::App& app);
+verb add_maintenance(CLI::App& app);
 verb add_copy(CLI::App& app);
 verb add_watch(CLI::App& app);
 verb add_drill(CLI::App& app);
@@ -32,8 +33,9 @@ verb add_capture(CLI::App& app);
 verb add_quorum(CLI::App& app);  // has subcommands: quorum_commands.hpp
 
 inline constexpr verb (*all_verbs[])(CLI::App&) = {
-    add_format,  add_info, add_dump,  add_slot, add_status, add_ping,  add_measure, add_verdict,
-    add_metrics, add_top,  add_setup, add_copy, add_watch,  add_drill, add_capture, add_quorum};
+    add_format,  add_info,    add_dump, add_slot,   add_status,     add_ping, add_measure,
+    add_verdict, add_metrics, add_top,    add_setup,      add_copy, add_watch,
+    add_drill,   add_capture, add_quorum, add_maintenance};
 
 // Adds the option --socket to a verb that queries diskhbd. `socket` must outlive the command.
 inline void add_socket_option(CLI::App& command, std::string& socket) {

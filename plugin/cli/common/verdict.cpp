@@ -7,6 +7,7 @@
 
 #include "plugin/cli/common/text.hpp"
 #include "plugin/corosync/node_paths.hpp"
+#include "plugin/daemon/maintenance.hpp"
 
 namespace diskhb::cli {
 
@@ -50,6 +51,7 @@ std::vector<peer_facts> peers_of(const corosync::link_report& links,
         peer.node_id = path.node_id;
         peer.on_network = path.on_network;
         peer.on_ring = path.on_ring;
+        peer.in_maintenance = links.is_in_maintenance(path.node_id);
         peers.push_back(peer);
     }
     return peers;
@@ -112,6 +114,9 @@ std::string reason_of(const node_report& report, const node_facts& facts) {
         case verdict::network_lost:
             return fmt::format("the network is lost; reachable only over the volume: {}",
                                fmt::join(cut, ", "));
+        case verdict::maintenance:
+            return std::string(report.network ? "" : "no other node is reachable; ") +
+                   daemon::maintenance_text;
         case verdict::ok:
             break;
     }
@@ -125,7 +130,8 @@ std::string reason_of(const node_report& report, const node_facts& facts) {
             fmt::join(unseen, ", "));
     }
     if (!silent.empty()) {
-        return fmt::format("the ring does not reach {}", fmt::join(silent, ", "));
+        return fmt::format("the ring does not reach {}{}", fmt::join(silent, ", "),
+                           report.maintenance ? ", because of maintenance" : "");
     }
     if (!facts.peers.empty() && !report.sees_any) {
         return "no other node is reachable: the state of the network is unknown";
@@ -136,6 +142,19 @@ std::string reason_of(const node_report& report, const node_facts& facts) {
             fmt::join(late, ", "));
     }
     return problems_of(facts);
+}
+
+// A node in maintenance is never `isolated`: red health would stop the resources of the last node.
+void apply_maintenance(const node_facts& facts, node_report& report) {
+    const auto is_explained = [](const peer_facts& peer) {
+        return !peer.on_network || (peer.heard && peer.on_ring) || peer.in_maintenance;
+    };
+    report.maintenance =
+        !report.spare && (facts.in_maintenance ||
+                          (report.storage && std::ranges::all_of(facts.peers, is_explained)));
+    if (facts.in_maintenance && !report.storage) {
+        report.how = verdict::maintenance;
+    }
 }
 
 // The time of one write and one read on the slowest ring that works.
@@ -161,6 +180,8 @@ const char* name_of(verdict value) noexcept {
             return "storage-lost";
         case verdict::isolated:
             return "isolated";
+        case verdict::maintenance:
+            return "maintenance";
     }
     return "unknown";
 }
@@ -237,6 +258,7 @@ node_report judge(const node_facts& facts) {
         report.spare = false;
         report.how = report.network ? verdict::storage_lost : verdict::isolated;
     }
+    apply_maintenance(facts, report);
     report.reason = reason_of(report, facts);
     return report;
 }

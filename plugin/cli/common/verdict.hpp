@@ -22,6 +22,7 @@ enum class verdict {
     network_lost,  // most of the live nodes are unreachable over the network
     storage_lost,  // no ring works on this node, but it reaches a node over the network
     isolated,      // no ring works on this node, and it reaches no node over the network
+    maintenance,   // no ring works on this node, as planned
 };
 const char* name_of(verdict value) noexcept;
 
@@ -44,11 +45,13 @@ struct peer_facts {
     bool heard = false;       // this node reads that node's beats from a ring's volume
     bool unseen = false;      // our volume does not respond, so the node's state is unknown
     bool late = false;        // reads our writes later than read_deadline_ms on every ring
+    bool in_maintenance = false;
 };
 
 struct node_facts {
     std::vector<ring_facts> rings;
     std::vector<peer_facts> peers;
+    bool in_maintenance = false;
 };
 
 // Combines diskhbd's reply to "status" with the states of Corosync's links. `interface` selects one
@@ -73,8 +76,9 @@ struct node_report {
     unsigned peers_late = 0;       // nodes that read our writes later than read_deadline_ms
     std::uint64_t latency_us = 0;  // time of one write and one read; see rounded_up()
     std::string reason;            // one sentence; empty if there is nothing to report
+    bool maintenance = false;      // maintenance here or on a peer explains why `spare` is false
     bool is_degraded() const noexcept {
-        return how != verdict::ok || on_ring || !spare || peers_late != 0;
+        return !network || on_ring || (!spare && !maintenance) || peers_late != 0;
     }
     const char* health() const noexcept;  // "green", "yellow" or "red", for Pacemaker
 };

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "plugin/daemon/maintenance.hpp"
+
 namespace diskhb::cli {
 
 namespace {
@@ -71,7 +73,7 @@ std::string quorum_attributes(const control::quorum_daemon_status& status) {
 
 std::string quorum_attributes_without_daemon(const std::string& problem) {
     attributes values;
-    values.state = "unreachable";
+    values.state = daemon::is_maintenance_reply(problem) ? "maintenance" : "unreachable";
     values.reason = problem;
     return to_lines(values);
 }

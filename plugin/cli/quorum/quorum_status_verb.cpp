@@ -10,6 +10,7 @@
 #include "plugin/cli/quorum/quorum_attributes.hpp"
 #include "plugin/cli/quorum/quorum_commands.hpp"
 #include "plugin/cli/quorum/quorum_status_text.hpp"
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/quorumd/config/quorum_config.hpp"
 
 namespace diskhb::cli {
@@ -27,6 +28,7 @@ void print_attributes(const quorum_status_command& command) {
     const auto answer = ask_status_if_any<control::quorum_daemon_status>(command.socket);
     fmt::print("{}", answer.status ? quorum_attributes(*answer.status)
                                    : quorum_attributes_without_daemon(answer.problem));
+    fmt::print("{}", maintenance_attribute(daemon::is_outage_planned()));
 }
 
 int run_quorum_status(const quorum_status_command& command) {

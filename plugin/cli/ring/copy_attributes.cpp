@@ -9,6 +9,7 @@
 
 #include "plugin/cli/common/reply_text.hpp"
 #include "plugin/cli/common/verdict.hpp"
+#include "plugin/daemon/maintenance.hpp"
 
 namespace diskhb::cli {
 
@@ -67,7 +68,8 @@ std::string copy_attributes(const control::copy_daemon_status& status, double be
 }
 
 std::string copy_attributes_without_daemon(const std::string& problem) {
-    return to_lines("unreachable", 0, false, problem);
+    return to_lines(daemon::is_maintenance_reply(problem) ? "maintenance" : "unreachable", 0, false,
+                    problem);
 }
 
 std::string copy_status_text(const control::copy_daemon_status& status) {

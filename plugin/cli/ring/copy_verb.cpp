@@ -15,6 +15,7 @@
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/ring/copy_attributes.hpp"
 #include "plugin/control/command_output.hpp"
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/ringd/config/config.hpp"
 
 namespace diskhb::cli {
@@ -68,6 +69,7 @@ void print_attributes(const copy_status_command& command) {
     const auto answer = ask_status_if_any<control::copy_daemon_status>(command.socket);
     fmt::print("{}", answer.status ? copy_attributes(*answer.status, command.behind_max_s * 1000)
                                    : copy_attributes_without_daemon(answer.problem));
+    fmt::print("{}", maintenance_attribute(daemon::is_outage_planned()));
 }
 
 int run_copy_status(const copy_status_command& command) {

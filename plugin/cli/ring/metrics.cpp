@@ -442,6 +442,14 @@ std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
     return out.text();
 }
 
+std::string maintenance_metric(const std::optional<std::string>& node_name) {
+    exposition out;
+    out.gauge("diskhb_maintenance",
+              "Whether this node is in maintenance, and therefore not protected by diskhb.",
+              {{"name", node_name.value_or("")}}, one_if(node_name.has_value()));
+    return out.text();
+}
+
 std::string http_answer(const char* status, const std::string& type, const std::string& body) {
     return fmt::format(
         "HTTP/1.1 {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",

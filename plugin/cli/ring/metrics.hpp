@@ -15,6 +15,9 @@ namespace diskhb::cli {
 std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
                          const std::optional<control::quorum_daemon_status>& quorum);
 
+// The metric diskhb_maintenance. `node_name` is unset unless this node is in maintenance.
+std::string maintenance_metric(const std::optional<std::string>& node_name);
+
 // Returns the HTTP response to `request`, of which only the request line is evaluated. Calls
 // make_text only for GET /metrics.
 template <class MakeText>

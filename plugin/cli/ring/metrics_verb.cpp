@@ -23,6 +23,7 @@
 #include "plugin/cli/common/file.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/ring/metrics.hpp"
+#include "plugin/daemon/maintenance.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -47,7 +48,11 @@ std::string gather(const metrics_command& command) {
                                                                      repeated_status_timeout);
     const auto quorum = ask_status_if_any<control::quorum_daemon_status>(command.sockets.quorum,
                                                                          repeated_status_timeout);
-    return metrics_text(ring.status, quorum.status);
+    std::optional<std::string> name;
+    if (daemon::is_in_maintenance()) {
+        std::ifstream(daemon::maintenance_path) >> name.emplace();
+    }
+    return metrics_text(ring.status, quorum.status) + maintenance_metric(name);
 }
 
 tcp::endpoint parse_endpoint(const std::string& text) {

@@ -8,6 +8,7 @@ import os
 import signal
 import time
 
+from maintenance import turn
 from pacemaker import Pacemaker
 from sandbox import is_running, wait_until
 from scenario import SOAK, run, settle, wait_link
@@ -114,6 +115,26 @@ class Cluster:
         for node in self.lab.nodes:
             self.report.check(node.members() == [1, 2, 3, 4], f"{what}: a node left, says {node.name}")
         self.report.check(not self.pacemaker.fenced(), f"{what}: fenced {self.pacemaker.fenced()}")
+
+
+def maintained(cluster):
+    """Maintenance of n2 neither fails nor restarts its copy, and the copy can start meanwhile."""
+    pacemaker, node = cluster.pacemaker, cluster.lab.nodes[1]
+
+    def wait_state(state):
+        wait_until(lambda: pacemaker.attributes("diskhb-copy-state").get("n2") == state, 60, f"the state {state}", 0.5)
+    cluster.report.step("maintenance on n2")
+    before = cluster.pids(), pacemaker.alerts().count(("copy-lost", "n2"))
+    turn([node], "on")
+    wait_state("maintenance")
+    cluster.report.check(cluster.pids() == before[0], "a copy was started again")
+    cluster.take_away(node)
+    cluster.give_back()
+    wait_state("maintenance")
+    turn([node], "off")
+    wait_state("copying")
+    cluster.wait_ready(cluster.names, "1", 60)
+    cluster.report.check(pacemaker.alerts().count(("copy-lost", "n2")) == before[1], "maintenance caused an alert")
 
 
 def placed(cluster):
@@ -227,6 +248,7 @@ def body(lab, report):
 
     placed(cluster)
     if SOAK:
+        maintained(cluster)
         quorum_lost(cluster)
 
 

@@ -67,6 +67,20 @@ TEST_F(interconnect_test, starts_when_links_and_quorum_are_known) {
     EXPECT_EQ(machine_.state().runs_on, carrier::network);
 }
 
+TEST_F(interconnect_test, reports_a_ring_in_maintenance_only_if_it_does_not_return) {
+    begin();
+    auto report = links({{2, true, false}, {3, true, false}});
+    report.in_maintenance = {1};
+    EXPECT_EQ(step(report), texts{});
+    now_ += interconnect::settle_time;
+    report.in_maintenance = {2};
+    EXPECT_EQ(step(report), texts{"ring-lost 3"});
+    report.in_maintenance.clear();
+    EXPECT_EQ(step(report), texts{});
+    now_ += interconnect::settle_time;
+    EXPECT_EQ(step(report), texts{"ring-lost 2"});
+}
+
 TEST_F(interconnect_test, reports_network_loss_and_the_path_in_use) {
     begin();
     EXPECT_EQ(step(links({{2, false, true}, {3, false, true}})),
