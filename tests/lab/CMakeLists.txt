@@ -188,6 +188,10 @@ add_lab_test(stop_hanging 300 tools/test_stop_hanging.py)
 add_lab_test(quorumd 300 quorum/test_quorumd.py)
 side_by_side(stop_hanging quorumd)
 
+add_lab_test(maintenance 300 quorum/test_maintenance.py)
+add_lab_test(lifecycle 600 pacemaker/test_lifecycle.py)
+side_by_side(maintenance lifecycle)
+
 side_by_side(readme readme_sites demo demo_two_sites sites_refusals routes_cluster pacemaker
     pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm talk capture)
 

@@ -31,13 +31,17 @@ start() {
             setsid /usr/sbin/$1 --config /etc/diskhb/diskhb.toml >>/var/log/$1.log 2>&1 &
             echo $! >/run/$1.pid
             ;;
+        diskhb-watch)
+            setsid diskhb watch --serve >>/var/log/$1.log 2>&1 &
+            echo $! >/run/$1.pid
+            ;;
         corosync-qdevice) start diskhb-quorumd ;;
         corosync | pacemaker) echo "$1" >>STARTED ;;  # they run
     esac
 }
 stop() {
     case $1 in
-        diskhbd | diskhb-quorumd)
+        diskhbd | diskhb-quorumd | diskhb-watch)
             systemctl is-active $1 || return 0
             pid=$(cat /run/$1.pid)
             kill $pid
@@ -53,6 +57,8 @@ case $verb in
             if [ $verb = stop ] || [ -n "$now" ]; then stop $unit; fi
         done
         ;;
+    restart) stop $units && start $units ;;
+    try-restart) ! systemctl is-active $units || systemctl restart $units ;;
     list-unit-files) ls /etc/systemd/system /lib/systemd/system | grep '\\.service$' | sed 's/$/ disabled enabled/' ;;
     is-active) [ -e "/proc/$(cat /run/${units# }.pid 2>/dev/null || echo none)" ] ;;
     is-enabled) [ -e "/etc/systemd/system/corosync.service.wants/${units# }.service" ] ;;
@@ -77,7 +83,7 @@ SETUP = """
 mount --bind /run/systemctl /usr/bin/systemctl
 mount --bind /run/scp /usr/bin/scp
 mkdir -p /run/systemd/system
-for unit in diskhbd diskhb-quorumd; do
+for unit in diskhbd diskhb-quorumd diskhb-watch; do
     install -m 644 {units}/$unit.service /etc/systemd/system/
 done
 ln -s {build}/bin/diskhbd {build}/bin/diskhb-quorumd /usr/sbin/

@@ -53,6 +53,10 @@ class Volume:
             f"socket={self._socket('array')}", "shared=true",
             f"pause-control={self._socket(node.name, 'pause')}",
             "error=EIO", "error-rate=100%", f"error-file={self._error_file(node)}")
+        self.mount(node)
+
+    def mount(self, node):
+        """Makes the path to a remote volume appear in a node, also after umount(8)."""
         os.makedirs(os.path.dirname(self.path(node)), exist_ok=True)
         node.start_process("nbdfuse-" + self.name, ["nbdfuse", self.path(node), "--unix",
                                                     self._socket(node.name)])

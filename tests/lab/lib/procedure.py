@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Reads the commands of a procedure from the documentation; tests/guests also uses this."""
+import os
+import re
+
+PAGE = os.path.join(os.path.dirname(__file__), "../../../diskhb/doc/admin/storage.md")
+
+
+def move_steps(nodes, volume):
+    """The steps of "Move to another volume": (first sentence, nodes, shell commands)."""
+    with open(PAGE, encoding="utf-8") as file:
+        text = file.read().split("\n## Move to another volume\n")[1].replace("/dev/disk/by-id/NEW-LUN", volume)
+    for step in re.split(r"^\d+\. ", text, flags=re.M)[1:]:
+        where = {"On every node": nodes, "On one node": nodes[:1]}[step.split(",")[0]]
+        yield re.split(r"[.:]\s", step)[0], where, re.findall(r"^ {7,}(\S.*)", step, re.M)
