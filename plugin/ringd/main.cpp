@@ -28,6 +28,9 @@ int run(const program_options& chosen) {
             if (const auto conflict = address_conflict(ring, present); !conflict.empty()) {
                 throw setup_error(exit_config, conflict);
             }
+            if (const auto warning = shared_network_warning(ring, present); !warning.empty()) {
+                fmt::print("warning: {}\n", warning);
+            }
         }
         fmt::print("{}", describe(config));
         fmt::print("{}", check_volumes(config));

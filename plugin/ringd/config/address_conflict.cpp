@@ -70,4 +70,18 @@ std::string address_conflict(const ring_config& ring,
     return conflict;
 }
 
+std::string shared_network_warning(const ring_config& ring,
+                                   std::span<const net::interface_address> present) {
+    for (const auto& other : present) {
+        const auto network = net::network_of(other.address, other.prefix_bits);
+        if (other.interface != ring.interface && network.contains(ring.address)) {
+            return fmt::format(
+                "interface {}: the ring uses a part of the network {} of {}; make sure that no "
+                "host there has an address of the ring",
+                ring.interface, net::to_string(network), other.interface);
+        }
+    }
+    return {};
+}
+
 }  // namespace diskhb::ringd

@@ -30,4 +30,8 @@ std::string peer_conflict(const ring_config& ring, const ring_peer& peer,
 std::string address_conflict(const ring_config& ring,
                              std::span<const net::interface_address> present);
 
+// Returns a warning if the ring uses part of a network of the host, or an empty string.
+std::string shared_network_warning(const ring_config& ring,
+                                   std::span<const net::interface_address> present);
+
 }  // namespace diskhb::ringd

@@ -147,6 +147,17 @@ net::ip_address ring_address(const daemon::toml_section& section,
                                          "address, from a network used for nothing else",
                                          link, text, here));
     }
+    // The route to this address would lead the packets of the other link into the ring.
+    for (const auto& each : conf.nodes) {
+        for (unsigned other = 0; other < each.ring_address.size(); ++other) {
+            const auto& used = each.ring_address[other];
+            if (other != link && (used == text || net::parse_ip_address(used) == address)) {
+                section.fail("link", fmt::format("ring{}_addr {} of {} is also used on link {}; "
+                                                 "give the ring addresses of its own",
+                                                 link, text, here, other));
+            }
+        }
+    }
     return *address;
 }
 

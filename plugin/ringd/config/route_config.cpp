@@ -171,6 +171,12 @@ net::ip_address source_of(daemon::toml_section& section, daemon::toml_section& s
                                      node.node_id, family == net::ip_family::v4 ? "IPv4" : "IPv6",
                                      conf.path, node.node_id));
     }
+    if (address->is_loopback()) {
+        section.fail(
+            "", fmt::format("ring0_addr {} of node {} resolves to the loopback address {}: correct "
+                            "/etc/hosts, or give the address as sources.{} = \"ADDRESS\"",
+                            text, node.node_id, net::to_string(*address), node.node_id));
+    }
     return *address;
 }
 

@@ -263,6 +263,7 @@ TEST(config, refuses_addresses_that_a_ring_cannot_have) {
     };
     EXPECT_THAT(with("fd00::9"), HasSubstr("mix IPv4 and IPv6 on link 1"));
     EXPECT_THAT(with("10.9.1.1"), HasSubstr("is used twice on link 1"));
+    EXPECT_THAT(with("192.0.2.2"), HasSubstr("is also used on link 0"));
     EXPECT_THAT(with("127.0.0.1"), HasSubstr("loopback"));
     EXPECT_THAT(with("224.0.0.9"), HasSubstr("multicast"));
     EXPECT_THAT(with("0.0.0.0"), HasSubstr("zero address"));
