@@ -18,6 +18,7 @@ using namespace std::string_view_literals;
 constexpr std::uint64_t edge_bytes = 1 << 20;  // also the size of one read
 constexpr std::size_t shown_bytes = 8;
 
+constexpr auto anywhere = std::string_view::npos;  // in the first MiB
 struct known_magic {
     std::size_t offset;
     std::string_view magic;
@@ -28,6 +29,8 @@ constexpr std::array known_magics = {
     known_magic{0, "\x10\x20\x21\x12"sv, "sanlock data (a lockspace)"},
     known_magic{0, "\x10\x20\x15\x06"sv, "sanlock data (resources)"},
     known_magic{257, "ustar"sv, "a tar archive"},
+    known_magic{anywhere, "NSD descriptor for"sv, "a GPFS disk"},
+    known_magic{anywhere, "PRIVHEAD"sv, "a VxVM disk or a dynamic disk of Windows"},
 };
 
 std::string describe(std::span<const std::byte> found, std::uint64_t offset) {
@@ -39,10 +42,26 @@ std::string describe(std::span<const std::byte> found, std::uint64_t offset) {
     return fmt::format("unknown data at offset {} ({}...)", offset, bytes);
 }
 
+std::string_view characters_of(std::span<const std::byte> bytes) {
+    return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+// A heartbeat disk of OpenSVC 2 has no magic number. It has 4 MiB for the names of the nodes, and
+// then 1 MiB for the last message of each node, in JSON.
+bool is_opensvc(volume_io& reader, std::uint64_t device_bytes) {
+    constexpr std::uint64_t first_message = 4 * edge_bytes;
+    if (device_bytes < first_message + edge_bytes) {
+        return false;
+    }
+    const auto text = characters_of(reader.read(first_message, edge_bytes));
+    return text.starts_with("{\"msg\":") || text.starts_with("{\"updated\":");
+}
+
 std::string known_name(std::span<const std::byte> start) {
-    const std::string_view text(reinterpret_cast<const char*>(start.data()), start.size());
+    const auto text = characters_of(start);
     for (const auto& each : known_magics) {
-        if (text.substr(each.offset).starts_with(each.magic)) {
+        if (each.offset == anywhere ? text.find(each.magic) != anywhere
+                                    : text.substr(each.offset).starts_with(each.magic)) {
             return each.name;
         }
     }
@@ -58,6 +77,9 @@ std::string unknown_data(const std::string& path, device::block_device& device,
     auto areas = device::extents_to_clear(geometry, device.size_bytes(), fill_rings);
     areas.insert(areas.begin(), {{0, edge}, {end - edge, edge}});
     volume_io reader(path, device, edge_bytes);
+    if (is_opensvc(reader, end)) {
+        return "an OpenSVC heartbeat disk";
+    }
     for (const auto& area : areas) {
         for (std::uint64_t at = 0; at < area.bytes; at += edge_bytes) {
             const std::uint64_t offset = area.offset + at;
