@@ -37,7 +37,8 @@ const char* sentence_of(int value) noexcept {
         case CS_ERR_EXIST:
             return "already exists in Corosync";
         case CS_ERR_NO_SPACE:
-            return "not enough space in /dev/shm for the connection to Corosync";
+            return "not enough space in /dev/shm for the connection to Corosync; remove files "
+                   "there, or enlarge it";
         case CS_ERR_INTERRUPT:
             return "a signal interrupted the call";
         case CS_ERR_NO_RESOURCES:

@@ -7,18 +7,13 @@
 
 #include <algorithm>
 
+#include "base/printable.hpp"
+
 namespace diskhb::watch {
 
 using kind = interconnect_event_kind;
 
 namespace {
-
-std::string printable(const std::string& text) {
-    std::string clean = text;
-    std::replace_if(
-        clean.begin(), clean.end(), [](char each) { return each < ' ' || each > '~'; }, '?');
-    return clean;
-}
 
 const char* words_for(carrier value) noexcept {
     switch (value) {
@@ -35,7 +30,7 @@ const char* words_for(carrier value) noexcept {
 }
 
 std::string state_words(const interconnect_state& state) {
-    if (state.corosync == corosync_state::gone) {
+    if (state.corosync == corosync_state::gone || state.is_shm_full) {
         return "the state is unknown";
     }
     return fmt::format("{}, {}", state.is_quorate ? "quorate" : "not quorate",
@@ -93,7 +88,8 @@ std::string news_of(const interconnect_event& event, const interconnect_state& s
         case kind::members:
             return fmt::format("members {}", who);
         case kind::corosync_silent:
-            return "Corosync is not responding; this is the last known state";
+            return state.is_shm_full ? corosync::to_error(CS_ERR_NO_SPACE).message()
+                                     : "Corosync is not responding; this is the last known state";
         case kind::corosync_gone:
             return "Corosync is not running";
         case kind::corosync_back:

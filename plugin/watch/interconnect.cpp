@@ -108,15 +108,18 @@ void interconnect::take(const quorum_report& report, steady_time now) {
     answered(now);
 }
 
-void interconnect::take(const corosync_gone&, steady_time) {
-    if (state_.corosync == corosync_state::gone) {
+void interconnect::take(const corosync_gone& report, steady_time) {
+    // Only a running Corosync refuses a connection for lack of space.
+    const bool is_shm_full = report.why == corosync::to_error(CS_ERR_NO_SPACE);
+    if (is_shm_full ? state_.is_shm_full : state_.corosync == corosync_state::gone) {
         return;
     }
     state_ = {};
-    state_.corosync = corosync_state::gone;
+    state_.corosync = is_shm_full ? corosync_state::silent : corosync_state::gone;
+    state_.is_shm_full = is_shm_full;
     memory_.clear();
     has_links_ = has_quorum_ = false;
-    add_event(kind::corosync_gone, {});
+    add_event(is_shm_full ? kind::corosync_silent : kind::corosync_gone, {});
 }
 
 void interconnect::take(const tick&, steady_time now) {
@@ -147,6 +150,7 @@ void interconnect::answered(steady_time now) {
         return;
     }
     const auto before = std::exchange(state_.corosync, corosync_state::running);
+    const bool was_shm_full = std::exchange(state_.is_shm_full, false);
     remember_members(now);
     if (!has_started_) {
         start(now);
@@ -155,7 +159,7 @@ void interconnect::answered(steady_time now) {
     if (before == corosync_state::gone || before == corosync_state::silent) {
         add_event(kind::corosync_back, {});
     }
-    if (before == corosync_state::gone) {
+    if (before == corosync_state::gone || was_shm_full) {
         add_event(state_.is_quorate ? kind::quorate : kind::inquorate, {});
     }
     look_at_ways(now);

@@ -96,6 +96,7 @@ struct interconnect_state {
     std::uint32_t local_node_id = 0;
     std::vector<std::uint32_t> members;  // ascending; including this node
     std::vector<node_view> others;       // other nodes in the nodelist
+    bool is_shm_full = false;  // Corosync is silent because /dev/shm has no space for a connection
 };
 
 class interconnect {

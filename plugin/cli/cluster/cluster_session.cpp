@@ -6,6 +6,7 @@
 #include <csignal>
 #include <utility>
 
+#include "plugin/cli/cluster/corosync_answer.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
 
 namespace diskhb::cli {
@@ -81,7 +82,7 @@ void cluster_session::run() {
     tick();
     loop_.run();
     if (refused_) {
-        throw setup_error(exit_permission, fmt::format("Corosync: {}", refused_.message()));
+        throw connection_error(refused_);
     }
 }
 
@@ -114,8 +115,11 @@ void cluster_session::tick() {
 
 void cluster_session::take(const watch::interconnect_input& input) {
     if (const auto* const gone = std::get_if<watch::corosync_gone>(&input)) {
+        // A watch waits for space in /dev/shm; a short-lived command does not.
+        const bool is_short_lived = options_.in_group && !options_.serves;
         if (gone->why == corosync::to_error(CS_ERR_ACCESS) ||
-            gone->why == corosync::to_error(CS_ERR_SECURITY)) {
+            gone->why == corosync::to_error(CS_ERR_SECURITY) ||
+            (is_short_lived && gone->why == corosync::to_error(CS_ERR_NO_SPACE))) {
             refused_ = gone->why;
             stop();
             return;

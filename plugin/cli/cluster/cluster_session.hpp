@@ -47,8 +47,8 @@ class cluster_session {
     cluster_session(const cluster_session&) = delete;
     cluster_session& operator=(const cluster_session&) = delete;
 
-    // Runs the event loop until stop() is called. Throws setup_error(exit_permission) if Corosync
-    // denies access.
+    // Runs the event loop until stop() is called. Throws setup_error if Corosync
+    // refuses the connection.
     void run();
     void stop() { loop_.stop(); }
 

@@ -30,14 +30,7 @@ Answer ask_in_time(std::function<result<Answer>()> query) {
     }
     const auto report = answer.get();
     if (!report) {
-        const auto error = report.error();
-        const bool is_forbidden = error == corosync::to_error(CS_ERR_ACCESS) ||
-                                  error == corosync::to_error(CS_ERR_SECURITY);
-        throw setup_error(
-            is_forbidden ? exit_permission : exit_no_daemon,
-            fmt::format("Corosync: {}; {}", error.message(),
-                        is_forbidden ? "run as root or as a user listed in /etc/corosync/uidgid.d"
-                                     : "is it running?"));
+        throw connection_error(report.error());
     }
     return *report;
 }
@@ -72,6 +65,19 @@ corosync::link_report ask_corosync() {
 
 vote_count ask_votes(const corosync::link_report& links) {
     return ask_in_time<vote_count>([links] { return read_votes(links); });
+}
+
+setup_error connection_error(const corosync::error_code& error) {
+    if (error == corosync::to_error(CS_ERR_ACCESS) ||
+        error == corosync::to_error(CS_ERR_SECURITY)) {
+        return setup_error(
+            exit_permission,
+            fmt::format("Corosync: {}; run as root or as a user listed in /etc/corosync/uidgid.d",
+                        error.message()));
+    }
+    const bool is_running = error == corosync::to_error(CS_ERR_NO_SPACE);
+    return setup_error(exit_no_daemon, fmt::format("Corosync: {}{}", error.message(),
+                                                   is_running ? "" : "; is it running?"));
 }
 
 }  // namespace diskhb::cli

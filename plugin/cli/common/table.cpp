@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "base/assert.hpp"
+#include "base/printable.hpp"
 
 namespace diskhb::cli {
 
@@ -94,8 +95,8 @@ std::size_t visible_length(const std::string& text) noexcept {
         if (text[at] == escape) {
             at = end_of_colour(text, at);
         } else {
+            length += is_utf8_continuation(text[at]) ? 0U : 1U;
             ++at;
-            ++length;
         }
     }
     return length;
@@ -114,7 +115,9 @@ std::string clipped(const std::string& text, std::size_t width) {
             at = end;
             continue;
         }
-        length = text[at] == '\n' ? 0 : length + 1;
+        if (!is_utf8_continuation(text[at])) {
+            length = text[at] == '\n' ? 0 : length + 1;
+        }
         if (length <= width) {
             result += text[at];
         }

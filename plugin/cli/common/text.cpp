@@ -63,11 +63,17 @@ std::uint64_t parse_size(const std::string& option, const std::string& text) {
     return number << shift;
 }
 
-std::string printable(std::string_view text) {
-    std::string clean(text);
-    std::ranges::replace_if(
-        clean, [](char c) { return c < 0x20 || c > 0x7e; }, '?');
-    return clean;
+std::string toml_string(std::string_view text) {
+    std::string escaped;
+    for (const char each : text) {
+        const auto code = static_cast<unsigned char>(each);
+        if (code < ' ' || code == 0x7f) {
+            escaped += fmt::format("\\u{:04x}", code);
+        } else {
+            escaped += fmt::format("{}{}", each == '"' || each == '\\' ? "\\" : "", each);
+        }
+    }
+    return fmt::format("\"{}\"", escaped);
 }
 
 std::string in_colour(colour which, const std::string& text) {

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/printable.hpp"
+
 namespace diskhb::cli {
 
 // For example "16 MiB", "4 KiB", "1000 B". Uses the largest unit that gives a whole number.
@@ -15,9 +17,8 @@ std::string size_text(std::uint64_t bytes);
 // setup_error(exit_usage) with a message that names the option.
 std::uint64_t parse_size(const std::string& option, const std::string& text);
 
-// Makes text from a device or a file name safe for a terminal and for UTF-8 JSON: replaces all but
-// printable ASCII with '?'.
-std::string printable(std::string_view text);
+// The text as a TOML string, in quotes.
+std::string toml_string(std::string_view text);
 
 // in_colour() returns the text in bold, green (good) or red (bad). If stdout is not a terminal, or
 // if NO_COLOR is set, it returns the text unchanged.

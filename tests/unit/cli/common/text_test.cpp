@@ -46,7 +46,7 @@ TEST(parse_size, refuses_anything_else_and_names_the_option) {
 
 TEST(printable, keeps_untrusted_bytes_off_the_terminal) {
     EXPECT_EQ(printable("plain ~text"), "plain ~text");
-    EXPECT_EQ(printable("\x1b[31m\n\xc3\xa4\x7f"), "?[31m????");
+    EXPECT_EQ(printable("\x1b[31m\n\xc3\xa4\x7f"), "?[31m?\xc3\xa4?");
     EXPECT_EQ(printable(""), "");
 }
 
@@ -97,6 +97,17 @@ TEST(volume_error, gives_each_kind_of_failure_its_exit_code) {
     EXPECT_EQ(exit_code(errc::other_version), exit_format);
     EXPECT_EQ(exit_code(errc::torn), exit_format);
     EXPECT_TRUE(std::string(volume_error("/dev/x", errc::torn).what()).starts_with("/dev/x: "));
+}
+
+TEST(printable, keeps_valid_utf8_without_control_characters) {
+    EXPECT_EQ(printable("nœud-節点-𝟙"), "nœud-節点-𝟙");
+    // CSI, an overlong ESC, a line separator, a surrogate, too high, truncated, stray, Latin-1.
+    for (const std::string_view bad : {"\xc2\x9b", "\xc0\x9b", "\xe2\x80\xa8", "\xed\xa0\x80",
+                                       "\xf4\x90\x80\x80", "\xe7\xaf", "\x80", "\xe4\xf6\xfc"}) {
+        EXPECT_EQ(printable(bad), std::string(bad.size(), '?'));
+    }
+    EXPECT_EQ(visible_length("nœud"), 4U);
+    EXPECT_EQ(clipped("nœœud", 2), "nœ");
 }
 
 }  // namespace
