@@ -201,16 +201,16 @@ class planner {
             throw setup_error(
                 exit_config,
                 fmt::format("{}: has no [quorum] section; on all nodes, add the line [quorum] and "
-                            "below it the line volumes = [\"{}\"], then run this again",
-                            input_.config_path, input_.volume));
+                            "below it the line volumes = [{}], then run this again",
+                            input_.config_path, toml_string(input_.volume)));
         }
         if (!input_.has_config) {
             auto content = fmt::format(
                 "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
-                "interface = \"{}\"\nlink = {}\nvolume = \"{}\"\n",
-                input_.interface, plan_.link, input_.volume);
+                "interface = {}\nlink = {}\nvolume = {}\n",
+                toml_string(input_.interface), plan_.link, toml_string(input_.volume));
             if (input_.with_quorum) {
-                content += fmt::format("\n[quorum]\nvolumes = [\"{}\"]\n", input_.volume);
+                content += fmt::format("\n[quorum]\nvolumes = [{}]\n", toml_string(input_.volume));
             }
             content += corosync_section(input_.conf.path);
             plan_.steps.push_back({"on every node: write the diskhb configuration",
