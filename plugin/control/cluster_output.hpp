@@ -156,7 +156,8 @@ struct drill_output : command_output {
     bool refused = false;  // the drill was not run, because it would be unsafe
     std::vector<drill_check_output> checks;
     merged<drill_result_output> result;  // omitted if --check was given or `refused` is set
+    std::optional<std::string> skipped;  // why a scheduled drill was not needed
 };
-BOOST_DESCRIBE_STRUCT(drill_output, (command_output), (refused, checks, result))
+BOOST_DESCRIBE_STRUCT(drill_output, (command_output), (refused, checks, result, skipped))
 
 }  // namespace diskhb::control

@@ -63,10 +63,12 @@ struct verdict_output : command_output {
     std::string reason;
     std::vector<verdict_ring> rings;
     std::vector<verdict_peer> peers;
+    // Services that fail with the network; absent if that is not known.
+    std::optional<std::vector<std::string>> needs_network;
 };
 BOOST_DESCRIBE_STRUCT(verdict_output, (command_output),
                       (verdict, network, storage, on_ring, spare, peers_heard, peers_late,
-                       latency_us, health, degraded, reason, rings, peers))
+                       latency_us, health, degraded, reason, rings, peers, needs_network))
 
 // Structs for `diskhb ping`.
 struct ping_output : command_output {

@@ -102,6 +102,7 @@ void drill_participant::begin(const corosync::group_member& from, const drill_be
     }
     if (is_elsewhere(now)) {
         if (from == self) {
+            has_yielded_ = true;
             (void)give_up(refusal(now));
         }
         return;
@@ -132,6 +133,12 @@ std::string drill_participant::refusal(steady_time now) const {
     return is_elsewhere(now) ? fmt::format("knows of another drill in progress, started on node {}",
                                            elsewhere_->node_id)
                              : "";
+}
+
+bool drill_participant::confirms(const corosync::group_member& from,
+                                 const drill_passed& message) const noexcept {
+    const bool has_finished = ending_since_ && !is_active_ && problem_.empty();
+    return has_finished && from == coordinator_ && message.drill == plan_.drill;
 }
 
 drill_actions drill_participant::enter(const drill_phase& message, bool is_ours, steady_time now) {

@@ -76,6 +76,11 @@ class drill_participant {
 
     // Why the network was restored early or not cut; empty if neither has happened.
     const std::string& problem() const noexcept { return problem_; }
+    // Whether this process started a drill, but another drill began first.
+    bool has_yielded() const noexcept { return has_yielded_; }
+    // Whether the message is about the last drill, in which this node took part to the end without
+    // a problem.
+    bool confirms(const corosync::group_member& from, const drill_passed& message) const noexcept;
 
   private:
     struct book {
@@ -103,6 +108,7 @@ class drill_participant {
     std::uint32_t pid_;
     std::string name_;
     bool is_active_ = false;
+    bool has_yielded_ = false;
     // The node that started a drill in which this node is not taking part, and the latest time at
     // which that drill ends.
     std::optional<corosync::group_member> elsewhere_;

@@ -205,7 +205,8 @@ void describe(Codec& codec, Message& message) {
 }
 
 template <class Codec, class Message>
-requires std::same_as<std::remove_const_t<Message>, drill_end>
+requires std::same_as<std::remove_const_t<Message>, drill_end> ||
+    std::same_as<std::remove_const_t<Message>, drill_passed>
 void describe(Codec& codec, Message& message) { codec.field(message.drill); }
 
 template <class Codec, class Optional>

@@ -130,8 +130,13 @@ struct drill_report {
     std::string problem;                       // why the network was restored early or not cut
 };
 
-using group_message =
-    std::variant<view_request, view, drill_begin, drill_phase, drill_data, drill_end, drill_report>;
+// Sent by the node that ran the drill, after it has judged all reports.
+struct drill_passed {
+    std::uint64_t drill = 0;
+};
+
+using group_message = std::variant<view_request, view, drill_begin, drill_phase, drill_data,
+                                   drill_end, drill_report, drill_passed>;
 
 // Lists, texts and payloads that are too long are truncated.
 std::vector<std::byte> encode(const group_message& message);

@@ -15,10 +15,12 @@
 #include "plugin/cli/cluster/corosync_answer.hpp"
 #include "plugin/cli/cluster/drill_check.hpp"
 #include "plugin/cli/cluster/drill_text.hpp"
+#include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/cli/cluster/pacemaker_health.hpp"
 #include "plugin/cli/cluster/setup_facts.hpp"
 #include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/reply_text.hpp"
+#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/drill/drill_script.hpp"
 #include "plugin/drill/network_cut.hpp"
@@ -45,6 +47,7 @@ struct drill_command {
     unsigned message_bytes = 1024;
     bool for_all = false;
     bool check_only = false;
+    bool is_scheduled = false;
     bool json = false;
     std::vector<std::string> guard;  // if set, only cut the network and restore it afterwards
 };
@@ -120,6 +123,7 @@ class drill_run {
             }
         };
         call.group.on_activity = [this](const auto& activity) { print_progress(activity); };
+        call.group.on_passed = [this] { finish(exit_ok); };
         return call;
     }
 
@@ -154,7 +158,16 @@ class drill_run {
     }
 
     void step() {
-        if (script_) {
+        if (passed_at_) {
+            if (steady::now() - *passed_at_ > drill_start_timeout) {
+                fmt::print(stderr,
+                           "diskhb: the drill has passed, but Corosync has not delivered the "
+                           "result to the nodes; repeat the drill\n");
+                finish(exit_failed);
+            }
+        } else if (command_.is_scheduled && session_.agent().has_yielded()) {
+            skip("this node " + session_.agent().problem());
+        } else if (script_) {
             advance();
         } else {
             prepare();
@@ -189,7 +202,33 @@ class drill_run {
         }
     }
 
+    // The timers of several nodes may start drills at about the same time; one is enough.
+    std::string why_not_needed() const {
+        for (const auto& [node_id, view] : facts_.views) {
+            if (!view.refusal.empty()) {
+                return fmt::format("{} {}", watch::name_of_node(node_id, session_.names()),
+                                   printable(view.refusal));
+            }
+        }
+        return is_drill_due(read_last_drill(), std::time(nullptr))
+                   ? ""
+                   : "a drill has passed within the last hour";
+    }
+
+    void skip(const std::string& why) {
+        if (command_.json) {
+            print_output(control::drill_output{{}, false, {}, {}, why});
+        } else {
+            fmt::print("skipped: {}\n", why);
+        }
+        finish(exit_ok);
+    }
+
     void decide() {
+        if (const auto why = command_.is_scheduled ? why_not_needed() : ""; !why.empty()) {
+            skip(why);
+            return;
+        }
         facts_.state = session_.state();
         facts_.names = session_.names();
         checks_ = check_drill(facts_);
@@ -199,7 +238,7 @@ class drill_run {
         }
         if (!is_safe_now || command_.check_only) {
             if (command_.json) {
-                print_output(control::drill_output{{}, !is_safe_now, output_of(checks_), {}});
+                print_output(control::drill_output{{}, !is_safe_now, output_of(checks_), {}, {}});
             } else {
                 fmt::print("{}\n", is_safe_now ? "it is safe to run a drill now"
                                                : "refused: nothing was changed");
@@ -212,7 +251,7 @@ class drill_run {
 
     void start() {
         drill::drill_plan plan;
-        plan.drill = random_number();
+        plan.drill = drill_id_;
         plan.messages_per_s = command_.messages_per_s;
         plan.message_bytes = command_.message_bytes;
         plan.for_all = command_.for_all;
@@ -259,11 +298,18 @@ class drill_run {
             auto output = output_of(result, session_.names());
             output.for_all = command_.for_all;
             output.states = states_;
-            print_output(control::drill_output{{}, false, output_of(checks_), std::move(output)});
+            print_output(
+                control::drill_output{{}, false, output_of(checks_), std::move(output), {}});
         } else {
             fmt::print("{}", result_text(result, session_.names()));
         }
-        finish(result.has_passed ? exit_ok : exit_failed);
+        if (!result.has_passed) {
+            finish(exit_failed);
+            return;
+        }
+        // The command ends when this message comes back: then it also reaches the other nodes.
+        passed_at_ = steady::now();
+        session_.agent().run({drill::send_to_group{drill::drill_passed{drill_id_}}});
     }
 
     void finish(int exit_code) {
@@ -282,6 +328,8 @@ class drill_run {
     control::named<control::interconnect_output> states_;  // the state at the end of each stage
     steady::time_point began_ = steady::now();
     steady::time_point asked_at_;
+    std::optional<steady::time_point> passed_at_;
+    const std::uint64_t drill_id_ = random_number();
     std::uint64_t token_ = 0;
     bool is_interrupted_ = false;
     bool is_over_ = false;
@@ -307,6 +355,11 @@ verb add_drill(CLI::App& app) {
                       "cut the network on every node; default: only on this node");
     command->add_flag("--check", options->check_only,
                       "only check whether it is safe to run a drill now");
+    command
+        ->add_flag("--scheduled", options->is_scheduled,
+                   "for timers: do nothing if another drill is running, or has passed within the "
+                   "last hour")
+        ->excludes("--check");
     command->add_option("--seconds", options->seconds, "seconds without the network")
         ->check(CLI::Range(3, 60))
         ->capture_default_str();

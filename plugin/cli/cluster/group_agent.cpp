@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/verdict.hpp"
 #include "plugin/daemon/control_call.hpp"
@@ -74,9 +75,22 @@ void group_agent::on_message(const corosync::group_member& from, std::span<const
         if (handlers_.on_report) {
             handlers_.on_report(from, *report);
         }
+    } else if (const auto* const passed = std::get_if<drill::drill_passed>(&*message)) {
+        if (participant_.confirms(from, *passed)) {
+            record_pass();
+        }
     } else {
         run(participant_.on_message(from, *message, *options_.state, delivered));
         keep_ticking();
+    }
+}
+
+void group_agent::record_pass() {
+    if (const auto why = record_passed_drill(); !why.empty()) {
+        fmt::print(stderr, "diskhb: the drill has passed, but is not recorded: {}\n", why);
+    }
+    if (handlers_.on_passed) {
+        handlers_.on_passed();
     }
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Represents this node in the process group "diskhb": reports this node's view of the cluster to
 // other nodes on request, and takes part in their fire drills. Runs on the thread of its
-// io_context; never blocks.
+// io_context; blocks only to write the record of a drill that has passed.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -38,6 +38,8 @@ class group_agent {
         std::function<void(const corosync::group_member&, const drill::drill_report&)> on_report;
         // Called with one line of text when the agent cuts or restores this node's network.
         std::function<void(const std::string&)> on_activity;
+        // Called when this node has received, and recorded, that its drill has passed.
+        std::function<void()> on_passed;
     };
 
     group_agent(boost::asio::io_context& loop, options how, handlers call);
@@ -58,6 +60,7 @@ class group_agent {
     // Why the network was not cut, or was restored early, in the current or last drill; empty if
     // neither has happened.
     const std::string& problem() const noexcept { return participant_.problem(); }
+    bool has_yielded() const noexcept { return participant_.has_yielded(); }
 
   private:
     void answer(std::uint64_t token);
@@ -66,6 +69,7 @@ class group_agent {
                           const std::string& problem) const;
     void cut(std::chrono::milliseconds hold);
     void give_back();
+    void record_pass();
     void keep_ticking();
 
     boost::asio::io_context& loop_;

@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/cli/cluster/network_users.hpp"
 
+#include <fmt/format.h>
+#include <mntent.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
+#include <sstream>
 
+#include "plugin/cli/cluster/xml_tags.hpp"
+#include "plugin/cli/common/file.hpp"
+#include "plugin/cli/volume/path_silence.hpp"
 #include "plugin/net/netlink.hpp"
 
 namespace diskhb::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-std::string text_of(const fs::path& path) {
-    std::ifstream file(path, std::ios::binary);
-    return {std::istreambuf_iterator<char>(file), {}};
-}
 
 std::vector<std::string> names_in(const fs::path& folder, const std::string& beginning) {
     std::vector<std::string> names;
@@ -47,30 +48,154 @@ std::vector<net::ip_address> addresses_on_network(const corosync::corosync_conf&
     return addresses;
 }
 
+// Sets on_cluster_network of all paths. The interface matters for targets behind a router.
+void locate_targets(network_users& users, const std::vector<net::ip_address>& own) {
+    net::netlink kernel;
+    auto links = kernel.addresses();
+    std::erase_if(links,
+                  [&](const auto& each) { return std::ranges::count(own, each.address) == 0; });
+    const auto locate = [&](const std::string& text) {
+        const auto address = net::resolve(text, net::ip_preference::v4_first);
+        if (!address || links.empty()) {
+            return answer::unknown;
+        }
+        net::way_to way;
+        const bool has_route = kernel.find_way(*address, way) == 0;
+        const auto leads_there = [&](const auto& link) {
+            return link.interface_index == way.interface_index ||
+                   net::network_of(link.address, link.prefix_bits).contains(*address);
+        };
+        if (std::ranges::any_of(links, leads_there)) {
+            return answer::yes;
+        }
+        return has_route ? answer::no : answer::unknown;
+    };
+    for (auto* const devices : {&users.volumes, &users.fence_devices}) {
+        for (auto& each : *devices) {
+            for (auto& path : each.paths) {
+                path.on_cluster_network = path.address.empty() ? answer::no : locate(path.address);
+            }
+        }
+    }
+}
+
+struct mounted_file_system {
+    std::string source;
+    std::string folder;
+    std::string type;
+    std::string server;  // the option addr of NFS and SMB
+};
+
+std::vector<mounted_file_system> mounted_file_systems() {
+    std::vector<mounted_file_system> mounts;
+    if (std::FILE* const file = setmntent("/proc/self/mounts", "re")) {
+        while (const mntent* const entry = getmntent(file)) {
+            std::string server;
+            if (const char* const option = hasmntopt(entry, "addr")) {
+                std::istringstream rest(option);
+                std::getline(rest.ignore(sizeof "addr"), server, ',');
+            }
+            mounts.push_back({entry->mnt_fsname, entry->mnt_dir, entry->mnt_type, server});
+        }
+        endmntent(file);
+    }
+    return mounts;
+}
+
+// The file system of a file: that with the longest folder, and of these the last one.
+mounted_file_system file_system_under(const std::string& file,
+                                      const std::vector<mounted_file_system>& mounts) {
+    std::error_code error;
+    const std::string resolved = fs::weakly_canonical(file, error);
+    const auto& path = error ? file : resolved;
+    mounted_file_system found;
+    for (const auto& each : mounts) {
+        if ((each.folder == "/" || path.starts_with(each.folder + "/")) &&
+            each.folder.size() >= found.folder.size()) {
+            found = each;
+        }
+    }
+    return found;
+}
+
+// Follows a volume down through loop devices and file systems.
+std::vector<network_target> targets_under(std::string volume,
+                                          const std::vector<mounted_file_system>& mounts) {
+    constexpr int layers_max = 8;
+    std::vector<network_target> targets;
+    for (int layer = 0; layer < layers_max && volume.starts_with('/') && targets.empty(); ++layer) {
+        if (const auto number = device_number(volume); !number.empty()) {
+            for (const auto& path : path_silences(number)) {
+                targets.push_back({path.transport, path.transport == "NVMe/fc" ? "" : path.target});
+            }
+            const auto file =
+                content_of(fmt::format("/sys/dev/block/{}/loop/backing_file", number));
+            volume = file.substr(0, file.find('\n'));
+        } else if (const auto under = file_system_under(volume, mounts); under.server.empty()) {
+            volume = under.source;
+        } else {
+            targets.push_back({under.type, under.server});
+        }
+    }
+    return targets;
+}
+
+// Fence agents take the address of their device as `ip` or `ipaddr`.
+std::vector<network_device> fence_devices_in(std::string_view cib) {
+    std::vector<network_device> devices;
+    for (const auto tag : tags_of(cib, "primitive")) {
+        if (attribute(tag, "class") != "stonith" || tag.ends_with('/')) {
+            continue;
+        }
+        auto& found = devices.emplace_back();
+        found.name = attribute(tag, "id");
+        const auto rest = cib.substr(static_cast<std::size_t>(tag.data() - cib.data()));
+        for (const auto pair : tags_of(rest.substr(0, rest.find("</primitive>")), "nvpair")) {
+            if (const auto name = attribute(pair, "name"); name == "ip" || name == "ipaddr") {
+                found.paths.push_back(
+                    {std::string(attribute(tag, "type")), std::string(attribute(pair, "value"))});
+            }
+        }
+    }
+    return devices;
+}
+
 }  // namespace
 
 std::string stored_cib(const std::string& root) {
     const char* const given = std::getenv("CIB_file");
-    return text_of(given != nullptr ? fs::path(given)
-                                    : fs::path(root) / "var/lib/pacemaker/cib/cib.xml");
+    return content_of(given != nullptr ? fs::path(given)
+                                       : fs::path(root) / "var/lib/pacemaker/cib/cib.xml");
 }
 
 network_users find_network_users(const corosync::corosync_conf& conf,
-                                 const std::vector<unsigned>& ring_links, const std::string& root) {
+                                 const std::vector<configured_ring>& rings) {
     network_users found;
-    const auto used = addresses_on_network(conf, ring_links);
-    for (const auto& each : net::netlink().addresses()) {
-        if (std::ranges::find(used, each.address) != used.end()) {
-            found.networks.push_back(net::network_of(each.address, each.prefix_bits));
+    const auto mounts = mounted_file_systems();
+    for (const auto& ring : rings) {
+        for (const auto& volumes : {ring.written, ring.received}) {
+            for (const auto& volume : volumes) {
+                found.volumes.push_back({volume, targets_under(volume, mounts)});
+            }
         }
     }
-    const fs::path top(root);
+    for (const auto& each : mounts) {
+        if (each.type == "gfs2") {
+            found.gfs2_mounts.push_back(each.folder);
+        }
+    }
     // The kernel's DLM: a directory for each lockspace, and the protocol in configfs (0: TCP, 1:
     // SCTP; fs/dlm/config.c).
-    found.dlm_lockspaces = names_in(top / "sys/kernel/dlm", "");
-    found.dlm_uses_sctp = text_of(top / "sys/kernel/config/dlm/cluster/protocol").starts_with('1');
-    found.drbd_devices = names_in(top / "sys/block", "drbd");
-    const auto cib = stored_cib(root);
+    found.dlm_lockspaces = names_in("/sys/kernel/dlm", "");
+    const auto protocol = content_of("/sys/kernel/config/dlm/cluster/protocol");
+    found.has_dlm = !protocol.empty();
+    found.dlm_uses_sctp = protocol.starts_with('1');
+    found.drbd_devices = names_in("/sys/block", "drbd");
+    const auto cib = stored_cib();
+    found.is_cib_closed =
+        cib.empty() && access("/var/lib/pacemaker/cib/cib.xml", R_OK) != 0 && errno == EACCES;
+    found.fence_devices = fence_devices_in(cib);
+    locate_targets(found, addresses_on_network(conf, links_of(rings)));
     found.has_remote_nodes = cib.find("type=\"remote\"") != std::string::npos ||
                              cib.find("name=\"remote-node\"") != std::string::npos;
     return found;

@@ -7,14 +7,30 @@
 #include <string>
 #include <vector>
 
+#include "plugin/cli/common/configured_rings.hpp"
+#include "plugin/cli/common/diagnostics.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
-#include "plugin/net/ip_prefix.hpp"
 
 namespace diskhb::cli {
 
+// One path to an array, a file server or a fence device.
+struct network_target {
+    std::string kind;     // "iSCSI", "NVMe/tcp", "nfs4", or the fence agent
+    std::string address;  // or a host name; empty for FC
+    // Whether the path uses the network or the interface of a Corosync link other than a ring.
+    answer on_cluster_network = answer::unknown;
+};
+struct network_device {
+    std::string name;
+    std::vector<network_target> paths;
+};
+
 struct network_users {
-    // The networks of this host that carry a Corosync link other than a ring.
-    std::vector<net::ip_prefix> networks;
+    std::vector<network_device> volumes;
+    std::vector<network_device> fence_devices;
+    std::vector<std::string> gfs2_mounts;
+    bool has_dlm = false;        // dlm_controld has configured the kernel
+    bool is_cib_closed = false;  // this user may not read Pacemaker's configuration
     std::vector<std::string> dlm_lockspaces;
     bool dlm_uses_sctp = false;  // with SCTP, DLM also uses the rings' addresses
     std::vector<std::string> drbd_devices;
@@ -25,9 +41,16 @@ struct network_users {
 // the path. Empty if it cannot be read.
 std::string stored_cib(const std::string& root = "/");
 
-// `root`: the root of the file system, for tests. ring_links: the links that are rings.
+// May block: resolves host names, and follows the paths of the volumes.
 network_users find_network_users(const corosync::corosync_conf& conf,
-                                 const std::vector<unsigned>& ring_links,
-                                 const std::string& root = "/");
+                                 const std::vector<configured_ring>& rings);
+
+// A service that fails with the network, or may do so.
+struct network_need {
+    std::string name;  // a few words
+    diagnostic finding;
+};
+// A pure function.
+std::vector<network_need> needs_of(const network_users& users);
 
 }  // namespace diskhb::cli

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "plugin/cli/cluster/xml_tags.hpp"
 #include "plugin/cli/common/text.hpp"
 
 namespace diskhb::cli {
@@ -25,26 +26,6 @@ constexpr int not_installed = 127;
 constexpr int out_of_time = 124;
 constexpr int killed = 137;
 constexpr int not_connected = 102;
-
-// The value of an attribute in a start tag; empty if missing.
-std::string_view attribute(std::string_view tag, const std::string& name) {
-    const auto at = tag.find(" " + name + "=\"");
-    if (at == std::string_view::npos) {
-        return {};
-    }
-    const auto begin = at + name.size() + 3;
-    return tag.substr(begin, tag.find('"', begin) - begin);
-}
-
-// All start tags with this name.
-std::vector<std::string_view> tags_of(std::string_view xml, const std::string& name) {
-    std::vector<std::string_view> tags;
-    const auto begin = "<" + name + " ";
-    for (auto at = xml.find(begin); at != std::string_view::npos; at = xml.find(begin, at + 1)) {
-        tags.push_back(xml.substr(at, xml.find('>', at) - at));
-    }
-    return tags;
-}
 
 }  // namespace
 

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 #include "plugin/cli/cluster/setup_plan.hpp"
 #include "plugin/cli/common/reply_text.hpp"
@@ -34,7 +33,12 @@ class checker {
         for (const auto& volume : input_.paths) {
             check_paths(volume);
         }
-        check_network_users();
+        for (const auto& each : needs_of(input_.users)) {
+            add(each.finding.how_bad, each.finding.text);
+        }
+        for (const auto& each : input_.of_host) {
+            add(each.how_bad, each.text);
+        }
         check_quorum_device();
         check_services();
         check_running();
@@ -240,58 +244,6 @@ class checker {
                 return;
             }
         }
-    }
-
-    // Reports what stops working when the cluster's network fails, although the ring keeps the
-    // cluster together.
-    void check_network_users() {
-        const auto& users = input_.users;
-        for (const auto& volume : input_.paths) {
-            if (const auto networks = networks_under(volume); !networks.empty()) {
-                add(severity::error,
-                    fmt::format(
-                        "{}: all paths to this volume use networks that Corosync also uses ({}): "
-                        "if they fail, the ring fails too; move the storage to a separate network",
-                        volume.volume, fmt::join(networks, ", ")));
-            }
-        }
-        if (!users.dlm_lockspaces.empty() && !users.dlm_uses_sctp) {
-            add(severity::error,
-                fmt::format("DLM uses TCP, and therefore only one Corosync link: while the "
-                            "network is lost, everything that uses its lockspaces ({}) hangs, for "
-                            "example GFS2 and lvmlockd; with some kernels, DLM does not even start "
-                            "over TCP if Corosync has more than one link; stop the cluster, set "
-                            "protocol=sctp in /etc/dlm/dlm.conf on all nodes, and start it again",
-                            fmt::join(users.dlm_lockspaces, ", ")));
-        }
-        if (!users.drbd_devices.empty()) {
-            add(severity::advice,
-                fmt::format("DRBD ({}) does not replicate while the network is lost, although the "
-                            "cluster stays together; set its fencing option and a fence-peer "
-                            "handler, so that a node with outdated data cannot be promoted",
-                            fmt::join(users.drbd_devices, ", ")));
-        }
-        if (users.has_remote_nodes) {
-            add(severity::advice,
-                "Pacemaker Remote nodes are reached only over the network, and are fenced when it "
-                "is lost; connect them over a redundant network, for example a bond");
-        }
-    }
-
-    // The Corosync networks through which the volume is reached; empty if any path avoids them.
-    std::set<std::string> networks_under(const ring_volume_paths& volume) const {
-        std::set<std::string> networks;
-        for (const auto& path : volume.paths) {
-            const auto target = net::parse_ip_address(path.target);
-            const auto network = std::ranges::find_if(input_.users.networks, [&](const auto& each) {
-                return target && each.contains(*target);
-            });
-            if (network == input_.users.networks.end()) {
-                return {};
-            }
-            networks.insert(net::to_string(*network));
-        }
-        return networks;
     }
 
     void check_services() {

@@ -32,6 +32,7 @@ struct setup_check_facts {
     std::vector<std::string> closed;     // volumes that the daemons cannot open: path and reason
     std::vector<ring_volume_paths> paths;
     network_users users;
+    std::vector<diagnostic> of_host;                    // about the last drill and the firewall
     std::optional<control::ring_daemon_status> status;  // nullopt if diskhbd is not responding
     std::string status_problem;                         // why diskhbd is not responding
     std::optional<corosync::link_report> links;         // nullopt if Corosync is not responding

@@ -10,8 +10,10 @@
 
 #include "diskhb/error.hpp"
 #include "plugin/cli/cluster/setup_plan.hpp"
+#include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
+#include "plugin/cli/common/relay_firewall.hpp"
 #include "plugin/cli/volume/device_facts.hpp"
 #include "plugin/daemon/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
@@ -63,6 +65,19 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
     }
 }
 
+void look_at_drill_and_firewall(setup_check_facts& input) {
+    input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
+    if (!input.status) {
+        return;
+    }
+    for (const auto& route : input.status->routes) {
+        if (const auto warning = relay_firewall_warning(route); !warning.empty()) {
+            input.of_host.push_back(
+                {diagnostic::severity::advice, fmt::format("route {}: {}", route.name, warning)});
+        }
+    }
+}
+
 }  // namespace
 
 std::string corosync_path_in(const std::string& config) {
@@ -89,8 +104,9 @@ bool has_qdevice_shim() {
 setup_check_facts gather_setup(const setup_places& places) {
     setup_check_facts input;
     input.conf = corosync::read_corosync_conf(places.conf);
+    std::vector<configured_ring> rings;
     if (exists_anywhere({places.config.c_str()})) {
-        const auto rings = configured_rings(places.config);
+        rings = configured_rings(places.config);
         input.ring_links = links_of(rings);
         if (daemon::is_in_maintenance()) {
             input.closed.emplace_back(std::string("the volumes were not checked: ") +
@@ -107,12 +123,13 @@ setup_check_facts gather_setup(const setup_places& places) {
                             file, daemon::service_account));
         }
     }
-    input.users = find_network_users(input.conf, input.ring_links);
+    input.users = find_network_users(input.conf, rings);
     try {
         input.status = ask_status<control::ring_daemon_status>(places.socket);
     } catch (const setup_error& problem) {
         input.status_problem = problem.what();
     }
+    look_at_drill_and_firewall(input);
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
     input.has_shim = has_qdevice_shim();
     input.is_enabled = is_enabled("diskhbd.service");

@@ -4,14 +4,18 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <future>
 #include <memory>
+#include <thread>
 
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/cli/cluster/corosync_answer.hpp"
+#include "plugin/cli/cluster/network_users.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/json_output.hpp"
+#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/common/verdict.hpp"
 #include "plugin/corosync/link_states.hpp"
@@ -59,6 +63,30 @@ node_facts gather(const verdict_command& command) {
     return facts_of(*answer.status, links, command.ring);
 }
 
+// Returns nullopt if that is not known. A name server or a file server may be lost with the
+// network, and must not delay the verdict for long.
+std::optional<std::vector<std::string>> what_needs_the_network(const std::string& config) {
+    std::packaged_task<network_users()> search([config] {
+        const auto root = daemon::parse_toml(daemon::read_text(config), config);
+        return find_network_users(daemon::read_cluster(root, config, daemon::real_host()),
+                                  configured_rings(config));
+    });
+    auto users = search.get_future();
+    std::thread(std::move(search)).detach();
+    if (users.wait_for(std::chrono::seconds(2)) != std::future_status::ready) {
+        return std::nullopt;
+    }
+    try {
+        std::vector<std::string> names;
+        for (const auto& each : needs_of(users.get())) {
+            names.push_back(printable(each.name));
+        }
+        return names;
+    } catch (const setup_error&) {
+        return std::nullopt;
+    }
+}
+
 int run_verdict(const verdict_command& command) {
     auto facts = gather(command);
     facts.in_maintenance = daemon::is_outage_planned();
@@ -67,10 +95,17 @@ int run_verdict(const verdict_command& command) {
         fmt::print("{}{}", to_attributes(report), maintenance_attribute(report.maintenance));
         return exit_ok;
     }
+    const auto needs = what_needs_the_network(command.config);
     if (command.json) {
-        print_output(output_of(report, facts));
+        auto output = output_of(report, facts);
+        output.needs_network = needs;
+        print_output(output);
     } else {
         fmt::print("{}", to_text(report, facts));
+        for (const auto& name : needs.value_or(std::vector<std::string>{"(not known)"})) {
+            fmt::print("  needs the network: {}; see diskhb setup --check\n",
+                       in_colour(colour::bad, name));
+        }
     }
     return report.how == verdict::ok || (report.how == verdict::maintenance && report.network)
                ? exit_ok

@@ -14,6 +14,7 @@
 #include <fstream>
 #include <iterator>
 #include <optional>
+#include <sstream>
 
 #include "base/owned_fd.hpp"
 #include "base/write_all.hpp"
@@ -119,6 +120,16 @@ void replace_file(const std::string& path, std::string_view content, mode_t mode
     if (!write_all(file.get(), content)) {
         fail(path, errno);
     }
+}
+
+void replace_entry(const std::string& path, std::string_view content, mode_t mode) {
+    write_new(path, path, content, "", mode);
+}
+
+std::string content_of(const std::string& path) {
+    std::ostringstream content;
+    content << std::ifstream(path, std::ios::binary).rdbuf();
+    return content.str();
 }
 
 void copy_with_attributes(const std::string& from, const std::string& to) {

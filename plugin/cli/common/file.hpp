@@ -16,6 +16,13 @@ namespace diskhb::cli {
 // setup_error: exit_permission or exit_failed.
 void replace_file(const std::string& path, std::string_view content, mode_t mode = 0644);
 
+// Like replace_file(), but replaces whatever has this name, also a link, by a new file with `mode`.
+// For directories in which another user could plant a link.
+void replace_entry(const std::string& path, std::string_view content, mode_t mode);
+
+// The content of a file; empty if it cannot be read.
+std::string content_of(const std::string& path);
+
 // Copies a file with its owner, mode and extended attributes; atomic like replace_file(). Throws
 // setup_error.
 void copy_with_attributes(const std::string& from, const std::string& to);

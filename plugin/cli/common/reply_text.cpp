@@ -13,6 +13,11 @@ std::string volume_state_text(const std::string& state, double io_pending_ms) {
     return is_in_use && io_pending_ms >= silent_ms_min ? "silent" : state;
 }
 
+std::string ring_state_text(const control::ring_status& ring) {
+    const auto state = volume_state_text(ring.state, ring.io_pending_ms);
+    return state == "running" && (!ring.interface_up || ring.interface_error) ? "impaired" : state;
+}
+
 std::string peer_state_text(const std::string& state) {
     return state == "unseen" ? "(not known)" : state;
 }

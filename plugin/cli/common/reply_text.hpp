@@ -13,6 +13,9 @@ namespace diskhb::cli {
 
 // The state of a ring or volume; "silent" if it is in use, but has not responded for a second.
 std::string volume_state_text(const std::string& state, double io_pending_ms);
+// Like volume_state_text(), but "impaired" if the ring is running while its interface is down or
+// lacks a setting.
+std::string ring_state_text(const control::ring_status& ring);
 // The state of a peer; "(not known)" while this node cannot read the volume.
 std::string peer_state_text(const std::string& state);
 

@@ -330,6 +330,9 @@ void add_ring(exposition& out, const control::ring_status& ring) {
                     volume_state_text(ring.state, ring.io_pending_ms));
     out.gauge("diskhb_ring_interface_up", "Whether the interface of the ring is up.", names,
               one_if(ring.interface_up));
+    out.gauge("diskhb_ring_interface_ok",
+              "Whether the interface of the ring is up, with its address and routes.", names,
+              one_if(ring.interface_up && !ring.interface_error));
     // While the ring is running, io_errno is the error of a receive volume. add_receive_area()
     // reports that error.
     if (ring.state != ring_state_name(ring_state::running)) {
@@ -423,7 +426,8 @@ void add_quorum(exposition& out, const control::quorum_daemon_status& status) {
 }  // namespace
 
 std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
-                         const std::optional<control::quorum_daemon_status>& quorum) {
+                         const std::optional<control::quorum_daemon_status>& quorum,
+                         last_drill drill_passed) {
     exposition out;
     add_daemon(out, ring);
     add_daemon(out, quorum);
@@ -438,6 +442,11 @@ std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
     }
     if (quorum) {
         add_quorum(out, *quorum);
+    }
+    if (drill_passed) {
+        out.gauge("diskhb_drill_last_passed_timestamp_seconds",
+                  "When this node last took part in a drill that passed; 0 if never.", {},
+                  *drill_passed);
     }
     return out.text();
 }

@@ -7,13 +7,15 @@
 #include <string>
 
 #include "control/ring_status.hpp"
+#include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/control/quorum_status.hpp"
 
 namespace diskhb::cli {
 
 // A status is unset if its daemon is not responding, or was not queried.
 std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
-                         const std::optional<control::quorum_daemon_status>& quorum);
+                         const std::optional<control::quorum_daemon_status>& quorum,
+                         last_drill drill_passed);
 
 // The metric diskhb_maintenance. `node_name` is unset unless this node is in maintenance.
 std::string maintenance_metric(const std::optional<std::string>& node_name);

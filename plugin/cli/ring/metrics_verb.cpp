@@ -52,7 +52,7 @@ std::string gather(const metrics_command& command) {
     if (daemon::is_in_maintenance()) {
         std::ifstream(daemon::maintenance_path) >> name.emplace();
     }
-    return metrics_text(ring.status, quorum.status) + maintenance_metric(name);
+    return metrics_text(ring.status, quorum.status, read_last_drill()) + maintenance_metric(name);
 }
 
 tcp::endpoint parse_endpoint(const std::string& text) {

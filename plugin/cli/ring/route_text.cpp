@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "plugin/cli/common/relay_firewall.hpp"
 #include "plugin/cli/common/reply_text.hpp"
 #include "plugin/cli/common/text.hpp"
 
@@ -44,6 +45,9 @@ void print_carried(const control::route_status& route) {
     for (const auto& each : route.carried_for.value_or(std::vector<control::carried_node>())) {
         fmt::print("  relayed for node {} from {}: {}\n", each.node, each.source,
                    each.now ? "now" : "not now");
+    }
+    if (const auto warning = relay_firewall_warning(route); !warning.empty()) {
+        fmt::print("  {}\n", in_colour(colour::bad, warning));
     }
     if (!route.can_carry.value_or(true)) {
         fmt::print("  {}\n", in_colour(colour::bad,

@@ -124,7 +124,7 @@ void print_counters(const control::named_counts& counters, const char* title) {
 }
 
 void print_ring(const control::ring_status& ring) {
-    const auto state = volume_state_text(ring.state, ring.io_pending_ms);
+    const auto state = ring_state_text(ring);
     fmt::print("\nring {}: {}\n", in_colour(colour::bold, ring.interface),
                state_text(state, state == "running", 0));
     if (!ring.error.empty()) {

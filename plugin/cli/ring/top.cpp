@@ -133,7 +133,7 @@ std::string copy_line(const control::replication_status* before,
 
 std::string ring_part(const control::ring_status* before, const control::ring_status& ring,
                       double seconds, std::size_t width) {
-    const auto state = volume_state_text(ring.state, ring.io_pending_ms);
+    const auto state = ring_state_text(ring);
     auto text = fmt::format("\n{} {}  link {}  {}{}\n", in_colour(colour::bold, ring.interface),
                             state_text(state, state == "running", 0), ring.link, ring.volume,
                             ring.error.empty() ? "" : "  " + ring.error);

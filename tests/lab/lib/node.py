@@ -16,7 +16,7 @@ from sandbox import Holder, LabError, is_running, spawn, wait_until
 # has SBD, even if it is installed on this machine.
 SETUP = """
 hostname {name}
-for folder in /run /dev/shm /var/log /var/lib/corosync; do
+for folder in /run /dev/shm /var/log /var/lib/corosync /var/lib/diskhb; do
     mkdir -p $folder
     mount -t tmpfs -o mode=755 tmpfs $folder
 done

@@ -8,6 +8,7 @@
 #include <deque>
 
 #include "plugin/cli/cluster/drill_text.hpp"
+#include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/drill/drill_participant.hpp"
 #include "plugin/drill/drill_script.hpp"
 #include "plugin/drill/network_cut.hpp"
@@ -358,6 +359,8 @@ TEST_F(drill_test, only_the_first_of_two_concurrent_drills_continues) {
     beginner.on_message(member(1), first, nodes_[1].state, now_);
     beginner.on_message(member(2), second, nodes_[1].state, now_);
     EXPECT_FALSE(beginner.is_active());
+    EXPECT_TRUE(beginner.has_yielded());
+    EXPECT_FALSE(watching.has_yielded());
     EXPECT_THAT(beginner.problem(), HasSubstr("another drill in progress, started on node 1"));
     // A drill ends with its end message, with the exit of the process that started it, or when its
     // time is up.
@@ -372,6 +375,32 @@ TEST_F(drill_test, only_the_first_of_two_concurrent_drills_continues) {
     EXPECT_EQ(watching.refusal(now_ + 61s), "");
     watching.on_message(member(3), second, nodes_[1].state, now_ + 61s);
     EXPECT_TRUE(watching.is_active());
+}
+
+TEST_F(drill_test, a_node_confirms_only_the_drill_that_it_has_finished) {
+    begin({});
+    const auto& second = nodes_[1].participant;
+    EXPECT_FALSE(second.confirms({}, {}));
+    run_to(drill_stage::during);
+    EXPECT_FALSE(second.confirms(member(1), {42}));
+    event(3, kind::inquorate);
+    run_until_done();
+    EXPECT_TRUE(second.confirms(member(1), {42}));
+    EXPECT_FALSE(second.confirms(member(3), {42}));
+    EXPECT_FALSE(second.confirms(member(1), {43}));
+    EXPECT_FALSE(nodes_[2].participant.confirms(member(1), {42}));
+}
+
+TEST(last_drill, counts_only_if_it_is_known_recent_and_in_the_past) {
+    constexpr std::time_t now = 1'800'000'000;
+    constexpr std::time_t limit = now - 15 * 86400;
+    EXPECT_FALSE(cli::is_drill_due(now - 3599, now));
+    EXPECT_TRUE(cli::is_drill_due(now - 3600, now));
+    EXPECT_EQ(cli::last_drill_finding(limit, now).how_bad, cli::diagnostic::severity::note);
+    for (const auto& last : std::vector<cli::last_drill>{std::nullopt, 0, now + 1, limit - 1}) {
+        EXPECT_TRUE(cli::is_drill_due(last, now));
+        EXPECT_EQ(cli::last_drill_finding(last, now).how_bad, cli::diagnostic::severity::advice);
+    }
 }
 
 TEST(cut_script, contains_addresses_ports_and_the_kernel_timeout) {

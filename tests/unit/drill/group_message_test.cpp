@@ -45,7 +45,8 @@ std::vector<group_message> one_of_each() {
             drill_phase{5, drill_part::during, true, 15'000},
             data,
             drill_end{5},
-            some_report()};
+            some_report(),
+            drill_passed{5}};
 }
 
 TEST(group_message, survives_a_round_trip) {

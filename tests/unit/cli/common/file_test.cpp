@@ -112,5 +112,14 @@ TEST_F(file_test, reports_an_error_and_leaves_nothing_behind) {
     EXPECT_EQ(files(), 1U);
 }
 
+TEST_F(file_test, replace_entry_does_not_follow_a_planted_link) {
+    replace_file(folder_ / "precious", "kept", 0600);
+    fs::create_symlink(folder_ / "precious", folder_ / "record");
+    replace_entry(folder_ / "record", "new", 0644);
+    EXPECT_EQ(content(folder_ / "precious"), "kept");
+    EXPECT_EQ(content(folder_ / "record"), "new");
+    EXPECT_EQ(mode(folder_ / "record"), 0644U);
+}
+
 }  // namespace
 }  // namespace diskhb::cli

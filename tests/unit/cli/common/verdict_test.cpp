@@ -389,18 +389,16 @@ TEST(setup_check, compares_the_path_failover_time_with_the_link_timeout) {
 }
 
 TEST(setup_check, lists_network_dependencies_besides_corosync) {
-    path_silence path;
-    path.longest_ms = 1000;
-    path.target = "192.0.2.9";
+    const network_target path{"iSCSI", "192.0.2.9", answer::yes};
     auto input = good_setup();
-    input.users.networks = {*net::parse_ip_prefix("192.0.2.0/24")};
-    input.paths = {{"/dev/x", 1, {path, path}}};
-    EXPECT_NE(
-        first_error(input).find(
-            "/dev/x: all paths to this volume use networks that Corosync also uses (192.0.2.0/24)"),
-        std::string::npos);
-    input.paths[0].paths[1].target = "198.51.100.9";
-    EXPECT_EQ(first_error(input), "");
+    input.users.volumes = {{"/dev/x", {path, path}}};
+    EXPECT_NE(first_error(input).find(
+                  "/dev/x (iSCSI to 192.0.2.9) is reached only over Corosync's network"),
+              std::string::npos);
+    input.users.volumes[0].paths[1].on_cluster_network = answer::unknown;
+    EXPECT_FALSE(is_safe(check_setup(input)));
+    input.users.volumes[0].paths[1].on_cluster_network = answer::no;
+    EXPECT_TRUE(is_safe(check_setup(input)));
 
     input.users.dlm_lockspaces = {"clvmd", "gfs"};
     EXPECT_NE(first_error(input).find("lockspaces (clvmd, gfs)"), std::string::npos);

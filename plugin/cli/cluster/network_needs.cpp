@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Judges what network_users.cpp has found.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "plugin/cli/cluster/network_users.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+// `consequence` applies if no path of the device avoids Corosync's networks.
+void add_device_need(const char* kind, const network_device& target, const diagnostic& consequence,
+                     std::vector<network_need>& needs) {
+    const auto has_path = [&](answer wanted) {
+        return std::ranges::count(target.paths, wanted, &network_target::on_cluster_network) != 0;
+    };
+    if (target.paths.empty() || has_path(answer::no)) {
+        return;
+    }
+    std::set<std::string> paths;
+    for (const auto& path : target.paths) {
+        paths.insert(fmt::format("{} to {}", path.kind, path.address));
+    }
+    const auto name = fmt::format("{} {} ({})", kind, target.name, fmt::join(paths, ", "));
+    if (has_path(answer::unknown)) {
+        // An unknown result is never worse than the known bad one.
+        needs.push_back({"perhaps " + name,
+                         {std::max(consequence.how_bad, diagnostic::severity::unknown),
+                          name + ": cannot check whether it is reached over Corosync's network; "
+                                 "check this host's addresses, routes and name resolution"}});
+    } else {
+        needs.push_back(
+            {name,
+             {consequence.how_bad, fmt::format("{} is reached only over Corosync's network: {}",
+                                               name, consequence.text)}});
+    }
+}
+
+network_need dlm_need(const network_users& users) {
+    std::vector<std::string> services{"DLM"};
+    for (const auto& folder : users.gfs2_mounts) {
+        services.push_back("GFS2 at " + folder);
+    }
+    // lvmlockd(8) names its lockspaces lvm_global and lvm_VG.
+    if (std::ranges::any_of(users.dlm_lockspaces,
+                            [](const auto& name) { return name.starts_with("lvm_"); })) {
+        services.emplace_back("lvmlockd");
+    }
+    const auto name = fmt::format("{}", fmt::join(services, ", "));
+    const bool is_used = !users.dlm_lockspaces.empty();
+    return {name,
+            {is_used ? diagnostic::severity::error : diagnostic::severity::advice,
+             fmt::format(
+                 "{}: DLM uses TCP, and therefore only one Corosync link: while the network is "
+                 "lost, everything that uses its lockspaces ({}{}) hangs; with some kernels, DLM "
+                 "does not even start over TCP if Corosync has more than one link; stop the "
+                 "cluster, set protocol=sctp in /etc/dlm/dlm.conf on all nodes, and start it again",
+                 name, fmt::join(users.dlm_lockspaces, ", "), is_used ? "" : "none yet")}};
+}
+
+}  // namespace
+
+std::vector<network_need> needs_of(const network_users& users) {
+    constexpr auto advice = diagnostic::severity::advice;
+    std::vector<network_need> needs;
+    for (const auto& volume : users.volumes) {
+        add_device_need("the volume", volume,
+                        {diagnostic::severity::error,
+                         "its ring fails with the network and PROTECTS NOTHING; move the storage "
+                         "to a separate network"},
+                        needs);
+    }
+    if ((users.has_dlm || !users.dlm_lockspaces.empty()) && !users.dlm_uses_sctp) {
+        needs.push_back(dlm_need(users));
+    }
+    if (!users.drbd_devices.empty()) {
+        const auto name = fmt::format("DRBD ({})", fmt::join(users.drbd_devices, ", "));
+        needs.push_back(
+            {name,
+             {advice, name + " does not replicate while the network is lost, although the cluster "
+                             "stays together; set its fencing option and a fence-peer handler, so "
+                             "that a node with outdated data cannot be promoted"}});
+    }
+    if (users.has_remote_nodes) {
+        needs.push_back(
+            {"Pacemaker Remote nodes",
+             {advice,
+              "Pacemaker Remote nodes are reached only over the network, and are fenced when it is "
+              "lost; connect them over a redundant network, for example a bond"}});
+    }
+    for (const auto& each : users.fence_devices) {
+        add_device_need("the fence device", each,
+                        {advice,
+                         "it cannot fence while the ring carries the cluster; connect it to a "
+                         "separate network, or have SBD as a second fencing level"},
+                        needs);
+    }
+    if (users.is_cib_closed) {
+        needs.push_back({"perhaps fence devices and Pacemaker Remote nodes",
+                         {advice,
+                          "cannot check whether fence devices and Pacemaker Remote nodes need the "
+                          "network: this user may not read the CIB; run as root"}});
+    }
+    return needs;
+}
+
+}  // namespace diskhb::cli

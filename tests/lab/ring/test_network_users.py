@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""setup --check and the verdict name what else needs the network; a full /dev/shm is named, too.
+
+Corosync, addresses and routes are real. The lab loads no kernel modules, so the commands see a /sys
+and a /proc with the files that iSCSI, NVMe, NFS, DLM, GFS2 and DRBD would have there.
+"""
+import json
+import shlex
+
+from sandbox import wait_until
+from scenario import run
+
+SHARED, ROUTED, SEPARATE = "10.77.0.200", "198.51.100.9", "203.0.113.9"
+CIB = "/run/cib.xml"
+MOUNTS = "/proc/self/mounts"
+DISK = "/sys/dev/block/240:0"  # of /run/disk
+PROTOCOL = "/sys/kernel/config/dlm/cluster/protocol"
+
+
+def nfs(address):
+    return {MOUNTS: "/dev/root / ext4 rw 0 0\n"
+                    f"filer:/a /run/an\\040export nfs4 rw,clientaddr=10.77.0.1,addr={address},hard 0 0"}
+
+
+def iscsi(address):
+    return {"/sys/session1/connection1:0/iscsi_connection/connection1:0/persistent_address": address,
+            "/sys/session1/block/sdb/dev": "240:0"}
+
+
+def nvme(address):
+    return {"/sys/nvme0/transport": "tcp", "/sys/nvme0/address": f"traddr={address},trsvcid=4420",
+            "/sys/nvme0/nvme0n1/dev": "240:0"}
+
+
+def fence(address):
+    return {CIB: '<primitive id="sbd" class="stonith" type="fence_sbd"/>'
+                 f'<primitive id="bmc" class="stonith" type="fence_ipmilan"><nvpair name="ip" value="{address}"/></primitive>'
+                 f'<primitive id="web" class="ocf" type="IPaddr2"><nvpair name="ip" value="{SHARED}"/></primitive>'}
+
+
+DLM = {PROTOCOL: "0", "/sys/kernel/dlm/web/id": "1", "/sys/kernel/dlm/lvm_global/id": "2", MOUNTS: "/dev/x /srv gfs2 rw 0 0"}
+FILE = "/run/an export/volume"
+# The volume, the files of the host, and the severity and name that are reported.
+CASES = [
+    (FILE, nfs(SHARED), "error", f"the volume {FILE} (nfs4 to {SHARED})"),
+    (FILE, nfs(ROUTED), "error", f"the volume {FILE} (nfs4 to {ROUTED})"),
+    (FILE, nfs("192.0.2.9"), "unknown", f"perhaps the volume {FILE} (nfs4 to 192.0.2.9)"),
+    (FILE, nfs(SEPARATE), None, None),
+    ("/run/an export2/volume", nfs(SHARED), None, None),
+    ("/run/disk", {**nfs(SHARED), f"{DISK}/loop/backing_file": FILE}, "error", f"the volume /run/disk (nfs4 to {SHARED})"),
+    ("/run/disk", iscsi(ROUTED), "error", f"the volume /run/disk (iSCSI to {ROUTED})"),
+    ("/run/disk", iscsi(SEPARATE), None, None),
+    ("/mnt/v", {**iscsi(SHARED), MOUNTS: "/run/disk /mnt ocfs2 rw 0 0"}, "error", f"the volume /mnt/v (iSCSI to {SHARED})"),
+    ("/run/disk", nvme(SHARED), "error", f"the volume /run/disk (NVMe/tcp to {SHARED})"),
+    (FILE, fence(ROUTED), "advice", f"the fence device bmc (fence_ipmilan to {ROUTED})"),
+    (FILE, fence(SEPARATE), None, None),
+    (FILE, DLM, "error", "DLM, GFS2 at /srv, lvmlockd"),
+    (FILE, {PROTOCOL: "0"}, "advice", "DLM"),
+    (FILE, {**DLM, PROTOCOL: "1"}, None, None),
+    (FILE, {"/sys/block/drbd0/size": "8"}, "advice", "DRBD (drbd0)"),
+    (FILE, {CIB: '<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>'}, "advice", "Pacemaker Remote nodes"),
+]
+
+
+def on_host_with(lab, volume, files, *words):
+    """The output of a command of diskhb that sees these files."""
+    script = ["mount -t tmpfs none /sys", "mount -t tmpfs none /proc", "mkdir -p /sys/dev/block"]
+    for path, text in {CIB: "", "/run/other.toml": f"[[ring]]\nvolume = '{volume}'", **files}.items():
+        folder, name = path.rsplit("/", 1)
+        script.append(f"mkdir -p {folder}; printf '%s\\n' {shlex.quote(text)} >{path}")
+        if name == "dev":
+            script.append(f"ln -s {folder} {DISK}")
+    script.append(f'CIB_file={CIB} exec "$@" --config /run/other.toml')
+    return lab.nodes[0].run(["unshare", "--mount", "sh", "-ec", "\n".join(script), "sh", lab.binary("bin/diskhb"), *words],
+                            check=False).stdout
+
+
+def full_shm(lab, report):
+    report.step("/dev/shm is full")
+    node, diskhb = lab.nodes[0], lab.binary("bin/diskhb")
+    node.run(["sh", "-c", "mount -o remount,size=64M /dev/shm && ! cat /dev/zero >/dev/shm/filler"])
+    for words in (["verdict"], ["status", "--cluster"], ["drill", "--check"], ["setup", "--check"]):
+        done = node.run([diskhb, *words], check=False)
+        said = done.stdout + done.stderr
+        report.check("not enough space in /dev/shm" in said and "is it running" not in said, f"{words}: {said}")
+    node.start_process("watch", [diskhb, "watch"])
+    wait_until(lambda: "corosync-silent: not enough space in /dev/shm" in node.log_tail("/var/log/watch.log"), 10, "the reason")
+    node.run(["rm", "/dev/shm/filler"])
+    wait_until(lambda: "started" in node.log_tail("/var/log/watch.log"), 10, "the watch to connect")
+    report.check("corosync-gone" not in node.log_tail("/var/log/watch.log"), "the watch calls Corosync gone")
+
+
+def network_users(lab, report):
+    lab.nodes[0].run(["sh", "-ec", f"""mknod /run/disk b 240 0; ip route add {ROUTED} via 10.77.0.254
+        ip link add san0 up type veth peer name san1; ip link set san1 up; ip address add 203.0.113.1/24 dev san0"""])
+    for volume, files, severity, name in CASES:
+        named = json.loads(on_host_with(lab, volume, files, "verdict", "--json"))["needs_network"]
+        report.check(named == ([name] if name else []), f"the verdict names {named} for {files}")
+        if name:
+            text = on_host_with(lab, volume, files, "setup", "--check")
+            report.check(f"{severity:8}{name.removeprefix('perhaps ')}" in text, f"no {severity} for {name}: {text}")
+    report.check("needs the network: DLM, GFS2" in on_host_with(lab, FILE, DLM, "verdict"), "the text does not name DLM")
+    full_shm(lab, report)
+
+
+if __name__ == "__main__":
+    run("network_users", network_users, nodes=2)
