@@ -5,7 +5,7 @@ set(DISKHB_UNIT_DIR /lib/systemd/system CACHE PATH "Where systemd finds units of
 set(DISKHB_UDEV_DIR /lib/udev/rules.d CACHE PATH "Where udev finds rules of packages")
 
 install(FILES diskhbd.service diskhb-quorumd.service diskhb-copyd.service diskhb-metrics.service
-    diskhb-watch.service diskhb-storage.service
+    diskhb-watch.service diskhb-storage.service diskhb-drill.service diskhb-drill.timer
     DESTINATION ${DISKHB_UNIT_DIR} COMPONENT diskhb)
 install(PROGRAMS trigger-volumes DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT diskhb)
 install(FILES 66-diskhb.rules DESTINATION ${DISKHB_UDEV_DIR} COMPONENT diskhb)
@@ -79,6 +79,7 @@ set(CPACK_DEBIAN_DISKHB_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_DEPENDS "adduser, init-system-helpers (>= 1.54~)")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_RECOMMENDS "corosync (>= 3.1.7), diskhb-resource-agents, iproute2, nftables")
+set(CPACK_DEBIAN_DISKHB_PACKAGE_SUGGESTS openssh-client)
 set(CPACK_COMPONENT_DISKHB_DESCRIPTION "Corosync links and a quorum device over a shared disk
 diskhb gives an unmodified Corosync a second knet link that runs through
 buffers on a shared block volume. When the network fails, all cluster

@@ -102,3 +102,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use a quorum volume: {{ $labels.volume }}"
           description: The vote needs more than half of the volumes. diskhb quorum status shows the reason.
+      - alert: DiskhbInterfaceImpaired
+        expr: diskhb_ring_interface_ok == 0 and on(instance, ring) diskhb_ring_state{state="running"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The interface {{ $labels.ring }} on {{ $labels.instance }} is down, or lacks its address or a route
+          description: Corosync may be unable to use the ring. diskhb status shows the reason.
+      - alert: DiskhbDrillOverdue
+        # Two weekly drills were missed. Also fires on a node with a ring if no drill has ever passed, or if that is not known.
+        expr: >-
+          diskhb_up{daemon="diskhbd"} == 1
+          unless on(instance) abs(time() - diskhb_drill_last_passed_timestamp_seconds) <= 15 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: No fire drill has passed on {{ $labels.instance }} for 15 days
+          description: It is not known whether the ring would carry the cluster. Run diskhb drill, or see
+            journalctl -u diskhb-drill on all nodes.
