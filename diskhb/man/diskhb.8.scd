@@ -38,7 +38,9 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb watch* [--serve [--no-cut]] [--exec _PROGRAM_ [--exec-timeout _SECONDS_]] [--interval _MS_] [--config _FILE_] [--socket _PATH_] [--json]
 
-*diskhb drill* [--all] [--check] [--seconds _N_] [--settle _N_] [--rate _N_] [--size _BYTES_] [--config _FILE_] [--socket _PATH_] [--json]
+*diskhb drill* [--all] [--check | --scheduled] [--seconds _N_] [--settle _N_] [--rate _N_] [--size _BYTES_] [--config _FILE_] [--socket _PATH_] [--json]
+
+*diskhb report* [-o _FILE_ | --print] [--local | --node _HOST_...] [--hours _N_] [--timeout _SECONDS_] [--no-journal] [--config _FILE_] [--json]
 
 *diskhb setup* --pcs | --crm --volume _VOLUME_ [--apply] [--quorum] [--network _NETWORK_] [--link _N_] [--no-agents]
 
@@ -75,7 +77,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	Refuses a device, with a one-line error and without writing, if it is mounted, used as swap space, opened by
 	*sbd*(8) on this node, part of another device, the backing file of a loop device or held by another program; if it is read-only or
 	too small; or if it holds a file system, a partition table, other data that *blkid*(8) recognizes, an *sbd*(8) header,
-	or a diskhb volume. It cannot see whether SBD or a file system uses the device on another node: check that before you
+	a diskhb volume, or anything but zeros in its first or last MiB or where it would be written. It names the data of
+	sanlock, OpenSVC, GPFS, VxVM and tar. It cannot see whether SBD or a file system uses the device on another node: check that before you
 	use *--force*.
 
 	*--slots* _N_
@@ -197,7 +200,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	lost packets, the time until the peer has read a packet (_lag_, a round trip), and whether it reads this node's log. A
 	peer is _late_ if it takes longer than *read_deadline_ms* of diskhb.toml(5). For a ring between two sites it also shows
 	the receive volumes, and how this node's writes are replicated, with lag and last error. A running ring whose volume has
-	not answered for a second is _silent_; values that are then unknown are shown as _(not known)_. A terminal that is too
+	not answered for a second is _silent_; values that are then unknown are shown as _(not known)_. It is _impaired_ if its
+	interface is down, or lacks its address or a route. A terminal that is too
 	narrow for all columns shows only the more important ones. *--json* adds all counters.
 
 	*--cluster*
@@ -320,6 +324,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	_isolated_, with the reason and the state of each node. Queries diskhbd and Corosync. Exits with 0 for _ok_, 1 for the
 	others, and 8 if Corosync does not answer. The rules are in _pacemaker.md_ of the documentation. During maintenance
 	the verdict is _maintenance_, with exit code 0 while the network reaches another node.
+	Also names the services that fail with the network although the ring keeps the cluster together (_needs_network_ in
+	JSON, absent if not known); see _routes.md_.
 
 	*--ring* _INTERFACE_
 		Only the ring with this interface. Default: all rings of the node; one working ring is enough.
@@ -353,7 +359,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Silent: Corosync has neither answered nor sent anything for the current token timeout (and for at least 2 s), after which other nodes
 		remove a node that has stopped responding. Gone: Corosync has ended. Back: Corosync answers again, and the line shows
 		the current state. A Corosync that only answers late, because the host is busy or its clients send more than the
-		cluster can process, is not silent.
+		cluster can process, is not silent. Silent is also reported, with the reason, if /dev/shm is too full to connect.
 
 	*--json*
 		Prints a line of JSON for each event: _event_, _time_, _time_ms_, _nodes_ (ids), _text_, and the new state: _node_,
@@ -395,7 +401,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	error; Pacemaker, if it runs, has no failed resource and no node to fence. A check that cannot be made, for example because
 	*crm_mon*(8) does not answer, is UNKNOWN, and also refuses the drill.
 
-	The cut drops only UDP between the addresses and ports of knet's links that are not rings, with a separate nftables
+	The cut drops only UDP and SCTP between the addresses and ports of knet's links that are not rings, with a separate nftables
 	table (*inet diskhb_drill*, nft(8)). The network is restored as soon as quorum, a member or the ring is lost, or no message
 	arrives for longer than knet may need. If the drill is interrupted or killed, a guard process in its own session restores
 	it; if that is killed too, the kernel does so when the time is over, because the addresses are in sets with timeouts. Do not
@@ -407,6 +413,10 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--check*
 		Only reports whether a drill would be safe now.
+
+	*--scheduled*
+		Does nothing and exits with 0 if another drill is running, or has passed within the last hour (_skipped_ in JSON). So
+		all nodes may start it at once, as diskhb-drill.timer does every week if you enable it; see _drill.md_.
 
 	*--seconds* _N_
 		Seconds without the network, 3 to 60. Default 10. The network is back at most 5 s later in any case.
@@ -423,6 +433,46 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		_nodes_ the same for each node with _latency_ (before, switching, on_ring, after), _senders_ and the changes of quorum,
 		membership and ring; in _states_ the state of this node at the end of each phase; _checks_, each with _answer_: yes, no
 		or unknown. If refused: _refused_ and _checks_.
+
+*report*
+	Writes a support bundle: an archive with a directory for each node, which holds versions, the status of the daemons and of
+	Corosync, the results of the checks, the superblocks and tables of the volumes (no contents of packets), addresses, routes,
+	disks, logs, diskhb.toml and corosync.conf. Run it as root. It reaches the other nodes by *ssh*(1), under their names in
+	corosync.conf and without a password. A node that ssh does not reach still shows in the tables, and in _cluster.txt_ if
+	diskhb-watch is running there.
+
+	A dead volume, daemon or node delays the report by at most the timeout and 15 s. The command and _summary.txt_ in the
+	archive name what was not collected, and why. Exits with 0 if the report is complete, and with 1 if not; it writes the
+	archive in both cases.
+
+	The report omits Corosync's key, comments in the settings, the arguments of heuristics and copy commands, and values of
+	names that contain "passw" or "secret". It does not read the CIB. It cannot recognize other secrets that a program of yours
+	has logged: read it before you share it.
+
+	*crm report* and *pcs cluster report* cannot be extended, but they collect the journal. So each node also writes its
+	report, without logs and JSON, to its journal, with the identifier _diskhb-report_. Run *diskhb report* at least a minute
+	before them, and their _journal.log_ of each node contains it.
+
+	*-o*, *--output* _FILE_
+		The archive. Default: diskhb-report-_TIME_.tar.gz in the current directory, with mode 0640.
+
+	*--local*, *--node* _HOST_
+		Collects from this node only, or from this node and the named hosts.
+
+	*--print*
+		Prints the report of this node instead of writing an archive.
+
+	*--hours* _N_
+		Hours of the journal; at most 20000 lines, the newest first. Default 24.
+
+	*--timeout* _SECONDS_
+		How long each node waits for its volumes and daemons. Default 20.
+
+	*--no-journal*
+		Writes no copy to the journal.
+
+	*--json*
+		Prints _file_, _complete_, and _nodes_ with their _parts_; _problem_ says why a node or part is missing.
 
 *metrics*
 	Prints the metrics of diskhbd and diskhb-quorumd in the text format of Prometheus. A daemon that does not answer has
@@ -641,6 +691,9 @@ _/run/diskhb/diskhb-quorumd.sock_
 
 _/etc/diskhb/maintenance_
 	Exists while this node is in maintenance.
+
+_/var/lib/diskhb/last-drill_
+	When this node last took part in a drill that passed, for *setup --check* and *metrics*.
 
 _/usr/share/diskhb/schema/\*.json_
 	The JSON Schemas of what the commands print with *--json*.

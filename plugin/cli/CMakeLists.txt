@@ -15,14 +15,15 @@ add_library(diskhb_cli STATIC
     common/programs.cpp common/relay_firewall.cpp common/reply_text.cpp common/table.cpp
     common/text.cpp common/verdict.cpp common/version_text.cpp quorum/quorum_attributes.cpp
     quorum/quorum_check.cpp quorum/quorum_report.cpp quorum/quorum_status_text.cpp
-    quorum/sbd_devices.cpp ring/copy_attributes.cpp ring/metrics.cpp ring/route_text.cpp
+    quorum/sbd_devices.cpp report/local_report.cpp report/report_archive.cpp
+    report/secret_filter.cpp ring/copy_attributes.cpp ring/metrics.cpp ring/route_text.cpp
     ring/top.cpp volume/capture_file.cpp volume/device_facts.cpp volume/live_nodes.cpp
     volume/path_silence.cpp volume/pcapng.cpp volume/slot_capture.cpp volume/slot_change.cpp
     volume/slot_plan.cpp volume/slot_report.cpp volume/unknown_data.cpp volume/volume_access.cpp
     volume/volume_meter.cpp volume/volume_text.cpp)
 each_by_itself(
     cluster/maintenance_check.cpp cluster/removal_plan.cpp cluster/setup_check.cpp
-    volume/slot_plan.cpp)
+    report/secret_filter.cpp volume/slot_plan.cpp)
 target_link_libraries(diskhb_cli PUBLIC
     diskhb_drill diskhb_quorumd_config nlohmann_json::nlohmann_json PRIVATE
     PkgConfig::blkid)
@@ -31,7 +32,7 @@ target_compile_definitions(diskhb_cli PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXE
 add_executable(diskhb_command main.cpp
     cluster/drill_verb.cpp cluster/setup_verb.cpp cluster/verdict_verb.cpp cluster/watch_verb.cpp
     quorum/quorum_check_verb.cpp quorum/quorum_dump_verb.cpp quorum/quorum_status_verb.cpp
-    quorum/quorum_verb.cpp quorum/quorum_volumes_verb.cpp ring/copy_verb.cpp
+    quorum/quorum_verb.cpp quorum/quorum_volumes_verb.cpp report/report_verb.cpp ring/copy_verb.cpp
     ring/maintenance_verb.cpp ring/metrics_verb.cpp ring/ping_verb.cpp ring/status_verb.cpp
     ring/top_verb.cpp volume/capture_verb.cpp volume/dump_verb.cpp volume/format_verb.cpp
     volume/info_verb.cpp volume/measure_verb.cpp volume/slot_verb.cpp)

@@ -10,6 +10,7 @@
 #include "plugin/control/json_schema.hpp"
 #include "plugin/control/maintenance_output.hpp"
 #include "plugin/control/quorum_status.hpp"
+#include "plugin/control/report_output.hpp"
 #include "plugin/control/slot_output.hpp"
 #include "plugin/control/volume_output.hpp"
 
@@ -53,6 +54,7 @@ int main(int count, char** words) {
     write_schema<quorum_dump_output>(folder, "quorum dump");
     write_schema<quorum_daemon_status>(folder, "quorum status");
     write_schema<volumes_outcome>(folder, "quorum volumes");
+    write_schema<report_output>(folder, "report");
     write_schema<check_output>(folder, "setup");
     write_schema<slot_output>(folder, "slot");
     write_schema<status_output>(folder, "status");

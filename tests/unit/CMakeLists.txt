@@ -10,6 +10,7 @@ set(single_threaded
     cli/common/copy_lag_test.cpp cli/common/text_test.cpp cli/common/verdict_test.cpp
     cli/common/version_text_test.cpp
     cli/quorum/quorum_check_test.cpp cli/quorum/quorum_report_test.cpp
+    cli/report/report_test.cpp
     cli/ring/copy_attributes_test.cpp
     cli/volume/path_silence_test.cpp cli/volume/slot_capture_test.cpp
     cli/volume/slot_plan_test.cpp cli/volume/slot_report_test.cpp
@@ -85,6 +86,7 @@ add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
     cli/cluster/removal_plan_test.cpp
     cli/cluster/maintenance_check_test.cpp
+    cli/report/report_test.cpp
     cli/volume/slot_report_test.cpp
     format/table_block_test.cpp
     log/clock_watch_test.cpp log/peer_reader_limits_test.cpp

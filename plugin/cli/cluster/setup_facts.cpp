@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "diskhb/error.hpp"
-#include "plugin/cli/cluster/setup_plan.hpp"
 #include "plugin/cli/cluster/last_drill.hpp"
+#include "plugin/cli/cluster/setup_plan.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/relay_firewall.hpp"

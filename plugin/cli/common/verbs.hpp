@@ -29,13 +29,14 @@ verb add_maintenance(CLI::App& app);
 verb add_copy(CLI::App& app);
 verb add_watch(CLI::App& app);
 verb add_drill(CLI::App& app);
+verb add_report(CLI::App& app);
 verb add_capture(CLI::App& app);
 verb add_quorum(CLI::App& app);  // has subcommands: quorum_commands.hpp
 
 inline constexpr verb (*all_verbs[])(CLI::App&) = {
-    add_format,  add_info,    add_dump, add_slot,   add_status,     add_ping, add_measure,
-    add_verdict, add_metrics, add_top,    add_setup,      add_copy, add_watch,
-    add_drill,   add_capture, add_quorum, add_maintenance};
+    add_format,  add_info,    add_dump,    add_slot,   add_status,      add_ping,
+    add_measure, add_verdict, add_metrics, add_top,    add_setup,       add_copy,
+    add_watch,   add_drill,   add_capture, add_quorum, add_maintenance, add_report};
 
 // Adds the option --socket to a verb that queries diskhbd. `socket` must outlive the command.
 inline void add_socket_option(CLI::App& command, std::string& socket) {

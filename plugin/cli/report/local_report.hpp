@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Collects this node's part of a report. Whatever may hang runs in a process of its own.
+// Not thread-safe.
+#pragma once
+
+#include <chrono>
+#include <string>
+
+#include "plugin/control/report_output.hpp"
+
+namespace diskhb::cli {
+
+struct report_options {
+    std::string config;   // diskhb.toml
+    unsigned hours = 24;  // of logs
+    unsigned timeout_s = 20;
+    bool no_journal = false;  // leave no copy in the journal
+};
+
+// collect_local_report() takes at most this much longer than its timeout.
+inline constexpr std::chrono::seconds journal_timeout{5};
+
+control::report_node collect_local_report(const report_options& options);
+
+// The path of this program.
+std::string own_program();
+// The path of corosync.conf according to diskhb.toml; the default if that cannot be read.
+std::string corosync_conf_path(const std::string& config);
+
+}  // namespace diskhb::cli

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// diskhb report: collects a support bundle from all nodes. It reaches them by ssh, which works
+// without Corosync and the daemons, and adds no load to the ring.
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <memory>
+
+#include "plugin/cli/cluster/setup_plan.hpp"
+#include "plugin/cli/common/file.hpp"
+#include "plugin/cli/common/json_output.hpp"
+#include "plugin/cli/common/programs.hpp"
+#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/report/local_report.hpp"
+#include "plugin/cli/report/report_archive.hpp"
+#include "plugin/cli/report/secret_filter.hpp"
+#include "plugin/daemon/cluster_config.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+constexpr std::chrono::seconds ssh_timeout{10};
+constexpr std::chrono::seconds gzip_timeout{60};
+
+struct report_command {
+    report_options options{daemon::config_path_default};
+    std::string output;
+    std::vector<std::string> hosts;
+    bool local = false;
+    bool print = false;
+    bool json = false;
+};
+
+// The call that prints the report of a node. `host`: empty for this node.
+program_call report_call(const report_options& options, const std::string& host) {
+    program_call call{{own_program(), "report", "--print", "--json", "--config=" + options.config,
+                       fmt::format("--hours={}", options.hours),
+                       fmt::format("--timeout={}", options.timeout_s)}};
+    if (options.no_journal) {
+        call.words.emplace_back("--no-journal");
+    }
+    if (host.empty()) {
+        return call;
+    }
+    std::string line;  // for the shell on the other node
+    for (const auto& word : call.words) {
+        line += cli::quoted(word) + " ";
+    }
+    return {{"ssh", "-T", "-oBatchMode=yes",
+             fmt::format("-oConnectTimeout={}", ssh_timeout.count()), "--", host, line}};
+}
+
+// The other nodes in corosync.conf. Throws setup_error.
+std::vector<std::string> other_hosts(const std::string& config) {
+    const auto conf = corosync::read_corosync_conf(corosync_conf_path(config));
+    const auto* const own = corosync::find_local_node(conf, corosync::read_host_identity());
+    std::vector<std::string> hosts;
+    for (const auto& node : conf.nodes) {
+        if (&node != own) {
+            hosts.push_back(node.name.empty() ? node.ring_address[0] : node.name);
+        }
+    }
+    return hosts;
+}
+
+control::report_node read_node_report(const std::string& name, const program_result& done) {
+    // A login script may print lines before the report.
+    const auto start = std::min(done.output.size(), done.output.find("{\n"));
+    control::report_output received;
+    control::read_json(control::json::parse(done.output.substr(start), nullptr, false), received);
+    if (received.nodes.size() == 1) {
+        return {name, {}, std::move(received.nodes.front().parts)};
+    }
+    return {name,
+            fmt::format("{}; run diskhb report --local there",
+                        done.problem.empty() ? "the answer is not a report" : done.problem),
+            {}};
+}
+
+std::vector<control::report_node> collect_reports(const report_command& command) {
+    std::vector<control::report_node> nodes;
+    auto hosts = command.hosts;
+    try {
+        if (hosts.empty() && !command.local) {
+            hosts = other_hosts(command.options.config);
+        }
+    } catch (const setup_error& problem) {
+        nodes.push_back(
+            {"other nodes", secret_filter().apply(problem.what()) + "; name them with --node", {}});
+    }
+    std::vector<program_call> calls{report_call(command.options, "")};
+    for (const auto& host : hosts) {
+        calls.push_back(report_call(command.options, host));
+    }
+    hosts.insert(hosts.begin(), corosync::read_host_identity().node_name);
+    const auto timeout =
+        std::chrono::seconds(command.options.timeout_s) + journal_timeout + ssh_timeout;
+    fmt::print(stderr, "diskhb: collecting from {}, for at most {} s\n", fmt::join(hosts, ", "),
+               timeout.count());
+    const auto results = run_programs(calls, timeout);
+    for (std::size_t index = 0; index < hosts.size(); ++index) {
+        nodes.push_back(read_node_report(hosts[index], results[index]));
+    }
+    return nodes;
+}
+
+// Returns the path of the archive.
+std::string write_archive(const std::string& wanted,
+                          const std::vector<control::report_node>& nodes) {
+    const auto now = std::time(nullptr);
+    const auto folder = fmt::format("diskhb-report-{:%Y%m%dT%H%M%S}Z", fmt::gmtime(now));
+    const auto path = wanted.empty() ? folder + ".tar.gz" : wanted;
+    const program_call pack{{"gzip"}, report_archive(folder, nodes, now)};
+    const auto packed = run_programs({pack}, gzip_timeout).front();
+    if (packed.exit_code != 0) {
+        throw setup_error(exit_failed, fmt::format("{}: not written: gzip: {}; use --print", path,
+                                                   packed.problem));
+    }
+    // Another user can predict the default name, and plant a link in a directory such as /tmp.
+    (wanted.empty() ? replace_entry : replace_file)(path, packed.output, 0640);
+    return path;
+}
+
+int run_report(const report_command& command) {
+    control::report_output output;
+    if (command.print) {
+        fmt::print(stderr, "diskhb: collecting for at most {} s\n", command.options.timeout_s);
+        output.nodes = {collect_local_report(command.options)};
+    } else {
+        output.nodes = collect_reports(command);
+        output.file = write_archive(command.output, output.nodes);
+        for (auto& node : output.nodes) {
+            for (auto& part : node.parts) {
+                part.text.reset();
+            }
+        }
+    }
+    const auto missing = missing_text(output.nodes);
+    output.complete = missing.empty();
+    if (command.json) {
+        print_output(output);
+    } else if (command.print) {
+        fmt::print("{}", parts_text(output.nodes.front()));
+    } else {
+        fmt::print(
+            "{}wrote {}: {}; it contains names, addresses and logs, so read it before you share "
+            "it\n",
+            missing, *output.file, output.complete ? "complete" : "incomplete");
+    }
+    return output.complete ? exit_ok : exit_failed;
+}
+
+}  // namespace
+
+verb add_report(CLI::App& app) {
+    auto chosen = std::make_shared<report_command>();
+    CLI::App* const command = app.add_subcommand(
+        "report", "Collect status, versions, tables, logs and settings of all nodes for support");
+    auto* const output = command->add_option("-o,--output", chosen->output,
+                                             "the archive; default: diskhb-report-TIME.tar.gz");
+    auto* const hosts = command->add_option(
+        "--node", chosen->hosts, "another node, as ssh reaches it; default: all in corosync.conf");
+    command->add_flag("--local", chosen->local, "only this node")->excludes(hosts);
+    command
+        ->add_flag("--print", chosen->print,
+                   "print the report of this node instead of writing an archive")
+        ->excludes(hosts, output);
+    command->add_option("--hours", chosen->options.hours, "hours of the journal")
+        ->check(CLI::Range(1, 8760))
+        ->capture_default_str();
+    command
+        ->add_option("--timeout", chosen->options.timeout_s,
+                     "seconds to wait for volumes and daemons")
+        ->check(CLI::Range(1, 600))
+        ->capture_default_str();
+    command->add_flag("--no-journal", chosen->options.no_journal,
+                      "leave no copy in the journal for crm report and pcs cluster report");
+    command->add_option("--config", chosen->options.config, "diskhb.toml")->capture_default_str();
+    command->add_flag("--json", chosen->json, "print JSON");
+    return {command, [chosen] { return run_report(*chosen); }};
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What must not get into a report: secrets, and names that lead out of its folder.
+#include <gtest/gtest.h>
+
+#include "plugin/cli/common/programs.hpp"
+#include "plugin/cli/report/report_archive.hpp"
+#include "plugin/cli/report/secret_filter.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+TEST(secret_filter, removes_values_by_their_names) {
+    for (const std::string name :
+         {"\tkey:", "key :", "totem.key (str) =", "exec_ping:", "--Password=", "CHAP_SECRET ="}) {
+        EXPECT_EQ(secret_filter().apply("a\n" + name + " tiger\nb"),
+                  "a\n" + name + " (removed)\nb");
+    }
+    const std::string harmless = "token: 5000\nkeyfile: /etc/corosync/authkey\n\n";
+    EXPECT_EQ(secret_filter().apply(harmless), harmless);
+}
+
+TEST(secret_filter, removes_the_arguments_of_commands_however_they_are_quoted) {
+    secret_filter secrets;
+    EXPECT_EQ(secrets.add_command("/bin/true"), "/bin/true");
+    EXPECT_EQ(secrets.add_command("/bin/curl  \"-u\" me:tiger"), "/bin/curl (removed)");
+    EXPECT_EQ(secrets.apply("web: /bin/curl -u me:tiger\n"), "web: /bin/curl (removed)\n");
+    EXPECT_EQ(secrets.apply("['/bin/curl', '-u', 'me:tiger']"), "['/bin/curl (removed)");
+    EXPECT_EQ(secrets.apply("/bin/curl has failed"), "/bin/curl has failed");
+}
+
+TEST(report_archive, keeps_the_names_from_another_node_inside_its_folder) {
+    const control::report_node hostile{
+        "..", "", {{"../../etc/x", "", "", "text"}, {std::string(600, 'a'), "", "", ""}}};
+    const program_call list{{"tar", "-t"}, report_archive("top", {hostile}, 0)};
+    const auto listed = run_programs({list}, std::chrono::seconds(60)).front();
+    EXPECT_EQ(listed.problem, "");
+    EXPECT_EQ(listed.output,
+              "top/_../_.._.._etc_x\ntop/_../" + std::string(70, 'a') + "\ntop/summary.txt\n");
+}
+
+}  // namespace
+}  // namespace diskhb::cli
