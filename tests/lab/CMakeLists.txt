@@ -179,9 +179,10 @@ add_lab_test(ids_cuts 900 ${three_ids} ring/test_cuts.py 3 1000)
 add_lab_test(ids_routes 1800 ${three_ids} routes/test_routes.py)
 add_lab_test(ids_sites 600 ${four_ids} sites/test_sites.py 0)
 add_lab_test(ids_sites_command 600 ${four_ids} sites/test_copy.py command)
+add_lab_test(ids_lifecycle 900 ${three_ids} pacemaker/test_lifecycle.py)
 side_by_side(ids_slots ids_split_highest ids_split_lowest ids_last_man ids_change)
 long_run_only(ids_split_lowest ids_last_man ids_change ids_cuts ids_routes ids_sites
-    ids_sites_command)
+    ids_sites_command ids_lifecycle)
 
 # Tests of single programs, most of them without a cluster.
 foreach(program volume_tool daemon at_boot measure_tool io_errors)

@@ -9,6 +9,7 @@
 
 #include "diskhb/error.hpp"
 #include "plugin/cli/cluster/setup_facts.hpp"
+#include "plugin/cli/cluster/setup_slots.hpp"
 #include "plugin/cli/common/text.hpp"
 
 namespace diskhb::cli {
@@ -181,21 +182,16 @@ class planner {
         const auto stem = choose_network(input_);
         change_.ring_link = plan_.link;
         change_.timers = input_.timers;
-        for (const auto& node : input_.conf.nodes) {
-            if (node.node_id > 254) {
-                throw setup_error(exit_config,
-                                  fmt::format("{}:{}: node id {}: the ring's network has addresses "
-                                              "only for ids 1 to 254; add the link by hand",
-                                              input_.conf.path, node.line, node.node_id));
-            }
-            change_.ring_addrs[node.node_id] = fmt::format("{}.{}", stem, node.node_id);
+        for (const auto& [id, number] : host_numbers(input_.conf)) {
+            change_.ring_addrs[id] = fmt::format("{}.{}", stem, number);
         }
     }
 
     void add_volume_steps() {
         if (!input_.is_formatted) {
             run("on one node: format the volume; this fails if the device is not empty",
-                {"diskhb", "format", input_.volume, "--cluster", input_.conf.totem.cluster_name});
+                {"diskhb", "format", input_.volume, "--cluster", input_.conf.totem.cluster_name,
+                 "--slots", std::to_string(input_.slots)});
         }
         if (input_.has_config && input_.with_quorum && !input_.has_quorum_config) {
             throw setup_error(
@@ -218,6 +214,10 @@ class planner {
                                    input_.config_path,
                                    std::move(content),
                                    false});
+        }
+        if (input_.lacks_slots) {
+            run("on one node: give each node id a slot on the volume",
+                {"diskhb", "slot", "add", "--config", input_.config_path});
         }
     }
 

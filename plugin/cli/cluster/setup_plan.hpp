@@ -49,6 +49,8 @@ struct plan_facts {
     std::string cib;                          // Pacemaker's configuration; empty if unknown
     bool has_dlm_on_tcp = false;              // DLM has lockspaces, and uses TCP
     bool is_formatted = false;                // the volume is formatted for this cluster
+    std::uint16_t slots = 0;                  // number of slots to format the volume with
+    bool lacks_slots = false;                 // a node needs `diskhb slot add`
     bool with_quorum = false;                 // add a quorum device
     bool with_shim = false;                   // the unit corosync-qdevice is installed
     bool with_agents = true;

@@ -16,6 +16,7 @@
 #include "plugin/cli/cluster/setup_facts.hpp"
 #include "plugin/cli/cluster/setup_plan.hpp"
 #include "plugin/cli/cluster/setup_quorum.hpp"
+#include "plugin/cli/cluster/setup_slots.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/verbs.hpp"
@@ -237,6 +238,7 @@ setup_plan make_plan(const setup_command& command) {
     input.has_dlm_on_tcp = !users.dlm_lockspaces.empty() && !users.dlm_uses_sctp;
     input.cib = stored_cib();
     input.is_formatted = is_formatted_for(command.volume, input.conf.totem.cluster_name);
+    look_at_slots(input);
     input.with_quorum = command.with_quorum;
     input.with_shim = has_qdevice_shim();
     input.with_agents = !command.without_agents;

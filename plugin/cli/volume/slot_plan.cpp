@@ -165,8 +165,8 @@ std::vector<std::string> slot_conflicts(const std::vector<volume_slots>& volumes
 
 std::uint16_t slots_for(const std::set<std::uint32_t>& nodes) {
     constexpr std::size_t at_least = 16;  // the default of `diskhb format`
-    const std::size_t at_most =
-        std::max<std::size_t>(format::slots_most(format::block_bytes_min), nodes.size());
+    const std::size_t at_most = std::clamp<std::size_t>(
+        nodes.size(), format::slots_most(format::block_bytes_min), format::slots_max);
     return static_cast<std::uint16_t>(std::clamp(2 * nodes.size(), at_least, at_most));
 }
 

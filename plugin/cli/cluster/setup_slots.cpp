@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/cli/cluster/setup_slots.hpp"
+
+#include <algorithm>
+
+#include "plugin/cli/common/configured_rings.hpp"
+#include "plugin/cli/volume/slot_change.hpp"
+
+namespace diskhb::cli {
+
+void look_at_slots(plan_facts& input) {
+    std::set<std::uint32_t> nodes;
+    for (const auto& node : input.conf.nodes) {
+        nodes.insert(node.node_id);
+    }
+    auto paths =
+        input.has_config ? volumes_in(input.config_path).shared : std::vector<std::string>();
+    paths.push_back(input.volume);
+    input.slots = slots_for(nodes);
+    std::vector<volume_slots> volumes;
+    for (const auto& path : paths) {
+        try {
+            const auto opened = open_for_reading(path, input.conf.totem.cluster_name);
+            volumes.push_back(read_volume_slots(path, *opened.device, opened.superblock));
+            input.slots = std::max(input.slots, opened.superblock.geometry.slots);
+        } catch (const setup_error&) {
+            // The volume is not formatted yet, or it has failed and is being replaced.
+        }
+    }
+    if (!input.is_formatted || volumes.empty()) {
+        volumes.push_back(
+            {input.volume, format::slot_map(input.slots), format::slot_map(input.slots)});
+    }
+    for (const auto& [id, slot] : assign_slots(volumes, nodes, nodes)) {
+        for (const auto& volume : volumes) {
+            input.lacks_slots = input.lacks_slots || volume.ring.slot_of(id) != slot ||
+                                volume.quorum.slot_of(id) != slot;
+        }
+    }
+}
+
+std::map<std::uint32_t, std::uint32_t> host_numbers(const corosync::corosync_conf& conf) {
+    constexpr std::uint32_t highest = 254;
+    std::map<std::uint32_t, std::uint32_t> numbers;
+    for (const auto& node : conf.nodes) {
+        numbers[node.node_id] = node.node_id;
+    }
+    std::uint32_t next = highest;
+    for (auto each = numbers.upper_bound(highest); each != numbers.end(); ++each) {
+        while (numbers.contains(next)) {
+            --next;
+        }
+        each->second = next--;
+    }
+    return numbers;
+}
+
+}  // namespace diskhb::cli
