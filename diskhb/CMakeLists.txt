@@ -12,12 +12,11 @@ add_library(diskhb STATIC
     log/counters.cpp log/liveness.cpp log/peer_reader.cpp log/send_log.cpp
     engine/flusher.cpp engine/flusher_loop.cpp engine/message_service.cpp engine/node.cpp
     engine/node_options_check.cpp engine/receive_queue.cpp engine/receiver.cpp
-    engine/receiver_loop.cpp engine/receiver_peers.cpp
-    engine/ring_engine_peers.cpp engine/ring_engine.cpp engine/send_queue.cpp engine/statistics.cpp
+    engine/receiver_loop.cpp engine/receiver_peers.cpp engine/ring_engine.cpp
+    engine/ring_engine_peers.cpp engine/send_queue.cpp engine/statistics.cpp
     engine/volume_identity.cpp engine/volume_loss.cpp engine/volume_opener.cpp
-    copy/copy_job.cpp copy/copy_pieces.cpp copy/copy_source.cpp
-    copy/copy_target.cpp copy/slot_copier.cpp
-    copy/slot_copier_proof.cpp
+    copy/copy_job.cpp copy/copy_pieces.cpp copy/copy_source.cpp copy/copy_target.cpp
+    copy/slot_copier.cpp copy/slot_copier_proof.cpp
     channel/channel.cpp channel/connector.cpp channel/session_driver.cpp channel/frame_writer.cpp
     channel/greeting.cpp channel/host.cpp channel/session.cpp channel/wire.cpp
     control/control_client.cpp control/control_request.cpp control/copy_now.cpp)

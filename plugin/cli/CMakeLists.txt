@@ -22,6 +22,7 @@ add_library(diskhb_cli STATIC
     volume/pcapng.cpp volume/slot_capture.cpp volume/slot_change.cpp volume/slot_plan.cpp
     volume/slot_report.cpp volume/unknown_data.cpp volume/volume_access.cpp volume/volume_meter.cpp
     volume/volume_text.cpp)
+# tests/mutants replaces most of these.
 each_by_itself(
     cluster/maintenance_check.cpp cluster/removal_plan.cpp cluster/setup_check.cpp
     report/secret_filter.cpp volume/slot_plan.cpp)

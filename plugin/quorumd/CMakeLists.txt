@@ -5,10 +5,9 @@
 add_library(diskhb_quorumd_lease STATIC
     lease/clock_witness.cpp lease/lease.cpp lease/lease_ballot.cpp lease/lease_change.cpp
     lease/lease_features.cpp lease/lease_former.cpp lease/lease_policy.cpp lease/lease_safety.cpp
-    lease/lease_vote.cpp lease/majority.cpp lease/neighbour.cpp
-    lease/node_slots.cpp lease/own_blocks.cpp
-    lease/partition.cpp lease/poll_plan.cpp lease/table_reader.cpp lease/timing.cpp
-    lease/volume_agreement.cpp lease/volume_relation.cpp lease/withdrawal.cpp
+    lease/lease_vote.cpp lease/majority.cpp lease/neighbour.cpp lease/node_slots.cpp
+    lease/own_blocks.cpp lease/partition.cpp lease/poll_plan.cpp lease/table_reader.cpp
+    lease/timing.cpp lease/volume_agreement.cpp lease/volume_relation.cpp lease/withdrawal.cpp
     volume/volume_claims.cpp volume/volume_guard.cpp)
 replaced_by_mutants(diskhb_quorumd_lease)
 target_include_directories(diskhb_quorumd_lease PUBLIC ${PROJECT_SOURCE_DIR})

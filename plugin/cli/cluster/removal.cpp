@@ -4,33 +4,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/asio/io_context.hpp>
 
 #include "plugin/cli/cluster/cluster_status.hpp"
 #include "plugin/cli/cluster/corosync_answer.hpp"
 #include "plugin/cli/cluster/setup_apply.hpp"
 #include "plugin/corosync/node_paths.hpp"
-#include "plugin/corosync/votequorum.hpp"
 
 namespace diskhb::cli {
 namespace {
-
-void ask_votes(const corosync::corosync_conf& conf, dependence_facts& facts) {
-    boost::asio::io_context never_run;
-    corosync::votequorum votes(never_run, {});
-    if (const auto error = votes.connect()) {
-        throw setup_error(
-            exit_no_daemon,
-            fmt::format("Corosync's votequorum: {}; is it the quorum.provider?", error.message()));
-    }
-    for (const auto& node : conf.nodes) {
-        const auto info = votes.info(node.node_id);
-        if (info && info->node_state == VOTEQUORUM_NODESTATE_MEMBER) {
-            facts.member_votes[node.node_id] = info->node_votes;
-            facts.quorum = info->quorum;
-        }
-    }
-}
 
 dependence_facts ask_dependence(const removal_facts& input, const std::string& socket) {
     dependence_facts facts;
@@ -45,7 +26,9 @@ dependence_facts ask_dependence(const removal_facts& input, const std::string& s
         facts.has_ring |= std::ranges::any_of(
             input.ring_links, [&](unsigned link) { return node.links[link].enabled; });
     }
-    ask_votes(input.conf, facts);
+    const auto votes = ask_votes(links);
+    facts.member_votes = votes.members;
+    facts.quorum = votes.needed;
     for (const auto& path : corosync::paths_of(links, input.ring_links, input.ring_links)) {
         facts.on_network[{links.local_node_id, path.node_id}] = path.on_network;
     }

@@ -8,7 +8,9 @@
 #include <set>
 #include <sstream>
 
+#include "plugin/cli/cluster/xml_tags.hpp"
 #include "plugin/cli/common/text.hpp"
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/net/netlink.hpp"
 
 namespace diskhb::cli {
@@ -18,7 +20,7 @@ using words = std::vector<std::string>;
 
 // The tags of the CIB's configuration, without their "<". Pacemaker escapes that character in
 // values.
-words tags_of(const std::string& cib) {
+words configuration_tags(const std::string& cib) {
     words tags;
     std::istringstream stream(cib.substr(0, cib.find("</configuration>")));
     for (std::string tag; std::getline(stream, tag, '<');) {
@@ -29,10 +31,7 @@ words tags_of(const std::string& cib) {
 
 // Empty if the tag has no such attribute.
 std::string attribute_of(const std::string& tag, const char* name) {
-    const auto start = fmt::format(" {}=\"", name);
-    const auto at = tag.find(start);
-    const auto rest = at == std::string::npos ? "" : tag.substr(at + start.size());
-    return rest.substr(0, rest.find('"'));
+    return std::string(attribute(tag, name));
 }
 
 struct agent_resources {
@@ -65,9 +64,9 @@ agent_resources find_agents(const words& tags) {
 }
 
 bool depends_on(const std::string& tag, const agent_resources& agents) {
-    const auto attribute = attribute_of(tag, "attribute") + attribute_of(tag, "score-attribute");
+    const auto used = attribute_of(tag, "attribute") + attribute_of(tag, "score-attribute");
     return std::ranges::any_of(agents.prefixes,
-                               [&](const auto& prefix) { return attribute.starts_with(prefix); }) ||
+                               [&](const auto& prefix) { return used.starts_with(prefix); }) ||
            agents.ids.contains(attribute_of(tag, "first")) ||
            agents.ids.contains(attribute_of(tag, "with-rsc")) ||
            (tag.starts_with("resource_ref ") && agents.ids.contains(attribute_of(tag, "id")));
@@ -81,7 +80,7 @@ setup_step& add_step(setup_plan& plan, std::string what, words command) {
 }
 
 void remove_agents(const removal_facts& input, setup_plan& plan) {
-    const auto tags = tags_of(input.cib);
+    const auto tags = configuration_tags(input.cib);
     const auto agents = find_agents(tags);
     for (const auto& tag : tags) {
         if (!agents.primitives.empty() && depends_on(tag, agents)) {
@@ -166,6 +165,9 @@ void clean_node(const removal_facts& input, setup_plan& plan) {
                  {"ip", fmt::format("-{}", version), "route", "flush", "proto",
                   std::to_string(net::route_protocol)})
             .may_fail = true;
+    }
+    if (input.is_in_maintenance) {
+        add_step(plan, "end the maintenance", {"rm", daemon::maintenance_path});
     }
     if (input.record) {
         add_step(plan, "delete the backups of corosync.conf",

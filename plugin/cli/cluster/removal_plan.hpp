@@ -26,6 +26,7 @@ struct removal_facts {
     std::string cib;                          // Pacemaker's configuration; empty if unknown
     bool keep_timers = false;                 // do not use a record
     bool with_shim = false;                   // the unit corosync-qdevice is installed
+    bool is_in_maintenance = false;
 };
 
 // Throws setup_error: exit_config without a record, exit_unsafe if Pacemaker's configuration

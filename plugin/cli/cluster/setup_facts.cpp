@@ -81,11 +81,8 @@ void look_at_drill_and_firewall(setup_check_facts& input) {
 }  // namespace
 
 std::string corosync_path_in(const std::string& config) {
-    if (!exists_anywhere({config.c_str()})) {
-        return corosync_path_default;
-    }
-    const auto root = daemon::parse_toml(daemon::read_text(config), config);
-    return root["corosync"]["conf"].value_or(std::string(corosync_path_default));
+    return exists_anywhere({config.c_str()}) ? volumes_in(config).corosync_conf
+                                             : corosync_path_default;
 }
 
 std::string corosync_section(const std::string& conf_path) {

@@ -240,7 +240,8 @@ class planner {
             run("on one node: add the ring to Corosync as another link; no node leaves the cluster",
                 add);
             for (unsigned link = 0; link < input_.conf.links.size(); ++link) {
-                if (is_used(input_.conf, link)) {
+                if (is_used(input_.conf, link) &&
+                    std::ranges::count(input_.ring_links, link) == 0) {
                     advise_network_timers(link);
                 }
             }

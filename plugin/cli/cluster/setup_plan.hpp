@@ -18,7 +18,6 @@ namespace diskhb::cli {
 enum class cluster_shell { pcs, crm };
 
 inline constexpr const char* interface_default = "dhb0";
-inline constexpr const char* corosync_path_default = "/etc/corosync/corosync.conf";
 // The files of a conf_record are beside corosync.conf.
 inline constexpr const char* before_suffix = ".before-diskhb";
 inline constexpr const char* with_suffix = ".with-diskhb";
@@ -43,6 +42,7 @@ struct plan_facts {
     // The link of the ring, if diskhb.toml or the administrator names it. It is added to
     // corosync.conf unless it is there already, because another node or an earlier run added it.
     std::optional<unsigned> ring_link;
+    std::vector<unsigned> ring_links;         // of all rings in diskhb.toml
     bool has_config = false;                  // diskhb.toml exists
     bool has_quorum_config = false;           // diskhb.toml has a [quorum] section
     std::optional<running_corosync> running;  // nullopt if Corosync is not responding

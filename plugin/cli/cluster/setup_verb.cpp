@@ -24,6 +24,7 @@
 #include "plugin/cli/volume/volume_meter.hpp"
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/daemon/cluster_config.hpp"
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/net/netlink.hpp"
 
 namespace diskhb::cli {
@@ -190,8 +191,7 @@ setup_plan plan_with_record(plan_facts input) {
         plan.record = conf_record{input.conf_text, plan.new_conf};
         if (input.record) {
             plan.record->before =
-                undone(input.conf_text, input.conf, links_of(configured_rings(input.config_path)),
-                       *input.record);
+                undone(input.conf_text, input.conf, input.ring_links, *input.record);
         }
     }
     return plan;
@@ -211,6 +211,9 @@ setup_plan make_plan(const setup_command& command) {
     std::error_code ignored;
     input.has_config = fs::exists(fs::symlink_status(command.config, ignored));
     input.ring_link = known_link(command, input.has_config);
+    if (input.has_config) {
+        input.ring_links = links_of(configured_rings(command.config));
+    }
     net::netlink netlink;
     const auto present = netlink.addresses();
     input.host_networks = networks_of_host(netlink, present);
@@ -289,6 +292,7 @@ int run_remove(const setup_command& command) {
         }
     }
     input.record = read_record(command.conf);
+    input.is_in_maintenance = daemon::is_in_maintenance();
     input.keep_timers = command.keep_timers;
     input.running = ask_what_runs();
     input.cib = command.without_agents ? "" : stored_cib();

@@ -8,6 +8,8 @@
 
 namespace diskhb::cli {
 
+inline constexpr const char* corosync_path_default = "/etc/corosync/corosync.conf";
+
 struct configured_ring {
     std::string interface;
     unsigned link = 0;
@@ -24,7 +26,7 @@ bool has_quorum_section(const std::string& path);
 struct configured_volumes {
     std::vector<std::string> shared;    // of rings and the quorum device, without copy targets
     std::vector<std::string> received;  // the receive volumes
-    std::string corosync_conf = "/etc/corosync/corosync.conf";
+    std::string corosync_conf = corosync_path_default;
 };
 // Throws setup_error.
 configured_volumes volumes_in(const std::string& path);

@@ -227,12 +227,10 @@ control::report_node collect_local_report(const report_options& options) {
 std::string own_program() { return std::filesystem::read_symlink("/proc/self/exe"); }
 
 std::string corosync_conf_path(const std::string& config) {
-    const std::string usual = "/etc/corosync/corosync.conf";
     try {
-        return daemon::parse_toml(daemon::read_text(config), config)["corosync"]["conf"].value_or(
-            usual);
+        return volumes_in(config).corosync_conf;
     } catch (const setup_error&) {
-        return usual;
+        return corosync_path_default;
     }
 }
 

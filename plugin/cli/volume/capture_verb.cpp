@@ -10,6 +10,7 @@
 #include <set>
 #include <thread>
 
+#include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/interrupt.hpp"
 #include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/text.hpp"
@@ -31,7 +32,6 @@ constexpr auto watch_time = 400ms;
 constexpr auto watch_interval = 2ms;
 // Interval at which a live capture reads the node table; the same as that of an idle node.
 constexpr auto live_interval = 10ms;
-constexpr const char* corosync_conf_default = "/etc/corosync/corosync.conf";
 
 struct capture_command {
     std::string path;
@@ -125,7 +125,7 @@ void capture::read_names() {
     const bool is_asked = !command_.corosync_conf.empty();
     try {
         const auto conf =
-            corosync::read_corosync_conf(is_asked ? command_.corosync_conf : corosync_conf_default);
+            corosync::read_corosync_conf(is_asked ? command_.corosync_conf : corosync_path_default);
         if (conf.totem.cluster_name != volume_.superblock.cluster_name) {
             if (is_asked) {
                 throw setup_error(
@@ -376,7 +376,7 @@ verb add_capture(CLI::App& app) {
         ->check(CLI::PositiveNumber);
     command->add_option(
         "--corosync-conf", options->corosync_conf,
-        fmt::format("file to read the node names from (default: {})", corosync_conf_default));
+        fmt::format("file to read the node names from (default: {})", corosync_path_default));
     command->add_flag("--json", options->json, "print a summary as JSON");
     return {command, [options] { return run_capture(*options); }};
 }

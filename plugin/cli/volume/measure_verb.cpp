@@ -11,6 +11,7 @@
 
 #include "diskhb/copy.hpp"
 #include "diskhb/node.hpp"
+#include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/copy_lag.hpp"
 #include "plugin/cli/common/interrupt.hpp"
 #include "plugin/cli/common/json_output.hpp"
@@ -24,8 +25,6 @@ namespace diskhb::cli {
 namespace {
 
 using corosync::timer_diagnostic;
-
-constexpr const char* conf_path_default = "/etc/corosync/corosync.conf";
 
 struct measure_command {
     std::string path;
@@ -86,10 +85,10 @@ std::optional<corosync::corosync_conf> read_conf(const measure_command& command)
     if (!command.conf_path.empty()) {
         return corosync::read_corosync_conf(command.conf_path);
     }
-    if (access(conf_path_default, F_OK) != 0) {
+    if (access(corosync_path_default, F_OK) != 0) {
         return std::nullopt;
     }
-    return corosync::read_corosync_conf(conf_path_default);
+    return corosync::read_corosync_conf(corosync_path_default);
 }
 
 diagnostics gather(const measure_command& command) {
@@ -238,7 +237,8 @@ void print_timers(const measure_command& command, const diagnostics& found) {
 
 void print_warnings(const measure_command& command, const diagnostics& found) {
     if (found.conf_path.empty()) {
-        fmt::print("\nThere is no {}: use --corosync to check another file.\n", conf_path_default);
+        fmt::print("\nThere is no {}: use --corosync to check another file.\n",
+                   corosync_path_default);
         return;
     }
     fmt::print("\n{}: {}\n", printable(found.conf_path),
@@ -281,7 +281,7 @@ verb add_measure(CLI::App& app) {
         ->capture_default_str();
     command->add_flag("--read-only", options->read_only, "measure reads only, write nothing");
     command->add_option("--corosync", options->conf_path,
-                        fmt::format("the file to check (default: {})", conf_path_default));
+                        fmt::format("the file to check (default: {})", corosync_path_default));
     command->add_option("--link", options->link, "the ring's link number in corosync.conf")
         ->check(CLI::Range(0, 7))
         ->capture_default_str();
