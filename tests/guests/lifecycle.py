@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The life of diskhb in a running cluster. tests/lab/pacemaker/test_lifecycle.py does the same with Pacemaker."""
+"""The life of diskhb in a running cluster. tests/lab/pacemaker/test_lifecycle.py does the same with the agents."""
 
 import runpy
 
-from cluster import (DAEMONS, SLOW_POLLING, STORAGE, TOML, VOLUME, Failed, Stream, expect, last, members, now, steady, votes, whole,
-                     without)
+from cluster import (DAEMONS, SLOW_POLLING, STORAGE, TOML, VOLUME, Failed, Stream, expect, last, members, now, start_pacemaker,
+                     steady, votes, whole, without)
 from lab import HERE, corosync_conf
 from pace import pace
 from report_checks import start_watch
@@ -53,7 +53,7 @@ def lifecycle(lab):
     lab.write("/etc/corosync/corosync.conf", corosync_conf())
     lab.write("/etc/diskhb/diskhb.toml", TOML.replace("[quorum]", SLOW_POLLING + "[quorum]") % {"volume": VOLUME})
     lab.n1.run(f"diskhb format {VOLUME} --cluster tide --slots 2 --force")
-    lab.on_nodes("systemctl start corosync")
+    start_pacemaker(lab)  # crmsh takes the list of nodes from it
     expect(120, "both nodes are quorate", lambda: members(lab) and all(last(node)["quorate"] for node in lab.nodes))
     stream, began = Stream(lab), pace.now()
     for node in lab.nodes:
