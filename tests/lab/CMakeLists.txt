@@ -134,11 +134,13 @@ add_lab_test(quorum_join 300 quorum/test_join.py)
 add_lab_test(quorum_freeze 1200 quorum/test_freeze.py)
 add_lab_test(quorum_ring_apart 900 quorum/test_ring.py apart)
 add_lab_test(quorum_ring_same 900 quorum/test_ring.py same)
+add_lab_test(quorum_partly_connected 300 quorum/test_partly_connected.py)
 side_by_side(quorum_verdict vote_thread quorum_split_control quorum_split_lowest
     quorum_split_highest quorum_split_three quorum_split_last-man-standing quorum_node_death
     quorum_defaults quorum_last_man quorum_last_daemon quorum_volume_lost
     quorum_volume_of_three quorum_sets quorum_change quorum_daemon quorum_daemon_at_once
-    quorum_withdrawal quorum_join quorum_freeze quorum_ring_apart quorum_ring_same)
+    quorum_withdrawal quorum_join quorum_freeze quorum_ring_apart quorum_ring_same
+    quorum_partly_connected)
 
 # Tests with two sites, each with its own array.
 add_lab_test(sites 600 sites/test_sites.py 0)

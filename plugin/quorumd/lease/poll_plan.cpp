@@ -27,7 +27,9 @@ poll_actions poll_plan::step(const poll_input& input, std::uint64_t now_ns) {
 void poll_plan::take(const ring_was_seen& seen, std::uint64_t now_ns) {
     if (seen.ring != ring_) {
         ring_ = seen.ring;
-        ring_since_ns_ = now_ns;
+        // Corosync's clients keep their old quorum until a sync phase ends. If each membership had
+        // its own deadline, a series of short ones would let that quorum last without limit.
+        ring_since_ns_ = seen.interrupts_sync ? ring_since_ns_ : now_ns;
     }
 }
 

@@ -35,6 +35,7 @@ struct poll_request {
 // votequorum has a new membership.
 struct ring_was_seen {
     membership_id ring;
+    bool interrupts_sync = false;  // the sync phase of the previous membership has not ended
 };
 // votequorum has responded to a poll. issued_ns: when the poll was sent.
 struct poll_was_answered {
@@ -79,7 +80,8 @@ class poll_plan {
     poll_plan_options options_;
     vote_order order_;
     membership_id ring_;
-    std::uint64_t ring_since_ns_ = 0;
+    std::uint64_t ring_since_ns_ =
+        0;  // since when Corosync's clients have been waiting for a sync phase
     std::optional<past_poll> last_;
 };
 

@@ -77,7 +77,12 @@ vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const c
                {[this](const membership_id& ring, std::span<const std::uint32_t> node_ids) {
                     handle_nodelist(ring, node_ids);
                 },
-                [this] { boost::asio::post(loop_, [this] { notify_quorum(); }); },
+                [this] {
+                    boost::asio::post(loop_, [this] {
+                        is_in_sync_ = false;
+                        notify_quorum();
+                    });
+                },
                 [this] { check_settings_soon(); },
                 [this](std::uint64_t number) {
                     boost::asio::post(loop_, [this, number] { handle_marker(number); });
@@ -186,7 +191,8 @@ void vote_thread::worker::notify_ring(const membership_id& ring,
     // whether we have been polling. The first membership is reported by trackstart, not
     // necessarily during a sync phase.
     const bool is_waiting = std::exchange(has_ring_, true) && news && news->is_device_alive;
-    drive(ring_was_seen{ring});
+    drive(ring_was_seen{ring, is_in_sync_});
+    is_in_sync_ = is_in_sync_ || is_waiting;
     call_listener([&] { listener_.on_ring(ring, members, is_waiting); });
     // Report the vote count last, so that it does not delay our vote in the sync phase.
     if (news) {

@@ -68,6 +68,9 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     withdrawal withdrawal_;
     std::uint64_t started_ns_ = 0;
     bool has_ring_ = false;
+    // A sync phase has waited for our poll, and its quorum notification has not come yet
+    // (votequorum_sync_activate).
+    bool is_in_sync_ = false;
     bool is_voting_ = false;  // whether the last accepted poll included the vote
     bool has_reported_wait_ = false;
 

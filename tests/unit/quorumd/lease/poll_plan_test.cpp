@@ -247,5 +247,13 @@ TEST_F(poll_plan_test, random_inputs_never_make_it_vote_wrongly) {
     }
 }
 
+TEST_F(poll_plan_test, has_one_deadline_for_a_series_of_sync_phases) {
+    join();
+    EXPECT_EQ(at(2000, ring_was_seen{second_ring, true}).wake_ns, 1000 + answer_ns);
+    const membership_id third_ring{1, 12};
+    EXPECT_EQ(at(1000 + answer_ns, ring_was_seen{third_ring, true}).poll, withdrawal(third_ring));
+    EXPECT_FALSE(at(2000 + answer_ns, ring_was_seen{{1, 16}, false}).poll);
+}
+
 }  // namespace
 }  // namespace diskhb::quorumd
