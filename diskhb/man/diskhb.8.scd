@@ -44,7 +44,7 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb setup* --pcs | --crm --volume _VOLUME_ [--apply] [--quorum] [--network _NETWORK_] [--link _N_] [--no-agents]
 
-*diskhb setup* --pcs | --crm --remove [--apply] [--keep-timers] [--no-agents]
+*diskhb setup* --pcs | --crm --remove [--apply] [--keep-timers]
 
 *diskhb setup* --check [--json]
 
@@ -139,7 +139,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Accepts volumes of another cluster than the one in this host's corosync.conf. Also for *remove*.
 
 *slot remove* _NODE_
-	Frees the slot of a node that has left the cluster, and is not merely paused. Refuses a node that is still in corosync.conf (exit code 10) or
+	Frees the slot of a node that has left the cluster for good; never use it for a paused node.
+	Refuses a node that is still in corosync.conf (exit code 10) or
 	that still writes (7). It watches the node for 2 s, or, if diskhb-quorumd did not stop cleanly there, until that node's
 	vote has expired.
 
@@ -359,7 +360,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Silent: Corosync has neither answered nor sent anything for the current token timeout (and for at least 2 s), after which other nodes
 		remove a node that has stopped responding. Gone: Corosync has ended. Back: Corosync answers again, and the line shows
 		the current state. A Corosync that only answers late, because the host is busy or its clients send more than the
-		cluster can process, is not silent. Silent is also reported, with the reason, if /dev/shm is too full to connect.
+		cluster can process, is not silent. Corosync is also reported as silent if /dev/shm is too full to connect.
 
 	*--json*
 		Prints a line of JSON for each event: _event_, _time_, _time_ms_, _nodes_ (ids), _text_, and the new state: _node_,
@@ -446,7 +447,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	archive in both cases.
 
 	The report omits Corosync's key, comments in the settings, the arguments of heuristics and copy commands, and values of
-	names that contain "passw" or "secret". It does not read the CIB. It cannot recognize other secrets that a program of yours
+	names that contain "passw" or "secret". It has no copy of the CIB, but may name fence devices and resources.
+	It cannot recognize other secrets that a program of yours
 	has logged: read it before you share it.
 
 	*crm report* and *pcs cluster report* cannot be extended, but they collect the journal. So each node also writes its
@@ -521,7 +523,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		_last_man_standing_ or _allow_downscale_ is set: a running Corosync cannot turn these off.
 
 	*--network* _NETWORK_
-		IPv4 network for the ring's addresses, such as 10.255.77.0/24. The host part of an address is the node id. Default: a
+		IPv4 network for the ring's addresses, such as 10.255.77.0/24. The host part of an address is the node id; ids above 254
+		get the free numbers from 254 downwards. Default: a
 		free private one; with _ip_version: ipv6_ in corosync.conf, a unique local IPv6 network.
 
 	*--interface* _NAME_, *--config* _FILE_, *--corosync* _FILE_
@@ -539,7 +542,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	cluster; *--apply* runs them. No node leaves the membership or loses quorum. Run it first on the node where *setup --apply*
 	ran first, then on the others. After a failure, run it again.
 
-	corosync.conf becomes the file of before. Values and comments that you have changed since then stay. _two_node_ and
+	corosync.conf returns to its state before *setup*. Values and comments that you have changed since then stay. _two_node_ and
 	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces are
 	deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes and Pacemaker's alerts are not changed.
 

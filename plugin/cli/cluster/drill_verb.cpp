@@ -22,6 +22,7 @@
 #include "plugin/cli/common/reply_text.hpp"
 #include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/drill/drill_script.hpp"
 #include "plugin/drill/network_cut.hpp"
 
@@ -204,6 +205,9 @@ class drill_run {
 
     // The timers of several nodes may start drills at about the same time; one is enough.
     std::string why_not_needed() const {
+        if (daemon::is_in_maintenance()) {
+            return "this node is in maintenance";
+        }
         for (const auto& [node_id, view] : facts_.views) {
             if (!view.refusal.empty()) {
                 return fmt::format("{} {}", watch::name_of_node(node_id, session_.names()),

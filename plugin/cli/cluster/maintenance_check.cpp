@@ -158,6 +158,11 @@ std::string to_text(const control::maintenance_output& output) {
     } else if (!output.nodes->empty()) {
         text += fmt::format("nodes in maintenance: {}\n", fmt::join(*output.nodes, ", "));
     }
+    if (output.state == "on") {
+        text +=
+            "with three or more nodes, put all of them into maintenance: a ring that reaches only "
+            "some makes a network failure worse\n";
+    }
     if (output.state != "off" && output.spare_votes && *output.spare_votes <= 0) {
         text += *output.spare_votes == 0
                     ? "do not stop any node: without the quorum device, quorum needs all members\n"

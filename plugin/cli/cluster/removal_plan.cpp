@@ -155,8 +155,9 @@ void clean_node(const removal_facts& input, setup_plan& plan) {
     }
     add_step(plan, "on every node: stop the daemons, and disable them", disable).needs =
         precondition::released;
-    add_step(plan, "on every node: stop the services that need diskhb.toml",
-             {"systemctl", "stop", "diskhb-watch.service", "diskhb-copyd.service"});
+    add_step(plan, "on every node: stop the other services of diskhb, and disable them",
+             {"systemctl", "disable", "--now", "diskhb-watch.service", "diskhb-copyd.service",
+              "diskhb-metrics.service", "diskhb-drill.timer"});
     for (const auto& interface : input.interfaces) {
         add_step(plan, "on every node: delete the interface", {"ip", "link", "delete", interface});
     }

@@ -163,7 +163,7 @@ void apply_plan(const setup_plan& plan, const std::string& conf_path,
             if (!is_done && !step.may_fail) {
                 throw setup_error(exit_failed,
                                   fmt::format("{} failed; the earlier steps are not undone: fix "
-                                              "the cause and run diskhb setup again",
+                                              "the cause and run the same command again",
                                               step.command[0]));
             }
         }

@@ -295,7 +295,7 @@ int run_remove(const setup_command& command) {
     input.is_in_maintenance = daemon::is_in_maintenance();
     input.keep_timers = command.keep_timers;
     input.running = ask_what_runs();
-    input.cib = command.without_agents ? "" : stored_cib();
+    input.cib = stored_cib();
     input.with_shim = has_qdevice_shim();
     remove_from_cluster(input, command.socket, command.apply);
     return exit_ok;

@@ -68,8 +68,14 @@ control::report_node read_node_report(const std::string& name, const program_res
     // A login script may print lines before the report.
     const auto start = std::min(done.output.size(), done.output.find("{\n"));
     control::report_output received;
-    control::read_json(control::json::parse(done.output.substr(start), nullptr, false), received);
-    if (received.nodes.size() == 1) {
+    // A report has some hundred elements. Drop those of an answer that would exhaust the memory.
+    constexpr std::size_t events_max = 10000;
+    std::size_t events = 0;
+    const auto is_kept = [&](int depth, auto, const auto&) {
+        return ++events <= events_max && depth < 10;
+    };
+    control::read_json(control::json::parse(done.output.substr(start), is_kept, false), received);
+    if (events <= events_max && received.nodes.size() == 1) {
         return {name, {}, std::move(received.nodes.front().parts)};
     }
     return {name,

@@ -49,7 +49,7 @@ std::string secret_filter::add_command(std::string_view command) {
         commands_.emplace_back(program, argument);
         program += removal_mark;
     }
-    return program;
+    return program.starts_with('/') ? program : removal_mark;  // it may be NAME=SECRET
 }
 
 std::size_t secret_filter::find_arguments(std::string_view line) const {

@@ -164,8 +164,7 @@ maintenance_facts turn_on(const maintenance_command& command) {
     }
     const corosync::maintenance_announcement announcement;
     announcement.wait_for(peers_delay);
-    const bool is_new = !facts.is_requested;
-    if (is_new) {
+    if (!facts.is_requested) {
         const auto name = facts.ring ? facts.ring->name : facts.quorum ? facts.quorum->name : "";
         make_folder(std::filesystem::path(daemon::maintenance_path).parent_path());
         replace_file(daemon::maintenance_path, name + "\n");
@@ -175,9 +174,7 @@ maintenance_facts turn_on(const maintenance_command& command) {
         // The network or a node may have failed in the meantime.
         facts = gather(command);
         if (const auto why = maintenance_refusal(facts); !why.empty()) {
-            if (is_new) {
-                remove_request();
-            }
+            remove_request();
             throw setup_error(exit_unsafe, "maintenance refused: " + why);
         }
     }

@@ -22,6 +22,7 @@ TEST(secret_filter, removes_values_by_their_names) {
 TEST(secret_filter, removes_the_arguments_of_commands_however_they_are_quoted) {
     secret_filter secrets;
     EXPECT_EQ(secrets.add_command("/bin/true"), "/bin/true");
+    EXPECT_EQ(secrets.add_command("TOKEN=tiger /bin/check"), " (removed)");
     EXPECT_EQ(secrets.add_command("/bin/curl  \"-u\" me:tiger"), "/bin/curl (removed)");
     EXPECT_EQ(secrets.apply("web: /bin/curl -u me:tiger\n"), "web: /bin/curl (removed)\n");
     EXPECT_EQ(secrets.apply("['/bin/curl', '-u', 'me:tiger']"), "['/bin/curl (removed)");
