@@ -244,5 +244,5 @@ def without(lab, node, *cards):
     try:
         yield
     finally:
-        for card in cards:
+        for card in cards if node.is_on() else ():  # start() connects a node that is off
             lab.switch(node, card, True)

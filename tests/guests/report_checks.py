@@ -17,6 +17,8 @@ def start_watch(lab):
 
 def tools(lab):
     """Drill, measure, capture, status --cluster and the checks do what their exit codes say"""
+    lab.n1.run("systemctl restart diskhbd")  # its latencies include the seconds in which the guests resumed
+    whole(lab)
     start_watch(lab)
     began = pace.now()
     errors = setup_errors(lab.n1)

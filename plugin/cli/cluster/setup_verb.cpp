@@ -357,7 +357,8 @@ verb add_setup(CLI::App& app) {
     command->add_flag("--json", options->json, "with --check: print JSON");
     auto* const remove = command->add_flag(
         "--remove", options->remove, "take agents, quorum device and all rings out of the cluster");
-    remove->excludes("--check", "--volume", "--interface", "--link", "--network", "--quorum");
+    remove->excludes("--check", "--volume", "--interface", "--link", "--network", "--quorum",
+                     "--no-agents");
     command
         ->add_flag("--keep-timers", options->keep_timers,
                    "with --remove: do not restore the former values in corosync.conf")

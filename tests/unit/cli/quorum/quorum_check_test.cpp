@@ -42,6 +42,7 @@ class quorum_check_of : public testing::Test {
                                 .geometry = *format::make_geometry(4096, 4, 256 * 1024, 4 << 20)},
                                {},
                                {},
+                               {},
                                {}};
     std::vector<quorum_volume_facts> more_volumes;
 
