@@ -60,7 +60,7 @@ TEST(error, has_a_unique_one_sentence_message) {
 }
 
 TEST(error, with_an_unknown_value_is_reported_as_unknown) {
-    for (const int value : {0, 11, 19, 28, 48, 255, 384, -1}) {
+    for (const int value : {0, 11, 19, 28, 49, 255, 384, -1}) {
         EXPECT_STREQ(error_name(static_cast<errc>(value)), "unknown") << value;
         EXPECT_EQ(error_category().message(value), "Unknown error.");
     }
