@@ -186,12 +186,16 @@ void vote_thread::worker::handle_nodelist(const membership_id& ring,
 
 void vote_thread::worker::notify_ring(const membership_id& ring,
                                       const std::vector<std::uint32_t>& members) {
+    // An overdue answer goes first: in a series of memberships, each may last only milliseconds.
+    drive(ring_was_seen{ring, is_in_sync_});
+    if (!session_.is_registered()) {
+        return;
+    }
     const result<quorum_news> news = session_.news();
     // votequorum_sync_init waits for a poll only if the device is alive, which depends only on
     // whether we have been polling. The first membership is reported by trackstart, not
     // necessarily during a sync phase.
     const bool is_waiting = std::exchange(has_ring_, true) && news && news->is_device_alive;
-    drive(ring_was_seen{ring, is_in_sync_});
     is_in_sync_ = is_in_sync_ || is_waiting;
     call_listener([&] { listener_.on_ring(ring, members, is_waiting); });
     // Report the vote count last, so that it does not delay our vote in the sync phase.

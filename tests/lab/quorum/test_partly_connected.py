@@ -18,7 +18,8 @@ def body(case):
     wait_until(lambda: not lab.is_connected(last, 1, first), 30, "the ring to n1 to be down")
     since_ns = time.monotonic_ns()
     lab.cut(last.name)
-    limit_ms = 3 * detection_ms(lab) + lab.quorum.timing("sync_timeout")
+    # Many of the memberships end before Corosync has even asked the device.
+    limit_ms = 12 * detection_ms(lab) + lab.quorum.timing("sync_timeout")
     lost = case.watch.wait(last, lambda state: not state.quorate, since_ns, limit_ms / 1000, "inquorate")
     case.note("n3 without quorum after", (lost.at_ns - since_ns) / 1e6)
     first.start_diskhbd()
