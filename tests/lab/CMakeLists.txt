@@ -213,5 +213,5 @@ endforeach()
 
 long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted demo_two_sites quorum_split_highest
     quorum_split_three quorum_defaults quorum_volume_of_three quorum_daemon_at_once
-    quorum_partly_connected
+    quorum_partly_connected lifecycle
     quorum_ring_apart sites sites_5_ms sites_storage routes_priority upgrade upgrade_reference)

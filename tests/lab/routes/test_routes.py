@@ -230,6 +230,9 @@ def check_what_is_left(browsing):
     node.end_process("diskhbd", signal.SIGKILL)
     report.check("dhb0r" not in left(node), f"after SIGKILL: {left(node)!r}")
     node.start_diskhbd()
+    # The interface has survived, so it does not show that the new daemon is ready.
+    wait_until(lambda: node.run([node.lab.binary("bin/diskhb"), "status"], check=False).returncode != 8,
+               15, "diskhbd to answer")
     browsing.wait_way("ring", 20)
     browsing.load(f"http://{ADDRESS}", "after a crash and a start", "small")
     report.check("21700:" in left(carrier), "n2 has no rule for what it carries")
