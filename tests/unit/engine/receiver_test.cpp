@@ -113,9 +113,10 @@ TEST_F(receiver_test, reads_the_table_of_all_nodes_with_one_read_at_the_idle_int
     const auto bytes = count(counter::bytes_read);
     run(1000 * ms);
     EXPECT_NEAR(static_cast<double>(count(counter::table_reads) - reads), 100, 1);
-    // One read per second also covers the unused slot.
+    // Each read covers the superblock and the blocks of nodes 1-3. One read per second also covers
+    // the unused slot.
     EXPECT_EQ(count(counter::bytes_read) - bytes,
-              (count(counter::table_reads) - reads) * 4 * 4096);  // superblock, blocks of nodes 1-3
+              ((count(counter::table_reads) - reads) * 4 + 1) * 4096);
     EXPECT_EQ(queue_->writes, 0U);
 }
 
