@@ -140,7 +140,7 @@ void notify_status(const std::string& status) { (void)sd_notify(0, ("STATUS=" + 
 void notify_stopping() {
     // systemd would kill a process that stays.
     if (this_process_phase() != process_phase::entering_maintenance) {
-        (void)sd_notify(0, "STOPPING=1");
+        (void)sd_notify(0, "STOPPING=1\nEXTEND_TIMEOUT_USEC=2300000");
     }
 }
 void notify_watchdog() { (void)sd_notify(0, "WATCHDOG=1"); }

@@ -49,6 +49,8 @@ void become_realtime(spdlog::logger& log);
 // The notify functions have no effect if the daemon was not started by systemd.
 void notify_ready(const std::string& status);
 void notify_status(const std::string& status);
+// Gives the process 2.3 s to exit, whatever TimeoutStopSec says; call it again for more time. The
+// units have short timeouts, since systemd waits four of them for a thread that hangs in I/O.
 void notify_stopping();
 void notify_watchdog();
 // The interval at which to call notify_watchdog(): half of systemd's timeout. nullopt if the

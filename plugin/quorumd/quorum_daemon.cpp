@@ -242,8 +242,8 @@ void quorum_daemon::end(const char* how) {
     if (!is_stopping_) {
         is_stopping_ = true;
         daemon::end_at_the_latest(stop_at_most, exit_code_);
-        daemon::notify_stopping();
     }
+    daemon::notify_stopping();  // also extends systemd's timeout, for the wait that follows
     const bool has_left = !is_registered_ || votes_->stop();
     for (auto& disk : disks_) {
         disk.reset();

@@ -83,6 +83,9 @@ void quorum_daemon::watch_warnings(std::uint64_t now_ns) {
 }
 
 void quorum_daemon::watch() {
+    if (is_stopping_) {
+        daemon::notify_stopping();  // extends systemd's timeout
+    }
     const std::uint64_t now_ns = clock_->now_ns();
     for (std::size_t index = 0; index < disks_.size(); ++index) {
         watch_volume(index);
