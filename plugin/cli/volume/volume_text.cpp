@@ -91,17 +91,14 @@ std::string block_state_text(const boost::system::error_code& error) {
 
 std::uint32_t node_named(const std::string& word,
                          const std::map<std::uint32_t, std::string>& names) {
-    std::uint32_t id = 0;
-    const char* const end = word.data() + word.size();
-    if (std::from_chars(word.data(), end, id).ptr == end) {
-        return id;
-    }
     for (const auto& [node_id, name] : names) {
-        if (name == word) {
+        if (name == word && !name.empty()) {
             return node_id;
         }
     }
-    return 0;
+    std::uint32_t id = 0;
+    const char* const end = word.data() + word.size();
+    return std::from_chars(word.data(), end, id).ptr == end ? id : 0;
 }
 
 }  // namespace diskhb::cli

@@ -25,7 +25,7 @@ std::string time_text(std::uint64_t seconds);             // RFC 3339, UTC
 // "ok", or the name of the block's or device's error.
 std::string block_state_text(const boost::system::error_code& error);
 
-// The id of the node that `word` names, by id or by its name in `names`; 0 if it is neither.
+// The id of the node that `word` names, by its name in `names` or else by id; 0 if it is neither.
 std::uint32_t node_named(const std::string& word,
                          const std::map<std::uint32_t, std::string>& names);
 

@@ -110,5 +110,15 @@ TEST(printable, keeps_valid_utf8_without_control_characters) {
     EXPECT_EQ(clipped("nœœud", 2), "nœ");
 }
 
+TEST(node_named, prefers_a_name_of_digits_to_an_id) {
+    const std::map<std::uint32_t, std::string> names{{1, "101"}, {2, "b"}, {3, ""}};
+    EXPECT_EQ(node_named("101", names), 1U);
+    EXPECT_EQ(node_named("b", names), 2U);
+    EXPECT_EQ(node_named("4294967295", names), UINT32_MAX);
+    for (const char* const word : {"", "c", "2b", "4294967296"}) {
+        EXPECT_EQ(node_named(word, names), 0U) << word;
+    }
+}
+
 }  // namespace
 }  // namespace diskhb::cli
