@@ -187,15 +187,6 @@ engine::receiver* ring_engine::receiver(std::size_t area) noexcept {
     return area == 0 ? &receiver_ : copies_[area - 1].ready.load(std::memory_order_acquire);
 }
 
-template <class Action>
-void ring_engine::for_each_receiver(Action&& action) {
-    for (std::size_t area = 0; area < areas(); ++area) {
-        if (engine::receiver* const found = receiver(area)) {
-            action(area, *found);
-        }
-    }
-}
-
 bool ring_engine::takes_daemon_messages(std::uint32_t node_id) noexcept {
     const auto bit = format::bit_of(format::node_feature::daemon_messages);
     bool takes = false;

@@ -118,7 +118,13 @@ class ring_engine final : private send_observer, private receive_observer {
     boost::system::error_code check_area(const copy& known,
                                          const format::superblock& found) const noexcept;
     template <class Action>
-    void for_each_receiver(Action&& action);
+    void for_each_receiver(Action&& action) {
+        for (std::size_t area = 0; area < areas(); ++area) {
+            if (engine::receiver* const found = receiver(area)) {
+                action(area, *found);
+            }
+        }
+    }
     void on_announced(std::uint64_t end_sequence, std::uint64_t begun_ns,
                       const slot_set& destinations) noexcept override;
     void on_message_left(format::slot_index destination) noexcept override;

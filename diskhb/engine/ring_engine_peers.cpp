@@ -51,11 +51,8 @@ bool ring_engine::bind_peers() noexcept {
 }
 
 void ring_engine::update_receivers() {
-    for (std::size_t area = 0; area < areas(); ++area) {
-        if (engine::receiver* const found = receiver(area)) {
-            found->set_peers(peers_in(area));
-        }
-    }
+    for_each_receiver(
+        [&](std::size_t area, engine::receiver& each) { each.set_peers(peers_in(area)); });
 }
 
 std::vector<slotted_node> ring_engine::peers_in(std::size_t wanted) const {
@@ -90,12 +87,10 @@ std::optional<volume_loss> ring_engine::check_slot(const format::slot_map& slots
 std::vector<peer_status> ring_engine::peers(std::uint64_t now_ns) noexcept {
     std::vector<peer_status> read;
     const std::uint64_t our_end = flusher_.next_sequence();
-    for (std::size_t area = 0; area < areas(); ++area) {
-        if (engine::receiver* const found = receiver(area)) {
-            const auto some = found->peers(now_ns, our_end);
-            read.insert(read.end(), some.begin(), some.end());
-        }
-    }
+    for_each_receiver([&](std::size_t, engine::receiver& each) {
+        const auto some = each.peers(now_ns, our_end);
+        read.insert(read.end(), some.begin(), some.end());
+    });
     std::vector<peer_status> all;
     const std::lock_guard guard(incarnations_lock_);
     for (const auto& peer : peers_) {

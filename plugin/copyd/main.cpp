@@ -26,8 +26,9 @@ int run(const program_options& chosen) {
         return exit_ok;
     }
     const auto log = make_logger("diskhb-copyd");
-    const auto config = wait_for_config(
-        startup_of("diskhb-copyd", chosen.config, &daemon_config::copy_socket), read, *log);
+    auto waiting = startup_of("diskhb-copyd", chosen.config, &daemon_config::copy_socket);
+    waiting.announces_maintenance = false;  // its account may have no access to Corosync
+    const auto config = wait_for_config(waiting, read, *log);
     if (!config) {
         return exit_ok;
     }

@@ -215,11 +215,9 @@ class startup_loop {
     std::optional<attempt_end> end_;
 };
 
-// Postpones `attempt` while the node is in maintenance, and announces that to the other nodes.
-// diskhb-copyd leaves the announcement to diskhbd, because its account may have no access to
-// Corosync.
-std::function<void()> after_maintenance(const std::string& program, std::function<void()> attempt) {
-    return [announces = program != "diskhb-copyd", start = std::move(attempt),
+// Postpones `attempt` while the node is in maintenance, and may announce that to the other nodes.
+std::function<void()> after_maintenance(bool announces, std::function<void()> attempt) {
+    return [announces, start = std::move(attempt),
             announcement = std::make_shared<std::optional<corosync::maintenance_announcement>>()] {
         if (is_in_maintenance()) {
             if (announces && !*announcement) {
@@ -238,7 +236,8 @@ bool wait_for_start(const startup_options& options, std::function<void()> attemp
                     spdlog::logger& log) {
     bool is_hanging = false;
     {
-        startup_loop loop(options, after_maintenance(options.program, std::move(attempt)), log);
+        startup_loop loop(
+            options, after_maintenance(options.announces_maintenance, std::move(attempt)), log);
         if (loop.run()) {
             this_process_phase() = process_phase::running;
             return true;

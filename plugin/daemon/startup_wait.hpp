@@ -66,6 +66,8 @@ struct startup_options {
     std::string program;  // name of the daemon, e.g. "diskhbd"
     // Returns the path of the daemon's control socket; may throw.
     std::function<std::string()> control_socket;
+    // Whether the daemon announces a maintenance to the other nodes; needs access to Corosync.
+    bool announces_maintenance = true;
 };
 
 // Calls `attempt` on a separate thread, and repeats it as long as it throws not_yet. Rethrows any

@@ -94,8 +94,7 @@ std::string maintenance_refusal(const maintenance_facts& facts) {
         (facts.quorum->volume_set->phase == "joint" ||
          facts.quorum->volume_set->phase == "leaving")) {
         return "the quorum volumes are being changed; run diskhb quorum volumes finish or "
-               "take-back "
-               "first";
+               "take-back first";
     }
     return {};
 }

@@ -160,13 +160,14 @@ std::vector<network_device> fence_devices_in(std::string_view cib) {
     return devices;
 }
 
+const char* cib_path() {
+    const char* const given = std::getenv("CIB_file");
+    return given != nullptr ? given : "/var/lib/pacemaker/cib/cib.xml";
+}
+
 }  // namespace
 
-std::string stored_cib(const std::string& root) {
-    const char* const given = std::getenv("CIB_file");
-    return content_of(given != nullptr ? fs::path(given)
-                                       : fs::path(root) / "var/lib/pacemaker/cib/cib.xml");
-}
+std::string stored_cib() { return content_of(cib_path()); }
 
 network_users find_network_users(const corosync::corosync_conf& conf,
                                  const std::vector<configured_ring>& rings) {
@@ -192,8 +193,7 @@ network_users find_network_users(const corosync::corosync_conf& conf,
     found.dlm_uses_sctp = protocol.starts_with('1');
     found.drbd_devices = names_in("/sys/block", "drbd");
     const auto cib = stored_cib();
-    found.is_cib_closed =
-        cib.empty() && access("/var/lib/pacemaker/cib/cib.xml", R_OK) != 0 && errno == EACCES;
+    found.is_cib_closed = cib.empty() && access(cib_path(), R_OK) != 0 && errno == EACCES;
     found.fence_devices = fence_devices_in(cib);
     locate_targets(found, addresses_on_network(conf, links_of(rings)));
     found.has_remote_nodes = cib.find("type=\"remote\"") != std::string::npos ||

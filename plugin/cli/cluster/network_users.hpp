@@ -39,7 +39,7 @@ struct network_users {
 
 // Pacemaker's configuration as stored on this host. As with Pacemaker's tools, $CIB_file overrides
 // the path. Empty if it cannot be read.
-std::string stored_cib(const std::string& root = "/");
+std::string stored_cib();
 
 // May block: resolves host names, and follows the paths of the volumes.
 network_users find_network_users(const corosync::corosync_conf& conf,

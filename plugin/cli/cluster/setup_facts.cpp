@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <sstream>
 #include <utility>
 
 #include "diskhb/error.hpp"
@@ -14,6 +13,7 @@
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/relay_firewall.hpp"
+#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/volume/device_facts.hpp"
 #include "plugin/daemon/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
@@ -86,11 +86,9 @@ std::string corosync_path_in(const std::string& config) {
 }
 
 std::string corosync_section(const std::string& conf_path) {
-    std::ostringstream text;
-    if (conf_path != corosync_path_default) {
-        text << "\n[corosync]\n" << toml::table{{"conf", conf_path}} << "\n";
-    }
-    return text.str();
+    return conf_path == corosync_path_default
+               ? std::string()
+               : fmt::format("\n[corosync]\nconf = {}\n", toml_string(conf_path));
 }
 
 bool has_qdevice_shim() {

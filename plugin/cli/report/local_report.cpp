@@ -78,6 +78,8 @@ class report_collector {
             std::ostringstream text;
             text << settings_ << "\n";
             part.text = text.str();
+            const auto shared = volumes_in(options_.config).shared;
+            volumes_.insert(shared.begin(), shared.end());
             for (const auto& ring : configured_rings(options_.config)) {
                 volumes_.insert(ring.written.begin(), ring.written.end());
                 volumes_.insert(ring.received.begin(), ring.received.end());
@@ -158,11 +160,6 @@ class report_collector {
         plan_verb("quorum-status.txt", {"quorum", "status"}, "quorum.socket");
         plan_verb("quorum-status.json", {"quorum", "status", "--json"}, "quorum.socket");
         plan_verb("quorum-check.txt", {"quorum", "check", "--config", options_.config});
-        for (const char* const key : {"volumes", "new_volumes"}) {
-            for (std::size_t index = 0; settings_["quorum"][key][index]; ++index) {
-                volumes_.insert(settings_["quorum"][key][index].value_or(std::string()));
-            }
-        }
     }
 
     // These verbs print superblocks and tables, never the contents of packets.

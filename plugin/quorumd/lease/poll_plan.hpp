@@ -80,8 +80,8 @@ class poll_plan {
     poll_plan_options options_;
     vote_order order_;
     membership_id ring_;
-    std::uint64_t ring_since_ns_ =
-        0;  // since when Corosync's clients have been waiting for a sync phase
+    // Since when Corosync's clients have been waiting for a sync phase.
+    std::uint64_t ring_since_ns_ = 0;
     std::optional<past_poll> last_;
 };
 
