@@ -11,6 +11,7 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)
 
 option(DISKHB_TESTS "Build the tests" ON)
+option(DISKHB_WERROR "Treat the compiler's warnings as errors" OFF)
 set(DISKHB_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined or thread")
 
 set(DISKHB_LIBEXEC_DIR /usr/libexec/diskhb CACHE PATH "Where diskhb finds its helper programs")
@@ -40,7 +41,7 @@ pkg_check_modules(corosync_common REQUIRED IMPORTED_TARGET libcorosync_common)
 # do not get them.
 add_library(diskhb_flags INTERFACE)
 target_compile_options(diskhb_flags INTERFACE
-    -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror
+    -Wall -Wextra -Wpedantic -Wconversion -Wshadow $<$<BOOL:${DISKHB_WERROR}>:-Werror>
     -fstack-protector-strong -fcf-protection
     $<$<CONFIG:Release>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2>)
 target_link_options(diskhb_flags INTERFACE -Wl,-z,relro,-z,now,--as-needed)
@@ -57,7 +58,7 @@ endfunction()
 # For targets of which tests/mutants replaces single sources: each source needs its own object file,
 # so there is no unity build. The mutants do not run with sanitizers.
 function(replaced_by_mutants target)
-    if(NOT DISKHB_SANITIZE)
+    if(DISKHB_TESTS AND NOT DISKHB_SANITIZE)
         set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
     endif()
 endfunction()

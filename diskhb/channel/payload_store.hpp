@@ -61,7 +61,7 @@ class payload_store {
         if (chunks_.empty() || chunks_[oldest].use_count() > 1) {
             const auto behind = chunks_.empty() ? 0 : current_ + 1;
             chunks_.insert(chunks_.begin() + static_cast<std::ptrdiff_t>(behind),
-                           std::make_shared_for_overwrite<std::byte[]>(chunk_bytes));
+                           std::make_unique_for_overwrite<std::byte[]>(chunk_bytes));
             current_ = behind;
         } else {
             current_ = oldest;

@@ -179,14 +179,16 @@ control::cib_status ask_cib() {
         return result;
     }
     xmlNode* document = nullptr;
-    error = cib->cmds->query(cib.get(), nullptr, &document, cib_scope_local | cib_sync_call);
+    error = cib->cmds->query(cib.get(), nullptr, &document, cib_sync_call);
     if (error != pcmk_ok || document == nullptr) {
         result.error = error != pcmk_ok ? pcmk_strerror(error) : "the CIB is empty";
     } else {
         result.connected = true;
         take_cib(document, result);
     }
-    free_xml(document);
+    if (document != nullptr) {
+        xmlFreeDoc(document->doc);
+    }
     (void)cib->cmds->signoff(cib.get());
     return result;
 }

@@ -130,9 +130,11 @@ std::string fencing_text(const control::fencing_status& fencing) {
     std::string text = "  fencing history, newest first:\n";
     for (const auto& each : fencing.history) {
         const std::time_t at = each.completed_at_s.value_or(0);
+        std::tm local{};
+        (void)localtime_r(&at, &local);
         text += fmt::format("    {}  {} of {}{}: {}{}, requested by {} on {}\n",
                             at == 0 ? std::string("not yet done      ")
-                                    : fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::localtime(at)),
+                                    : fmt::format("{:%Y-%m-%d %H:%M:%S}", local),
                             each.action, each.target, each.by.empty() ? "" : " by " + each.by,
                             state_text(each.state, each.state == "completed", 0),
                             each.reason.empty() ? "" : " (" + each.reason + ")", each.client,
