@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Units, rules and examples for administrators, and the Debian packages:
 #   cpack --config BUILD/CPackConfig.cmake -G DEB
-set(DISKHB_UNIT_DIR /lib/systemd/system CACHE PATH "Where systemd finds units of packages")
-set(DISKHB_UDEV_DIR /lib/udev/rules.d CACHE PATH "Where udev finds rules of packages")
+set(DISKHB_UNIT_DIR /usr/lib/systemd/system CACHE PATH "Where systemd finds units of packages")
+set(DISKHB_UDEV_DIR /usr/lib/udev/rules.d CACHE PATH "Where udev finds rules of packages")
 
 install(FILES diskhbd.service diskhb-quorumd.service diskhb-copyd.service diskhb-metrics.service
     diskhb-watch.service diskhb-storage.service diskhb-drill.service diskhb-drill.timer
     DESTINATION ${DISKHB_UNIT_DIR} COMPONENT diskhb)
 install(PROGRAMS trigger-volumes DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT diskhb)
 install(FILES 66-diskhb.rules DESTINATION ${DISKHB_UDEV_DIR} COMPONENT diskhb)
+install(FILES diskhb.sysusers DESTINATION /usr/lib/sysusers.d RENAME diskhb.conf COMPONENT diskhb)
 install(FILES corosync-uidgid DESTINATION /etc/corosync/uidgid.d RENAME diskhb COMPONENT diskhb)
 install(DIRECTORY DESTINATION /etc/diskhb COMPONENT diskhb)
 install(FILES bash-completion DESTINATION share/bash-completion/completions RENAME diskhb
@@ -77,7 +78,8 @@ set(control ${CMAKE_CURRENT_SOURCE_DIR}/debian)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_NAME diskhb)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_PRIORITY optional)
-set(CPACK_DEBIAN_DISKHB_PACKAGE_DEPENDS "adduser, init-system-helpers (>= 1.54~)")
+set(CPACK_DEBIAN_DISKHB_PACKAGE_DEPENDS
+    "systemd | systemd-standalone-sysusers | systemd-sysusers, init-system-helpers (>= 1.54~)")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_RECOMMENDS "corosync (>= 3.1.7), diskhb-resource-agents, iproute2, nftables")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_SUGGESTS openssh-client)
 set(CPACK_COMPONENT_DISKHB_DESCRIPTION "Corosync links and a quorum device over a shared disk
@@ -142,7 +144,7 @@ set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_DEV_PACKAGE_SHLIBDEPS OFF)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
-    "libboost1.81-dev, liburing-dev, libisal-dev, libblkid-dev, libfmt-dev")
+    "libboost-dev (>= 1.81) | libboost1.81-dev, liburing-dev, libisal-dev, libblkid-dev, libfmt-dev")
 set(CPACK_COMPONENT_DEV_DESCRIPTION "Messages between nodes over a shared disk: headers and library
 For programs that send datagrams or messages over a shared block volume.")
 
