@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Tests with real Corosync clusters in namespaces (README.md). They need root. Most of them also
 # need the whole machine, because they measure times.
-pkg_check_modules(corosync_common REQUIRED IMPORTED_TARGET libcorosync_common)
-if(NOT TARGET PkgConfig::votequorum)
-    pkg_check_modules(votequorum REQUIRED IMPORTED_TARGET libvotequorum)
-endif()
 add_executable(cpg_stream programs/cpg_stream.cpp programs/stream_message.cpp)
 target_link_libraries(cpg_stream PRIVATE diskhb_watch PkgConfig::cpg PkgConfig::quorum
     PkgConfig::corosync_common PkgConfig::isal CLI11::CLI11 nlohmann_json::nlohmann_json Threads::Threads)
+if(NOT DISKHB_TESTS)
+    return()  # the demo needs no other program
+endif()
 
 add_executable(quorum_watch programs/quorum_watch.cpp)
 target_link_libraries(quorum_watch PRIVATE diskhb_flags PkgConfig::quorum PkgConfig::votequorum
