@@ -44,7 +44,7 @@ def ring_address(node_id):
     return f"10.77.1.{number_of(node_id)}"
 
 
-def corosync_conf(node_ids, ring, timers, encrypted=False, device=()):
+def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=()):
     """corosync.conf for all nodes, with or without the disk link and a quorum device.
 
     `device`: lines that configure a quorum device, in the quorum section. Corosync does not accept

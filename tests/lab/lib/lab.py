@@ -44,7 +44,7 @@ class Lab:
     """
 
     def __init__(self, name="lab", nodes=3, volume="file", ring=True, timers=None, slots=8,
-                 volume_bytes=256 << 20, ring_options="", encrypted=False, directory=None,
+                 volume_bytes=256 << 20, ring_options="", encrypted=config.IS_KNET, directory=None,
                  detached=False, quorum=None):
         self.dir = os.path.abspath(directory or os.path.join(BASE, name))
         self.ring = ring
@@ -95,8 +95,10 @@ class Lab:
         self._claim()
         self.hub = Holder.start(self.dir, self.detached, HUB.format(dir=self.dir), "nm")
         self.save()
+        key = os.urandom(256)
         for node in self.nodes:
             node.create()
+            node.write_key(key)
         self._create_volumes()
         self.write_configs()
         if self.ring:
@@ -129,9 +131,7 @@ class Lab:
         device = self.quorum.corosync_lines() if self.quorum else ()
         conf = config.corosync_conf([node.id for node in self.nodes], self.ring, self.timers,
                                     self.encrypted, device)
-        key = os.urandom(256)
         for node in self.nodes:
-            node.write_key(key)
             has_ring = self.ring or not self.quorum
             node.write_config(conf, config.diskhb_toml(
                 self.volume.path(node) if has_ring else None, self.ring_options,

@@ -8,6 +8,7 @@ distinguished from the flood, and only short queues help.
 
 test_flood.py [encrypted]
 """
+import subprocess
 import sys
 
 from scenario import run, settle, wait_link
@@ -46,4 +47,7 @@ def flood(lab, report):
     wait_link(lab, 0, True, 30)
 
 
+if not ENCRYPTED and "enforce_encryption" in subprocess.getoutput("corosync -v"):
+    print("this Corosync does not run without encryption")
+    sys.exit(77)
 run("flood_encrypted" if ENCRYPTED else "flood", flood, encrypted=ENCRYPTED)
