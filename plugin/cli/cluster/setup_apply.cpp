@@ -87,6 +87,18 @@ void save_backup(const std::string& conf_path, const char* suffix, const std::st
     replace_file(conf_path + suffix, text);
 }
 
+std::string failure_text(const std::vector<std::string>& command) {
+    // crmsh 5 gives no reason if ssh fails.
+    const char* const hint =
+        command == push_command(cluster_shell::crm)
+            ? " (it needs ssh without a password to all nodes: try crm cluster run uptime)"
+            : "";
+    return fmt::format(
+        "{} failed{}; the earlier steps are not undone: fix the cause and run the same command "
+        "again",
+        command[0], hint);
+}
+
 void prepare(const setup_plan& plan, const std::string& conf_path) {
     for (const auto& step : plan.steps) {
         if (step.is_first) {
@@ -161,10 +173,7 @@ void apply_plan(const setup_plan& plan, const std::string& conf_path,
             std::fflush(stdout);
             const bool is_done = run_command(step.command);
             if (!is_done && !step.may_fail) {
-                throw setup_error(exit_failed,
-                                  fmt::format("{} failed; the earlier steps are not undone: fix "
-                                              "the cause and run the same command again",
-                                              step.command[0]));
+                throw setup_error(exit_failed, failure_text(step.command));
             }
         }
     }
