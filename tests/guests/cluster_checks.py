@@ -3,7 +3,7 @@
 
 import json
 
-from cluster import (DAEMONS, DUMMY, Failed, Stream, alone, both_quorate, expect, expect_takeover, last, links, on_both,
+from cluster import (DAEMONS, DUMMY, Failed, Stream, alone, answer, both_quorate, expect, expect_takeover, last, links, on_both,
                      start_pacemaker, steady, votes, whole, without)
 from pace import pace
 
@@ -32,16 +32,22 @@ def killed(lab):
             node.run(f"systemctl kill -s KILL {unit}")
             times.append(whole(lab))
     steady(lab, began)
+    # A vote outlives its daemon by half of the device's timeout. An emulated systemd needs up to 9 s for a restart.
+    lab.on_nodes("systemctl stop diskhb-quorumd && "
+                 "sed -i 's/ timeout: .*/ timeout: 20000/; s/sync_timeout: .*/sync_timeout: 40000/' /etc/corosync/corosync.conf")
+    lab.n1.run("corosync-cfgtool -R")
+    lab.on_nodes("systemctl start diskhb-quorumd")
+    whole(lab)
     lab.n2.run("systemctl stop corosync")
     expect(120, "n1 is quorate alone", lambda: alone(lab.n1) and votes(lab.n1))
+    expect(120, "n1 keeps its grant for a restart", lambda: answer(lab.n1, "diskhb quorum status --json")["grant"]["kept"])
     began = pace.now()
-    for unit in DAEMONS:
-        lab.n1.run(f"systemctl kill -s KILL {unit}")
-        times.append(expect(60, "n1 has the vote again", lambda: votes(lab.n1)))
+    lab.n1.run(f"systemctl kill -s KILL {' '.join(DAEMONS)}")
+    times.append(expect(60, "n1 has the vote again", lambda: votes(lab.n1)))
     steady(lab, began, [lab.n1])
     lab.n2.run("systemctl start corosync diskhb-quorumd")
     whole(lab)
-    return f"back after {', '.join(f'{took:.1f}' for took in times)} s, the last two on the only member"
+    return f"back after {', '.join(f'{took:.1f}' for took in times)} s, the last on the only member, with a device timeout of 20 s"
 
 
 def clocks(lab):
