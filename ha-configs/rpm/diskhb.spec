@@ -1,0 +1,223 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# For Fedora 42, RHEL 10 and SLES 16; not installed on such a system yet. How to build:
+# diskhb/doc/admin/packages.md. It uses only macros of rpm itself, so that tests/admin/rpm
+# runs the same scriptlets as these systems.
+
+# --define "prebuilt FOLDER" packages a finished CMake build instead of compiling.
+%global build_folder %{?prebuilt}%{!?prebuilt:build/product}
+# The static library must also link with another version of the compiler.
+%global _lto_cflags %{nil}
+
+# Units, agents and messages name these folders, so they are the same on every distribution.
+%global programs %{_prefix}/sbin
+%global helpers %{_prefix}/libexec/diskhb
+%global documents %{_datadir}/doc/diskhb
+%global units %{_prefix}/lib/systemd/system
+%global ocf %{_prefix}/lib/ocf
+
+%global daemons diskhb-copyd.service diskhbd.service diskhb-quorumd.service
+%global monitors diskhb-metrics.service diskhb-watch.service
+%global reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
+
+Name:           diskhb
+Version:        0.1.0
+Release:        1%{?dist}
+Summary:        Corosync links and a quorum device over a shared disk
+License:        BSD-3-Clause
+Source0:        %{name}-%{version}.tar.gz
+
+BuildRequires:  cmake >= 3.22
+BuildRequires:  gcc-c++
+BuildRequires:  gzip
+BuildRequires:  scdoc
+%if 0%{?suse_version}
+BuildRequires:  ninja
+%else
+BuildRequires:  ninja-build
+%endif
+BuildRequires:  boost-devel >= 1.81
+BuildRequires:  cmake(CLI11)
+BuildRequires:  cmake(fmt)
+BuildRequires:  cmake(nlohmann_json)
+BuildRequires:  cmake(spdlog)
+BuildRequires:  cmake(tomlplusplus)
+BuildRequires:  pkgconfig(blkid)
+BuildRequires:  pkgconfig(libcfg)
+BuildRequires:  pkgconfig(libcmap)
+BuildRequires:  pkgconfig(libcorosync_common)
+BuildRequires:  pkgconfig(libcpg)
+BuildRequires:  pkgconfig(libisal)
+BuildRequires:  pkgconfig(libmnl)
+BuildRequires:  pkgconfig(libquorum)
+BuildRequires:  pkgconfig(libsystemd)
+BuildRequires:  pkgconfig(liburing) >= 2.3
+BuildRequires:  pkgconfig(libvotequorum)
+BuildRequires:  pkgconfig(libxml-2.0)
+BuildRequires:  pkgconfig(pacemaker)
+BuildRequires:  pkgconfig(pacemaker-cib)
+BuildRequires:  pkgconfig(pacemaker-fencing)
+
+Requires:       coreutils grep sed systemd
+Requires(post): coreutils systemd /usr/bin/systemd-sysusers
+Requires(preun): coreutils gawk grep systemd
+Requires(postun): systemd
+Recommends:     corosync >= 3.1.7
+Recommends:     diskhb-resource-agents
+Recommends:     (iproute or iproute2)
+Recommends:     nftables
+Suggests:       openssh-clients
+
+%description
+diskhb gives an unmodified Corosync a second knet link that runs through
+buffers on a shared block volume. When the network fails, all cluster
+traffic goes over the volume until the network is back: no node leaves the
+membership or is fenced. A quorum device on shared volumes decides which
+partition of a split cluster stays quorate.
+
+%package resource-agents
+Summary:        Pacemaker resource agents and alert agent of diskhb
+Requires:       diskhb >= %{version}
+Requires:       pacemaker-cli
+Requires:       resource-agents
+Requires(preun): coreutils diskhb gawk pacemaker-cli /usr/bin/pidof
+
+%description resource-agents
+The resource agents publish the state of a diskhb ring and quorum device as
+node attributes, and run the replication of a ring between two sites. The
+alert agent reports the loss of a network or a spare ring.
+
+%package qdevice-shim
+Summary:        Quorum device of diskhb under the name that pcs expects
+BuildArch:      noarch
+Requires:       diskhb >= %{version}
+Conflicts:      corosync-qdevice
+
+%description qdevice-shim
+If corosync.conf has a quorum device of any model, pcs starts the service
+corosync-qdevice. This package contains a unit of that name that starts and
+stops diskhb-quorumd.
+
+%package devel
+Summary:        Messages between nodes over a shared disk: headers and library
+Provides:       diskhb-static = %{version}-%{release}
+Requires:       boost-devel >= 1.81
+
+%description devel
+Headers and a static library for programs that send datagrams or messages
+over a shared block volume.
+
+%prep
+%setup -q
+
+%build
+%if %{undefined prebuilt}
+%set_build_flags
+cmake --preset product -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_LIBDIR:PATH=%{_lib}
+cmake --build --preset product %{?_smp_mflags}
+%endif
+
+%install
+DESTDIR=%{buildroot} cmake --install %{build_folder} --prefix %{_prefix}
+# Only Debian needs these.
+rm -r %{buildroot}%{documents}-* %{buildroot}%{documents}/changelog.gz %{buildroot}%{documents}/copyright
+
+# In a scriptlet, $1 is the number of versions of the package that are installed after this step.
+%post
+%{helpers}/package-hook add-account
+%{reload_units}
+if [ "$1" -eq 1 ]; then
+    # The daemons do not start without /etc/diskhb/diskhb.toml.
+    systemctl --quiet enable %{daemons} || :
+fi
+[ -d /run/systemd/system ] || exit 0
+if [ "$1" -eq 1 ]; then
+    systemctl start diskhb-copyd.service diskhbd.service || :
+    if systemctl --quiet is-active corosync.service; then
+        systemctl start diskhb-quorumd.service || :
+    fi
+else
+    systemctl try-restart diskhb-copyd.service diskhbd.service %{monitors} || :
+    %{helpers}/package-hook keep-quorumd
+fi
+
+%preun
+[ "$1" -eq 0 ] || exit 0
+# rpm continues with this package even if the agents, which need it, have refused their removal.
+[ ! -e %{helpers}/check-agents-removal ] || %{helpers}/check-agents-removal || exit 1
+if [ -d /run/systemd/system ]; then
+    %{helpers}/package-hook check-removal || exit 1
+    # A drill must have restored the network before the ring stops.
+    systemctl stop diskhb-drill.timer diskhb-drill.service || :
+    systemctl stop %{daemons} %{monitors} diskhb-storage.service || :
+fi
+systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer || :
+
+%postun
+%{reload_units}
+
+%preun resource-agents
+[ "$1" -ne 0 ] || %{helpers}/check-agents-removal
+
+%post qdevice-shim
+# Not enabled here: pcs enables the unit if corosync.conf has a quorum device.
+%{reload_units}
+
+%preun qdevice-shim
+# Not stopped: that would also stop diskhb-quorumd.
+[ "$1" -ne 0 ] || systemctl --quiet --no-reload disable corosync-qdevice.service || :
+
+%postun qdevice-shim
+%{reload_units}
+
+%files
+%license LICENSE
+%dir %{_sysconfdir}/corosync
+%dir %{_sysconfdir}/corosync/uidgid.d
+%config(noreplace) %{_sysconfdir}/corosync/uidgid.d/diskhb
+%dir %{_sysconfdir}/diskhb
+%{programs}/diskhb
+%{programs}/diskhbd
+%{programs}/diskhb-copyd
+%{programs}/diskhb-quorumd
+%dir %{helpers}
+%{helpers}/package-hook
+%{helpers}/trigger-volumes
+%{units}/diskhb*
+%{_prefix}/lib/sysusers.d/diskhb.conf
+%{_prefix}/lib/udev/rules.d/66-diskhb.rules
+%{_datadir}/bash-completion/completions/diskhb*
+%{_datadir}/diskhb
+%doc %{documents}
+%exclude %{documents}/examples/talk.cpp
+%{_mandir}/man5/diskhb.toml.5*
+%{_mandir}/man8/diskhb.8*
+%{_mandir}/man8/diskhbd.8*
+%{_mandir}/man8/diskhb-copyd.8*
+%{_mandir}/man8/diskhb-quorumd.8*
+
+%files resource-agents
+%{ocf}/lib/diskhb
+%{ocf}/resource.d/diskhb
+%{programs}/diskhb-alert
+%dir %{helpers}
+%{helpers}/check-agents-removal
+%{helpers}/pacemaker-state
+%{_mandir}/man7/ocf_diskhb_*.7*
+%{_mandir}/man8/diskhb-alert.8*
+
+%files qdevice-shim
+%{programs}/corosync-qdevice-tool
+%{units}/corosync-qdevice.service
+
+%files devel
+%license LICENSE
+%{_includedir}/diskhb
+%{_libdir}/libdiskhb.a
+%{_libdir}/pkgconfig/diskhb.pc
+%dir %{documents}
+%dir %{documents}/examples
+%doc %{documents}/examples/talk.cpp
+
+%changelog
+* Mon Nov 23 2026 diskhb maintainers <diskhb@example.org> - 0.1.0-1
+- First packages.
