@@ -77,6 +77,8 @@ Keep a service away from a node that has lost its storage, while a better node i
 
 	pcs constraint location database rule score=100000 diskhb-storage eq 1
 
+pcs 0.12 prints a harmless deprecation warning for this form, which pcs 0.11 requires.
+
 # SEE ALSO
 
 ocf_diskhb_quorum(7), ocf_diskhb_copy(7), diskhb-alert(8), diskhb(8), diskhbd(8), attrd_updater(8), pcs(8), crm(8);
