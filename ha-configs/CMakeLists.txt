@@ -30,7 +30,7 @@ install(FILES
     65-diskhb-names.rules README.md diskhb-copy-dd
     DESTINATION share/doc/diskhb/examples COMPONENT diskhb)
 # The documents are installed in one folder, which messages name, so their links are adapted.
-set(documents CHANGELOG
+set(documents CHANGELOG admin/choosing
     admin/drill admin/emergency admin/messages admin/metrics admin/pacemaker admin/packages admin/paths
     admin/routes admin/storage admin/timers
     design/architecture design/channel design/engine design/format design/glossary design/hacking
