@@ -15,9 +15,15 @@ from sandbox import wait_until
 from scenario import cut_for, detection_ms, only_timers_are_short, run, settle, wait_link
 from stream import Stream
 
-# Other tests cover these commands: tests/run, lab.demo, admin.packages, admin.setup, lab.pacemaker.
-ELSEWHERE = ("tests/demo", "tests/run", "cmake --preset", "cmake --build", "apt-get install", "pcs ")
-
+# Commands that other tests run.
+ELSEWHERE = (
+    "tests/demo",  # lab.demo, lab.demo_two_sites
+    "tests/install-packages", "cmake --preset", "cmake --build",  # tests/run, with the preset release
+    "cpack ", "apt-get install",  # admin.packages, tests/guests
+    "diskhb setup --pcs", "diskhb setup --crm",  # lab.pacemaker_setup_pcs, lab.pacemaker_setup_crm
+    "pcs constraint",  # admin.examples
+    "diskhb maintenance",  # lab.maintenance
+)
 
 TWO_SITES = "Two sites that share no disk"
 
@@ -25,15 +31,15 @@ TWO_SITES = "Two sites that share no disk"
 def readme_text(two_sites=False):
     """README.md without its section about two sites, or only that section."""
     with open(os.path.join(SOURCE, "README.md"), encoding="utf-8") as file:
-        sections = re.split(r"^(?=## )", file.read(), flags=re.MULTILINE)
+        sections = re.split(r"^(?=###? )", file.read(), flags=re.MULTILINE)
     return "".join(section for section in sections
-                   if section.startswith(f"## {TWO_SITES}\n") == two_sites)
+                   if section.startswith(f"### {TWO_SITES}\n") == two_sites)
 
 
 def readme_commands(text):
     """The command lines of the code blocks, in order, without comments."""
     lines = re.findall(r"^ {4,}(\S.*)$", text, re.MULTILINE)
-    begins = re.compile(r"^(diskhbd?|corosync-|systemctl|cmake|tests/|apt|pcs|crm|ip)\b")
+    begins = re.compile(r"^(diskhbd?|corosync-|systemctl|systemd-|cmake|cpack|tests/|apt|pcs|crm|ip)\b")
     return [re.sub(r"\s+#.*", "", line) for line in lines if begins.match(line)]
 
 
@@ -84,7 +90,9 @@ class Administrator:
     def install(self, line):
         """Installs what was built, without changing the machine."""
         build = os.environ.get("DISKHB_BUILD") or os.path.join(SOURCE, "build/release")
-        line = line.replace("build/release", build)
+        line = line.replace("build/product", build)
+        if line == "systemd-sysusers":
+            line += f" --root={os.path.dirname(self.prefix)}"
         self.report.step("# " + line)
         self.lab.hub_run(["env", f"DESTDIR={os.path.dirname(self.prefix)}", *shlex.split(line)])
 
@@ -139,7 +147,7 @@ def follow_readme(lab, report):
     stream = Stream(lab, rate=200, size=1024).start()
     settle(lab, stream)
 
-    install = [line for line in commands if line.startswith("cmake --install")]
+    install = [line for line in commands if line.startswith(("cmake --install", "systemd-sysusers"))]
     for line in install:
         typed.install(line)
     conf = config.corosync_conf([each.id for each in lab.nodes], True, lab.timers)
@@ -151,7 +159,7 @@ def follow_readme(lab, report):
     for line in commands:
         if line in install:
             continue
-        if line.startswith("diskhb status"):  # these commands need the ring's link
+        if line.startswith(("diskhb status", "diskhb quorum check")):  # after the ring is up
             wait_link(lab, 1, True, 30)
         if line.startswith("diskhb quorum check"):
             typed.add_quorum(conf, toml)
