@@ -623,7 +623,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	Print the version, or a summary; *--help* after a verb prints its options.
 
 An error is one line on standard error that starts with _diskhb:_. Colours are used only on a terminal, and not if
-NO_COLOR is set.
+NO_COLOR is set. On a terminal, *status*, *top* and *quorum status* continue a long line on the next one, indented. A table
+names the columns that do not fit, and *top* counts the lines that do not fit.
 
 # ERRORS OF BLOCKS
 

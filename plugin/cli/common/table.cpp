@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <sstream>
 
 #include "base/assert.hpp"
 #include "base/printable.hpp"
@@ -27,13 +28,43 @@ std::string padded(const std::string& cell, std::size_t width, bool is_left) {
     return is_left ? cell + space : space + cell;
 }
 
+winsize terminal_size() {
+    winsize size{};
+    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size : winsize{};
+}
+
+// The position of the first character that does not fit into `width`.
+std::size_t end_of_width(const std::string& line, std::size_t width) noexcept {
+    std::size_t at = 0;
+    for (std::size_t length = 0; at < line.size();) {
+        if (line[at] == escape) {
+            at = end_of_colour(line, at);
+        } else if (is_utf8_continuation(line[at]) || ++length <= width) {
+            ++at;
+        } else {
+            break;
+        }
+    }
+    return at;
+}
+
+// Where to break a line that is longer than `width`: always behind position `indent`.
+std::size_t break_of(const std::string& line, std::size_t width, std::size_t indent) {
+    const auto end = end_of_width(line, width);
+    for (const char* const separator : {"; ", "  ", ", "}) {
+        const auto at = line.rfind(separator, end - 1);
+        if (at != std::string::npos && at > std::max(indent, end / 3)) {
+            return at + 1;
+        }
+    }
+    const auto space = line.rfind(' ', end);
+    return space != std::string::npos && space > indent ? space : end;
+}
+
 }  // namespace
 
-std::size_t terminal_width() {
-    winsize size{};
-    return isatty(STDOUT_FILENO) == 1 && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col
-                                                                                      : 0;
-}
+std::size_t terminal_width() { return terminal_size().ws_col; }
+std::size_t terminal_height() { return terminal_size().ws_row; }
 
 void table::add(std::vector<std::string> cells) {
     DISKHB_ASSERT(cells.size() == columns_.size());
@@ -102,28 +133,34 @@ std::size_t visible_length(const std::string& text) noexcept {
     return length;
 }
 
-std::string clipped(const std::string& text, std::size_t width) {
+std::string folded(const std::string& text, std::size_t width) {
     if (width == 0) {
         return text;
     }
     std::string result;
-    std::size_t length = 0;
-    for (std::size_t at = 0; at < text.size();) {
-        if (text[at] == escape) {
-            const auto end = end_of_colour(text, at);
-            result.append(text, at, end - at);  // kept even beyond `width`: it may end a colour
-            at = end;
-            continue;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) {
+        const auto indent = std::min(std::min(line.find_first_not_of(' '), width) + 4, width / 2);
+        while (visible_length(line) > width) {
+            const auto at = break_of(line, width, indent);
+            result += line.substr(0, line.find_last_not_of(' ', at - 1) + 1) + "\n";
+            line.replace(0, line.find_first_not_of(' ', at), indent, ' ');
         }
-        if (!is_utf8_continuation(text[at])) {
-            length = text[at] == '\n' ? 0 : length + 1;
-        }
-        if (length <= width) {
-            result += text[at];
-        }
-        ++at;
+        result += line + "\n";
     }
     return result;
+}
+
+std::string first_lines(const std::string& text, std::size_t height) {
+    const auto lines = static_cast<std::size_t>(std::ranges::count(text, '\n'));
+    if (height == 0 || lines <= height) {
+        return text;
+    }
+    std::size_t end = 0;
+    for (std::size_t line = 1; line < height; ++line) {
+        end = text.find('\n', end) + 1;
+    }
+    return fmt::format("{}(hidden lines: {})\n", text.substr(0, end), lines - height + 1);
 }
 
 }  // namespace diskhb::cli

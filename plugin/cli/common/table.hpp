@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Formats text tables. Each column is as wide as its widest cell. Columns that do not fit on the
-// terminal are omitted. Pure, except terminal_width(). Not thread-safe.
+// terminal are omitted. Pure, except terminal_width() and terminal_height(). Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -9,8 +9,9 @@
 
 namespace diskhb::cli {
 
-// The width of the terminal on stdout; 0 (no limit) if stdout is not a terminal.
+// The size of the terminal on stdout; 0 (no limit) if stdout is not a terminal.
 std::size_t terminal_width();
+std::size_t terminal_height();
 
 struct column {
     std::string title;
@@ -37,7 +38,10 @@ class table {
 
 // The number of characters that a terminal shows: all but colour sequences.
 std::size_t visible_length(const std::string& text) noexcept;
-// Truncates each line to `width` characters; 0: no limit. Keeps all colour sequences.
-std::string clipped(const std::string& text, std::size_t width);
+// Breaks each line that is longer than `width` (0: no limit) between clauses or words, and indents
+// its continuation. Splits a word only if it is longer than a line. Drops nothing but spaces.
+std::string folded(const std::string& text, std::size_t width);
+// At most `height` lines (0: no limit). If there are more, the last line counts the hidden ones.
+std::string first_lines(const std::string& text, std::size_t height);
 
 }  // namespace diskhb::cli

@@ -145,7 +145,8 @@ std::string quorum_status_text(const control::quorum_daemon_status& status) {
     if (status.volume_set) {
         text += volume_set_lines(*status.volume_set);
     }
-    return text + node_lines(status.nodes) + version_lines(status, status.nodes, "");
+    text += node_lines(status.nodes) + version_lines(status, status.nodes, "");
+    return folded(text, terminal_width());
 }
 
 }  // namespace diskhb::cli

@@ -25,51 +25,58 @@ std::string way_text(const control::route_status& route) {
                      "not possible: the gateway is not responding and no relay node is ready");
 }
 
-void print_use(const control::route_status& route) {
+std::string route_use_lines(const control::route_status& route) {
     const auto changes = route.changes.value_or(0);
-    fmt::print("  from {} {}{}\n", route.source.value_or(""), way_text(route),
-               changes == 0
-                   ? std::string()
-                   : fmt::format(" for {}, {} changes",
-                                 duration_text(route.since_ms.value_or(0) / 1000), changes));
+    auto text = fmt::format(
+        "  from {} {}{}\n", route.source.value_or(""), way_text(route),
+        changes == 0 ? std::string()
+                     : fmt::format(" for {}, {} changes",
+                                   duration_text(route.since_ms.value_or(0) / 1000), changes));
     const auto interface = route.gateway_interface.value_or("");
     const auto ready = route.carriers_ready.value_or(std::vector<std::uint32_t>());
-    fmt::print("  gateway {} on {} {}; relay nodes ready: {}\n", route.gateway.value_or(""),
-               interface.empty() ? "an unknown interface" : interface,
-               route.gateway_answers.value_or(false) ? "is responding"
-                                                     : in_colour(colour::bad, "is not responding"),
-               ready.empty() ? "none" : fmt::format("{}", fmt::join(ready, ", ")));
+    text += fmt::format(
+        "  gateway {} on {} {}; relay nodes ready: {}\n", route.gateway.value_or(""),
+        interface.empty() ? "an unknown interface" : interface,
+        route.gateway_answers.value_or(false) ? "is responding"
+                                              : in_colour(colour::bad, "is not responding"),
+        ready.empty() ? "none" : fmt::format("{}", fmt::join(ready, ", ")));
+    return text;
 }
 
-void print_carried(const control::route_status& route) {
+std::string carried_lines(const control::route_status& route) {
+    std::string text;
     for (const auto& each : route.carried_for.value_or(std::vector<control::carried_node>())) {
-        fmt::print("  relayed for node {} from {}: {}\n", each.node, each.source,
-                   each.now ? "now" : "not now");
+        text += fmt::format("  relayed for node {} from {}: {}\n", each.node, each.source,
+                            each.now ? "now" : "not now");
     }
     if (const auto warning = relay_firewall_warning(route); !warning.empty()) {
-        fmt::print("  {}\n", in_colour(colour::bad, warning));
+        text += fmt::format("  {}\n", in_colour(colour::bad, warning));
     }
     if (!route.can_carry.value_or(true)) {
-        fmt::print("  {}\n", in_colour(colour::bad,
-                                       "this node cannot relay now: IP forwarding is off, or its "
-                                       "own gateway is not responding"));
+        text += fmt::format("  {}\n",
+                            in_colour(colour::bad,
+                                      "this node cannot relay now: IP forwarding is off, or its "
+                                      "own gateway is not responding"));
     }
+    return text;
 }
 
 }  // namespace
 
-void print_routes(const std::vector<control::route_status>& routes) {
+std::string route_lines(const std::vector<control::route_status>& routes) {
+    std::string text;
     for (const auto& route : routes) {
         if (!route.way && !route.carried_for) {
             continue;
         }
-        fmt::print("\nroute {}: {}\n", in_colour(colour::bold, route.name),
-                   fmt::join(route.prefixes, ", "));
+        text += fmt::format("\nroute {}: {}\n", in_colour(colour::bold, route.name),
+                            fmt::join(route.prefixes, ", "));
         if (route.way) {
-            print_use(route);
+            text += route_use_lines(route);
         }
-        print_carried(route);
+        text += carried_lines(route);
     }
+    return text;
 }
 
 }  // namespace diskhb::cli

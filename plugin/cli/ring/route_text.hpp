@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Prints the routes in the status of diskhbd.
+// The routes in the status of diskhbd, as text.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "control/ring_status.hpp"
 
 namespace diskhb::cli {
 
-// Prints a few lines for each route that this node uses or carries.
-void print_routes(const std::vector<control::route_status>& routes);
+// A few lines for each route that this node uses or carries.
+std::string route_lines(const std::vector<control::route_status>& routes);
 
 }  // namespace diskhb::cli

@@ -33,9 +33,9 @@ struct status_command {
     bool json = false;
 };
 
-// Prints the table of peers. A peer in state "late" is alive, but reads this node's writes after
+// The table of peers. A peer in state "late" is alive, but reads this node's writes after
 // the read deadline. If this node hears a peer that does not hear this node, one direction is cut.
-void print_peers(const control::ring_status& ring) {
+std::string peer_lines(const control::ring_status& ring) {
     table rows({{"node", 0, true},
                 {"address", 6, true},
                 {"state", 0, true},
@@ -68,106 +68,111 @@ void print_peers(const control::ring_status& ring) {
                 ring.read_deadline_ms.value_or(0), peer.deadline_bursts);
         }
     }
-    fmt::print("{}{}", rows.text(terminal_width()), breaches_text);
+    return rows.text(terminal_width()) + breaches_text;
 }
 
-void print_receive_areas(const control::ring_status& ring) {
+std::string receive_lines(const control::ring_status& ring) {
+    std::string text;
     for (const auto& area : ring.receive) {
         const auto state = volume_state_text(area.state, area.io_pending_ms);
-        fmt::print("  receive volume {} for nodes {}: {}, {}\n", area.volume,
-                   fmt::join(area.nodes, ", "), state_text(state, state == "running", 0),
-                   area.seen_ago_ms ? "read " + age_text(area.seen_ago_ms) + " ago" : "never read");
+        text += fmt::format(
+            "  receive volume {} for nodes {}: {}, {}\n", area.volume, fmt::join(area.nodes, ", "),
+            state_text(state, state == "running", 0),
+            area.seen_ago_ms ? "read " + age_text(area.seen_ago_ms) + " ago" : "never read");
         if (!area.error.empty()) {
-            fmt::print("    {}\n", in_colour(colour::bad, area.error));
+            text += fmt::format("    {}\n", in_colour(colour::bad, area.error));
         }
     }
+    return text;
 }
 
-void print_copy(const control::replication_status& copy) {
+std::string copy_lines(const control::replication_status& copy) {
     if (copy.mode.empty() || copy.mode == "none") {
-        return;
+        return {};
     }
     if (copy.mode == "storage") {
-        fmt::print("  this node's writes are copied by the storage\n");
-        return;
+        return "  this node's writes are copied by the storage\n";
     }
     const auto state = copy.state.value_or("");
     const bool good = is_copied(state);
-    fmt::print("  this node's writes are copied by {}: {}, {:.1f} ms behind",
-               copy.mode == "builtin" ? "diskhb-copyd" : "a command", state_text(state, good, 0),
-               copy.behind_ms.value_or(0));
+    auto text = fmt::format("  this node's writes are copied by {}: {}, {:.1f} ms behind",
+                            copy.mode == "builtin" ? "diskhb-copyd" : "a command",
+                            state_text(state, good, 0), copy.behind_ms.value_or(0));
     if (copy.mode == "builtin") {
-        fmt::print("; lag {:.1f} ms (p99 {:.1f}, at most {:.1f})\n",
-                   copy.lag_us_p50.value_or(0) / 1000, copy.lag_us_p99.value_or(0) / 1000,
-                   copy.lag_us_most.value_or(0) / 1000);
+        text += fmt::format("; lag {:.1f} ms (p99 {:.1f}, at most {:.1f})\n",
+                            copy.lag_us_p50.value_or(0) / 1000, copy.lag_us_p99.value_or(0) / 1000,
+                            copy.lag_us_most.value_or(0) / 1000);
     } else {
-        fmt::print(
+        text += fmt::format(
             "; {} runs for {} writes, {} failed, {} of them killed; the last took {:.1f} ms\n",
             copy.runs.value_or(0), copy.flushes.value_or(0), copy.failures.value_or(0),
             copy.timeouts.value_or(0), copy.last_run_ms.value_or(0));
     }
     if (const auto error = copy.error.value_or(""); !error.empty()) {
-        fmt::print("    {}\n", in_colour(colour::bad, error));
+        text += fmt::format("    {}\n", in_colour(colour::bad, error));
     }
+    return text;
 }
 
-void print_counters(const control::named_counts& counters, const char* title) {
+std::string counter_lines(const control::named_counts& counters, const char* title) {
     std::string lines;
     for (const auto& [name, value] : counters) {
         if (value != 0) {
             lines += fmt::format("    {:<30}{:>16}\n", name, value);
         }
     }
-    if (!lines.empty()) {
-        fmt::print("  {}\n{}", title, lines);
-    }
+    return lines.empty() ? lines : fmt::format("  {}\n{}", title, lines);
 }
 
-void print_ring(const control::ring_status& ring) {
+std::string ring_lines(const control::ring_status& ring) {
     const auto state = ring_state_text(ring);
-    fmt::print("\nring {}: {}\n", in_colour(colour::bold, ring.interface),
-               state_text(state, state == "running", 0));
+    auto text = fmt::format("\nring {}: {}\n", in_colour(colour::bold, ring.interface),
+                            state_text(state, state == "running", 0));
     if (!ring.error.empty()) {
-        fmt::print("  {}\n", in_colour(colour::bad, ring.error));
+        text += fmt::format("  {}\n", in_colour(colour::bad, ring.error));
     }
-    fmt::print("  link {} at {}, interface {}, mtu {}, queue discipline {}\n", ring.link,
-               ring.address, ring.interface_up ? "up" : in_colour(colour::bad, "DOWN"), ring.mtu,
-               ring.qdisc);
+    text += fmt::format("  link {} at {}, interface {}, mtu {}, queue discipline {}\n", ring.link,
+                        ring.address, ring.interface_up ? "up" : in_colour(colour::bad, "DOWN"),
+                        ring.mtu, ring.qdisc);
     if (ring.interface_error) {
-        fmt::print("  {}\n", in_colour(colour::bad, *ring.interface_error));
+        text += fmt::format("  {}\n", in_colour(colour::bad, *ring.interface_error));
     }
-    fmt::print("  volume {}\n", ring.volume);
-    fmt::print("  write latency {:.0f} us (p99 {:.0f}), read latency {:.0f} us (p99 {:.0f})",
-               ring.write_latency_us_p50, ring.write_latency_us_p99, ring.read_latency_us_p50,
-               ring.read_latency_us_p99);
+    text += fmt::format("  volume {}\n", ring.volume);
+    text +=
+        fmt::format("  write latency {:.0f} us (p99 {:.0f}), read latency {:.0f} us (p99 {:.0f})",
+                    ring.write_latency_us_p50, ring.write_latency_us_p99, ring.read_latency_us_p50,
+                    ring.read_latency_us_p99);
     if (ring.io_pending_ms >= 1000) {
-        fmt::print("; {}", in_colour(colour::bad, fmt::format("no response for {:.1f} s",
-                                                              ring.io_pending_ms / 1000)));
+        text += fmt::format("; {}", in_colour(colour::bad, fmt::format("no response for {:.1f} s",
+                                                                       ring.io_pending_ms / 1000)));
     }
-    fmt::print("\n");
-    print_receive_areas(ring);
-    print_copy(ring.copy);
-    print_peers(ring);
-    fmt::print("{}", version_lines(ring, ring.peers, "  "));
-    print_counters(ring.counters, "ring counters");
-    print_counters(ring.packets, "interface counters");
-    print_counters(ring.routed.value_or(control::named_counts()), "route interface counters");
+    text += "\n";
+    text += receive_lines(ring);
+    text += copy_lines(ring.copy);
+    text += peer_lines(ring);
+    text += version_lines(ring, ring.peers, "  ");
+    text += counter_lines(ring.counters, "ring counters");
+    text += counter_lines(ring.packets, "interface counters");
+    text +=
+        counter_lines(ring.routed.value_or(control::named_counts()), "route interface counters");
+    return text;
 }
 
-void print_status(const control::ring_daemon_status& status) {
-    fmt::print("node {} of cluster {}, diskhbd {}, up {}\n", node_text(status.node, status.name),
-               in_colour(colour::bold, status.cluster_name), status.version,
-               duration_text(static_cast<double>(status.uptime_s)));
+std::string status_lines(const control::ring_daemon_status& status) {
+    auto text = fmt::format("node {} of cluster {}, diskhbd {}, up {}\n",
+                            node_text(status.node, status.name),
+                            in_colour(colour::bold, status.cluster_name), status.version,
+                            duration_text(static_cast<double>(status.uptime_s)));
     const auto nodes = status.node_list.value_or(control::node_list_status());
-    for (const auto& text : {nodes.text, nodes.reload_error}) {
-        if (!text.empty()) {
-            fmt::print("{}\n", in_colour(colour::bad, text));
+    for (const auto& problem : {nodes.text, nodes.reload_error}) {
+        if (!problem.empty()) {
+            text += fmt::format("{}\n", in_colour(colour::bad, problem));
         }
     }
     for (const auto& ring : status.rings) {
-        print_ring(ring);
+        text += ring_lines(ring);
     }
-    print_routes(status.routes);
+    return text + route_lines(status.routes);
 }
 
 // The replies from the other nodes and from Pacemaker, or the reason why a reply is missing. A
@@ -204,7 +209,7 @@ int run_status(const status_command& command) {
         // Print the state of the cluster even if diskhbd is not responding, because that is when it
         // matters most.
         if (command.cluster && !command.json) {
-            fmt::print("{}", cluster.text);
+            fmt::print("{}", folded(cluster.text, terminal_width()));
             (void)std::fflush(stdout);
         }
         throw;
@@ -216,8 +221,8 @@ int run_status(const status_command& command) {
         print_json(reply);
         return exit_ok;
     }
-    print_status(read_status<control::ring_daemon_status>(reply));
-    fmt::print("{}", cluster.text);
+    const auto text = status_lines(read_status<control::ring_daemon_status>(reply));
+    fmt::print("{}", folded(text + cluster.text, terminal_width()));
     return exit_ok;
 }
 

@@ -207,7 +207,7 @@ std::string top_picture(const top_facts& input) {
     if (input.quorum) {
         text += quorum_part(*input.quorum);
     }
-    return clipped(text, input.width);
+    return folded(text, input.width);
 }
 
 }  // namespace diskhb::cli

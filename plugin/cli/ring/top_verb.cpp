@@ -5,6 +5,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 
@@ -28,22 +29,22 @@ struct top_command {
 };
 
 // Uses the alternate screen of the terminal, and reads keys without Enter. Restores the terminal at
-// the end.
+// the end. A single screen is printed like any other output, so that it stays visible.
 class screen {
   public:
-    screen() : is_terminal_(isatty(STDOUT_FILENO) == 1) {
-        has_keys_ = is_terminal_ && tcgetattr(STDIN_FILENO, &saved_) == 0;
+    explicit screen(bool is_single) : is_live_(!is_single && isatty(STDOUT_FILENO) == 1) {
+        has_keys_ = is_live_ && tcgetattr(STDIN_FILENO, &saved_) == 0;
         if (has_keys_) {
             termios raw = saved_;
             raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
             (void)tcsetattr(STDIN_FILENO, TCSANOW, &raw);
         }
-        if (is_terminal_) {
+        if (is_live_) {
             fmt::print("\x1b[?1049h\x1b[?25l");
         }
     }
     ~screen() {
-        if (is_terminal_) {
+        if (is_live_) {
             fmt::print("\x1b[?25h\x1b[?1049l");
             std::fflush(stdout);
         }
@@ -58,7 +59,13 @@ class screen {
     // previous one. Returns false if the output cannot be written, for example because the reader
     // has closed the pipe.
     bool draw(const std::string& picture) const {
-        fmt::print("{}{}", is_terminal_ ? "\x1b[H\x1b[2J" : "", picture);
+        if (is_live_) {
+            // The cursor needs the last line. A hidden line may have ended a colour.
+            const auto height = std::max<std::size_t>(terminal_height(), 1) - 1;
+            fmt::print("\x1b[H\x1b[2J{}\x1b[0m", first_lines(picture, height));
+        } else {
+            fmt::print("{}", picture);
+        }
         return std::fflush(stdout) == 0;
     }
     // Waits for `time`. Returns true if the user quits in the meantime.
@@ -70,7 +77,7 @@ class screen {
     }
 
   private:
-    bool is_terminal_;
+    bool is_live_;
     bool has_keys_ = false;
     termios saved_{};
 };
@@ -95,7 +102,7 @@ int run_top(const top_command& command) {
     const std::chrono::milliseconds interval(static_cast<int>(command.interval_s * 1000));
     top_facts input;
     auto last = steady_clock::now();
-    const screen shown;
+    const screen shown(command.count == 1);
     if (command.count == 1) {
         // Rates are computed from two replies, so query the daemons once before the only screen.
         ask(command.sockets, last, input);

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <sstream>
+
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/table.hpp"
 #include "plugin/cli/volume/volume_access.hpp"
@@ -59,10 +61,32 @@ TEST(table, omits_the_least_important_columns_if_too_wide) {
     EXPECT_EQ(rows.text(3), "  node\n  1 (n1)\n  (hidden columns: address, lost)\n");
 }
 
-TEST(clipped, truncates_lines_but_keeps_colour_codes) {
-    EXPECT_EQ(clipped("abcd\nef\n", 3), "abc\nef\n");
-    EXPECT_EQ(clipped("\x1b[1mabcd\x1b[0m\n", 3), "\x1b[1mabc\x1b[0m\n");
-    EXPECT_EQ(clipped("abcd", 0), "abcd");
+TEST(folded, breaks_between_clauses_or_words_and_indents) {
+    EXPECT_EQ(folded("one two; three four\n\nfive\n", 16), "one two;\n    three four\n\nfive\n");
+    EXPECT_EQ(folded("  one two three four\n", 15), "  one two three\n      four\n");
+    EXPECT_EQ(folded("\x1b[1mabcd\x1b[0m\n", 4), "\x1b[1mabcd\x1b[0m\n");
+    EXPECT_EQ(folded("abcd", 0), "abcd");
+}
+
+TEST(folded, drops_only_spaces_at_any_width) {
+    const auto letters = [](std::string text) {
+        std::erase_if(text, [](char each) { return each == ' ' || each == '\n'; });
+        return text;
+    };
+    const std::string text = "    volume /dev/disk/by-id/nœud: \x1b[31mlost, again\x1b[0m;   7  \n";
+    for (std::size_t width = 1; width < 60; ++width) {
+        std::istringstream lines(folded(text, width));
+        EXPECT_EQ(letters(lines.str()), letters(text));
+        for (std::string line; std::getline(lines, line);) {
+            EXPECT_LE(visible_length(line), width) << line;
+        }
+    }
+}
+
+TEST(first_lines, counts_the_hidden_lines) {
+    EXPECT_EQ(first_lines("a\nb\nc\n", 2), "a\n(hidden lines: 2)\n");
+    EXPECT_EQ(first_lines("a\nb\nc\n", 3), "a\nb\nc\n");
+    EXPECT_EQ(first_lines("a\nb\nc\n", 0), "a\nb\nc\n");
 }
 
 TEST(time_text, is_rfc_3339_in_utc) {
@@ -107,7 +131,7 @@ TEST(printable, keeps_valid_utf8_without_control_characters) {
         EXPECT_EQ(printable(bad), std::string(bad.size(), '?'));
     }
     EXPECT_EQ(visible_length("nœud"), 4U);
-    EXPECT_EQ(clipped("nœœud", 2), "nœ");
+    EXPECT_EQ(folded("nœœ\n", 2), "nœ\n œ\n");
 }
 
 TEST(node_named, prefers_a_name_of_digits_to_an_id) {
