@@ -21,7 +21,9 @@ add_library(diskhb_cli STATIC
     volume/capture_file.cpp volume/device_facts.cpp volume/live_nodes.cpp volume/path_silence.cpp
     volume/pcapng.cpp volume/slot_capture.cpp volume/slot_change.cpp volume/slot_plan.cpp
     volume/slot_report.cpp volume/unknown_data.cpp volume/volume_access.cpp volume/volume_meter.cpp
-    volume/volume_text.cpp)
+    volume/volume_text.cpp
+    # The pages of --report.
+    common/chart.cpp common/page.cpp common/page_file.cpp volume/measure_page.cpp)
 # tests/mutants replaces most of these.
 each_by_itself(
     cluster/maintenance_check.cpp cluster/removal_plan.cpp cluster/setup_check.cpp

@@ -9,14 +9,17 @@
 #include <memory>
 #include <optional>
 
+#include "device/same_place.hpp"
 #include "diskhb/copy.hpp"
 #include "diskhb/node.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/copy_lag.hpp"
 #include "plugin/cli/common/interrupt.hpp"
 #include "plugin/cli/common/json_output.hpp"
+#include "plugin/cli/common/page_file.hpp"
 #include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/volume/measure_page.hpp"
 #include "plugin/cli/volume/volume_meter.hpp"
 #include "plugin/control/volume_output.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
@@ -30,6 +33,7 @@ struct measure_command {
     std::string path;
     std::string conf_path;  // empty: the default, if it exists
     std::string socket = control_socket_default;
+    std::string report;  // empty: no page
     unsigned seconds = 10;
     unsigned link = 1;
     unsigned nodes = 0;  // 0: as many as corosync.conf lists, or as the volume has slots
@@ -213,24 +217,9 @@ void print_timers(const measure_command& command, const diagnostics& found) {
     const auto& advised = found.advised;
     fmt::print("\n{}\n",
                in_colour(colour::bold, fmt::format("corosync.conf for {} nodes", found.nodes)));
+    fmt::print("{}", advised_totem_text(output_of(advised), command.link));
     fmt::print(
-        "totem {{\n    link_mode: passive\n    token: {}\n"
-        "    token_retransmits_before_loss_const: {}\n    join: {}\n",
-        advised.token_ms, advised.token_retransmits_before_loss, advised.join_ms);
-    const auto interface = [&](const std::string& number, unsigned priority,
-                               std::uint32_t interval_ms, std::uint32_t timeout_ms) {
-        fmt::print(
-            "    interface {{\n        linknumber: {}\n        knet_link_priority: {}\n"
-            "        knet_ping_interval: {}\n        knet_ping_timeout: {}\n"
-            "        knet_pong_count: {}\n    }}\n",
-            number, priority, interval_ms, timeout_ms, advised.pong_count);
-    };
-    interface(command.link == 0 ? "1" : "0", 10, advised.network_ping_interval_ms,
-              advised.network_ping_timeout_ms);
-    interface(std::to_string(command.link), 1, advised.ring_ping_interval_ms,
-              advised.ring_ping_timeout_ms);
-    fmt::print(
-        "}}\nOn the ring alone, the cluster survives volume stalls of {:.1f} s; a dead node leaves "
+        "On the ring alone, the cluster survives volume stalls of {:.1f} s; a dead node leaves "
         "the membership after {:.1f} s.\n",
         advised.survived_stall_ms / 1000.0, advised.node_death_ms / 1000.0);
 }
@@ -254,10 +243,12 @@ void print_warnings(const measure_command& command, const diagnostics& found) {
     }
 }
 
-int run_measure(const measure_command& command) {
+int measure_and_print(const measure_command& command, measure_record& record) {
     const auto found = gather(command);
+    record = {output_of(command, found), found.volume, std::chrono::seconds(command.seconds),
+              command.link};
     if (command.json) {
-        print_output(output_of(command, found));
+        print_output(record.output);
         return exit_ok;
     }
     fmt::print("volume {}, cluster {}\n\n", printable(command.path),
@@ -266,6 +257,20 @@ int run_measure(const measure_command& command) {
     print_timers(command, found);
     print_warnings(command, found);
     return exit_ok;
+}
+
+int run_measure(const measure_command& command) {
+    if (!command.report.empty() && device::is_same_place(command.report, command.path)) {
+        throw setup_error(exit_usage, fmt::format("--report {}: is the volume; name another file",
+                                                  printable(command.report)));
+    }
+    measure_record record;
+    record.output.volume = command.path;
+    return run_with_page(
+        command.report, [&] { return measure_and_print(command, record); },
+        [&](const auto& origin, const auto& problem) {
+            return measure_page(record, origin, problem);
+        });
 }
 
 }  // namespace
@@ -291,6 +296,7 @@ verb add_measure(CLI::App& app) {
         ->add_option("--socket", options->socket,
                      "the control socket of diskhbd, which knows the replication lag")
         ->capture_default_str();
+    command->add_option("--report", options->report, "also write the result to this HTML file");
     command->add_flag("--json", options->json, "print JSON");
     return {command, [options] { return run_measure(*options); }};
 }

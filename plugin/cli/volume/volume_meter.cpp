@@ -95,8 +95,15 @@ io_times summarise_times(std::vector<std::uint64_t> times_ns) {
         const auto last = static_cast<double>(times_ns.size() - 1);
         return static_cast<double>(times_ns[static_cast<std::size_t>(share * last + 0.5)]) / 1000;
     };
-    return {times_ns.size(), at_share_us(0.5), at_share_us(0.99), at_share_us(0.999),
-            at_share_us(1)};
+    io_times times{times_ns.size(), at_share_us(0.5), at_share_us(0.99), at_share_us(0.999),
+                   at_share_us(1)};
+    // The steps get smaller towards the longest times, which decide the timers.
+    for (auto rest = times_ns.size(); rest != 0; rest = rest * 9 / 10) {
+        const auto index = times_ns.size() - rest;
+        times.distribution.push_back({static_cast<double>(index) / static_cast<double>(times.count),
+                                      static_cast<double>(times_ns[index]) / 1000});
+    }
+    return times;
 }
 
 volume_times measure_volume(const meter_options& settings) {
@@ -126,7 +133,9 @@ volume_times measure_volume(const meter_options& settings) {
         }
         std::this_thread::sleep_until(now + pace);
     }
-    volume_times found{opened.superblock, summarise_times(std::move(read_ns)), std::nullopt};
+    const auto duration = steady_clock::now() - begin;
+    volume_times found{opened.superblock, summarise_times(std::move(read_ns)), std::nullopt,
+                       duration};
     if (writer) {
         found.write = summarise_times(std::move(write_ns));
     }

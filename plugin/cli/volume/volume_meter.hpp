@@ -15,12 +15,18 @@
 
 namespace diskhb::cli {
 
+struct io_quantile {
+    double share = 0;  // of the times that are shorter; below 1
+    double us = 0;
+};
+
 struct io_times {
     std::uint64_t count = 0;
     double p50_us = 0;
     double p99_us = 0;
     double p999_us = 0;
     double max_us = 0;
+    std::vector<io_quantile> distribution{};  // from the shortest time to the longest
 };
 // All zeros for an empty list.
 io_times summarise_times(std::vector<std::uint64_t> times_ns);
@@ -29,6 +35,7 @@ struct volume_times {
     format::superblock volume;
     io_times read;
     std::optional<io_times> write;  // nullopt if read_only
+    std::chrono::duration<double> duration{};
 };
 
 struct meter_options {
