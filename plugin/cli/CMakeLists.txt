@@ -23,7 +23,8 @@ add_library(diskhb_cli STATIC
     volume/slot_report.cpp volume/unknown_data.cpp volume/volume_access.cpp volume/volume_meter.cpp
     volume/volume_text.cpp
     # The pages of --report.
-    common/chart.cpp common/page.cpp common/page_file.cpp volume/measure_page.cpp)
+    common/chart.cpp common/page.cpp common/page_file.cpp volume/measure_page.cpp
+    cluster/drill_page.cpp cluster/drill_trace.cpp)
 # tests/mutants replaces most of these.
 each_by_itself(
     cluster/maintenance_check.cpp cluster/removal_plan.cpp cluster/setup_check.cpp

@@ -5,7 +5,7 @@
 set(single_threaded
     base/latency_test.cpp
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
-    cli/cluster/drill_check_test.cpp
+    cli/cluster/drill_check_test.cpp cli/cluster/page_test.cpp
     cli/cluster/removal_plan_test.cpp
     cli/common/copy_lag_test.cpp cli/common/text_test.cpp cli/common/verdict_test.cpp
     cli/common/version_text_test.cpp
@@ -84,6 +84,7 @@ list(SORT single_threaded COMPARE FILE_BASENAME)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
+    cli/cluster/page_test.cpp
     cli/cluster/removal_plan_test.cpp
     cli/cluster/maintenance_check_test.cpp
     cli/report/report_test.cpp

@@ -14,11 +14,13 @@
 #include "plugin/cli/cluster/cluster_session.hpp"
 #include "plugin/cli/cluster/corosync_answer.hpp"
 #include "plugin/cli/cluster/drill_check.hpp"
+#include "plugin/cli/cluster/drill_page.hpp"
 #include "plugin/cli/cluster/drill_text.hpp"
 #include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/cli/cluster/pacemaker_health.hpp"
 #include "plugin/cli/cluster/setup_facts.hpp"
 #include "plugin/cli/common/json_output.hpp"
+#include "plugin/cli/common/page_file.hpp"
 #include "plugin/cli/common/reply_text.hpp"
 #include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
@@ -42,6 +44,7 @@ constexpr milliseconds drill_answer_timeout{3500};
 struct drill_command {
     std::string config = daemon::config_path_default;
     std::string socket = control_socket_default;
+    std::string report;  // empty: no page
     unsigned seconds = 10;
     unsigned settle_seconds = 12;
     unsigned messages_per_s = 100;
@@ -69,8 +72,11 @@ void use_median_latencies(std::vector<control::ring_status>& rings) {
 
 class drill_run {
   public:
-    explicit drill_run(const drill_command& command)
-        : command_(command), session_(options_of(command), handlers()), timer_(session_.loop()) {
+    drill_run(const drill_command& command, drill_record& record)
+        : command_(command),
+          record_(record),
+          session_(options_of(command), handlers()),
+          timer_(session_.loop()) {
         facts_.conf = session_.conf();
         facts_.ring_links = session_.ring_links();
         facts_.limits = limits_of(facts_.conf, facts_.ring_links);
@@ -101,6 +107,7 @@ class drill_run {
         cluster_session::handlers call;
         call.on_event = [this](const auto& event) {
             if (script_) {
+                record_.trace->on_state(session_.state(), steady::now());
                 print_progress(watch::event_text(event, session_.state(), session_.names()));
             }
         };
@@ -110,6 +117,7 @@ class drill_run {
             if (script_ && !std::exchange(is_interrupted_, true)) {
                 script_->stop("interrupted");
             } else {
+                record_.problem = "The command was interrupted.";
                 finish(exit_failed);
             }
         };
@@ -123,6 +131,16 @@ class drill_run {
                 script_->on_report(from, report);
             }
         };
+        call.group.on_data = [this](const auto& from, const auto& data, auto delivered) {
+            if (record_.trace) {
+                record_.trace->on_data(from, data, delivered);
+            }
+        };
+        call.group.on_cut = [this](bool is_cut, auto at) {
+            if (record_.trace) {
+                record_.trace->on_cut(is_cut, at);
+            }
+        };
         call.group.on_activity = [this](const auto& activity) { print_progress(activity); };
         call.group.on_passed = [this] { finish(exit_ok); };
         return call;
@@ -130,6 +148,7 @@ class drill_run {
 
     std::vector<diagnostic> check_files() {
         auto input = gather_setup({facts_.conf.path, command_.config, command_.socket});
+        record_.daemon = input.status;
         if (input.status) {
             use_median_latencies(input.status->rings);
         }
@@ -139,6 +158,9 @@ class drill_run {
     }
 
     void print_progress(const std::string& what) {
+        if (record_.trace) {
+            record_.trace->on_event(what, steady::now());
+        }
         if (!command_.json) {
             fmt::print("[{:6.1f} s] {}\n",
                        std::chrono::duration<double>(steady::now() - began_).count(), what);
@@ -161,10 +183,9 @@ class drill_run {
     void step() {
         if (passed_at_) {
             if (steady::now() - *passed_at_ > drill_start_timeout) {
-                fmt::print(stderr,
-                           "diskhb: the drill has passed, but Corosync has not delivered the "
-                           "result to the nodes; repeat the drill\n");
-                finish(exit_failed);
+                fail(exit_failed,
+                     "the drill has passed, but Corosync has not delivered the "
+                     "result to the nodes; repeat the drill");
             }
         } else if (command_.is_scheduled && session_.agent().has_yielded()) {
             skip("this node " + session_.agent().problem());
@@ -185,9 +206,9 @@ class drill_run {
         const auto now = steady::now();
         if (!session_.has_started() || session_.agent().members().empty()) {
             if (now - began_ > drill_start_timeout) {
-                fmt::print(stderr, "diskhb: Corosync has not responded for {} s; is it running?\n",
-                           drill_start_timeout.count());
-                finish(exit_no_daemon);
+                fail(exit_no_daemon,
+                     fmt::format("Corosync has not responded for {} s; is it running?",
+                                 drill_start_timeout.count()));
             }
             return;
         }
@@ -220,8 +241,9 @@ class drill_run {
     }
 
     void skip(const std::string& why) {
+        record_.output = {{}, false, {}, {}, why};
         if (command_.json) {
-            print_output(control::drill_output{{}, false, {}, {}, why});
+            print_output(record_.output);
         } else {
             fmt::print("skipped: {}\n", why);
         }
@@ -235,14 +257,16 @@ class drill_run {
         }
         facts_.state = session_.state();
         facts_.names = session_.names();
-        checks_ = check_drill(facts_);
-        const bool is_safe_now = is_safe(checks_);
+        const auto checks = check_drill(facts_);
+        const bool is_safe_now = is_safe(checks);
+        record_.output.refused = !is_safe_now;
+        record_.output.checks = output_of(checks);
         if (!command_.json) {
-            fmt::print("{}", checks_text(checks_));
+            fmt::print("{}", checks_text(checks));
         }
         if (!is_safe_now || command_.check_only) {
             if (command_.json) {
-                print_output(control::drill_output{{}, !is_safe_now, output_of(checks_), {}, {}});
+                print_output(record_.output);
             } else {
                 fmt::print("{}\n", is_safe_now ? "it is safe to run a drill now"
                                                : "refused: nothing was changed");
@@ -269,6 +293,7 @@ class drill_run {
             plan.participants.push_back(member);
         }
         script_.emplace(plan);
+        record_.trace.emplace(plan, session_.names(), session_.state(), steady::now());
         print_progress(fmt::format("{} nodes each send {} messages of {} B per second for {} s",
                                    plan.participants.size(), plan.messages_per_s,
                                    plan.message_bytes, command_.settle_seconds));
@@ -276,6 +301,7 @@ class drill_run {
     }
 
     void advance() {
+        record_.trace->on_state(session_.state(), steady::now());
         const auto before = script_->stage();
         session_.agent().run(
             script_->tick(session_.state(), session_.agent().problem(), steady::now()));
@@ -298,12 +324,11 @@ class drill_run {
 
     void report() {
         const auto result = script_->result();
+        auto& output = record_.output.result.emplace(output_of(result, session_.names()));
+        output.for_all = command_.for_all;
+        output.states = states_;
         if (command_.json) {
-            auto output = output_of(result, session_.names());
-            output.for_all = command_.for_all;
-            output.states = states_;
-            print_output(
-                control::drill_output{{}, false, output_of(checks_), std::move(output), {}});
+            print_output(record_.output);
         } else {
             fmt::print("{}", result_text(result, session_.names()));
         }
@@ -316,6 +341,12 @@ class drill_run {
         session_.agent().run({drill::send_to_group{drill::drill_passed{drill_id_}}});
     }
 
+    void fail(int exit_code, const std::string& problem) {
+        fmt::print(stderr, "diskhb: {}\n", problem);
+        record_.problem = problem;
+        finish(exit_code);
+    }
+
     void finish(int exit_code) {
         exit_code_ = exit_code;
         is_over_ = true;
@@ -323,10 +354,10 @@ class drill_run {
     }
 
     drill_command command_;
+    drill_record& record_;
+    drill_facts& facts_ = record_.facts;
     cluster_session session_;
     boost::asio::steady_timer timer_;
-    drill_facts facts_;
-    std::vector<drill_precondition> checks_;
     std::map<std::uint32_t, corosync::group_member> answered_;
     std::optional<drill::drill_script> script_;
     control::named<control::interconnect_output> states_;  // the state at the end of each stage
@@ -344,7 +375,13 @@ int run_drill(const drill_command& command) {
     if (!command.guard.empty()) {
         return drill::cut_guard_main(command.guard);
     }
-    return drill_run(command).run();
+    // The end of drill_run restores the network, so a slow file system cannot prolong the cut.
+    drill_record record;
+    return run_with_page(
+        command.report, [&] { return drill_run(command, record).run(); },
+        [&](const auto& origin, const auto& problem) {
+            return drill_page(record, origin, problem);
+        });
 }
 
 }  // namespace
@@ -381,6 +418,7 @@ verb add_drill(CLI::App& app) {
         ->capture_default_str();
     command->add_option("--config", options->config, "diskhb.toml")->capture_default_str();
     add_socket_option(*command, options->socket);
+    command->add_option("--report", options->report, "also write the result to this HTML file");
     command->add_flag("--json", options->json, "print the result as JSON");
     command->add_option("--guard", options->guard, "")->group("");
     return {command, [options] { return run_drill(*options); }};

@@ -80,6 +80,10 @@ void group_agent::on_message(const corosync::group_member& from, std::span<const
             record_pass();
         }
     } else {
+        const auto* const data = std::get_if<drill::drill_data>(&*message);
+        if (data != nullptr && handlers_.on_data) {
+            handlers_.on_data(from, *data, delivered);
+        }
         run(participant_.on_message(from, *message, *options_.state, delivered));
         keep_ticking();
     }
@@ -196,7 +200,18 @@ void group_agent::cut(std::chrono::milliseconds hold) {
     };
     const auto done = [this, activity](const std::string& problem, watch::steady_time at) {
         activity(problem.empty() ? "the network is cut" : "the network was not cut: " + problem);
+        if (problem.empty() && handlers_.on_cut) {
+            handlers_.on_cut(true, at);
+        }
         run(participant_.on_cut(problem, at));
+    };
+    const auto ended = [this, activity](bool is_clean) {
+        activity(is_clean ? "the network is back"
+                          : "the process guarding the network cut has died: the "
+                            "kernel will restore the network when the cut expires");
+        if (is_clean && handlers_.on_cut) {
+            handlers_.on_cut(false, std::chrono::steady_clock::now());
+        }
     };
     const auto paths = drill::network_paths(links_, options_.conf, options_.ring_links);
     if (!options_.may_cut || paths.empty()) {
@@ -207,13 +222,7 @@ void group_agent::cut(std::chrono::milliseconds hold) {
     }
     activity(fmt::format("a drill is cutting this node's network for at most {} ms", hold.count()));
     cut_.emplace(loop_, std::vector<std::string>{"/proc/self/exe", "drill", "--guard"},
-                 drill::network_cut::handlers{
-                     done, [activity](bool is_clean) {
-                         activity(is_clean
-                                      ? "the network is back"
-                                      : "the process guarding the network cut has died: the "
-                                        "kernel will restore the network when the cut expires");
-                     }});
+                 drill::network_cut::handlers{done, ended});
     cut_->cut(paths, hold);
 }
 

@@ -36,6 +36,11 @@ class group_agent {
     struct handlers {
         std::function<void(const corosync::group_member&, const drill::view&)> on_view;
         std::function<void(const corosync::group_member&, const drill::drill_report&)> on_report;
+        std::function<void(const corosync::group_member&, const drill::drill_data&,
+                           watch::steady_time delivered)>
+            on_data;
+        // Called when this node's network has been cut, and when it is known to be restored.
+        std::function<void(bool is_cut, watch::steady_time at)> on_cut;
         // Called with one line of text when the agent cuts or restores this node's network.
         std::function<void(const std::string&)> on_activity;
         // Called when this node has received, and recorded, that its drill has passed.

@@ -13,6 +13,7 @@ import signal
 import subprocess
 import threading
 import time
+from xml.etree import ElementTree
 
 from sandbox import wait_until
 from scenario import BACKOFF_S, SOAK, run, wait_link
@@ -20,6 +21,7 @@ from stream import Stream
 
 REFUSED, FAILED = 10, 1
 TABLE = "diskhb_drill"
+PAGE = "/run/drill.html"
 SECONDS = 30 if SOAK else 6
 
 
@@ -68,7 +70,7 @@ def has_table(node):
 
 def begin(lab, node, *argv):
     """Starts a drill; returns its process and its output when the network is cut."""
-    child = node.popen([lab.binary("bin/diskhb"), "drill", *argv],
+    child = node.popen([lab.binary("bin/diskhb"), "drill", "--report", PAGE, *argv],
                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     lines = []
     threading.Thread(target=lambda: lines.extend(child.stdout), daemon=True).start()
@@ -82,10 +84,38 @@ def settle(stream):
     stream.run_for(BACKOFF_S)
 
 
+def check_verdict(report, node, title, *reasons):
+    """Checks the verdict on the page of the node's last drill; returns the page."""
+    page = ElementTree.parse(node.holder.path(PAGE))
+    verdict = "".join(page.find(".//section").itertext())
+    report.check(verdict.startswith(title) and all(each in verdict for each in reasons),
+                 f"the page says: {verdict}")
+    return page
+
+
+def compare_page(report, page, result):
+    """Compares the page of a drill that has passed with its JSON."""
+    facts = {each[0].text: each[1].text for each in page.iterfind(".//dl/div")}
+    report.check(facts["Cut detected after"] == f"{result['detected_ms']} ms"
+                 and facts["Messages delivered"] == str(result["delivered"]),
+                 f"the page has other figures: {facts}")
+    counts = {row[0].text: row[1].text for row in page.iter("tr")}
+    for node in result["nodes"]:
+        report.check(counts[f"{node['name']}, on ring"] == str(node["latency"]["on_ring"]["messages"]),
+                     f"the page has other counts: {counts}")
+    spans = [each.text for each in page.iterfind(".//rect/title")]
+    gap_ms = max(float(each.split()[2]) for each in spans if each.startswith("gap of"))
+    report.check(abs(gap_ms - result["nodes"][0]["longest_gap_us"] / 1000) < 1
+                 and "ring" in spans and "down" in spans and "missing" not in spans,
+                 f"the time-line shows {spans}")
+    report.check(len(page.findall(".//path")) == len(page.findall(".//rect[@class='band']")) == 2,
+                 "the page lacks a curve or the cut")
+
+
 def passes(lab, report, *argv):
     # No settle() is needed: before its cut, the drill sends messages for longer than knet's
     # back-off.
-    done = diskhb(lab, lab.nodes[0], "drill", "--json", "--seconds", SECONDS, *argv)
+    done = diskhb(lab, lab.nodes[0], "drill", "--json", "--report", PAGE, "--seconds", SECONDS, *argv)
     report.check(done.returncode == 0, f"drill {argv} exits with {done.returncode}: "
                  f"{done.stdout[-600:]} {done.stderr}")
     if done.returncode != 0:
@@ -106,16 +136,18 @@ def passes(lab, report, *argv):
     during = result["states"]["during"]
     report.check(during["runs_on"] == "ring" and during["quorate"], f"while it was cut: {during}")
     report.check(result["states"]["after"]["runs_on"] == "network", "it did not go back")
+    compare_page(report, check_verdict(report, lab.nodes[0], "Passed"), result)
 
 
 def refuses(lab, report, node, reason, *argv):
     """Checks that a drill is refused for this reason."""
-    done = diskhb(lab, node, "drill", "--json", *argv)
+    done = diskhb(lab, node, "drill", "--json", "--report", PAGE, *argv)
     report.check(done.returncode == REFUSED, f"not refused ({done.returncode}): {done.stderr}")
     if done.returncode == REFUSED:
         wrong = [each["text"] for each in json.loads(done.stdout)["checks"] if not each["ok"]]
         report.measured("refused", "; ".join(wrong)[:160])
         report.check(any(reason in text for text in wrong), f"not for '{reason}': {wrong}")
+        check_verdict(report, node, "Refused", *wrong)
     report.check(not any(has_table(each) for each in lab.nodes), "it has touched the network")
 
 
@@ -128,6 +160,9 @@ def healthy(lab, report):
     report.check(len(cluster["nodes"]) == 3, "not all nodes are shown")
     done = diskhb(lab, lab.nodes[0], "drill", "--check")
     report.check(done.returncode == 0, f"--check says {done.stdout}")
+    done = diskhb(lab, lab.nodes[0], "drill", "--report", "/run/none/drill.html")
+    report.check(done.returncode == FAILED and "cannot be written" in done.stderr and not done.stdout,
+                 f"a drill began without a place for its page: {done.stdout} {done.stderr}")
     if SOAK:
         report.step("a drill of this node")
         passes(lab, report)
@@ -221,6 +256,7 @@ def killed(lab, report, stream):
                "the network to be back", 0.05)
     report.measured("killed -9: the network of all is back after [s]",
                     f"{time.monotonic() - began:.1f}")
+    check_verdict(report, first, "Not completed", "was killed")
     wait_link(lab, 0, True, 20)
 
     settle(stream)
@@ -257,6 +293,7 @@ def breaks_in_the_middle(lab, report, stream):
     report.check(child.wait(60) == FAILED, f"the drill says {child.returncode}")
     text = "".join(lines)
     report.check("drill aborted:" in text, f"no reason is told: {text[-400:]}")
+    check_verdict(report, lab.nodes[0], "Failed", "drill aborted:")
     wait_link(lab, 0, True, 30)
     wait_link(lab, 1, True, 60)
 
