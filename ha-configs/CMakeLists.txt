@@ -48,6 +48,8 @@ foreach(document ${documents})
     file(WRITE ${adapted} "${text}")
     install(FILES ${adapted} DESTINATION share/doc/diskhb COMPONENT diskhb)
 endforeach()
+install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/admin/measure-report.png
+    DESTINATION share/doc/diskhb COMPONENT diskhb)
 foreach(record 0001-format-2 0002-age-bound 0003-lease-on-the-volume 0004-channel
         0005-typed-json 0006-ip-addresses 0007-folders-and-words)
     install(FILES ${PROJECT_SOURCE_DIR}/diskhb/doc/design/adr/${record}.md DESTINATION share/doc/diskhb/adr COMPONENT diskhb)

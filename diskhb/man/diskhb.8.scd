@@ -26,7 +26,7 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb copy status* [--socket _PATH_] [--json | --attributes [--behind-max _SECONDS_]]
 
-*diskhb measure* _VOLUME_ [--seconds _N_] [--read-only] [--corosync _FILE_] [--link _N_] [--nodes _N_] [--socket _PATH_] [--json]
+*diskhb measure* _VOLUME_ [--seconds _N_] [--read-only] [--corosync _FILE_] [--link _N_] [--nodes _N_] [--socket _PATH_] [--report _FILE_] [--json]
 
 *diskhb verdict* [--ring _INTERFACE_] [--socket _PATH_] [--config _FILE_] [--json | --attributes]
 
@@ -38,7 +38,7 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb watch* [--serve [--no-cut]] [--exec _PROGRAM_ [--exec-timeout _SECONDS_]] [--interval _MS_] [--config _FILE_] [--socket _PATH_] [--json]
 
-*diskhb drill* [--all] [--check | --scheduled] [--seconds _N_] [--settle _N_] [--rate _N_] [--size _BYTES_] [--config _FILE_] [--socket _PATH_] [--json]
+*diskhb drill* [--all] [--check | --scheduled] [--seconds _N_] [--settle _N_] [--rate _N_] [--size _BYTES_] [--config _FILE_] [--socket _PATH_] [--report _FILE_] [--json]
 
 *diskhb report* [-o _FILE_ | --print] [--local | --node _HOST_...] [--hours _N_] [--timeout _SECONDS_] [--no-journal] [--config _FILE_] [--json]
 
@@ -299,6 +299,10 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	*--nodes* _N_
 		Number of nodes of the cluster. Default: the nodes that corosync.conf lists, or else the slots of the volume.
 
+	*--report* _FILE_
+		Also writes an HTML page: the verdict on corosync.conf, the distribution of the latencies, the throughput during the
+		measurement, the advised timers, settings and versions. The rules for _FILE_ are those of *drill --report*.
+
 	For a ring between two sites name the send volume, and measure while diskhbd and the replication run. *measure* asks
 	*diskhbd* (at *--socket*) for the round trip to the nodes of the other site, and calculates the timers from that if it is
 	longer. Measure on one node of each site and use the longer timers.
@@ -428,6 +432,13 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--rate* _N_, *--size* _BYTES_
 		Test messages of each node: 10 to 1000 per second, 1 to 16384 bytes each. Defaults 100 and 1024.
+
+	*--report* _FILE_
+		Also writes an HTML page that needs no other file: the verdict, a time-line of links, quorum and gaps, the latencies,
+		checks, advice, settings and versions. A drill that fails, is refused or is skipped also writes its page. _FILE_ must be
+		new, empty or an HTML page; anything else, such as a device or a volume, is refused with exit code 2. The command
+		first writes a page that says _Not completed_, and does not start if that fails. If it cannot write the result
+		afterwards, the exit code is not 0.
 
 	*--json*
 		Prints the result as JSON: _passed_, _failures_, _detected_ms_, _longest_gap_us_, _expected_, _delivered_, _lost_; in
