@@ -324,7 +324,7 @@ class planner {
         if (is_changed) {
             plan_.steps.push_back(
                 {fmt::format(
-                     "on one node: crmsh has no command for links, so write the whole file, with "
+                     "on one node: crmsh 4 has no command for links, so write the whole file, with "
                      "the link{} and the timers added (the old file is kept as .before-diskhb)",
                      input_.with_quorum ? ", the quorum device" : ""),
                  {},

@@ -108,7 +108,19 @@ void write_new(const std::string& path, const fs::path& target, std::string_view
 
 }  // namespace
 
+void refuse_storage(const std::string& path) {
+    constexpr std::string_view superblock_magic = "DISKHBSB";  // doc/design/format.md
+    const auto facts = facts_of(path);
+    if (facts && (S_ISBLK(facts->st_mode) ||
+                  (S_ISREG(facts->st_mode) && file_starts_with(path, superblock_magic)))) {
+        throw setup_error(exit_usage, path +
+                                          ": is a block device or a volume, which the output would "
+                                          "destroy; name another file");
+    }
+}
+
 void replace_file(const std::string& path, std::string_view content, mode_t mode) {
+    refuse_storage(path);
     const auto present = facts_of(path);
     const fs::path target = target_of(path);
     if ((!present || S_ISREG(present->st_mode)) && !is_descriptor(target)) {
@@ -130,6 +142,12 @@ std::string content_of(const std::string& path) {
     std::ostringstream content;
     content << std::ifstream(path, std::ios::binary).rdbuf();
     return content.str();
+}
+
+bool file_starts_with(const std::string& path, std::string_view prefix) {
+    std::string start(prefix.size(), '\0');
+    return std::ifstream(path, std::ios::binary).read(start.data(), std::ssize(start)) &&
+           start == prefix;
 }
 
 void copy_with_attributes(const std::string& from, const std::string& to) {

@@ -9,11 +9,15 @@
 
 namespace diskhb::cli {
 
+// Throws setup_error (exit_usage) if `path` is a block device or a file that contains a volume:
+// output to it would destroy data.
+void refuse_storage(const std::string& path);
+
 // Replaces the whole content of a file: a reader sees either the old or the new content. Writes a
 // temporary file in the same directory, and renames it. An existing file keeps its owner, mode, ACL
 // and other extended attributes; a new one gets `mode`, regardless of the umask. Follows symbolic
-// links. A device, FIFO or socket is not replaced: the content is written to it. Throws
-// setup_error: exit_permission or exit_failed.
+// links. A character device, FIFO or socket is not replaced: the content is written to it. Throws
+// setup_error: exit_permission, exit_failed, or as refuse_storage().
 void replace_file(const std::string& path, std::string_view content, mode_t mode = 0644);
 
 // Like replace_file(), but replaces whatever has this name, also a link, by a new file with `mode`.
@@ -22,6 +26,9 @@ void replace_entry(const std::string& path, std::string_view content, mode_t mod
 
 // The content of a file; empty if it cannot be read.
 std::string content_of(const std::string& path);
+
+// Whether a regular file can be read and begins with `prefix`.
+bool file_starts_with(const std::string& path, std::string_view prefix);
 
 // Copies a file with its owner, mode and extended attributes; atomic like replace_file(). Throws
 // setup_error.

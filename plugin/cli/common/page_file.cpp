@@ -7,7 +7,6 @@
 #include <sys/utsname.h>
 
 #include <ctime>
-#include <fstream>
 
 #include "base/printable.hpp"
 #include "diskhb/error.hpp"
@@ -17,16 +16,10 @@
 namespace diskhb::cli {
 namespace {
 
-bool starts_like_a_page(const std::string& path) {
-    std::string start(page_start.size(), '\0');
-    std::ifstream(path, std::ios::binary).read(start.data(), std::ssize(start));
-    return start == page_start;
-}
-
 void write_page(const std::string& path, const std::string& html) {
     struct stat file {};
     if (stat(path.c_str(), &file) == 0 &&
-        !(S_ISREG(file.st_mode) && (file.st_size == 0 || starts_like_a_page(path)))) {
+        !(S_ISREG(file.st_mode) && (file.st_size == 0 || file_starts_with(path, page_start)))) {
         throw setup_error(
             exit_usage,
             fmt::format("--report {}: exists and is not a readable HTML page; name another file",

@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "diskhb/error.hpp"
+#include "plugin/cli/common/file.hpp"
 #include "plugin/cli/common/text.hpp"
 #include "plugin/cli/volume/pcapng.hpp"
 #include "plugin/cli/volume/slot_report.hpp"
@@ -63,6 +64,7 @@ const char* clock_text(node_clock::source known_by) noexcept {
 capture_file::capture_file(const std::string& path, const std::string& volume,
                            const std::string& cluster)
     : path_(path) {
+    refuse_storage(path == "-" ? "/dev/stdout" : path);
     file_ = path == "-" ? stdout : std::fopen(path.c_str(), "wbe");
     if (file_ == nullptr) {
         throw setup_error(errno == EACCES || errno == EPERM ? exit_permission : exit_failed,
