@@ -13,18 +13,20 @@ MAP = "/dev/mapper/diskhb-ring-part2"
 DISK = "/dev/disk/by-path/*-lun-0"
 
 
-def named(node, word, since):
-    """Waits until both daemons on the node say the word, in their status and in their first warning since
-    then; returns how long it took."""
-    took = 0.0
-    for unit, command in zip(DAEMONS, ("diskhb status", "diskhb quorum status")):
-        took += expect(60, f"'{command}' on {node.name} says '{word}'",
-                       lambda command=command: word in node.call(command)[1].lower())
+def named(node, word):
+    """Waits until the status of both daemons on the node contains the word; returns how long that took."""
+    return sum(expect(60, f"'{command}' on {node.name} says '{word}'", lambda command=command: word in node.call(command)[1].lower())
+               for command in ("diskhb status", "diskhb quorum status"))
+
+
+def warned(node, word, since):
+    """Fails unless the first warning of both daemons since then contains the word. Call it after the fault: until then, an
+    emulated journald may be busy with the kernel's messages."""
+    for unit in DAEMONS:
         expect(30, f"{unit} logs a warning", lambda unit=unit: first_warning(node, unit, since))
         said = first_warning(node, unit, since)
         if word not in said.lower():
             raise Failed(f"the first warning of {unit} does not name the cause ('{word}'): {said}")
-    return took
 
 
 def reservation(lab):
@@ -35,12 +37,13 @@ def reservation(lab):
     lab.n1.run(f"sg_persist --out --register --param-sark=0xabc {disk} && "
                f"sg_persist --out --reserve --param-rk=0xabc --prout-type=5 {disk}")
     try:
-        took = named(lab.n2, "reserv", since)
+        took = named(lab.n2, "reserv")
     finally:
         lab.n1.run(f"sg_persist --out --release --param-rk=0xabc --prout-type=5 {disk}; "
                    f"sg_persist --out --register --param-rk=0xabc --param-sark=0 {disk}")
     healed = whole(lab)
     steady(lab, began)
+    warned(lab.n2, "reserv", since)
     return f"named after {took:.1f} s, recovered {healed:.1f} s after the release"
 
 
@@ -50,11 +53,12 @@ def readonly(lab):
     began = pace.now()
     lab.lock(lab.n2, True)
     try:
-        took = named(lab.n2, "write-protected", since)
+        took = named(lab.n2, "write-protected")
     finally:
         lab.lock(lab.n2, False)
     healed = whole(lab)
     steady(lab, began)
+    warned(lab.n2, "write-protected", since)
     return f"named after {took:.1f} s, recovered {healed:.1f} s after it was writable"
 
 
