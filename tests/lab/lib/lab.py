@@ -52,6 +52,7 @@ class Lab:
         self.slots = slots
         self.ring_options = ring_options
         self.encrypted = encrypted
+        self.key = os.urandom(256)  # knet's, as from corosync-keygen(8)
         self.detached = detached
         self.has_earlier_daemons = False  # whether a node may run daemons of an earlier version
         self.on_failed_start = lambda: None  # called before a failed start is cleaned up
@@ -95,10 +96,8 @@ class Lab:
         self._claim()
         self.hub = Holder.start(self.dir, self.detached, HUB.format(dir=self.dir), "nm")
         self.save()
-        key = os.urandom(256)
         for node in self.nodes:
             node.create()
-            node.write_key(key)
         self._create_volumes()
         self.write_configs()
         if self.ring:

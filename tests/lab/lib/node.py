@@ -62,9 +62,12 @@ class Node:
     # -- namespaces and processes
 
     def create(self):
-        """Creates the namespaces and the network port."""
+        """Creates the namespaces, the network port and the file with knet's key."""
         for folder in ("corosync", "diskhb"):
             os.makedirs(os.path.join(self.dir, "etc", folder))
+        with open(os.path.join(self.dir, "etc/corosync/authkey"), "wb") as file:
+            os.fchmod(file.fileno(), 0o400)
+            file.write(self.lab.key)
         self.holder = Holder.start(self.lab.dir, self.lab.detached,
                                    SETUP.format(name=self.name, dir=self.dir), "nmui",
                                    inside=self.lab.hub)
@@ -81,12 +84,6 @@ class Node:
             file.write(corosync_conf)
         with open(os.path.join(self.dir, "etc/diskhb/diskhb.toml"), "w", encoding="utf-8") as file:
             file.write(diskhb_toml)
-
-    def write_key(self, key):
-        """Writes knet's key, which an encrypted cluster uses (corosync-keygen(8))."""
-        with open(os.path.join(self.dir, "etc/corosync/authkey"), "wb") as file:
-            os.fchmod(file.fileno(), 0o400)
-            file.write(key)
 
     def run(self, argv, check=True, timeout_s=30, **options):
         """Runs a command in the node; returns the CompletedProcess with text output."""

@@ -18,6 +18,7 @@ from stream import Stream
 # Commands that other tests run.
 ELSEWHERE = (
     "tests/demo",  # lab.demo, lab.demo_two_sites
+    "tests/run",  # runs this test
     "tests/install-packages", "cmake --preset", "cmake --build",  # tests/run, with the preset release
     "cpack ", "apt-get install",  # admin.packages, tests/guests
     "diskhb setup --pcs", "diskhb setup --crm",  # lab.pacemaker_setup_pcs, lab.pacemaker_setup_crm
