@@ -1,31 +1,28 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# Creates a clean Debian 12 root, and builds our packages for it. Sourced after checks.sh, by tests
+# Creates a clean root of the host's suite, and builds our packages. Sourced after checks.sh, by tests
 # that run in their own mount namespace. Creating the root takes longest, so it is created once a
 # month for all checkouts and kept in DISKHB_DEBIAN_CACHE (default /var/cache/diskhb-debian). The
 # root never changes: each test machine is an overlay on it, whose changes are kept in memory.
 # shellcheck disable=SC2154  # build, folder: of checks.sh
-cache=${DISKHB_DEBIAN_CACHE:-/var/cache/diskhb-debian}
-suite=bookworm
-# The mirror that this host uses; if unknown, debootstrap chooses one.
-mirror=$(apt-get indextargets --format '$(REPO_URI)' "Codename: $suite" "Component: main" \
-    "Identifier: Packages" 2>/dev/null | head -n 1)
+# shellcheck source=tests/support/suite.sh
+. "$root/tests/support/suite.sh"
 
 # Dependencies of our packages, and other packages of a node, so that a test run needs no network.
 beside=(corosync pacemaker pacemaker-cli-utils resource-agents man-db bash-completion iproute2 libxml2-utils
-    liburing2 libisal2 libfmt9 libspdlog1.10 libtomlplusplus3 libmnl0 libblkid1 libsystemd0
+    liburing2 libisal2 libmnl0 libblkid1 libsystemd0
     libcfg7 libcmap4 libquorum5 libvotequorum8 libcorosync-common4 libqb100 libstdc++6 procps)
+case $suite in
+    bookworm) beside+=(libfmt9 libspdlog1.10 libtomlplusplus3) ;;
+    *) beside+=(libfmt10 libspdlog1.15 libtomlplusplus3t64) ;;
+esac
 # Packages whose services would disturb the test machines: they are only downloaded, and a test that
 # needs them installs them into a layer.
 later=(sbd multipath-tools)
 
 debian_root() { # creates the root with the newest packages of the suite
     rm -rf "$base.new"
-    # The root need not survive a power failure, so there is no fsync per file.
-    export DPKG_FORCE=unsafe-io
-    debootstrap --variant=minbase --include=systemd,systemd-sysv,udev,dbus,adduser $suite "$base.new" $mirror &&
-        printf '#!/bin/sh\nexit 101\n' >"$base.new/usr/sbin/policy-rc.d" &&
-        chmod 755 "$base.new/usr/sbin/policy-rc.d" &&
+    bootstrap "$base.new" --include=systemd,systemd-sysv,udev,dbus,adduser &&
         DEBIAN_FRONTEND=noninteractive chroot "$base.new" apt-get install -y -qq \
             --no-install-recommends "${beside[@]}" &&
         chroot "$base.new" apt-get clean &&
@@ -33,7 +30,7 @@ debian_root() { # creates the root with the newest packages of the suite
         mv "$base.new" "$base"
 }
 # The name depends on the content, so that checkouts with different contents do not conflict.
-base=$cache/$({ declare -f debian_root && echo "${beside[*]} ${later[*]}" && date +%Y-%m; } | md5sum | cut -c 1-12)
+base=$cache/$({ declare -f bootstrap debian_root && echo "$suite ${beside[*]} ${later[*]}" && date +%Y-%m; } | md5sum | cut -c 1-12)
 make_base() {
     # Tests run in parallel: one creates the root, the others wait.
     mkdir -p "$cache" && (
