@@ -47,6 +47,11 @@ void add_measure_verdict(html_page& page, const measure_record& record) {
     }
     const auto unsafe = std::ranges::count_if(output.warnings, is_unsafe_timer);
     const auto if_safe = reasons.empty() ? tone::good : tone::warning;
+    if (!output.copies) {
+        reasons.emplace_back(
+            "No time to replicate is included. If this volume is copied to another site, measure "
+            "it while diskhbd runs.");
+    }
     reasons.insert(
         reasons.begin(),
         fmt::format("{} was checked for a ring, a Corosync link through this volume, at the "
