@@ -84,7 +84,10 @@ void quorum_daemon::handle_accepted(std::uint64_t generation) {
 }
 
 void quorum_daemon::handle_withdrawn(std::uint64_t generation) {
-    if (is_stopping_ && generation == last_order_.generation) {
+    // Each poll reports the withdrawal again, which must not postpone the stop.
+    const bool is_sooner =
+        std::chrono::steady_clock::now() + farewell_timeout < stop_timer_.expiry();
+    if (is_stopping_ && generation == last_order_.generation && is_sooner) {
         wait_for_farewell(farewell_timeout);
     }
     step(withdrawal_took_effect{generation, true});

@@ -209,7 +209,8 @@ def blackout(lab):
 
 
 def stop_times(node):
-    """How long each unit of ours took to stop at the last shutdown, by systemd's messages in the journal."""
+    """How long each unit of ours took to stop at the last shutdown, by systemd's messages in the journal. diskhb-storage
+    also waits for Pacemaker and Corosync, so its time counts from the stop of diskhbd, which follows theirs."""
     stopping, stopped = "de5b426a63be47a7b6ac3eaac82e2f6f", "9d1aaa27d60140bd96365438aad20286"
     began, took = {}, {}
     lines = node.run(f"journalctl -b -1 -o json --no-pager MESSAGE_ID={stopping} MESSAGE_ID={stopped}")
@@ -220,6 +221,8 @@ def stop_times(node):
             began[unit] = at
         elif unit in began:
             took[unit] = at - began.pop(unit)
+            if unit == "diskhbd.service" and "diskhb-storage.service" in began:
+                began["diskhb-storage.service"] = at
     if began or not took:
         raise Failed(f"did not stop before the machine: {began or 'no unit of diskhb was stopped'}")
     return took
