@@ -79,9 +79,20 @@ SCP = """#!/bin/sh
 for word in "$@"; do source=$last last=$word; done
 cp "$source" "FOLDER/${last%%:*}${last#*:}"
 """
+SFTP = """#!/bin/sh
+# Stands in for sftp(1), which crmsh 5 uses: the last word is USER@NODE, the input "put -p SOURCE TARGET".
+for last in "$@"; do :; done
+eval "set -- $(cat)"
+exec scp "$3" "${last#*@}:$4"
+"""
+SSH = """#!/bin/sh
+# Stands in for ssh(1), with which crmsh 5 tries to log in before it copies.
+case "$*" in *true) ;; *) exit 255 ;; esac
+"""
 SETUP = """
-mount --bind /run/systemctl /usr/bin/systemctl
-mount --bind /run/scp /usr/bin/scp
+for program in systemctl scp sftp ssh; do
+    mount --bind /run/$program /usr/bin/$program
+done
 mkdir -p /run/systemd/system
 for unit in diskhbd diskhb-quorumd diskhb-watch; do
     install -m 644 {units}/$unit.service /etc/systemd/system/
@@ -104,13 +115,15 @@ def _write(node, path, text, mode=0o644):
 
 
 def prepare(lab):
-    """Installs the two scripts, the units of diskhb and the names of all nodes, on all nodes."""
+    """Installs the scripts, the units of diskhb and the names of all nodes, on all nodes."""
     hosts = "".join(f"{config.network_address(node.id)} {node.name}\n" for node in lab.nodes)
     for node in lab.nodes:
         _write(node, "/run/systemctl", SYSTEMCTL, 0o755)
         # The script for scp copies within the lab's folder, which contains the private folders in
         # /etc of all nodes.
         _write(node, "/run/scp", SCP.replace("FOLDER", lab.dir), 0o755)
+        _write(node, "/run/sftp", SFTP, 0o755)
+        _write(node, "/run/ssh", SSH, 0o755)
         _write(node, "/etc/hosts", "127.0.0.1 localhost\n" + hosts)
         node.run(["sh", "-ec", SETUP.format(units=os.path.join(lab.source(), "ha-configs"),
                                             build=lab.build())])

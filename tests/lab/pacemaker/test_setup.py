@@ -118,7 +118,8 @@ def impossible_without_shim(administrator):
 
 
 def impossible_with_crmsh(administrator):
-    for verb in ("link", "add-link", "qdevice"):
+    is_version_4 = " 4." in administrator.first.run(["crm", "--version"]).stdout
+    for verb in ("add-link", "qdevice", *(["link"] if is_version_4 else [])):
         administrator.fails(administrator.first, ["crm", "corosync", verb], "No such command")
 
 
