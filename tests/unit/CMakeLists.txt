@@ -109,6 +109,10 @@ foreach(program unit_tests single_threaded_tests)
         GTest::gtest GTest::gmock GTest::gtest_main)
     # GCC 12 wrongly reports overlapping copies for some string concatenations (GCC bug 105651).
     target_compile_options(${program} PRIVATE -Wno-restrict)
+    if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
+        # GCC 14 wrongly reports a vector that a handler of Boost.Asio has captured.
+        target_compile_options(${program} PRIVATE -Wno-free-nonheap-object)
+    endif()
     gtest_discover_tests(${program} PROPERTIES ${DISKHB_COMPUTES} LABELS unit ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT}
         TIMEOUT 180 DISCOVERY_TIMEOUT 60)
 endforeach()
