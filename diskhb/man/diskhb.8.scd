@@ -170,7 +170,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	Needs as much memory as the logs hold. Exit code 1 means that the file is written but packets are missing.
 
 	*-w*, *--write* _FILE_
-		The file to write; _-_: stdout. Required.
+		The file to write; _-_: stdout. Required. A block device or a volume is refused.
 
 	*--node* _NODE_
 		Only packets that this node (id, or name in corosync.conf) has sent. May be repeated.
@@ -468,6 +468,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*-o*, *--output* _FILE_
 		The archive. Default: diskhb-report-_TIME_.tar.gz in the current directory, with mode 0640.
+		A block device or a volume is refused.
 
 	*--local*, *--node* _HOST_
 		Collects from this node only, or from this node and the named hosts.
@@ -493,6 +494,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--output* _FILE_
 		Replaces the file atomically, for the textfile collector of node_exporter. Run it from a timer.
+		A block device or a volume is refused.
 
 	*--listen* _ADDRESS_:_PORT_
 		Serves _/metrics_ over HTTP until SIGTERM. Only a loopback address is allowed, because there is no authentication.
