@@ -60,7 +60,10 @@ case $verb in
     restart) stop $units && start $units ;;
     try-restart) ! systemctl is-active $units || systemctl restart $units ;;
     list-unit-files) ls /etc/systemd/system /lib/systemd/system | grep '\\.service$' | sed 's/$/ disabled enabled/' ;;
-    is-active) [ -e "/proc/$(cat /run/${units# }.pid 2>/dev/null || echo none)" ] ;;
+    is-active)
+        [ "$units" != " pacemaker" ] || exec grep -q @pacemakerd /proc/net/unix
+        [ -e "/proc/$(cat /run/${units# }.pid 2>/dev/null || echo none)" ]
+        ;;
     is-enabled) [ -e "/etc/systemd/system/corosync.service.wants/${units# }.service" ] ;;
     enable | start)
         for unit in $units; do

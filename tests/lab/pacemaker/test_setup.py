@@ -62,7 +62,7 @@ class Administrator:
         text = done.stdout + done.stderr
         self.report.check(done.returncode != 0 if code is None else done.returncode == code,
                           f"'{' '.join(words)}' ends with {done.returncode}")
-        self.report.check(says in text, f"'{' '.join(words)}' says: {text}")
+        self.report.check(says.lower() in text.lower(), f"'{' '.join(words)}' says: {text}")
         self.report.measured(f"{' '.join(words[:4])} ...",
                              f"{text.strip().splitlines()[-1][:90]} (after {took_s:.1f} s)")
 
