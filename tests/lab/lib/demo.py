@@ -7,8 +7,10 @@ import json
 import os
 import queue
 import re
+import shutil
 import subprocess
 import sys
+import textwrap
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -39,12 +41,17 @@ class Screen:
     def bad(self, text):
         return self.paint(text, "31;1")
 
-    def say(self, text=""):
-        print(text, flush=True)
+    def fitted(self, text, indent):
+        """The text in lines that fit the terminal; further lines are indented."""
+        return textwrap.fill(text, max(80, shutil.get_terminal_size().columns),
+                             subsequent_indent=" " * indent, break_on_hyphens=False)
+
+    def say(self, text="", indent=4):
+        print(text if "\033" in text else self.fitted(text, indent), flush=True)
 
     def title(self, text):
         self.say()
-        self.say(self.paint(text, "1"))
+        print(self.paint(self.fitted(text, 0), "1"), flush=True)
 
 
 class Show:
@@ -72,8 +79,8 @@ class Show:
             self.lines.put(line)
 
     def header(self):
-        self.screen.say(f"  {'time':>5}  {'network':<8} {'ring':<8} {'members':<8} {'quorum':<7}"
-                        f" {'delivered':>12}  {'latency p50':>12} {'p99':>10}  {'pause':>8}")
+        self.screen.say(f"{'time':>6} {'network':<8} {'ring':<8} members quorum delivered"
+                        f" latency p50 {'p99':>9} {'pause':>8}")
 
     def run_for(self, seconds):
         """Prints one line per second for this time."""
@@ -105,14 +112,13 @@ class Show:
             f"{line['t'] - self.began:4.0f} s",
             self.state(links[0], 8),
             self.state(links[1], 8),
-            (self.screen.good if whole else self.screen.bad)(f"{member_text:<8}"),
-            self.screen.good(f"{'yes':<7}") if quorate else self.screen.bad(f"{'NO':<7}"),
+            (self.screen.good if whole else self.screen.bad)(f"{member_text:<7}"),
+            self.screen.good(f"{'yes':<6}") if quorate else self.screen.bad(f"{'NO':<6}"),
         ]
-        self.screen.say("  " + columns[0].rjust(5) + "  " + " ".join(columns[1:])
-                        + f" {rate:>12}"
-                        + f"  {line['latency_us_p50'] / 1000:>9.2f} ms"
-                        + f" {line['latency_us_p99'] / 1000:>7.2f} ms"
-                        + (f"  {gap_ms:>5.0f} ms" if gap_ms >= 200 else f"  {'-':>8}"))
+        self.screen.say(" ".join(columns) + f" {rate:>9}"
+                        + f" {line['latency_us_p50'] / 1000:>8.2f} ms"
+                        + f" {line['latency_us_p99'] / 1000:>6.1f} ms"
+                        + (f" {gap_ms:>5.0f} ms" if gap_ms >= 200 else f" {'-':>8}"))
 
     def state(self, states, width):
         if all(states):
@@ -258,7 +264,7 @@ def summary(result, screen):
         ("volume", result["volume"]),
     ]
     for what, value in rows:
-        screen.say(f"  {what:<38} {value}")
+        screen.say(f"  {what:<38} {value}", indent=41)
     good = (result["whole_at_the_end"] and all(result[key] == 0 for key in zero)
             and result["cpg_sent"] > 0
             and result["longest_gap_ms"] <= result["longest_gap_limit_ms"])
