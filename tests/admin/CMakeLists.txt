@@ -34,3 +34,13 @@ add_admin_test(machines 1500)
 # admin.machines requires that Corosync does not lose the ring while diskhbd restarts: tests that
 # run at the same time could delay the restart.
 set_tests_properties(admin.machines PROPERTIES RUN_SERIAL ON)
+
+foreach(shell pcs crm)
+    add_test(NAME admin.first_setup_${shell} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/first_setup ${shell})
+    set_tests_properties(admin.first_setup_${shell} PROPERTIES
+        LABELS admin
+        ${DISKHB_COMPUTES}
+        SKIP_RETURN_CODE 77
+        TIMEOUT 1500
+        ENVIRONMENT "DISKHB_BUILD=${CMAKE_BINARY_DIR}")
+endforeach()

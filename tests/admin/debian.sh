@@ -20,6 +20,11 @@ esac
 # needs them installs them into a layer.
 later=(sbd multipath-tools)
 
+# download NAME ARGUMENT...: downloads packages for first_setup into /var/cache/debs/NAME of the root.
+download() {
+    mkdir -p "$base.new/var/cache/debs/$1/partial" &&
+        chroot "$base.new" apt-get install -y -qq --download-only -o "Dir::Cache::archives=/var/cache/debs/$1" "${@:2}"
+}
 debian_root() { # creates the root with the newest packages of the suite
     rm -rf "$base.new"
     bootstrap "$base.new" --include=systemd,systemd-sysv,udev,dbus,adduser &&
@@ -27,10 +32,13 @@ debian_root() { # creates the root with the newest packages of the suite
             --no-install-recommends "${beside[@]}" &&
         chroot "$base.new" apt-get clean &&
         chroot "$base.new" apt-get install -y -qq --download-only --no-install-recommends "${later[@]}" &&
+        download pcs --no-install-recommends pcs &&
+        download crm --no-install-recommends crmsh openssh-server &&
+        download recommended nftables &&
         mv "$base.new" "$base"
 }
 # The name depends on the content, so that checkouts with different contents do not conflict.
-base=$cache/$({ declare -f bootstrap debian_root && echo "$suite ${beside[*]} ${later[*]}" && date +%Y-%m; } | md5sum | cut -c 1-12)
+base=$cache/$({ declare -f bootstrap download debian_root && echo "$suite ${beside[*]} ${later[*]}" && date +%Y-%m; } | md5sum | cut -c 1-12)
 make_base() {
     # Tests run in parallel: one creates the root, the others wait.
     mkdir -p "$cache" && (
@@ -59,11 +67,13 @@ newer() {
         dpkg-deb -b -Znone --root-owner-group "again-$1" "$2/newer-$1.deb"
 }
 
-# layer NAME: mounts the root at $folder/NAME, with all changes kept in memory.
+# layer NAME [BELOW]: mounts the root at $folder/NAME, with all changes kept in memory. It starts with
+# the changes of the layer BELOW, which must be unmounted.
 layer() {
+    local lower=${2:+$folder/layer-$2/upper:}$base
     mkdir -p "$1" "layer-$1" && mount -t tmpfs none "$folder/layer-$1" &&
         mkdir "layer-$1/upper" "layer-$1/work" &&
-        mount -t overlay -o "lowerdir=$base,upperdir=$folder/layer-$1/upper,workdir=$folder/layer-$1/work" \
+        mount -t overlay -o "lowerdir=$lower,upperdir=$folder/layer-$1/upper,workdir=$folder/layer-$1/work" \
             overlay "$1"
 }
 # Installs `later` into the layer "machine", which has its own /run and /dev.
