@@ -16,9 +16,9 @@ std::optional<running_corosync> ask_what_runs();
 // The record that apply_plan() has saved beside this corosync.conf. Throws setup_error.
 std::optional<conf_record> read_record(const std::string& conf_path);
 
-// Throws setup_error at the first step that fails. `verify` throws if a precondition is not met; it
-// may be unset if no step has one.
+// Throws setup_error at the first step that fails. `verify` is called before each step that has a
+// precondition, and throws if the step must not run.
 void apply_plan(const setup_plan& plan, const std::string& conf_path,
-                const std::function<void(precondition)>& verify = {});
+                const std::function<void(precondition)>& verify);
 
 }  // namespace diskhb::cli

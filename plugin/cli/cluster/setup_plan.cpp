@@ -135,6 +135,7 @@ class planner {
         run("check the result once all nodes have completed these steps",
             {"diskhb", "setup", "--check"});
         plan_.steps.back().may_fail = true;
+        plan_.steps.back().needs = precondition::connected;
         return std::move(plan_);
     }
 
@@ -257,7 +258,8 @@ class planner {
                 plan_.steps.back().is_first = true;
             }
             // pcs only knows the model "net", hence --force. Generic options go before the model.
-            run("on one node: add the quorum device; pcs warns that it does not know the model",
+            run("on one node: add the quorum device; pcs warns about the model and the option "
+                "votes",
                 {"pcs", "quorum", "device", "add",
                  fmt::format("timeout={}", input_.device.timeout_ms),
                  fmt::format("sync_timeout={}", input_.device.sync_timeout_ms),

@@ -64,6 +64,7 @@ enum class precondition {
     none,
     independent,  // the cluster needs neither a ring nor the vote
     released,     // the running Corosync has neither a ring nor the quorum device
+    connected,    // Corosync has a ring link to each node that is heard; only waited for
 };
 
 struct setup_step {

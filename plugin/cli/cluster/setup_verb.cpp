@@ -18,8 +18,11 @@
 #include "plugin/cli/cluster/setup_quorum.hpp"
 #include "plugin/cli/cluster/setup_slots.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
+#include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/common/verdict.hpp"
+#include "plugin/cli/common/waiting.hpp"
 #include "plugin/cli/volume/volume_access.hpp"
 #include "plugin/cli/volume/volume_meter.hpp"
 #include "plugin/corosync/link_states.hpp"
@@ -29,6 +32,9 @@
 
 namespace diskhb::cli {
 namespace {
+
+// knet needs two pongs for a new link, and the ring is pinged every few seconds at most.
+constexpr std::chrono::seconds connect_timeout{15};
 
 namespace fs = std::filesystem;
 
@@ -301,6 +307,22 @@ int run_remove(const setup_command& command) {
     return exit_ok;
 }
 
+// Names a node that is heard over the volume, but whose ring link is not up yet; empty if there is
+// none.
+std::string unconnected_peer(const std::string& socket) {
+    try {
+        const auto status = ask_status<control::ring_daemon_status>(socket);
+        for (const auto& peer : facts_of(status, ask_corosync(), "").peers) {
+            if (peer.heard && !peer.on_ring) {
+                return fmt::format("Corosync connects to node {} over the ring", peer.node_id);
+            }
+        }
+    } catch (const setup_error&) {
+        // The check that follows reports a daemon that does not respond.
+    }
+    return "";
+}
+
 int run_setup(setup_command command) {
     if (command.pcs + command.crm + command.check != 1) {
         throw setup_error(exit_usage, "choose one of --pcs, --crm and --check");
@@ -315,7 +337,9 @@ int run_setup(setup_command command) {
     }
     const auto plan = make_plan(command);
     if (command.apply) {
-        apply_plan(plan, command.conf);
+        apply_plan(plan, command.conf, [&](precondition) {
+            wait_while(connect_timeout, true, [&] { return unconnected_peer(command.socket); });
+        });
     } else {
         fmt::print("{}", to_text(plan));
     }

@@ -10,7 +10,6 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
-#include <thread>
 
 #include "plugin/cli/cluster/maintenance_check.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
@@ -59,7 +58,7 @@ bool is_there(const std::string& socket) {
 
 // The daemons are in the order in which they stop. The vote goes first, while the ring still
 // protects the membership; diskhb-copyd goes last, to copy the farewell block of diskhbd.
-maintenance_facts gather(const maintenance_command& command) {
+maintenance_facts gather_maintenance(const maintenance_command& command) {
     maintenance_facts facts;
     facts.is_requested = daemon::is_in_maintenance();
     const auto rings = configured_rings(command.config);
@@ -89,25 +88,6 @@ maintenance_facts gather(const maintenance_command& command) {
     return facts;
 }
 
-// Calls `obstacle` until it returns an empty text, or the timeout expires. Returns the last text.
-std::string wait_while(const maintenance_command& command,
-                       const std::function<std::string()>& obstacle) {
-    const auto began = std::chrono::steady_clock::now();
-    std::string shown;
-    while (true) {
-        auto text = obstacle();
-        const auto waited = std::chrono::steady_clock::now() - began;
-        if (text.empty() || waited >= std::chrono::seconds(command.timeout_s)) {
-            return text;
-        }
-        if (waited >= 1500ms && text != shown && !command.json) {
-            fmt::print(stderr, "waiting: {}\n", text);
-            shown = text;
-        }
-        std::this_thread::sleep_for(300ms);
-    }
-}
-
 // Checks the name of the process, because its id comes from a daemon with fewer rights.
 void send_hangup(int pid, const std::string& name) {
     std::string found;
@@ -122,7 +102,7 @@ void release_volumes(const maintenance_command& command, const std::string& name
                          : name == control::ring_daemon_status::daemon ? command.sockets.ring
                                                                        : command.copy_socket;
     int signalled = 0;
-    const auto problem = wait_while(command, [&] {
+    const auto problem = wait_while(std::chrono::seconds(command.timeout_s), !command.json, [&] {
         const auto answer = status_reply_if_any(socket, name, status_timeout);
         if (!answer.status) {
             return daemon::is_maintenance_reply(answer.problem) ? std::string() : answer.problem;
@@ -155,7 +135,7 @@ void remove_request() {
 }
 
 maintenance_facts turn_on(const maintenance_command& command) {
-    auto facts = gather(command);
+    auto facts = gather_maintenance(command);
     if (output_of(facts).state == "on") {
         return facts;
     }
@@ -172,7 +152,7 @@ maintenance_facts turn_on(const maintenance_command& command) {
     for (const auto daemons = facts.daemons; const auto& each : daemons) {
         release_volumes(command, each.name);
         // The network or a node may have failed in the meantime.
-        facts = gather(command);
+        facts = gather_maintenance(command);
         if (const auto why = maintenance_refusal(facts); !why.empty()) {
             remove_request();
             throw setup_error(exit_unsafe, "maintenance refused: " + why);
@@ -191,7 +171,9 @@ maintenance_facts turn_off(const maintenance_command& command) {
         announcement->wait_for(peers_delay);
     }
     remove_request();
-    const auto missing = wait_while(command, [&] { return missing_protection(gather(command)); });
+    const auto missing = wait_while(std::chrono::seconds(command.timeout_s), !command.json, [&] {
+        return missing_protection(gather_maintenance(command));
+    });
     if (!missing.empty()) {
         throw setup_error(
             exit_failed,
@@ -202,7 +184,7 @@ maintenance_facts turn_off(const maintenance_command& command) {
     if (announcement) {
         std::this_thread::sleep_for(peers_delay);
     }
-    return gather(command);
+    return gather_maintenance(command);
 }
 
 int print_state(const maintenance_command& command, const maintenance_facts& facts) {
@@ -240,7 +222,9 @@ verb add_maintenance(CLI::App& app) {
             ->capture_default_str();
     }
     return {command, [=] {
-                const auto action = on->parsed() ? turn_on : off->parsed() ? turn_off : gather;
+                const auto action = on->parsed()    ? turn_on
+                                    : off->parsed() ? turn_off
+                                                    : gather_maintenance;
                 return print_state(*options, action(*options));
             }};
 }
