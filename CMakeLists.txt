@@ -11,7 +11,7 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)
 
 option(DISKHB_TESTS "Build the tests" ON)
-option(DISKHB_DEMO "Build what tests/demo needs, also without the tests" OFF)
+option(DISKHB_DEMO "Build only what tests/demo needs" OFF)
 option(DISKHB_WERROR "Treat the compiler's warnings as errors" OFF)
 set(DISKHB_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined or thread")
 
@@ -47,21 +47,48 @@ target_compile_options(diskhb_flags INTERFACE
     $<$<CONFIG:Release>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2>)
 target_link_options(diskhb_flags INTERFACE -Wl,-z,relro,-z,now,--as-needed)
 target_compile_definitions(diskhb_flags INTERFACE DISKHB_VERSION="${PROJECT_VERSION}")
-# A unity build (CMAKE_UNITY_BUILD; in all presets except debug) compiles several sources as one, in
-# less than half the time. Names that are local to a source can then collide with those of another
-# source: each_by_itself() excludes such sources.
+# Precompiled headers fit only targets with the same options, so all targets get those of the
+# libraries, and programs are compiled like libraries.
+foreach(library fmt::fmt spdlog::spdlog tomlplusplus::tomlplusplus Boost::headers)
+    target_compile_definitions(diskhb_flags INTERFACE $<TARGET_PROPERTY:${library},INTERFACE_COMPILE_DEFINITIONS>)
+    target_compile_options(diskhb_flags INTERFACE $<TARGET_PROPERTY:${library},INTERFACE_COMPILE_OPTIONS>)
+endforeach()
+target_compile_options(diskhb_flags INTERFACE -fPIC -pthread)
+
+# A unity build (CMAKE_UNITY_BUILD; in all presets except debug) compiles the sources of a target as
+# one, because most of the time of a single source goes into the templates of libraries. A name that
+# is local to a source must then be unique in its target.
 if(CMAKE_UNITY_BUILD)
     target_compile_options(diskhb_flags INTERFACE -Wno-shadow -Wno-subobject-linkage)
 endif()
+# Divides the unity build of a large target by folder.
+function(compile_by_folder target)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+    get_target_property(sources ${target} SOURCES)
+    foreach(source ${sources})
+        cmake_path(GET source PARENT_PATH folder)
+        set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${folder})
+    endforeach()
+endfunction()
+# In a unity build, precompiles these headers for the targets that use_headers() names. The targets
+# must have the same compiler options as `name`; otherwise they compile, but slowly.
+function(add_headers name)
+    set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp)
+    file(CONFIGURE OUTPUT ${source} CONTENT "")
+    add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
+    target_link_libraries(${name} PRIVATE diskhb_flags)
+    target_precompile_headers(${name} PRIVATE ${ARGN})
+endfunction()
+function(use_headers name)
+    if(CMAKE_UNITY_BUILD)
+        foreach(target ${ARGN})
+            target_precompile_headers(${target} REUSE_FROM ${name})
+        endforeach()
+    endif()
+endfunction()
+# Keeps sources out of the unity build.
 function(each_by_itself)
     set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-endfunction()
-# For targets of which tests/mutants replaces single sources: each source needs its own object file,
-# so there is no unity build. The mutants do not run with sanitizers.
-function(replaced_by_mutants target)
-    if(DISKHB_TESTS AND NOT DISKHB_SANITIZE)
-        set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
-    endif()
 endfunction()
 
 if(DISKHB_SANITIZE)
@@ -78,13 +105,23 @@ if(DISKHB_SANITIZE)
     endif()
 endif()
 
+set(library_headers <algorithm> <chrono> <filesystem> <fstream> <functional> <map> <memory> <mutex>
+    <optional> <set> <span> <string> <thread> <vector> <boost/system/result.hpp> <fmt/format.h>)
+set(plugin_headers ${library_headers} <boost/asio/io_context.hpp> <boost/asio/posix/stream_descriptor.hpp>
+    <boost/asio/signal_set.hpp> <boost/asio/steady_timer.hpp> <boost/describe.hpp> <nlohmann/json.hpp>
+    <spdlog/logger.h> <toml++/toml.h>)
+add_headers(diskhb_library_headers ${library_headers})
+add_headers(diskhb_plugin_headers ${plugin_headers})
+
 add_subdirectory(diskhb)
 add_subdirectory(plugin)
+if(DISKHB_DEMO)
+    add_subdirectory(tests/lab)
+    return()
+endif()
 add_subdirectory(resource-agents)
 add_subdirectory(ha-configs)
 if(DISKHB_TESTS)
     enable_testing()
     add_subdirectory(tests)
-elseif(DISKHB_DEMO)
-    add_subdirectory(tests/lab)
 endif()

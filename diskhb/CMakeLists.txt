@@ -20,10 +20,12 @@ add_library(diskhb STATIC
     channel/channel.cpp channel/connector.cpp channel/session_driver.cpp channel/frame_writer.cpp
     channel/greeting.cpp channel/host.cpp channel/session.cpp channel/wire.cpp
     control/control_client.cpp control/control_request.cpp control/copy_now.cpp)
-each_by_itself(control/control_client.cpp control/control_request.cpp device/volume_format.cpp engine/node_options_check.cpp
-    engine/ring_engine.cpp format/extension.cpp format/features.cpp format/frame.cpp
-    format/quorum_block.cpp format/superblock.cpp format/table_block.cpp)
-replaced_by_mutants(diskhb)
+compile_by_folder(diskhb)
+use_headers(diskhb_library_headers diskhb)
+# These have the same names for the offsets of their fields.
+each_by_itself(format/extension.cpp format/frame.cpp format/quorum_block.cpp format/superblock.cpp
+    format/table_block.cpp)
+each_by_itself(format/features.cpp)  # tests/lab replaces its object file
 target_include_directories(diskhb
     PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
     PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
@@ -44,5 +46,7 @@ add_library(diskhb_internal INTERFACE)
 target_include_directories(diskhb_internal INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(diskhb_internal INTERFACE diskhb diskhb_flags fmt::fmt)
 
-add_subdirectory(examples)
-add_subdirectory(man)
+if(NOT DISKHB_DEMO)
+    add_subdirectory(examples)
+    add_subdirectory(man)
+endif()

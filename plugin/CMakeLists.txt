@@ -4,6 +4,14 @@
 #   net <- corosync/conf <- corosync <- daemon <- {ringd <- copyd, quorumd, watch <- drill} <- cli
 # pacemaker uses none of these. All programs are built into one folder.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
-foreach(part control net corosync daemon watch drill ringd copyd quorumd pacemaker cli)
+foreach(part control net corosync daemon watch drill ringd copyd quorumd)
     add_subdirectory(${part})
 endforeach()
+use_headers(diskhb_library_headers diskhb_corosync_conf diskhb_quorumd_lease)
+use_headers(diskhb_plugin_headers diskhb_copyd diskhb-copyd diskhb_corosync diskhb_daemon diskhb_drill
+    diskhb_net diskhb_quorumd diskhb_quorumd_config diskhb-quorumd diskhb_ringd diskhbd diskhb_watch)
+if(NOT DISKHB_DEMO)
+    add_subdirectory(pacemaker)
+    add_subdirectory(cli)
+    use_headers(diskhb_plugin_headers diskhb_cli diskhb_command)
+endif()

@@ -3,9 +3,18 @@ find_package(GTest REQUIRED)
 include(GoogleTest)
 # Read by test programs that are built with ThreadSanitizer; the others ignore it.
 set(DISKHB_TEST_ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp")
-# tests/run lets CTest use twice the number of processors. A test that computes counts as two of
-# them; one that mostly waits, such as many of those with a cluster, counts as one.
-set(DISKHB_COMPUTES PROCESSORS 2)
+# tests/run gives CTest 13 shares per processor, and each test takes some (PROCESSORS). Tests with a
+# higher COST start first.
+# A test that keeps a processor busy.
+set(DISKHB_COMPUTES PROCESSORS 10)
+# A cluster with a CPG stream. Its token takes all the processor time that it gets, but the test lasts
+# equally long with less. These tests run first, together, so that they do not slow down the others.
+set(DISKHB_STREAMS PROCESSORS 5 COST 3000)
+# A cluster with Pacemaker, whose agents and tools need much processor time: one at a time.
+set(DISKHB_PACEMAKER ${DISKHB_COMPUTES} COST 2000 RESOURCE_LOCK pacemaker)
+# A test that mostly waits.
+set(DISKHB_WAITS PROCESSORS 2 COST 1000)
+
 foreach(part support unit sim sim/quorum model mutants fuzz admin guests lab bench)
     add_subdirectory(${part})
 endforeach()

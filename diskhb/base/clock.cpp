@@ -16,6 +16,11 @@ std::uint64_t system_clock::now_ns() const noexcept {
            static_cast<std::uint64_t>(now.tv_nsec) + 1;
 }
 
+std::uint64_t steady_ns() noexcept {
+    return static_cast<std::uint64_t>(std::chrono::steady_clock::now().time_since_epoch() /
+                                      std::chrono::nanoseconds(1));
+}
+
 std::uint64_t random_incarnation() {
     std::uint64_t drawn = 0;
     while (drawn == 0 || drawn == UINT64_MAX) {  // the highest marks a reserved slot

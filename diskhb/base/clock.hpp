@@ -21,6 +21,9 @@ class system_clock final : public clock {
     std::uint64_t now_ns() const noexcept override;
 };
 
+// The time of std::chrono::steady_clock in nanoseconds, for code that also uses the timers of Asio.
+std::uint64_t steady_ns() noexcept;
+
 // 64 random bits from getrandom(2), never 0. Throws setup_error if the call fails.
 std::uint64_t random_incarnation();
 

@@ -17,12 +17,6 @@ using std::chrono::nanoseconds;
 constexpr nanoseconds attempt_time_min = std::chrono::milliseconds(200);
 constexpr nanoseconds attempt_time_max = std::chrono::seconds(2);
 
-std::uint64_t now_ns() {
-    return static_cast<std::uint64_t>(
-        std::chrono::duration_cast<nanoseconds>(std::chrono::steady_clock::now().time_since_epoch())
-            .count());
-}
-
 // Caps the timeout so that adding it to the current time cannot overflow.
 std::chrono::steady_clock::time_point deadline_after(nanoseconds timeout) {
     return std::chrono::steady_clock::now() +
@@ -40,7 +34,7 @@ session_driver::session_driver(channel_host::implementation& host, channel_optio
     : host_(host),
       options_(std::move(options)),
       key_{options_.name, {options_.peer.node_id, options_.peer_name}},
-      session_(session_of(options_), now_ns()),
+      session_(session_of(options_), steady_ns()),
       timer_(host_.context()) {
     connects_ = key_.peer < endpoint{host_.options().node_id, options_.name};
 }
@@ -153,7 +147,7 @@ bool session_driver::attach(path which, tcp::socket& socket, const hello& theirs
         return false;
     }
     const auto restarts = session_.counted().restarts;
-    const auto welcome = session_.on_connected(which, theirs, now_ns());
+    const auto welcome = session_.on_connected(which, theirs, steady_ns());
     if (welcome == session::welcome::refused) {
         return false;
     }
@@ -248,12 +242,12 @@ bool session_driver::take_frames(connection& from, locked& guard) {
         }
         if (!*next) {
             if (from.in.has_part_of_message()) {
-                session_.on_part_of_message(from.which, now_ns());
+                session_.on_part_of_message(from.which, steady_ns());
             }
             return true;
         }
         const auto& [header, payload] = **next;
-        const auto action = session_.on_frame(from.which, header, now_ns());
+        const auto action = session_.on_frame(from.which, header, steady_ns());
         if (action == session::frame_action::malformed) {
             ++malformed_;
             return false;
@@ -367,7 +361,7 @@ void session_driver::arm_timer() {
 
 void session_driver::on_timer() {
     locked guard(lock_);
-    const auto given_up = session_.on_time(now_ns());
+    const auto given_up = session_.on_time(steady_ns());
     for (const path which : {path::network, path::volume}) {
         if (given_up[index_of(which)]) {
             lose(which);

@@ -3,13 +3,11 @@
 
 #include <fmt/format.h>
 
-#include <nlohmann/json.hpp>
+#include "control/record.hpp"
 
 namespace diskhb::control {
 
 namespace {
-
-using json = nlohmann::json;
 
 control_request invalid(const std::string& error) {
     control_request request;

@@ -33,12 +33,12 @@ boost::system::error_code system_error(int error) noexcept {
     return {error, boost::system::system_category()};
 }
 
-struct extent {
+struct device_size {
     std::uint64_t size_bytes = 0;
     std::uint32_t block_bytes = 0;
 };
 
-result<extent> measure_block_device(int fd) noexcept {
+result<device_size> measure_block_device(int fd) noexcept {
     std::uint64_t size_bytes = 0;
     int sector_bytes = 0;
     if (ioctl(fd, BLKGETSIZE64, &size_bytes) != 0 || ioctl(fd, BLKSSZGET, &sector_bytes) != 0) {
@@ -47,7 +47,7 @@ result<extent> measure_block_device(int fd) noexcept {
     if (sector_bytes <= 0 || !std::has_single_bit(static_cast<unsigned>(sector_bytes))) {
         return system_error(EINVAL);
     }
-    return extent{size_bytes, static_cast<std::uint32_t>(sector_bytes)};
+    return device_size{size_bytes, static_cast<std::uint32_t>(sector_bytes)};
 }
 
 // Uses the raw system call because glibc 2.36 does not define the STATX_DIOALIGN fields yet.
@@ -65,7 +65,7 @@ result<std::uint32_t> direct_io_alignment(int fd) noexcept {
     return std::bit_ceil(std::max(facts.stx_dio_offset_align, facts.stx_dio_mem_align));
 }
 
-result<extent> measure(int fd) noexcept {
+result<device_size> measure(int fd) noexcept {
     struct stat facts {};
     if (fstat(fd, &facts) != 0) {
         return system_error(errno);
@@ -80,7 +80,7 @@ result<extent> measure(int fd) noexcept {
     if (!block_bytes) {
         return block_bytes.error();
     }
-    return extent{static_cast<std::uint64_t>(facts.st_size), *block_bytes};
+    return device_size{static_cast<std::uint64_t>(facts.st_size), *block_bytes};
 }
 
 bool is_block_device(int fd) noexcept {
@@ -126,7 +126,7 @@ int error_of_open(const std::string& path, int error) noexcept {
 
 class path_device final : public block_device {
   public:
-    path_device(std::shared_ptr<const open_file> file, const extent& geometry, backend how)
+    path_device(std::shared_ptr<const open_file> file, const device_size& geometry, backend how)
         : file_(std::move(file)), geometry_(geometry), how_(how) {}
 
     device_place place() const noexcept override { return place_of(file_->fd()); }
@@ -148,7 +148,7 @@ class path_device final : public block_device {
 
   private:
     std::shared_ptr<const open_file> file_;
-    extent geometry_;
+    device_size geometry_;
     backend how_;
 };
 

@@ -16,9 +16,7 @@
 namespace diskhb {
 namespace {
 
-std::chrono::nanoseconds nanoseconds(std::uint64_t value) noexcept {
-    return std::chrono::nanoseconds(value);
-}
+using std::chrono::nanoseconds;
 
 // The loop run by one thread, with its waker and volume opener.
 template <class Loop>

@@ -14,7 +14,7 @@ namespace {
 // Maximum delay of the acknowledgement of delivered messages: long enough for the acknowledgements
 // of a burst to share one table block, short compared to the time that a sender needs to fill its
 // window.
-constexpr std::uint64_t acknowledge_within_ns = 1'000'000;
+constexpr std::uint64_t acknowledge_piece_within_ns = 1'000'000;
 
 std::uint64_t ns(std::chrono::nanoseconds duration) noexcept {
     return static_cast<std::uint64_t>(duration.count());
@@ -337,7 +337,7 @@ void ring_engine::on_daemon_message(format::slot_index from,
 
 void ring_engine::on_message(format::slot_index from, std::span<const std::byte> piece) noexcept {
     if (messages_.on_piece(from, piece)) {
-        board_.want_by(context_.time->now_ns() + acknowledge_within_ns);
+        board_.want_by(context_.time->now_ns() + acknowledge_piece_within_ns);
     }
 }
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Builds the diskhb command. Each verb (subcommand) has a file NAME_verb.cpp and an entry in
-# common/verbs.hpp. The code that the verbs use is in a library, so that the unit tests can use it
+# verbs.cpp. The code that the verbs use is in a library, so that the unit tests can use it
 # as well. A folder may include headers only from the folders to its left:
 #   common <- volume <- quorum <- cluster <- {ring, report}
 add_library(diskhb_cli STATIC
@@ -25,23 +25,19 @@ add_library(diskhb_cli STATIC
     # The pages of --report.
     common/chart.cpp common/page.cpp common/page_file.cpp volume/measure_page.cpp
     cluster/drill_page.cpp cluster/drill_trace.cpp)
-# tests/mutants replaces most of these.
-each_by_itself(
-    cluster/maintenance_check.cpp cluster/removal_plan.cpp cluster/setup_check.cpp
-    report/secret_filter.cpp volume/slot_plan.cpp)
+compile_by_folder(diskhb_cli)
 target_link_libraries(diskhb_cli PUBLIC
     diskhb_drill diskhb_quorumd_config nlohmann_json::nlohmann_json PRIVATE
     PkgConfig::blkid)
 target_compile_definitions(diskhb_cli PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
 
-add_executable(diskhb_command main.cpp
+add_executable(diskhb_command main.cpp verbs.cpp
     cluster/drill_verb.cpp cluster/setup_verb.cpp cluster/verdict_verb.cpp cluster/watch_verb.cpp
     quorum/quorum_check_verb.cpp quorum/quorum_dump_verb.cpp quorum/quorum_status_verb.cpp
     quorum/quorum_verb.cpp quorum/quorum_volumes_verb.cpp report/report_verb.cpp ring/copy_verb.cpp
     ring/maintenance_verb.cpp ring/metrics_verb.cpp ring/ping_verb.cpp ring/status_verb.cpp
     ring/top_verb.cpp volume/capture_verb.cpp volume/dump_verb.cpp volume/format_verb.cpp
     volume/info_verb.cpp volume/measure_verb.cpp volume/slot_verb.cpp)
-each_by_itself(cluster/verdict_verb.cpp ring/ping_verb.cpp volume/format_verb.cpp)
 set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
 target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)
 install(TARGETS diskhb_command DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)

@@ -5,7 +5,6 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
-#include <vector>
 
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/verbs.hpp"
@@ -43,10 +42,7 @@ int main(int argc, char** argv) {
                  "diskhb");
     app.set_version_flag("--version", "diskhb " DISKHB_VERSION);
     app.require_subcommand(0, 1);
-    std::vector<diskhb::cli::verb> verbs;
-    for (const auto add : diskhb::cli::all_verbs) {
-        verbs.push_back(add(app));
-    }
+    const auto verbs = diskhb::cli::add_verbs(app);
     try {
         app.parse(argc, argv);
         for (const auto& each : verbs) {

@@ -4,6 +4,7 @@
 add_executable(diskhb_schema schema.cpp)
 target_link_libraries(diskhb_schema PRIVATE diskhb_internal nlohmann_json::nlohmann_json)
 target_include_directories(diskhb_schema PRIVATE ${PROJECT_SOURCE_DIR})
+target_compile_options(diskhb_schema PRIVATE -Og)  # compiles fastest
 add_custom_command(TARGET diskhb_schema POST_BUILD
     COMMAND diskhb_schema ${PROJECT_BINARY_DIR}/schema VERBATIM)
 install(DIRECTORY ${PROJECT_BINARY_DIR}/schema

@@ -8,7 +8,6 @@ target_link_libraries(diskhb_corosync_conf PUBLIC diskhb_net)
 add_library(diskhb_corosync STATIC
     cfg.cpp cmap.cpp cpg.cpp cs_error.cpp dispatcher.cpp link_states.cpp node_paths.cpp quorum.cpp
     votequorum.cpp maintenance_group.cpp)
-each_by_itself(cpg.cpp maintenance_group.cpp votequorum.cpp)
 target_link_libraries(diskhb_corosync PUBLIC diskhb_corosync_conf Threads::Threads
     PkgConfig::votequorum PkgConfig::quorum PkgConfig::cmap PkgConfig::cfg PkgConfig::cpg
     PkgConfig::corosync_common)

@@ -7,8 +7,6 @@
 namespace diskhb::corosync {
 namespace {
 
-const error_code not_connected = to_error(CS_ERR_BAD_HANDLE);
-
 // The library does not guarantee a terminating zero.
 std::string text_of(const char (&text)[CFG_MAX_HOST_LEN]) {
     return {text, ::strnlen(text, sizeof text)};
@@ -33,7 +31,7 @@ error_code cfg::connect() {
 
 error_code cfg::track() {
     if (!handle_) {
-        return not_connected;
+        return not_connected();
     }
     int descriptor = -1;
     if (const cs_error_t error = ::corosync_cfg_fd_get(*handle_, &descriptor); error != CS_OK) {
@@ -58,7 +56,7 @@ void cfg::close() {
 
 result<std::uint32_t> cfg::local_node_id() {
     if (!handle_) {
-        return not_connected;
+        return not_connected();
     }
     std::uint32_t node_id = 0;
     if (const cs_error_t error = ::corosync_cfg_local_get(*handle_, &node_id); error != CS_OK) {
@@ -69,7 +67,7 @@ result<std::uint32_t> cfg::local_node_id() {
 
 result<node_links> cfg::links_to(std::uint32_t node_id) {
     if (!handle_) {
-        return not_connected;
+        return not_connected();
     }
     corosync_cfg_node_status_v1 status{};
     if (const cs_error_t error =

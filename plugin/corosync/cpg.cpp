@@ -9,10 +9,8 @@
 namespace diskhb::corosync {
 namespace {
 
-const error_code not_connected = to_error(CS_ERR_BAD_HANDLE);
-
 // Returns the context that connect() passed to the library.
-const cpg::handlers* handlers_of(cpg_handle_t handle) noexcept {
+const cpg::handlers* cpg_handlers(cpg_handle_t handle) noexcept {
     void* context = nullptr;
     return ::cpg_context_get(handle, &context) == CS_OK ? static_cast<const cpg::handlers*>(context)
                                                         : nullptr;
@@ -20,14 +18,14 @@ const cpg::handlers* handlers_of(cpg_handle_t handle) noexcept {
 
 void on_message(cpg_handle_t handle, const cpg_name*, std::uint32_t node_id, std::uint32_t pid,
                 void* message, std::size_t bytes) noexcept {
-    if (const auto* const to = handlers_of(handle); to != nullptr) {
+    if (const auto* const to = cpg_handlers(handle); to != nullptr) {
         to->on_message({node_id, pid}, {static_cast<const std::byte*>(message), bytes});
     }
 }
 
 void on_members(cpg_handle_t handle, const cpg_name*, const cpg_address* list, std::size_t count,
                 const cpg_address*, std::size_t, const cpg_address*, std::size_t) noexcept {
-    if (const auto* const to = handlers_of(handle); to != nullptr) {
+    if (const auto* const to = cpg_handlers(handle); to != nullptr) {
         std::vector<group_member> members;
         for (const cpg_address& each : std::span(list, count)) {
             members.push_back({each.nodeid, each.pid});
@@ -60,7 +58,7 @@ error_code cpg::connect() {
 
 error_code cpg::join(const std::string& group) {
     if (!handle_) {
-        return not_connected;
+        return not_connected();
     }
     int descriptor = -1;
     if (const cs_error_t error = ::cpg_fd_get(*handle_, &descriptor); error != CS_OK) {
@@ -86,7 +84,7 @@ void cpg::close() {
 
 error_code cpg::send(std::span<const std::byte> message) {
     if (!handle_) {
-        return not_connected;
+        return not_connected();
     }
     // The const_cast is safe, because the library does not modify the message.
     const iovec part{const_cast<std::byte*>(message.data()), message.size()};

@@ -6,10 +6,8 @@
 namespace diskhb::corosync {
 namespace {
 
-const error_code not_connected = to_error(CS_ERR_BAD_HANDLE);
-
 // Returns the context that connect() passed to the library.
-const votequorum::handlers* handlers_of(votequorum_handle_t handle) noexcept {
+const votequorum::handlers* votequorum_handlers(votequorum_handle_t handle) noexcept {
     void* context = nullptr;
     return ::votequorum_context_get(handle, &context) == CS_OK
                ? static_cast<const votequorum::handlers*>(context)
@@ -18,7 +16,7 @@ const votequorum::handlers* handlers_of(votequorum_handle_t handle) noexcept {
 
 void on_nodelist(votequorum_handle_t handle, std::uint64_t, votequorum_ring_id_t ring,
                  std::uint32_t count, std::uint32_t* node_ids) noexcept {
-    const votequorum::handlers* const to = handlers_of(handle);
+    const votequorum::handlers* const to = votequorum_handlers(handle);
     if (to != nullptr && to->on_nodelist) {
         to->on_nodelist({ring.nodeid, ring.seq}, {node_ids, count});
     }
@@ -26,7 +24,7 @@ void on_nodelist(votequorum_handle_t handle, std::uint64_t, votequorum_ring_id_t
 
 void on_quorum(votequorum_handle_t handle, std::uint64_t, std::uint32_t is_quorate, std::uint32_t,
                votequorum_node_t*) noexcept {
-    const votequorum::handlers* const to = handlers_of(handle);
+    const votequorum::handlers* const to = votequorum_handlers(handle);
     if (to != nullptr && to->on_quorum) {
         to->on_quorum(is_quorate != 0);
     }
@@ -52,7 +50,7 @@ error_code votequorum::connect() {
 
 error_code votequorum::track() {
     if (!handle_) {
-        return not_connected;
+        return not_connected();
     }
     int descriptor = -1;
     if (const cs_error_t error = ::votequorum_fd_get(*handle_, &descriptor); error != CS_OK) {
@@ -78,7 +76,7 @@ void votequorum::close() {
 
 result<votequorum_info> votequorum::info(std::uint32_t node_id) {
     if (!handle_) {
-        return not_connected;
+        return not_connected();
     }
     votequorum_info info{};
     // votequorum_getinfo() takes VOTEQUORUM_QDEVICE_NODEID (0) to mean this node.
@@ -90,13 +88,13 @@ result<votequorum_info> votequorum::info(std::uint32_t node_id) {
 
 error_code votequorum::register_device(const std::string& name) {
     return handle_ ? to_error(::votequorum_qdevice_register(*handle_, name.c_str()))
-                   : not_connected;
+                   : not_connected();
 }
 
 error_code votequorum::poll_device(const std::string& name, bool cast_vote,
                                    const membership_id& ring) {
     if (!handle_) {
-        return not_connected;
+        return not_connected();
     }
     votequorum_ring_id_t id{};
     id.nodeid = ring.node_id;
@@ -106,7 +104,7 @@ error_code votequorum::poll_device(const std::string& name, bool cast_vote,
 
 error_code votequorum::unregister_device(const std::string& name) {
     return handle_ ? to_error(::votequorum_qdevice_unregister(*handle_, name.c_str()))
-                   : not_connected;
+                   : not_connected();
 }
 
 }  // namespace diskhb::corosync

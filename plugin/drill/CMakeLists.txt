@@ -3,4 +3,3 @@
 add_library(diskhb_drill STATIC
     cut_guard.cpp drill_participant.cpp drill_script.cpp group_message.cpp network_cut.cpp)
 target_link_libraries(diskhb_drill PUBLIC diskhb_watch PRIVATE PkgConfig::isal)
-each_by_itself(drill_participant.cpp)  # tests/mutants replaces it

@@ -9,7 +9,6 @@ add_library(diskhb_quorumd_lease STATIC
     lease/own_blocks.cpp lease/partition.cpp lease/poll_plan.cpp lease/table_reader.cpp
     lease/timing.cpp lease/volume_agreement.cpp lease/volume_relation.cpp lease/withdrawal.cpp
     volume/volume_claims.cpp volume/volume_guard.cpp)
-replaced_by_mutants(diskhb_quorumd_lease)
 target_include_directories(diskhb_quorumd_lease PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_quorumd_lease PUBLIC diskhb_internal)
 

@@ -13,7 +13,6 @@ add_library(diskhb_ringd STATIC
     route/route_message.cpp route/route_service.cpp
     route/route_service_kernel.cpp
     control_protocol.cpp daemon.cpp)
-each_by_itself(control_protocol.cpp copy/copy_report.cpp copy/copy_service.cpp tunnel/tunnel.cpp)
 target_link_libraries(diskhb_ringd PUBLIC diskhb_daemon nlohmann_json::nlohmann_json)
 
 add_executable(diskhbd main.cpp)

@@ -14,3 +14,5 @@ target_link_libraries(channel_bench PRIVATE diskhb diskhb_flags CLI11::CLI11
 find_package(benchmark REQUIRED)
 add_executable(codec_bench codec_bench.cpp)
 target_link_libraries(codec_bench PRIVATE diskhb_internal benchmark::benchmark)
+
+use_headers(diskhb_plugin_headers channel_bench diskhb_bench)

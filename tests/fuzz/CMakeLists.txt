@@ -14,6 +14,7 @@ set_tests_properties(fuzz.make_corpus PROPERTIES LABELS fuzz FIXTURES_SETUP fuzz
 function(add_fuzz_target name)
     add_executable(fuzz_${name} ${name}_fuzz.cpp)
     target_link_libraries(fuzz_${name} PRIVATE diskhb_internal)
+    use_headers(diskhb_library_headers fuzz_${name})
     if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
         target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
         set(arguments -runs=20000 ${corpus}/${name})

@@ -1,11 +1,28 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Tests with real Corosync clusters in namespaces (README.md). They need root. Most of them also
-# need the whole machine, because they measure times.
-add_executable(cpg_stream programs/cpg_stream.cpp programs/stream_message.cpp)
-target_link_libraries(cpg_stream PRIVATE diskhb_watch PkgConfig::cpg PkgConfig::quorum
-    PkgConfig::corosync_common PkgConfig::isal CLI11::CLI11 nlohmann_json::nlohmann_json Threads::Threads)
-if(NOT DISKHB_TESTS)
-    return()  # the demo needs no other program
+# Tests with real Corosync clusters in namespaces (README.md). They need root. A test has the whole
+# machine unless side_by_side() names it.
+set(plugin ${PROJECT_SOURCE_DIR}/plugin)
+add_executable(cpg_stream programs/cpg_stream.cpp programs/stream_message.cpp ${plugin}/watch/stream_record.cpp)
+target_include_directories(cpg_stream PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(cpg_stream PRIVATE diskhb_internal PkgConfig::cpg PkgConfig::quorum
+    PkgConfig::corosync_common PkgConfig::isal CLI11::CLI11 nlohmann_json::nlohmann_json)
+use_headers(diskhb_plugin_headers cpg_stream)
+
+if(DISKHB_DEMO)
+    # The diskhb command with two verbs.
+    add_executable(diskhb_command programs/demo_verbs.cpp ${plugin}/cli/main.cpp
+        ${plugin}/cli/common/json_output.cpp ${plugin}/cli/common/text.cpp ${plugin}/cli/ring/ping_verb.cpp
+        ${plugin}/cli/volume/device_facts.cpp ${plugin}/cli/volume/format_verb.cpp
+        ${plugin}/cli/volume/live_nodes.cpp ${plugin}/cli/volume/unknown_data.cpp
+        ${plugin}/cli/volume/volume_access.cpp ${plugin}/cli/volume/volume_text.cpp
+        ${plugin}/quorumd/volume/device_identity.cpp)
+    set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb
+        RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
+    target_include_directories(diskhb_command PRIVATE ${PROJECT_SOURCE_DIR})
+    target_link_libraries(diskhb_command PRIVATE diskhb_internal PkgConfig::blkid CLI11::CLI11
+        nlohmann_json::nlohmann_json)
+    use_headers(diskhb_plugin_headers diskhb_command)
+    return()
 endif()
 
 add_executable(quorum_watch programs/quorum_watch.cpp)
@@ -33,7 +50,7 @@ foreach(program ringd/diskhbd quorumd/diskhb-quorumd)
     get_filename_component(room ${program} DIRECTORY)
     get_filename_component(name ${program} NAME)
     set(target ${name}_with_test_feature)
-    add_executable(${target} ${PROJECT_SOURCE_DIR}/plugin/${room}/main.cpp $<TARGET_OBJECTS:test_feature>)
+    add_executable(${target} ${plugin}/${room}/main.cpp $<TARGET_OBJECTS:test_feature>)
     set_target_properties(${target} PROPERTIES
         OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test_feature/bin)
 endforeach()
@@ -49,6 +66,9 @@ target_link_libraries(channel_stream PRIVATE diskhb diskhb_flags CLI11::CLI11
 add_executable(stop_program programs/stop_program.cpp)
 target_link_libraries(stop_program PRIVATE diskhb_internal)
 
+use_headers(diskhb_plugin_headers always_yes channel_stream quorum_watch stop_program vote_probe
+    diskhbd_with_test_feature diskhb-quorumd_with_test_feature)
+
 # add_lab_test(NAME TIMEOUT_S SCRIPT [ARGUMENT...])
 # TIMEOUT_S is the timeout of one attempt: a test makes a second attempt if the machine stalled.
 function(add_lab_test name timeout_s script)
@@ -62,16 +82,12 @@ function(add_lab_test name timeout_s script)
         ENVIRONMENT "DISKHB_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 
-# side_by_side(NAME...): marks tests that compute little and mostly wait. At most three of them run
-# at the same time. tests/run repeats those that fail, alone.
-set(next_place 0)
-function(side_by_side)
-    foreach(name ${ARGN})
-        set_tests_properties(lab.${name} PROPERTIES RUN_SERIAL OFF RESOURCE_LOCK lab_place_${next_place})
-        set_property(TEST lab.${name} APPEND PROPERTY LABELS side_by_side)
-        math(EXPR next_place "(${next_place} + 1) % 3")
-    endforeach()
-    set(next_place ${next_place} PARENT_SCOPE)
+# side_by_side(KIND NAME...): lets tests run beside others; the kinds are in tests/CMakeLists.txt.
+# tests/run repeats those that fail, alone.
+function(side_by_side kind)
+    list(TRANSFORM ARGN PREPEND lab.)
+    set_tests_properties(${ARGN} PROPERTIES RUN_SERIAL OFF ${DISKHB_${kind}})
+    set_property(TEST ${ARGN} APPEND PROPERTY LABELS side_by_side)
 endfunction()
 
 # long_run_only(NAME...): variants of other tests, which only "tests/run --soak" runs.
@@ -105,7 +121,9 @@ add_lab_test(drill 1200 ring/test_drill.py)
 add_lab_test(drill_timer 300 ring/test_drill_timer.py)
 add_lab_test(report 400 ring/test_report.py)
 add_lab_test(network_users 120 ring/test_network_users.py)
-side_by_side(drill_timer report network_users)
+side_by_side(WAITS cleanup report network_users)
+side_by_side(STREAMS drill watch volume_replaced volume_faults node_list daemon_restart cuts_3_nodes
+    cuts_in_a_row without_ring node_death ring_stall split drill_timer)
 add_lab_test(demo 300 ring/test_demo.py)
 add_lab_test(demo_two_sites 600 ring/test_demo.py --two-sites)
 add_lab_test(readme 300 ring/test_readme.py)
@@ -134,12 +152,12 @@ add_lab_test(quorum_freeze 1200 quorum/test_freeze.py)
 add_lab_test(quorum_ring_apart 900 quorum/test_ring.py apart)
 add_lab_test(quorum_ring_same 900 quorum/test_ring.py same)
 add_lab_test(quorum_partly_connected 300 quorum/test_partly_connected.py)
-side_by_side(quorum_verdict vote_thread quorum_split_control quorum_split_lowest
+side_by_side(WAITS quorum_verdict vote_thread quorum_split_control quorum_split_lowest
     quorum_split_highest quorum_split_three quorum_split_last-man-standing quorum_node_death
     quorum_defaults quorum_last_man quorum_last_daemon quorum_volume_lost
     quorum_volume_of_three quorum_sets quorum_change quorum_daemon quorum_daemon_at_once
-    quorum_withdrawal quorum_join quorum_freeze quorum_ring_apart quorum_ring_same
-    quorum_partly_connected)
+    quorum_withdrawal quorum_join quorum_freeze quorum_partly_connected)
+side_by_side(STREAMS quorum_ring_apart quorum_ring_same)
 
 # Tests with two sites, each with its own array.
 add_lab_test(sites 600 sites/test_sites.py 0)
@@ -181,34 +199,34 @@ add_lab_test(ids_routes 1800 ${three_ids} routes/test_routes.py)
 add_lab_test(ids_sites 600 ${four_ids} sites/test_sites.py 0)
 add_lab_test(ids_sites_command 600 ${four_ids} sites/test_copy.py command)
 add_lab_test(ids_lifecycle 900 ${three_ids} pacemaker/test_lifecycle.py)
-side_by_side(ids_slots ids_split_highest ids_split_lowest ids_last_man ids_change)
+side_by_side(STREAMS ids_slots)
+side_by_side(WAITS ids_split_highest ids_split_lowest ids_last_man ids_change)
 long_run_only(ids_split_lowest ids_last_man ids_change ids_cuts ids_routes ids_sites
     ids_sites_command ids_lifecycle)
 
 # Tests of single programs, most of them without a cluster.
 foreach(program volume_tool daemon at_boot measure_tool io_errors)
     add_lab_test(${program} 300 tools/${program})
-    side_by_side(${program})
+    side_by_side(WAITS ${program})
 endforeach()
 add_lab_test(stop_hanging 300 tools/test_stop_hanging.py)
 add_lab_test(quorumd 300 quorum/test_quorumd.py)
-side_by_side(stop_hanging quorumd)
+side_by_side(WAITS stop_hanging quorumd)
 
 add_lab_test(maintenance 300 quorum/test_maintenance.py)
 add_lab_test(lifecycle 600 pacemaker/test_lifecycle.py)
-side_by_side(maintenance lifecycle)
+side_by_side(WAITS maintenance talk sites_refusals)
+side_by_side(STREAMS readme readme_sites demo demo_two_sites sites_20_ms sites_command sites_deadline
+    routes_cluster channel capture)
+# Two sites have more processes than one.
+set_tests_properties(lab.readme_sites lab.demo_two_sites lab.sites_20_ms lab.sites_command lab.sites_deadline
+    PROPERTIES RESOURCE_LOCK two_sites COST 4000)
+side_by_side(COMPUTES routes)
+side_by_side(PACEMAKER pacemaker pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
-side_by_side(readme readme_sites demo demo_two_sites sites_refusals routes_cluster pacemaker
-    pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm talk capture)
-
-foreach(name readme readme_sites demo demo_two_sites)
-    set_tests_properties(lab.${name} PROPERTIES ${DISKHB_COMPUTES})
-endforeach()
-# Pacemaker's agents need much processor time: one of these tests runs at a time. They begin first,
-# because together they take longest.
-foreach(name pacemaker pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm)
-    set_tests_properties(lab.${name} PROPERTIES ${DISKHB_COMPUTES} RESOURCE_LOCK pacemaker COST 1000)
-endforeach()
+# What .ci/run repeats on the other Debian suite.
+set_property(TEST lab.cuts_3_nodes lab.readme lab.quorum_split_lowest lab.quorum_node_death lab.volume_tool
+    lab.daemon lab.quorumd lab.drill_timer APPEND PROPERTY LABELS smoke)
 
 long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted demo_two_sites quorum_split_highest
     quorum_split_three quorum_defaults quorum_volume_of_three quorum_daemon_at_once

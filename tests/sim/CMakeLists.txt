@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Simulates many nodes in one process, in virtual time, on volumes with faults: diskhb_sim for
 # manual runs, sim_tests for CTest. The environment variable DISKHB_SIM_SEEDS sets the number of
-# seeds per test. The defaults are in the tests, for example seeds_of(500) for two sites;
-# DISKHB_SOAK quadruples them.
+# seeds per test. The defaults, without and with DISKHB_SOAK, are in the tests: see seeds.hpp.
 add_library(diskhb_simulation STATIC oracle.cpp write_judge.cpp clock_witness.cpp virtual_node.cpp foreign_volume.cpp
     simulation.cpp simulation_faults.cpp simulation_plan.cpp simulation_outcome.cpp copier.cpp two_sites.cpp
     sites_simulation.cpp channel_end.cpp channel_world.cpp
@@ -19,3 +18,7 @@ add_executable(sim_tests sim_test.cpp sites_test.cpp channel_test.cpp)
 each_by_itself(sites_test.cpp channel_test.cpp)
 target_link_libraries(sim_tests PRIVATE diskhb_simulation GTest::gtest_main)
 gtest_discover_tests(sim_tests PROPERTIES ${DISKHB_COMPUTES} LABELS sim TIMEOUT 900 DISCOVERY_TIMEOUT 60)
+
+add_headers(diskhb_sim_headers ${library_headers} <gtest/gtest.h>)
+target_link_libraries(diskhb_sim_headers PRIVATE GTest::gtest)
+use_headers(diskhb_sim_headers diskhb_simulation diskhb_sim sim_tests)

@@ -10,7 +10,7 @@
 namespace diskhb::sim {
 namespace {
 
-std::uint64_t seeds() { return seeds_of(250); }
+std::uint64_t seeds() { return seeds_of(100, 1000); }
 
 class channel_part : public testing::TestWithParam<std::uint64_t> {};
 

@@ -10,7 +10,7 @@
 namespace diskhb::sim {
 namespace {
 
-std::uint64_t seeds() { return seeds_of(600); }
+std::uint64_t seeds() { return seeds_of(150, 2400); }
 
 class simulation_part : public testing::TestWithParam<std::uint64_t> {};
 

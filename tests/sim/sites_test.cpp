@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint64_t ms = 1'000'000;
 constexpr std::uint64_t second = 1000 * ms;
 
-std::uint64_t seeds() { return seeds_of(500); }
+std::uint64_t seeds() { return seeds_of(150, 2000); }
 
 class sites_part : public testing::TestWithParam<std::uint64_t> {};
 

@@ -94,19 +94,17 @@ each_by_itself(
     quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
     quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp)
-# Tests that read files of the source tree. They cannot use __FILE__: ccache may make it relative.
-set_source_files_properties(
-    cli/quorum/quorum_check_test.cpp
-    control/reply_test.cpp
-    corosync/conf/timer_advice_test.cpp
-    engine/engine_doc_test.cpp
-    format/format_decoder_test.cpp
-    quorumd/lease/timeouts_doc_test.cpp
-    PROPERTIES COMPILE_DEFINITIONS DISKHB_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+# -Og compiles gtest's macros fastest.
+add_headers(diskhb_test_headers ${plugin_headers} <gmock/gmock.h>)
+target_link_libraries(diskhb_test_headers PRIVATE GTest::gmock)
+target_compile_options(diskhb_test_headers PRIVATE -Og)
 # The timeout is for hanging tests: the longest takes 20 s with ThreadSanitizer on a busy machine.
 foreach(program unit_tests single_threaded_tests)
     target_link_libraries(${program} PRIVATE diskhb_test_support diskhb_ringd diskhb_quorumd diskhb_cli
         GTest::gtest GTest::gmock GTest::gtest_main)
+    set_target_properties(${program} PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
+    use_headers(diskhb_test_headers ${program})
+    target_compile_options(${program} PRIVATE -Og)
     # GCC 12 wrongly reports overlapping copies for some string concatenations (GCC bug 105651).
     target_compile_options(${program} PRIVATE -Wno-restrict)
     if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)

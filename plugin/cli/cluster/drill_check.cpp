@@ -21,9 +21,9 @@ bool hears_anything(const drill::view& view) {
                        [](const auto& ring) { return ring.works; });
 }
 
-class checker {
+class drill_checker {
   public:
-    explicit checker(const drill_facts& facts) : facts_(facts) {}
+    explicit drill_checker(const drill_facts& facts) : facts_(facts) {}
 
     std::vector<drill_precondition> make() {
         check_quorum();
@@ -282,7 +282,7 @@ drill_limits limits_of(const corosync::corosync_conf& conf,
 }
 
 std::vector<drill_precondition> check_drill(const drill_facts& facts) {
-    return checker(facts).make();
+    return drill_checker(facts).make();
 }
 
 bool is_safe(const std::vector<drill_precondition>& checks) noexcept {

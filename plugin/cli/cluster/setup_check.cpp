@@ -19,9 +19,9 @@ namespace {
 // If an array is lost for longer than this, its I/O should fail instead of waiting.
 constexpr std::uint32_t last_path_ms_max = 30'000;
 
-class checker {
+class setup_checker {
   public:
-    explicit checker(const setup_check_facts& input) : input_(input) {}
+    explicit setup_checker(const setup_check_facts& input) : input_(input) {}
 
     std::vector<diagnostic> make() {
         check_corosync_conf();
@@ -334,7 +334,7 @@ class checker {
 }  // namespace
 
 std::vector<diagnostic> check_setup(const setup_check_facts& input) {
-    return checker(input).make();
+    return setup_checker(input).make();
 }
 
 std::string setup_check_text(std::span<const diagnostic> diagnostics) {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The verbs of the diskhb command. To add a verb, write NAME_verb.cpp, declare its function
-// add_NAME() below, and add the function to all_verbs.
+// add_NAME() below, and call it in plugin/cli/verbs.cpp.
 #pragma once
 
 #include <CLI/CLI.hpp>
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace diskhb::cli {
 
@@ -33,10 +34,8 @@ verb add_report(CLI::App& app);
 verb add_capture(CLI::App& app);
 verb add_quorum(CLI::App& app);  // has subcommands: quorum_commands.hpp
 
-inline constexpr verb (*all_verbs[])(CLI::App&) = {
-    add_format,  add_info,    add_dump,    add_slot,   add_status,      add_ping,
-    add_measure, add_verdict, add_metrics, add_top,    add_setup,       add_copy,
-    add_watch,   add_drill,   add_capture, add_quorum, add_maintenance, add_report};
+// Adds the verbs of this program. The program of tests/demo has fewer verbs than diskhb.
+std::vector<verb> add_verbs(CLI::App& app);
 
 // Adds the option --socket to a verb that queries diskhbd. `socket` must outlive the command.
 inline void add_socket_option(CLI::App& command, std::string& socket) {

@@ -28,7 +28,7 @@ using steady = std::chrono::steady_clock;
 
 // How long to wait for a new beat from each node, which reveals the offset of its clock. With the
 // default peer_timeout of 1 s, beats are at most 333 ms apart.
-constexpr auto watch_time = 400ms;
+constexpr auto clock_watch_time = 400ms;
 constexpr auto watch_interval = 2ms;
 // Interval at which a live capture reads the node table; the same as that of an idle node.
 constexpr auto live_interval = 10ms;
@@ -177,7 +177,7 @@ void capture::choose_slots() {
 void capture::read_clocks() {
     std::map<format::slot_index, std::uint64_t> beats;
     bool has_others = false;
-    const auto end = steady::now() + watch_time;
+    const auto end = steady::now() + clock_watch_time;
     bool is_first = true;
     do {
         const auto before = clock_ns(CLOCK_REALTIME);

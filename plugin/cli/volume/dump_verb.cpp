@@ -145,9 +145,9 @@ int run_dump(const dump_command& command) {
     if (command.json) {
         control::dump_output output;
         output.volume = printable(command.path);
-        static_cast<control::superblock_output&>(output) = output_of(volume.superblock);
+        static_cast<control::superblock_output&>(output) = cli::output_of(volume.superblock);
         for (const auto& each : reports) {
-            output.nodes.push_back(output_of(each));
+            output.nodes.push_back(cli::output_of(each));
         }
         print_output(output);
     } else {

@@ -262,7 +262,7 @@ void report(const format_command& command, const format::superblock& made) {
     if (command.json) {
         control::format_output output;
         output.volume = printable(command.path);
-        static_cast<control::superblock_output&>(output) = output_of(made);
+        static_cast<control::superblock_output&>(output) = cli::output_of(made);
         print_output(output);
     } else if (!command.copy_of.empty()) {
         fmt::print("{}: ready to hold a copy of {}: cluster {}, {} slots, rings of {}\n",

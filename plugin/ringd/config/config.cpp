@@ -7,12 +7,14 @@
 #include <algorithm>
 #include <set>
 
+#include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/toml_section.hpp"
 
 namespace diskhb::ringd {
 
 namespace {
 
+using daemon::to_ms;
 using std::chrono::duration_cast;
 using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
@@ -23,7 +25,6 @@ constexpr nanoseconds beat_min = std::chrono::milliseconds(5);
 nanoseconds from_ms(double value_ms) {
     return nanoseconds(static_cast<std::int64_t>(value_ms * 1e6));
 }
-double to_ms(nanoseconds value) { return static_cast<double>(value.count()) / 1e6; }
 
 // Sets `target` if the key is given. The limits are in milliseconds.
 void take_ms(daemon::toml_section& section, std::string_view key, double minimum_ms,

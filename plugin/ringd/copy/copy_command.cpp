@@ -8,6 +8,8 @@
 #include <chrono>
 #include <utility>
 
+#include "base/clock.hpp"
+
 namespace diskhb::ringd {
 
 namespace {
@@ -16,11 +18,6 @@ namespace {
 // interval is a quarter of the copy interval.
 constexpr std::uint64_t look_ns_min = 1'000'000;
 constexpr std::uint64_t look_ns_max = 20'000'000;
-
-std::uint64_t clock_ns() {
-    return static_cast<std::uint64_t>(std::chrono::steady_clock::now().time_since_epoch() /
-                                      std::chrono::nanoseconds(1));
-}
 
 template <class Duration>
 std::uint64_t to_ns(Duration duration) {
@@ -79,7 +76,7 @@ std::uint64_t copy_command::request() {
 }
 
 void copy_command::look() {
-    const std::uint64_t now_ns = clock_ns();
+    const std::uint64_t now_ns = steady_ns();
     runner_.on_flushes(count_writes_(), now_ns);
     const auto wanted = runner_.step(now_ns);
     if (wanted.what == copy_runner::action::kind::start) {
@@ -93,7 +90,7 @@ void copy_command::look() {
 }
 
 void copy_command::arm() {
-    const std::uint64_t now_ns = clock_ns();
+    const std::uint64_t now_ns = steady_ns();
     const std::uint64_t next_ns = std::clamp(runner_.next_ns(), now_ns, now_ns + look_interval_ns_);
     timer_.expires_after(std::chrono::nanoseconds(next_ns - now_ns));
     timer_.async_wait([this](const boost::system::error_code& error) {
@@ -126,7 +123,7 @@ void copy_command::run(const copy_runner::action& wanted) {
 void copy_command::on_ended(const run_outcome& outcome) {
     child_.reset();
     const auto before = runner_.status();
-    runner_.on_ended(outcome, clock_ns());
+    runner_.on_ended(outcome, steady_ns());
     log_change(before);
 }
 

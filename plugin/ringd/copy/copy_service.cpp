@@ -28,11 +28,6 @@ constexpr milliseconds copyd_timeout{2000};
 constexpr milliseconds repeat_interval{300};  // retry interval for unanswered requests
 constexpr unsigned datagrams_most = 16;
 
-std::uint64_t clock_ns() {
-    return static_cast<std::uint64_t>(steady_clock::now().time_since_epoch() /
-                                      std::chrono::nanoseconds(1));
-}
-
 bool copies_on_request(const ring_config& ring) noexcept {
     return ring.roles.copy.mode == copy_mode::command || ring.roles.copy.mode == copy_mode::builtin;
 }
@@ -199,7 +194,7 @@ control::replication_status copy_service::report(const ring_config& ring) const 
             continue;
         }
         if (each.command) {
-            report = command_report(each.command->status(), clock_ns());
+            report = command_report(each.command->status(), steady_ns());
         } else if (mode == copy_mode::builtin) {
             report = each.builtin;
         }
@@ -407,13 +402,13 @@ void copy_service::on_request(const copy_message& message, message_path path) {
     }
     if (!copies_on_request(*ring->access.config)) {
         reply.error = cannot_copy_text(*ring->access.config);
-        if (gate_.may_answer(message.from, path, clock_ns())) {
+        if (gate_.may_answer(message.from, path, steady_ns())) {
             send(*ring, reply);
         }
         return;
     }
     using decision = copy_request_gate::decision;
-    const auto judged = gate_.judge(message, path, clock_ns());
+    const auto judged = gate_.judge(message, path, steady_ns());
     if (judged == decision::answer_again) {
         reply.error = gate_.error_of(message);
         send(*ring, reply);

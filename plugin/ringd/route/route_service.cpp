@@ -22,7 +22,7 @@ constexpr std::chrono::milliseconds tick_interval{50};
 // How often messages to other nodes are repeated, and how long a received message is valid.
 constexpr std::chrono::milliseconds upkeep_interval{1000};
 constexpr std::chrono::milliseconds word_is_good_for{3500};
-constexpr unsigned datagrams_most = 64;
+constexpr unsigned route_messages_most = 64;
 
 std::chrono::nanoseconds clock_now() { return std::chrono::steady_clock::now().time_since_epoch(); }
 
@@ -75,9 +75,10 @@ route_service::route_service(asio::io_context& loop, const daemon_config& config
       kernel_(kernel),
       log_(log),
       timer_(loop),
-      inbox_(loop, datagrams_most, [this](std::uint32_t from, std::span<const std::byte> bytes) {
-          on_message(from, bytes);
-      }) {
+      inbox_(loop, route_messages_most,
+             [this](std::uint32_t from, std::span<const std::byte> bytes) {
+                 on_message(from, bytes);
+             }) {
     for (std::size_t index = 0; index < config.routes.size(); ++index) {
         const auto& route = config.routes[index];
         auto* ring = ring_of(rings, route.ring);

@@ -175,6 +175,7 @@ def demonstrate(options, screen):
                  "diskhbd, in namespaces of this machine")
     kind = Sites if options.two_sites else Lab
     with kind(f"demo-{os.getpid()}", nodes=options.nodes) as lab:
+        lab.checks_json = False  # the build of the demo has no schemas
         volume = describe(lab, screen)
         far = lab.nodes[-1]
         idle = lab.nodes[0].ring_ping(far.id, 5)
@@ -281,7 +282,7 @@ def main():
                         help="half of the nodes at a site with an array of its own")
     parser.add_argument("--nodes", type=int, choices=range(2, 9), metavar="2..8",
                         help="3 if not given, 4 with --two-sites")
-    parser.add_argument("--seconds", type=int, default=20, help="how long the network is cut")
+    parser.add_argument("--seconds", type=int, default=15, help="how long the network is cut")
     options = parser.parse_args()
     options.nodes = options.nodes or (4 if options.two_sites else 3)
     screen = Screen()

@@ -37,6 +37,11 @@ def build_dir():
     return os.environ.get("DISKHB_BUILD") or os.path.join(SOURCE, "build/release")
 
 
+def is_up(links, peer, link):
+    """Whether this link to a peer is connected, according to a result of Node.links()."""
+    return links.get(peer.id, {}).get(link, {}).get("connected", False)
+
+
 class Lab:
     """A switch, a shared volume and several nodes with Corosync and diskhbd.
 
@@ -55,6 +60,7 @@ class Lab:
         self.key = os.urandom(256)  # knet's, as from corosync-keygen(8)
         self.detached = detached
         self.has_earlier_daemons = False  # whether a node may run daemons of an earlier version
+        self.checks_json = True  # whether all that diskhb prints with --json must match its schema
         self.on_failed_start = lambda: None  # called before a failed start is cleaned up
         self.hub = None
         self.cuts = []
@@ -179,9 +185,9 @@ class Lab:
 
     def is_connected(self, node, link, to=None):
         """Whether a node's link to all other nodes (or to the given one) is up."""
-        peers = [to.id] if to else [peer.id for peer in self.nodes if peer is not node]
+        peers = [to] if to else [peer for peer in self.nodes if peer is not node]
         links = node.links()
-        return all(links.get(peer, {}).get(link, {}).get("connected", False) for peer in peers)
+        return all(is_up(links, peer, link) for peer in peers)
 
     def downs(self, link):
         """Number of times that a link went down, summed over all nodes and peers."""

@@ -95,7 +95,8 @@ class Node:
         if check and done.returncode != 0:
             raise LabError(f"{self.name}: '{' '.join(argv)}' failed ({done.returncode}): "
                            f"{done.stderr.strip() or done.stdout.strip()}")
-        schema.check(argv, done.stdout, is_complete=not self.lab.has_earlier_daemons)
+        if self.lab.checks_json:
+            schema.check(argv, done.stdout, is_complete=not self.lab.has_earlier_daemons)
         return done
 
     def popen(self, argv, **options):

@@ -4,7 +4,6 @@ import functools
 import json
 import os
 
-from jsonschema import Draft202012Validator
 from sandbox import LabError
 
 
@@ -25,6 +24,7 @@ def _for_this_build(schema, is_complete):
 
 @functools.cache
 def _validator(path, is_complete):
+    from jsonschema import Draft202012Validator  # here, because the demo runs without it
     with open(path, encoding="utf-8") as file:
         return Draft202012Validator(_for_this_build(json.load(file), is_complete))
 

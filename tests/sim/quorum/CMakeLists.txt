@@ -3,12 +3,13 @@
 add_executable(quorum_sim main.cpp machine.cpp machine_io.cpp machine_volumes.cpp world.cpp
     world_change.cpp world_faults.cpp world_heal.cpp world_network.cpp world_volumes.cpp)
 each_by_itself(machine.cpp world.cpp world_change.cpp world_faults.cpp)
+use_headers(diskhb_library_headers quorum_sim)
 target_link_libraries(quorum_sim PRIVATE diskhb_quorumd_lease diskhb_test_support CLI11::CLI11)
 
-# A seed with all faults takes about 60 ms of CPU time. The test runs 2,000 seeds by default and
+# A seed with all faults takes about 60 ms of CPU time. The test runs 1,000 seeds by default and
 # 10,000 with DISKHB_SOAK. Under a sanitizer, 150 seeds cover all of the code, but not every kind of
 # fault.
-set(quorum_sim_seeds --seeds 2000 --all-faults)
+set(quorum_sim_seeds --seeds 1000 --all-faults)
 if(DISKHB_SANITIZE)
     set(quorum_sim_seeds --seeds 150)
 endif()

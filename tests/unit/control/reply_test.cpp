@@ -9,12 +9,13 @@
 #include "control/copy_status.hpp"
 #include "control/ring_status.hpp"
 #include "plugin/control/quorum_status.hpp"
+#include "support/source_path.hpp"
 
 namespace diskhb::control {
 namespace {
 
 json earlier_reply(const std::string& daemon) {
-    std::ifstream file(DISKHB_SOURCE_DIR "/tests/unit/control/replies/" + daemon + ".json");
+    std::ifstream file(source_path("tests/unit/control/replies/" + daemon + ".json"));
     EXPECT_TRUE(file) << daemon;
     return json::parse(file, nullptr, false);
 }

@@ -7,12 +7,13 @@
 #include <set>
 
 #include "diskhb/statistics.hpp"
+#include "support/source_path.hpp"
 
 namespace diskhb {
 namespace {
 
 std::string page() {
-    std::ifstream file(DISKHB_SOURCE_DIR "/diskhb/doc/design/engine.md");
+    std::ifstream file(source_path("diskhb/doc/design/engine.md"));
     return {std::istreambuf_iterator<char>(file), {}};
 }
 

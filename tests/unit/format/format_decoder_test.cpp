@@ -7,6 +7,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "support/source_path.hpp"
 #include "unit/format/format_samples.hpp"
 
 namespace diskhb::format {
@@ -49,7 +50,7 @@ class image {
     }
 
     json decode(const std::string& options = "") const {
-        const std::string program = DISKHB_SOURCE_DIR "/tests/unit/format/format_decoder.py";
+        const std::string program = source_path("tests/unit/format/format_decoder.py");
         const std::string command = "python3 " + program + " " + path_ + " " + options;
         const std::unique_ptr<FILE, int (*)(FILE*)> pipe(popen(command.c_str(), "r"), pclose);
         std::string text;

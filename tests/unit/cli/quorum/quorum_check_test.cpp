@@ -3,6 +3,7 @@
 #include "plugin/cli/quorum/quorum_check.hpp"
 #include "plugin/quorumd/config/sbd_settings.hpp"
 #include "plugin/quorumd/lease/volume_agreement.hpp"
+#include "support/source_path.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -17,7 +18,7 @@ using testing::Contains;
 using testing::HasSubstr;
 
 std::string file(const std::string& name) {
-    std::ifstream input(DISKHB_SOURCE_DIR "/ha-configs/" + name);
+    std::ifstream input(source_path("ha-configs/" + name));
     return {std::istreambuf_iterator<char>(input), {}};
 }
 

@@ -2,6 +2,7 @@
 // The advised timers must pass the safety check for any volume, and the check must find any unsafe
 // value in a corosync.conf.
 #include "plugin/corosync/conf/timer_advice.hpp"
+#include "support/source_path.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -194,7 +195,7 @@ TEST(timer_check, refuses_transports_without_links) {
 }
 
 TEST(timer_check, accepts_the_shipped_configuration) {
-    const auto conf = read_corosync_conf(DISKHB_SOURCE_DIR "/ha-configs/corosync.conf");
+    const auto conf = read_corosync_conf(source_path("ha-configs/corosync.conf"));
     const auto advised = advise_timers(fast, static_cast<unsigned>(conf.nodes.size()));
     for (const auto& each : check_timers(conf, 1, fast, advised)) {
         ADD_FAILURE() << each.key << " " << each.value << ": " << each.problem;

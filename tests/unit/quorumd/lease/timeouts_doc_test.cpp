@@ -13,12 +13,13 @@
 #include "plugin/cli/quorum/quorum_check.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/quorumd/lease/timing.hpp"
+#include "support/source_path.hpp"
 
 namespace diskhb::quorumd {
 namespace {
 
 std::string page(const std::string& name) {
-    std::ifstream file(DISKHB_SOURCE_DIR "/diskhb/doc/design/" + name);
+    std::ifstream file(source_path("diskhb/doc/design/" + name));
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
@@ -162,7 +163,7 @@ TEST(timeouts_doc, draws_time_lines_with_the_times_of_the_code) {
 
 // Returns the value of a key in the example systemd unit, where it is given in seconds.
 milliseconds unit_time(const std::string& key) {
-    std::ifstream file(DISKHB_SOURCE_DIR "/ha-configs/diskhb-quorumd.service");
+    std::ifstream file(source_path("ha-configs/diskhb-quorumd.service"));
     const std::regex setting(key + "=(\\d+)");
     for (std::string line; std::getline(file, line);) {
         std::smatch parts;
@@ -176,7 +177,7 @@ milliseconds unit_time(const std::string& key) {
 
 // Whether the example systemd unit contains this line.
 bool unit_says(const std::string& wanted) {
-    std::ifstream file(DISKHB_SOURCE_DIR "/ha-configs/diskhb-quorumd.service");
+    std::ifstream file(source_path("ha-configs/diskhb-quorumd.service"));
     for (std::string line; std::getline(file, line);) {
         if (line == wanted) {
             return true;
