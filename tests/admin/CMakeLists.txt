@@ -2,9 +2,10 @@
 # Tests of what an administrator uses: units, agents, packages, examples. Each test is a program
 # that can run on its own.
 
-# add_admin_test(NAME TIMEOUT_S [ARGUMENT...])
-function(add_admin_test name timeout_s)
-    add_test(NAME admin.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${name} ${ARGN})
+# add_admin_test(PROGRAM TIMEOUT_S [ARGUMENT]): the argument becomes part of the name.
+function(add_admin_test program timeout_s)
+    string(JOIN _ name ${program} ${ARGN})
+    add_test(NAME admin.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${program} ${ARGN})
     set_tests_properties(admin.${name} PROPERTIES
         LABELS admin
         ${DISKHB_COMPUTES}
@@ -31,16 +32,15 @@ add_admin_test(rpm 180)
 add_admin_test(examples 1200)
 add_admin_test(packages 1200)
 add_admin_test(machines 1500)
-# admin.machines requires that Corosync does not lose the ring while diskhbd restarts: tests that
-# run at the same time could delay the restart.
-set_tests_properties(admin.machines PROPERTIES RUN_SERIAL ON)
+add_admin_test(first_setup 1500 pcs)
+add_admin_test(first_setup 1500 crm)
 
-foreach(shell pcs crm)
-    add_test(NAME admin.first_setup_${shell} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/first_setup ${shell})
-    set_tests_properties(admin.first_setup_${shell} PROPERTIES
-        LABELS admin
-        ${DISKHB_COMPUTES}
-        SKIP_RETURN_CODE 77
-        TIMEOUT 1500
-        ENVIRONMENT "DISKHB_BUILD=${CMAKE_BINARY_DIR}")
-endforeach()
+set_tests_properties(admin.watchdog admin.journal admin.rootless admin.accidents PROPERTIES ${DISKHB_WAITS})
+# Clusters in containers. tests/run repeats them alone if they fail.
+set(clusters admin.machines admin.first_setup_pcs admin.first_setup_crm)
+set_tests_properties(${clusters} PROPERTIES COST 1800 RESOURCE_LOCK containers)
+set_property(TEST ${clusters} APPEND PROPERTY LABELS side_by_side)
+
+# What .ci/run repeats on the other Debian suite.
+set_property(TEST admin.units admin.setup admin.tools admin.agents admin.examples admin.packages admin.rpm
+    admin.first_setup_pcs admin.first_setup_crm APPEND PROPERTY LABELS smoke)

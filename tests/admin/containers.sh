@@ -4,6 +4,8 @@
 # their cluster. Sourced after debian.sh. Skips the test if the host has no cgroup2.
 # shellcheck disable=SC2154  # folder, pid: of checks.sh
 declare -A init=() # the process 1 of each machine, as seen from here
+# As in tests/lab/run: other tests compute meanwhile, and must not delay a cluster.
+renice -n -10 -p $$ >/dev/null 2>&1
 
 clean_more() {
     local name

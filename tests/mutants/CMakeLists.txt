@@ -3,9 +3,9 @@
 add_test(NAME mutants.apply
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${PROJECT_BINARY_DIR} --check)
 set_tests_properties(mutants.apply PROPERTIES LABELS mutants TIMEOUT 60)
-# Tries three of these mutants, different ones each day; with DISKHB_SOAK, all. Uses all processors.
+# Tries three of these mutants, different ones each day; with DISKHB_SOAK, all.
 if(NOT DISKHB_SANITIZE)
     add_test(NAME mutants.found
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${PROJECT_BINARY_DIR} --rotate 3)
-    set_tests_properties(mutants.found PROPERTIES LABELS mutants RUN_SERIAL TRUE TIMEOUT 7200)
+    set_tests_properties(mutants.found PROPERTIES LABELS mutants ${DISKHB_COMPUTES} TIMEOUT 7200)
 endif()

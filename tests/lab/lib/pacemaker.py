@@ -123,9 +123,10 @@ class Pacemaker:
         done = self.any_node().run(["attrd_updater", "-Q", "-A", "-n", name], check=False)
         return dict(re.findall(r'host="([^"]+)" value="([^"]*)"', done.stdout))
 
-    def written_attributes(self, name):
-        """{node: value} of a node attribute according to the CIB, on which Pacemaker acts."""
-        state = self.state()
+    def written_attributes(self, name, state=None):
+        """{node: value} of a node attribute according to the CIB, on which Pacemaker acts. `state`:
+        a result of state() to use instead of a new one."""
+        state = self.state() if state is None else state
         if state is None:
             return {}
         return {node.get("name"): each.get("value")

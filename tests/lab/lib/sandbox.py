@@ -94,12 +94,15 @@ def wait_until(predicate, timeout_s, what, interval_s=0.1):
     """Waits until predicate() is true and returns its value; raises LabError at the deadline."""
     deadline = time.monotonic() + timeout_s
     while True:
+        began = time.monotonic()
         value = predicate()
         if value:
             return value
-        if time.monotonic() > deadline:
+        now = time.monotonic()
+        if now > deadline:
             raise LabError(f"waited {timeout_s} s in vain for: {what}")
-        time.sleep(interval_s)
+        # An expensive query must not take the processors from the cluster that it waits for.
+        time.sleep(max(interval_s, min(2 * (now - began), 1, deadline - now)))
 
 
 class Holder:

@@ -13,7 +13,7 @@ import threading
 import time
 
 import config
-from lab import Lab
+from lab import Lab, is_up
 from sandbox import LabError, wait_until
 
 SOAK = os.environ.get("DISKHB_SOAK") == "1"
@@ -150,10 +150,10 @@ def wait_link(lab, link, connected, timeout_s, nodes=None):
     """Waits until a link is up (or down) on every node, or only on the links of the given nodes."""
     def reached():
         for node in lab.nodes:
+            links = node.links()
             for peer in lab.nodes:
                 concerned = nodes is None or node in nodes or peer in nodes
-                if node is not peer and concerned and (
-                        lab.is_connected(node, link, peer) != connected):
+                if node is not peer and concerned and is_up(links, peer, link) != connected:
                     return False
         return True
     wait_until(reached, timeout_s, f"link {link} to be {'up' if connected else 'down'}", 0.2)

@@ -75,8 +75,8 @@ class Cluster:
     def wait_ready(self, nodes, value, limit_s=LIMIT_S):
         """Waits until diskhb-copy-ready has this value on these nodes."""
         began = time.monotonic()
-        wait_until(lambda: all(self.pacemaker.written_attributes("diskhb-copy-ready").get(name)
-                               == value for name in nodes), limit_s,
+        wanted = dict.fromkeys(nodes, value).items()
+        wait_until(lambda: wanted <= self.pacemaker.written_attributes("diskhb-copy-ready").items(), limit_s,
                    f"diskhb-copy-ready={value} on {sorted(nodes)}", 0.3)
         self.report.measured(f"diskhb-copy-ready={value} on {len(nodes)} nodes after [s], limit",
                              f"{time.monotonic() - began:.1f}, {limit_s}")

@@ -61,7 +61,8 @@ class Cluster:
         names = {name for values in wanted.values() for name in values}
 
         def reached():
-            shown = {name: self.pacemaker.written_attributes(f"diskhb-{name}") for name in names}
+            state = self.pacemaker.state()
+            shown = {name: self.pacemaker.written_attributes(f"diskhb-{name}", state) for name in names}
             return all(shown[name].get(node) == value for node, values in wanted.items()
                        for name, value in values.items())
         wait_until(reached, limit_s or self.limit_s, f"{what}: {wanted}", 0.3)
