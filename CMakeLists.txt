@@ -12,6 +12,7 @@ set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)
 
 option(DISKHB_TESTS "Build the tests" ON)
 option(DISKHB_DEMO "Build only what tests/demo needs" OFF)
+option(DISKHB_WITH_PACEMAKER "Build the helper with which diskhb status --cluster shows Pacemaker" ON)
 option(DISKHB_WERROR "Treat the compiler's warnings as errors" OFF)
 set(DISKHB_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined or thread")
 
@@ -71,7 +72,7 @@ function(compile_by_folder target)
     endforeach()
 endfunction()
 # In a unity build, precompiles these headers for the targets that use_headers() names. The targets
-# must have the same compiler options as `name`; otherwise they compile, but slowly.
+# must have the same compiler options as `name`; the compiler reports a difference.
 function(add_headers name)
     set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp)
     file(CONFIGURE OUTPUT ${source} CONTENT "")

@@ -7,6 +7,9 @@ set(DISKHB_TEST_ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DI
 # higher COST start first.
 # A test that keeps a processor busy.
 set(DISKHB_COMPUTES PROCESSORS 10)
+# A test that keeps all processors busy.
+cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
+set(DISKHB_COMPUTES_ON_ALL PROCESSORS ${processors}0)
 # A cluster with a CPG stream. Its token takes all the processor time that it gets, but the test lasts
 # equally long with less. These tests run first, together, so that they do not slow down the others.
 set(DISKHB_STREAMS PROCESSORS 5 COST 3000)

@@ -3,6 +3,7 @@
 
 #include <sys/random.h>
 
+#include <chrono>
 #include <ctime>
 
 #include "diskhb/error.hpp"

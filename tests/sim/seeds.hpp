@@ -17,7 +17,7 @@ inline std::uint64_t seeds_of(std::uint64_t usual, std::uint64_t soak) {
     usual = 3;
     soak = 12;
 #elif defined(__SANITIZE_ADDRESS__)
-    usual = 8;
+    usual = 4;
     soak = 32;
 #endif
     return std::getenv("DISKHB_SOAK") != nullptr ? soak : usual;

@@ -98,7 +98,6 @@ each_by_itself(
 add_headers(diskhb_test_headers ${plugin_headers} <gmock/gmock.h>)
 target_link_libraries(diskhb_test_headers PRIVATE GTest::gmock)
 target_compile_options(diskhb_test_headers PRIVATE -Og)
-# The timeout is for hanging tests: the longest takes 20 s with ThreadSanitizer on a busy machine.
 foreach(program unit_tests single_threaded_tests)
     target_link_libraries(${program} PRIVATE diskhb_test_support diskhb_ringd diskhb_quorumd diskhb_cli
         GTest::gtest GTest::gmock GTest::gtest_main)
@@ -111,9 +110,17 @@ foreach(program unit_tests single_threaded_tests)
         # GCC 14 wrongly reports a vector that a handler of Boost.Asio has captured.
         target_compile_options(${program} PRIVATE -Wno-free-nonheap-object)
     endif()
-    gtest_discover_tests(${program} PROPERTIES ${DISKHB_COMPUTES} LABELS unit ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT}
-        TIMEOUT 180 DISCOVERY_TIMEOUT 60)
 endforeach()
+set(properties ${DISKHB_COMPUTES} LABELS unit ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
+# The timeout is for hanging tests: the longest takes 20 s with ThreadSanitizer on a busy machine.
+gtest_discover_tests(unit_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+if(DISKHB_SANITIZE)
+    # In one process: with a sanitizer, its start and end take longer than most tests.
+    add_test(NAME single_threaded_tests COMMAND single_threaded_tests --gtest_brief=1)
+    set_tests_properties(single_threaded_tests PROPERTIES ${properties} TIMEOUT 1800)
+else()
+    gtest_discover_tests(single_threaded_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+endif()
 
 # A separate program, since it replaces operator new, which sanitizers do as well.
 if(NOT DISKHB_SANITIZE)

@@ -64,7 +64,7 @@ enum class precondition {
     none,
     independent,  // the cluster needs neither a ring nor the vote
     released,     // the running Corosync has neither a ring nor the quorum device
-    connected,    // Corosync has a ring link to each node that is heard; only waited for
+    connected,    // the new ring has had time to connect to the other nodes
 };
 
 struct setup_step {

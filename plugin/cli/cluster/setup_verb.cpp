@@ -33,9 +33,6 @@
 namespace diskhb::cli {
 namespace {
 
-// knet needs two pongs for a new link, and the ring is pinged every few seconds at most.
-constexpr std::chrono::seconds connect_timeout{15};
-
 namespace fs = std::filesystem;
 
 struct setup_command {
@@ -307,20 +304,28 @@ int run_remove(const setup_command& command) {
     return exit_ok;
 }
 
-// Names a node that is heard over the volume, but whose ring link is not up yet; empty if there is
-// none.
-std::string unconnected_peer(const std::string& socket) {
+// Waits while `is_due` holds for another node. `what` completes the text "node 2 ...".
+void wait_for_peers(const std::string& socket, std::chrono::seconds timeout, const char* what,
+                    bool (*is_due)(const peer_facts&)) {
     try {
-        const auto status = ask_status<control::ring_daemon_status>(socket);
-        for (const auto& peer : facts_of(status, ask_corosync(), "").peers) {
-            if (peer.heard && !peer.on_ring) {
-                return fmt::format("Corosync connects to node {} over the ring", peer.node_id);
-            }
-        }
+        wait_while(timeout, true, [&] {
+            const auto status = ask_status<control::ring_daemon_status>(socket);
+            const auto peers = facts_of(status, ask_corosync(), "").peers;
+            const auto due = std::ranges::find_if(peers, is_due);
+            return due == peers.end() ? "" : fmt::format("node {} {}", due->node_id, what);
+        });
     } catch (const setup_error&) {
         // The check that follows reports a daemon that does not respond.
     }
-    return "";
+}
+
+// Gives a new ring time to connect. A node that is not heard soon has not been set up yet. knet
+// needs two pongs for a new link.
+void wait_for_ring(const std::string& socket) {
+    wait_for_peers(socket, std::chrono::seconds(2), "is not heard over the volume yet",
+                   [](const peer_facts& peer) { return peer.on_network && !peer.heard; });
+    wait_for_peers(socket, std::chrono::seconds(15), "is not connected over the ring yet",
+                   [](const peer_facts& peer) { return peer.heard && !peer.on_ring; });
 }
 
 int run_setup(setup_command command) {
@@ -337,9 +342,7 @@ int run_setup(setup_command command) {
     }
     const auto plan = make_plan(command);
     if (command.apply) {
-        apply_plan(plan, command.conf, [&](precondition) {
-            wait_while(connect_timeout, true, [&] { return unconnected_peer(command.socket); });
-        });
+        apply_plan(plan, command.conf, [&](precondition) { wait_for_ring(command.socket); });
     } else {
         fmt::print("{}", to_text(plan));
     }

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <thread>
 
 #include "plugin/cli/cluster/maintenance_check.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
@@ -17,6 +18,7 @@
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/file.hpp"
 #include "plugin/cli/common/json_output.hpp"
+#include "plugin/cli/common/waiting.hpp"
 #include "plugin/corosync/maintenance_group.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/ringd/config/config.hpp"

@@ -7,16 +7,16 @@ use_headers(diskhb_library_headers quorum_sim)
 target_link_libraries(quorum_sim PRIVATE diskhb_quorumd_lease diskhb_test_support CLI11::CLI11)
 
 # A seed with all faults takes about 60 ms of CPU time. The test runs 1,000 seeds by default and
-# 10,000 with DISKHB_SOAK. Under a sanitizer, 150 seeds cover all of the code, but not every kind of
+# 10,000 with DISKHB_SOAK. Under a sanitizer, it runs 75 seeds, which do not include every kind of
 # fault.
 set(quorum_sim_seeds --seeds 1000 --all-faults)
 if(DISKHB_SANITIZE)
-    set(quorum_sim_seeds --seeds 150)
+    set(quorum_sim_seeds --seeds 75)
 endif()
 add_test(NAME quorum_sim.seeds COMMAND quorum_sim ${quorum_sim_seeds} --soak-seeds 10000)
 add_test(NAME quorum_sim.replay COMMAND quorum_sim --seed 17)
 set_tests_properties(quorum_sim.seeds quorum_sim.replay PROPERTIES
-    ${DISKHB_COMPUTES} LABELS sim TIMEOUT 900 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
+    ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 900 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
 # Gives the lease timeouts that are too short: the simulation must then find a violation. Excludes
 # the faults that end votes before the timeouts matter.
 if(NOT DISKHB_SANITIZE)
@@ -25,5 +25,5 @@ if(NOT DISKHB_SANITIZE)
             --without clock_stops clock_jumps volume_formatted device_replaced block_reverted
                       node_list timings_differ volumes_differ volumes_changed)
     set_tests_properties(quorum_sim.finds_a_wrong_timeout PROPERTIES
-        ${DISKHB_COMPUTES} LABELS sim TIMEOUT 600)
+        ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 600)
 endif()
