@@ -10,7 +10,7 @@ set(DISKHB_COMPUTES PROCESSORS 10)
 # A test that keeps all processors busy.
 cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
 set(DISKHB_COMPUTES_ON_ALL PROCESSORS ${processors}0)
-# A cluster with a CPG stream. Its token takes all the processor time that it gets, but the test lasts
+# A cluster with a light CPG stream. Its token takes all the processor time that it gets, but the test lasts
 # equally long with less. These tests run first, together, so that they do not slow down the others.
 set(DISKHB_STREAMS PROCESSORS 5 COST 3000)
 # A cluster with Pacemaker, whose agents and tools need much processor time: one at a time.

@@ -122,8 +122,9 @@ add_lab_test(drill_timer 300 ring/test_drill_timer.py)
 add_lab_test(report 400 ring/test_report.py)
 add_lab_test(network_users 120 ring/test_network_users.py)
 side_by_side(WAITS cleanup report network_users)
-side_by_side(STREAMS drill watch volume_replaced volume_faults node_list daemon_restart cuts_3_nodes
-    cuts_in_a_row without_ring node_death ring_stall split drill_timer)
+side_by_side(STREAMS drill watch volume_faults node_list daemon_restart cuts_in_a_row without_ring
+    node_death ring_stall split drill_timer)
+side_by_side(COMPUTES cuts_3_nodes volume_replaced)
 add_lab_test(demo 300 ring/test_demo.py)
 add_lab_test(demo_two_sites 600 ring/test_demo.py --two-sites)
 add_lab_test(readme 300 ring/test_readme.py)
@@ -216,12 +217,12 @@ side_by_side(WAITS stop_hanging quorumd)
 add_lab_test(maintenance 300 quorum/test_maintenance.py)
 add_lab_test(lifecycle 600 pacemaker/test_lifecycle.py)
 side_by_side(WAITS maintenance talk sites_refusals)
-side_by_side(STREAMS readme readme_sites demo demo_two_sites sites_20_ms sites_command sites_deadline
-    routes_cluster channel capture)
+side_by_side(STREAMS readme readme_sites sites_20_ms sites_command sites_deadline
+    routes_cluster capture)
 # Two sites have more processes than one.
-set_tests_properties(lab.readme_sites lab.demo_two_sites lab.sites_20_ms lab.sites_command lab.sites_deadline
+set_tests_properties(lab.readme_sites lab.sites_20_ms lab.sites_command lab.sites_deadline
     PROPERTIES RESOURCE_LOCK two_sites COST 4000)
-side_by_side(COMPUTES routes)
+side_by_side(COMPUTES routes channel demo demo_two_sites)
 side_by_side(PACEMAKER pacemaker pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
 # What .ci/run repeats on the other Debian suite.

@@ -22,6 +22,9 @@ LOGS = "/var/tmp/diskhb-lab-logs"
 # falls by one per second (libknet/threads_heartbeat.c). Until the factor is 1 again, knet detects
 # another cut later than normal.
 BACKOFF_S = 11
+# Messages per second and node, for scenarios that are not about load. In the short run they share the
+# processors, and a Corosync that cannot keep up answers no queries.
+RATE = 1000 if SOAK else 200
 STALL_MS = 500
 STEAL_SHARE = 0.05
 

@@ -5,12 +5,12 @@ The network link must not be affected; the ring must recover by itself and carry
 """
 import signal
 
-from scenario import check_recovered, run, settle, wait_link
+from scenario import RATE, check_recovered, run, settle, wait_link
 from stream import Stream
 
 
 def daemon_restart(lab, report):
-    stream = Stream(lab, rate=1000, size=1024).start()
+    stream = Stream(lab, rate=RATE, size=1024).start()
     settle(lab, stream)
     network_downs = lab.downs(0)
     victim = lab.nodes[1]

@@ -4,7 +4,7 @@ import signal
 import time
 
 from sandbox import wait_until
-from scenario import run, settle, token_ms, wait_link
+from scenario import RATE, run, settle, token_ms, wait_link
 from stream import Stream
 
 
@@ -12,7 +12,7 @@ def node_death(lab, report):
     settle(lab)
     lab.cut("all")
     wait_link(lab, 0, False, 10)
-    stream = Stream(lab, rate=1000, size=1024).start()
+    stream = Stream(lab, rate=RATE, size=1024).start()
     stream.run_for(3)
     dead, rest = lab.nodes[2], lab.nodes[:2]
     report.step(f"{dead.name} dies")
@@ -29,7 +29,7 @@ def node_death(lab, report):
     report.check(all(node.is_quorate() for node in rest), "the rest have lost quorum")
     before = [stream.received(node) for node in rest]
     stream.run_for(3)
-    report.check(all(stream.received(node) > count + 2000 for node, count in zip(rest, before)),
+    report.check(all(stream.received(node) > count + 2 * RATE for node, count in zip(rest, before)),
                  "the rest do not go on")
     stream.stop()
     verdict = stream.verdict(receivers=set(alive), senders=set(alive))

@@ -11,7 +11,7 @@ import signal
 
 import config
 from sandbox import wait_until
-from scenario import cut_for, detection_ms, run, settle
+from scenario import RATE, cut_for, detection_ms, run, settle
 from stream import Stream
 
 BAD = ("dropped_", "rejected_", "lost_", "refused_")
@@ -74,7 +74,7 @@ def check_routes(report, nodes, peer, expected):
 
 def node_list(lab, report):
     others, last = lab.nodes[:3], lab.nodes[3]
-    stream = Stream(lab, rate=500, size=1024, nodes=others).start()
+    stream = Stream(lab, rate=RATE // 2, size=1024, nodes=others).start()
     settle(lab, stream)
     before = {node.id: (bad_counters(node), identity(node)) for node in others}
 

@@ -6,7 +6,7 @@ If the stall is shorter than the timeouts of knet and totem, it must only delay 
 that waited during the stall are old and must be dropped: knet mistakes very old packets for new
 ones (libknet/host.c, _seq_num_lookup), and a burst of them harms totem.
 """
-from scenario import run, settle, wait_link
+from scenario import RATE, run, settle, wait_link
 from stream import Stream
 
 STALLS = 3
@@ -23,7 +23,7 @@ def ring_stall(lab, report):
     settle(lab)
     lab.cut("all")
     wait_link(lab, 0, False, 10)
-    stream = Stream(lab, rate=1000, size=1024).start()
+    stream = Stream(lab, rate=RATE, size=1024).start()
     stream.run_for(3)
     ring_downs, expired_before = lab.downs(1), expired(lab)
     for number in range(1, STALLS + 1):

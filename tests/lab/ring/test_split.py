@@ -2,7 +2,7 @@
 """Network and volume both fail: the cluster splits, as it would without diskhb, and merges after
 healing."""
 from sandbox import wait_until
-from scenario import run, settle
+from scenario import RATE, run, settle
 from stream import Stream
 
 
@@ -19,7 +19,7 @@ def split(lab, report):
     lab.volume_fault("heal")
     lab.wait_whole(90)
     report.step("healed: all are together, quorate, on both links")
-    stream = Stream(lab, rate=1000, size=1024).start()
+    stream = Stream(lab, rate=RATE, size=1024).start()
     stream.run_for(5)
     verdict = stream.stop()
     report.check_unshaken(verdict, "after the merge")

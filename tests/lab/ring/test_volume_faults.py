@@ -4,14 +4,14 @@
 The network link must not be affected. The ring recovers by itself, delivers nothing old, and
 carries the cluster when the network fails afterwards.
 """
-from scenario import check_recovered, run, settle, wait_link
+from scenario import RATE, check_recovered, run, settle, wait_link
 from stream import Stream
 
 HANG_S = 10
 
 
 def volume_faults(lab, report):
-    stream = Stream(lab, rate=1000, size=1024).start()
+    stream = Stream(lab, rate=RATE, size=1024).start()
     settle(lab, stream)
     network_downs = lab.downs(0)
     one, others = lab.nodes[1], [lab.nodes[0], lab.nodes[2]]

@@ -12,7 +12,7 @@ import signal
 import subprocess
 
 from sandbox import wait_until
-from scenario import run, settle, wait_link
+from scenario import RATE, run, settle, wait_link
 from stream import Stream
 
 BLOCK = 4096
@@ -107,7 +107,7 @@ def start_flood(lab):
 
 
 def volume_replaced(lab, report):
-    stream = Stream(lab, rate=500, size=1024).start()
+    stream = Stream(lab, rate=RATE // 2, size=1024).start()
     settle(lab, stream)
     network_downs = lab.downs(0)
     size_bytes = len(read_device(lab))

@@ -4,13 +4,13 @@ messages.
 
 Otherwise the other scenarios would prove nothing.
 """
-from scenario import run, settle
+from scenario import RATE, run, settle
 from sandbox import wait_until
 from stream import Stream
 
 
 def without_ring(lab, report):
-    stream = Stream(lab, rate=1000, size=1024, drain_seconds=15).start()
+    stream = Stream(lab, rate=RATE, size=1024, drain_seconds=15).start()
     settle(lab, stream)
     report.step("cut all")
     lab.cut("all")
