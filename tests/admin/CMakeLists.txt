@@ -35,7 +35,8 @@ add_admin_test(machines 1500)
 add_admin_test(first_setup 1500 pcs)
 add_admin_test(first_setup 1500 crm)
 
-set_tests_properties(admin.watchdog admin.journal admin.rootless admin.accidents PROPERTIES ${DISKHB_WAITS})
+set_tests_properties(admin.watchdog admin.journal admin.rootless admin.accidents PROPERTIES ${DISKHB_WAITS}
+    RESOURCE_LOCK admin_waits)
 # Clusters in containers. tests/run repeats them alone if they fail.
 set(clusters admin.machines admin.first_setup_pcs admin.first_setup_crm)
 set_tests_properties(${clusters} PROPERTIES COST 1800 RESOURCE_LOCK containers)

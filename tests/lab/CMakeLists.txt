@@ -84,10 +84,19 @@ endfunction()
 
 # side_by_side(KIND NAME...): lets tests run beside others; the kinds are in tests/CMakeLists.txt.
 # tests/run repeats those that fail, alone.
+set(next_place 0)
 function(side_by_side kind)
     list(TRANSFORM ARGN PREPEND lab.)
     set_tests_properties(${ARGN} PROPERTIES RUN_SERIAL OFF ${DISKHB_${kind}})
     set_property(TEST ${ARGN} APPEND PROPERTY LABELS side_by_side)
+    if(kind STREQUAL WAITS)
+        # At most three at a time, or they would leave no room for a test with a larger share.
+        foreach(test ${ARGN})
+            set_tests_properties(${test} PROPERTIES RESOURCE_LOCK lab_place_${next_place})
+            math(EXPR next_place "(${next_place} + 1) % 3")
+        endforeach()
+        set(next_place ${next_place} PARENT_SCOPE)
+    endif()
 endfunction()
 
 # long_run_only(NAME...): variants of other tests, which only "tests/run --soak" runs.
@@ -208,8 +217,9 @@ long_run_only(ids_split_lowest ids_last_man ids_change ids_cuts ids_routes ids_s
 # Tests of single programs, most of them without a cluster.
 foreach(program volume_tool daemon at_boot measure_tool io_errors)
     add_lab_test(${program} 300 tools/${program})
-    side_by_side(WAITS ${program})
 endforeach()
+# measure_tool is not among them: other tests would slow down its volume.
+side_by_side(WAITS volume_tool daemon at_boot io_errors)
 add_lab_test(stop_hanging 300 tools/test_stop_hanging.py)
 add_lab_test(quorumd 300 quorum/test_quorumd.py)
 side_by_side(WAITS stop_hanging quorumd)
@@ -217,12 +227,12 @@ side_by_side(WAITS stop_hanging quorumd)
 add_lab_test(maintenance 300 quorum/test_maintenance.py)
 add_lab_test(lifecycle 600 pacemaker/test_lifecycle.py)
 side_by_side(WAITS maintenance talk sites_refusals)
-side_by_side(STREAMS readme readme_sites sites_20_ms sites_command sites_deadline
+side_by_side(STREAMS readme_sites sites_20_ms sites_command sites_deadline
     routes_cluster capture)
 # Two sites have more processes than one.
 set_tests_properties(lab.readme_sites lab.sites_20_ms lab.sites_command lab.sites_deadline
     PROPERTIES RESOURCE_LOCK two_sites COST 4000)
-side_by_side(COMPUTES routes channel demo demo_two_sites)
+side_by_side(COMPUTES readme routes channel demo demo_two_sites)
 side_by_side(PACEMAKER pacemaker pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
 # What .ci/run repeats on the other Debian suite.

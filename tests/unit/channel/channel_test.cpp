@@ -130,6 +130,8 @@ TEST(channel, closes_the_window_and_signals_when_it_reopens) {
     }
     EXPECT_FALSE(one.flush(20s));
     EXPECT_FALSE(one.send(message, 20s));
+    // The channel wakes flush() before it calls on_room.
+    EXPECT_TRUE(test::eventually([&] { return rooms != 0; }));
     EXPECT_EQ(rooms, 1);
 }
 
