@@ -43,5 +43,5 @@ set_tests_properties(${clusters} PROPERTIES COST 1800 RESOURCE_LOCK containers)
 set_property(TEST ${clusters} APPEND PROPERTY LABELS side_by_side)
 
 # What .ci/run repeats on the other Debian suite.
-set_property(TEST admin.units admin.setup admin.tools admin.agents admin.examples admin.packages admin.rpm
+set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages
     admin.first_setup_pcs admin.first_setup_crm APPEND PROPERTY LABELS smoke)

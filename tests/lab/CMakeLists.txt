@@ -236,8 +236,8 @@ side_by_side(COMPUTES readme routes channel demo demo_two_sites)
 side_by_side(PACEMAKER pacemaker pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
 # What .ci/run repeats on the other Debian suite.
-set_property(TEST lab.cuts_3_nodes lab.readme lab.quorum_split_lowest lab.quorum_node_death lab.volume_tool
-    lab.daemon lab.quorumd lab.drill_timer APPEND PROPERTY LABELS smoke)
+set_property(TEST lab.cuts_3_nodes lab.drill_timer lab.quorum_split_lowest lab.quorum_node_death lab.daemon
+    lab.quorumd APPEND PROPERTY LABELS smoke)
 
 long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted demo_two_sites quorum_split_highest
     quorum_split_three quorum_defaults quorum_volume_of_three quorum_daemon_at_once

@@ -281,7 +281,8 @@ int run_remove(const setup_command& command) {
                    command.config);
         return exit_ok;
     }
-    const auto& node = daemon::local_node(input.conf, daemon::real_host());
+    const auto host = daemon::real_host();
+    const auto& node = daemon::local_node(input.conf, host);
     const auto present = net::netlink().addresses();
     for (const auto& ring : configured_rings(command.config)) {
         if (ring.link >= corosync::link_count_max) {
