@@ -33,7 +33,7 @@ debian_root() { # creates the root with the newest packages of the suite
         chroot "$base.new" apt-get clean &&
         chroot "$base.new" apt-get install -y -qq --download-only --no-install-recommends "${later[@]}" &&
         download pcs --no-install-recommends pcs &&
-        download crm --no-install-recommends crmsh openssh-server &&
+        download crm --no-install-recommends crmsh openssh-server sudo &&
         download recommended nftables &&
         mv "$base.new" "$base"
 }
