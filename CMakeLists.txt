@@ -21,6 +21,9 @@ set(DISKHB_LIBEXEC_DIR /usr/libexec/diskhb CACHE PATH "Where diskhb finds its he
 include(GNUInstallDirs)
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
+if(POLICY CMP0167)
+    cmake_policy(SET CMP0167 NEW)  # use Boost's own package file; CMake 3.30 warns otherwise
+endif()
 find_package(Boost 1.81 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
