@@ -35,12 +35,15 @@ add_admin_test(machines 1500)
 add_admin_test(first_setup 1500 pcs)
 add_admin_test(first_setup 1500 crm)
 
-set_tests_properties(admin.watchdog admin.journal admin.rootless admin.accidents PROPERTIES ${DISKHB_WAITS}
-    RESOURCE_LOCK admin_waits)
-# Clusters in containers. tests/run repeats them alone if they fail.
+# Expects that no ping over a loop device is lost, which does not hold on a busy machine.
+set_tests_properties(admin.rootless PROPERTIES RUN_SERIAL ON)
+set(daemons admin.watchdog admin.journal admin.accidents)
+set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
+# Clusters in containers.
 set(clusters admin.machines admin.first_setup_pcs admin.first_setup_crm)
 set_tests_properties(${clusters} PROPERTIES COST 1800 RESOURCE_LOCK containers)
-set_property(TEST ${clusters} APPEND PROPERTY LABELS side_by_side)
+# tests/run repeats these alone if they fail.
+set_property(TEST ${daemons} ${clusters} APPEND PROPERTY LABELS side_by_side)
 
 # What .ci/run repeats on the other Debian suite.
 set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages
