@@ -25,6 +25,10 @@ poll_actions poll_plan::step(const poll_input& input, std::uint64_t now_ns) {
 }
 
 void poll_plan::take(const ring_was_seen& seen, std::uint64_t now_ns) {
+    if (!ring_.known()) {
+        is_announced_ = seen.is_device_alive;
+        waits_for_orders_ = seen.is_device_alive;
+    }
     if (seen.ring != ring_) {
         ring_ = seen.ring;
         // Corosync's clients keep their old quorum until a sync phase ends. If each membership had
@@ -35,6 +39,12 @@ void poll_plan::take(const ring_was_seen& seen, std::uint64_t now_ns) {
 
 void poll_plan::take(const poll_was_answered& answer, std::uint64_t now_ns) {
     last_ = {answer.request, answer.issued_ns, answer.was_accepted, now_ns};
+    // Corosync delivers no marker while its sync phase waits, so the plan must not wait for the
+    // lease while the lease is waiting for the announcement.
+    if (answer.was_accepted && answer.request.generation) {
+        is_announced_ = is_announced_ || answer.request.cast_vote;
+        waits_for_orders_ = is_announced_;
+    }
 }
 
 // The poll to send in the current state; nullopt if votequorum should not be polled yet.
@@ -53,7 +63,7 @@ std::optional<poll_request> poll_plan::wanted(std::uint64_t now_ns) const {
     }
     // The lease has not decided yet. Its order for a previous membership no longer matters:
     // votequorum does not count that vote in the new membership.
-    if (now_ns - ring_since_ns_ >= options_.answer_ns) {
+    if (!waits_for_orders_ || now_ns - ring_since_ns_ >= options_.answer_ns) {
         return poll_request{ring_, false, std::nullopt};
     }
     return std::nullopt;

@@ -7,6 +7,10 @@
 // vote without involving the lease. A poll must name the current membership; votequorum rejects
 // polls for other memberships without side effects (exec/votequorum.c). A "no" for the current
 // membership is always safe.
+//
+// Other nodes learn of a device only from its polls. A device that is not alive yet is therefore
+// announced: it polls without the vote until the first order. The first vote waits for
+// is_announced() (doc/design/quorum.md, "The same volumes on every node").
 #pragma once
 
 #include <cstdint>
@@ -36,6 +40,9 @@ struct poll_request {
 struct ring_was_seen {
     membership_id ring;
     bool interrupts_sync = false;  // the sync phase of the previous membership has not ended
+    // Whether votequorum lists the device as alive. Read only in the first membership: an earlier
+    // daemon has then announced the device, and its vote may still count.
+    bool is_device_alive = true;
 };
 // votequorum has responded to a poll. issued_ns: when the poll was sent.
 struct poll_was_answered {
@@ -43,7 +50,10 @@ struct poll_was_answered {
     std::uint64_t issued_ns = 0;
     bool was_accepted = false;
 };
-using poll_input = std::variant<time_has_passed, vote_order, ring_was_seen, poll_was_answered>;
+// A poll without the vote has been delivered to all members (withdrawal.hpp).
+struct poll_was_delivered {};
+using poll_input =
+    std::variant<time_has_passed, vote_order, ring_was_seen, poll_was_answered, poll_was_delivered>;
 
 struct poll_actions {
     std::optional<poll_request> poll;  // the poll to send now; repeated until poll_was_answered
@@ -59,6 +69,11 @@ class poll_plan {
 
     // The current membership, which every poll must name; unknown before the first membership.
     const membership_id& ring() const noexcept { return ring_; }
+    // Whether every member that counts the devices from now on sees this one. Of two devices that
+    // are announced at the same time, at least one then sees the other.
+    bool is_announced() const noexcept { return is_announced_; }
+    // Whether a sync phase has to wait for the lease; if not, the plan polls without an order.
+    bool waits_for_orders() const noexcept { return waits_for_orders_; }
 
   private:
     // The last poll, and whether votequorum accepted it.
@@ -73,6 +88,7 @@ class poll_plan {
     void take(const vote_order& order, std::uint64_t) { order_ = order; }
     void take(const ring_was_seen& seen, std::uint64_t now_ns);
     void take(const poll_was_answered& answer, std::uint64_t now_ns);
+    void take(const poll_was_delivered&, std::uint64_t) { is_announced_ = true; }
     std::optional<poll_request> wanted(std::uint64_t now_ns) const;
     std::uint64_t due_ns(const poll_request& request) const;
     std::uint64_t next_change_ns(std::uint64_t now_ns) const;
@@ -83,6 +99,8 @@ class poll_plan {
     // Since when Corosync's clients have been waiting for a sync phase.
     std::uint64_t ring_since_ns_ = 0;
     std::optional<past_poll> last_;
+    bool is_announced_ = false;
+    bool waits_for_orders_ = false;
 };
 
 }  // namespace diskhb::quorumd

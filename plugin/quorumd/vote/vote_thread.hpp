@@ -54,6 +54,7 @@ struct quorum_news {
     unsigned quorum = 0;       // votes needed for quorum
     bool is_device_alive = false;
     bool has_device_vote = false;
+    // Unknown until our device has been announced (poll_plan.hpp): an earlier count proves nothing.
     membership_id ring;
     // The members of `ring` whose device is registered and alive.
     std::vector<std::uint32_t> with_device;

@@ -186,16 +186,22 @@ void vote_thread::worker::handle_nodelist(const membership_id& ring,
 
 void vote_thread::worker::notify_ring(const membership_id& ring,
                                       const std::vector<std::uint32_t>& members) {
+    ring_was_seen seen{ring, is_in_sync_};
+    if (!has_ring_) {
+        const result<quorum_news> first = session_.news();
+        seen.is_device_alive = first && first->is_device_alive;
+    }
     // An overdue answer goes first: in a series of memberships, each may last only milliseconds.
-    drive(ring_was_seen{ring, is_in_sync_});
+    drive(seen);
     if (!session_.is_registered()) {
         return;
     }
-    const result<quorum_news> news = session_.news();
+    const result<quorum_news> news = read_news();
     // votequorum_sync_init waits for a poll only if the device is alive, which depends only on
     // whether we have been polling. The first membership is reported by trackstart, not
     // necessarily during a sync phase.
-    const bool is_waiting = std::exchange(has_ring_, true) && news && news->is_device_alive;
+    const bool is_waiting =
+        std::exchange(has_ring_, true) && news && news->is_device_alive && plan_.waits_for_orders();
     is_in_sync_ = is_in_sync_ || is_waiting;
     call_listener([&] { listener_.on_ring(ring, members, is_waiting); });
     // Report the vote count last, so that it does not delay our vote in the sync phase.
@@ -204,11 +210,19 @@ void vote_thread::worker::notify_ring(const membership_id& ring,
     }
 }
 
+result<quorum_news> vote_thread::worker::read_news() {
+    result<quorum_news> news = session_.news();
+    if (news && !plan_.is_announced()) {
+        news->ring = {};
+    }
+    return news;
+}
+
 void vote_thread::worker::notify_quorum() {
     if (!session_.is_registered()) {
         return;
     }
-    if (const result<quorum_news> news = session_.news()) {
+    if (const result<quorum_news> news = read_news()) {
         follow_withdrawal(vote_flag_was_seen{news->has_device_vote});
         call_listener([&] { listener_.on_quorum(*news); });
     }
@@ -299,6 +313,10 @@ void vote_thread::worker::follow_withdrawal(const withdrawal_input& input) {
         return;
     }
     withdrawal_actions actions = withdrawal_.step(input, clock_->now_ns());
+    if (actions.in_force && !plan_.is_announced()) {
+        plan_.step(poll_was_delivered{}, clock_->now_ns());
+        boost::asio::post(loop_, [this] { notify_quorum(); });
+    }
     if (actions.in_force) {
         call_listener([&] { listener_.on_withdrawn(*actions.in_force); });
     }

@@ -36,6 +36,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     void connect_later(const session_failure& failure);
     void handle_nodelist(const membership_id& ring, std::span<const std::uint32_t> node_ids);
     void notify_ring(const membership_id& ring, const std::vector<std::uint32_t>& members);
+    result<quorum_news> read_news();
     void notify_quorum();
     void check_settings_soon();
     void check_settings();

@@ -81,6 +81,7 @@ class probe {
                                     {"total", news.total_votes},
                                     {"quorum", news.quorum},
                                     {"alive", news.is_device_alive},
+                                    {"counted", news.ring.known()},
                                     {"cast", news.has_device_vote}});
                 });
             },

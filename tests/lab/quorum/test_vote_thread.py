@@ -106,6 +106,11 @@ def registration(lab, report):
     first = probe.wait("ring")
     report.check(not first["waiting"], "the first ring is no reason to wait")
     report.check(first["members"] == [1, 2], f"the members are {first['members']}")
+    counted = probe.wait("votes", counted=True)
+    delivered = probe.find("withdrawn")
+    report.check(counted["alive"] and not counted["cast"] and delivered is not None
+                 and probe.events.index(delivered) < probe.events.index(counted),
+                 f"the devices were counted before ours was announced: {probe.events}")
     probe.accept("no")
     wait_flags(node, "A,NV")
     probe.accept("yes 60000")

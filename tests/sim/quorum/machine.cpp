@@ -175,13 +175,15 @@ void machine::run_votes(std::uint64_t local_ns) {
         each.polls_again = false;
         begin_call({each.plan.ring(), false, std::nullopt}, local_ns);
     } else if (each.news && local_ns >= each.news_ns) {
-        const quorumd::ring_has_changed news = *each.news;
+        quorumd::ring_has_changed news = *each.news;
+        news.is_waiting =
+            news.is_waiting && (each.plan.waits_for_orders() || !each.plan.ring().known());
         each.news.reset();
         each.inbox.push_back(news);
         each.wake_ns = local_ns;
         follow_withdrawal(quorumd::vote_flag_was_seen{corosync_.is_vote_set()}, local_ns);
+        drive(quorumd::ring_was_seen{news.ring, false, corosync_.is_device_alive()}, local_ns);
         tell_devices(local_ns);
-        drive(quorumd::ring_was_seen{news.ring}, local_ns);
     } else if (local_ns >= each.devices_ns) {
         tell_devices(local_ns);
     } else if (local_ns >= each.next_poll_ns) {
@@ -193,6 +195,10 @@ void machine::run_votes(std::uint64_t local_ns) {
 void machine::follow_withdrawal(const quorumd::withdrawal_input& input, std::uint64_t local_ns) {
     daemon& each = *daemon_;
     quorumd::withdrawal_actions actions = each.proof.step(input, local_ns);
+    if (actions.in_force && !each.plan.is_announced()) {
+        each.plan.step(quorumd::poll_was_delivered{}, local_ns);
+        tell_devices(local_ns);
+    }
     if (actions.in_force) {
         each.inbox.push_back(quorumd::withdrawal_took_effect{*actions.in_force, true});
         each.wake_ns = local_ns;

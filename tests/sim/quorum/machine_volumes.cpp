@@ -134,10 +134,11 @@ void machine::see_devices(const quorumd::slot_set& with_device, std::uint64_t no
 }
 
 // Reports to the lease which nodes have a live quorum device. Does nothing while the lease has not
-// been told of the current ring.
+// been told of the current ring, or our own device has not been announced.
 void machine::tell_devices(std::uint64_t local_ns) {
     daemon_->devices_ns = never_ns;
-    if (own_.compares_volumes && daemon_->is_registered && !daemon_->news) {
+    if (own_.compares_volumes && daemon_->is_registered && !daemon_->news &&
+        daemon_->plan.is_announced()) {
         daemon_->inbox.push_back(quorumd::devices_were_counted{corosync_.ring(), with_device_});
         daemon_->wake_ns = local_ns;
     }

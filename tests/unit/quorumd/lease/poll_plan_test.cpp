@@ -67,6 +67,32 @@ TEST_F(poll_plan_test, does_not_poll_before_the_first_membership) {
     EXPECT_EQ(at(1'000'000).wake_ns, never_ns);
 }
 
+TEST_F(poll_plan_test, announces_a_new_device_without_the_vote) {
+    EXPECT_EQ(at(1000, ring_was_seen{first_ring, false, false}).poll, withdrawal(first_ring));
+    EXPECT_EQ(answer(withdrawal(first_ring)).wake_ns, 1000 + interval_ns);
+    EXPECT_FALSE(plan_.is_announced());
+    at(1100, poll_was_delivered{});
+    EXPECT_TRUE(plan_.is_announced());
+    EXPECT_EQ(at(1000 + interval_ns).poll, withdrawal(first_ring));
+}
+
+TEST_F(poll_plan_test, holds_up_no_sync_phase_before_it_is_announced) {
+    at(1000, ring_was_seen{first_ring, false, false});
+    at(1001, order(1, first_ring, vote_state::no));
+    answer(no(first_ring, 1));
+    EXPECT_EQ(at(1002, ring_was_seen{second_ring}).poll, withdrawal(second_ring));
+    answer(withdrawal(second_ring));
+    at(1003, poll_was_delivered{});
+    at(1004, order(2, second_ring, vote_state::no));
+    answer(no(second_ring, 2));
+    EXPECT_FALSE(at(1005, ring_was_seen{{1, 12}}).poll);
+}
+
+TEST_F(poll_plan_test, leaves_the_vote_of_an_earlier_daemon_alone) {
+    EXPECT_FALSE(at(1000, ring_was_seen{first_ring, false, true}).poll);
+    EXPECT_TRUE(plan_.is_announced());
+}
+
 TEST_F(poll_plan_test, polls_a_new_order_at_once) {
     join();
     EXPECT_EQ(at(1001, order(1, first_ring, vote_state::no)).poll, no(first_ring, 1));
