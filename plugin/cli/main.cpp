@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "diskhb/error.hpp"
+#include "plugin/cli/common/help_format.hpp"
 #include "plugin/cli/common/verbs.hpp"
 
 namespace {
@@ -40,6 +41,7 @@ int after_output(int exit_code) {
 int main(int argc, char** argv) {
     CLI::App app("Manage diskhb: a Corosync link and a quorum device on shared block volumes.",
                  "diskhb");
+    app.formatter(std::make_shared<diskhb::cli::help_format>());
     app.set_version_flag("--version", "diskhb " DISKHB_VERSION);
     app.require_subcommand(0, 1);
     const auto verbs = diskhb::cli::add_verbs(app);

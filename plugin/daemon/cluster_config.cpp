@@ -34,8 +34,10 @@ std::string read_text(const std::string& path) {
     }
     if (!file || file.bad()) {
         const int error = errno == 0 ? EIO : errno;
+        const bool is_new = error == ENOENT && path == config_path_default;
         throw setup_error(error == EACCES || error == EPERM ? exit_permission : exit_config,
-                          fmt::format("{}: cannot be read: {}", path, std::strerror(error)));
+                          fmt::format("{}: cannot be read: {}{}", path, std::strerror(error),
+                                      is_new ? not_set_up_text : ""));
     }
     return text;
 }

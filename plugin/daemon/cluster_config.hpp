@@ -36,6 +36,10 @@ struct host_questions {
 };
 host_questions real_host();
 
+// Ends an error message if there is no diskhb.toml.
+inline constexpr const char* not_set_up_text =
+    "; diskhb is not set up on this node: run diskhb setup";
+
 // Returns the contents of a configuration file. Throws setup_error: exit_permission if access is
 // denied, otherwise exit_config.
 std::string read_text(const std::string& path);

@@ -32,10 +32,8 @@ int run_program(int argc, char** argv, const std::string& name, const std::strin
     program_options chosen{config_path_default};
     CLI::App app(description, name);
     app.set_version_flag("--version", name + " " DISKHB_VERSION);
-    app.add_option("--config", chosen.config, "configuration file, see diskhb.toml(5)")
-        ->capture_default_str();
-    app.add_flag("--check", chosen.check,
-                 "check the configuration, print what the daemon would do, and exit");
+    app.add_option("--config", chosen.config, "see diskhb.toml(5)")->capture_default_str();
+    app.add_flag("--check", chosen.check, "check and print the configuration, and exit");
     try {
         app.parse(argc, argv);
         use_small_stacks();

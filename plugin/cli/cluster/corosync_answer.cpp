@@ -75,6 +75,10 @@ setup_error connection_error(const corosync::error_code& error) {
             fmt::format("Corosync: {}; run as root or as a user listed in /etc/corosync/uidgid.d",
                         error.message()));
     }
+    if (error == corosync::to_error(CS_ERR_LIBRARY)) {
+        return setup_error(exit_no_daemon,
+                           "Corosync: not reachable; run systemctl status corosync");
+    }
     const bool is_running = error == corosync::to_error(CS_ERR_NO_SPACE);
     return setup_error(exit_no_daemon, fmt::format("Corosync: {}{}", error.message(),
                                                    is_running ? "" : "; is it running?"));

@@ -1,16 +1,32 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/cli/common/daemon_status.hpp"
 
+#include <unistd.h>
+
+#include <cerrno>
+
 #include "control/control_client.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/text.hpp"
+#include "plugin/daemon/cluster_config.hpp"
 
 namespace diskhb::cli {
 
 control::json status_reply(const std::string& socket, const std::string& daemon,
                            std::chrono::milliseconds timeout) {
-    control::control_client client(socket, daemon);
-    return client.demand({{"verb", "status"}}, timeout);
+    try {
+        control::control_client client(socket, daemon);
+        return client.demand({{"verb", "status"}}, timeout);
+    } catch (const setup_error& problem) {
+        const bool is_new = problem.exit_code() == exit_no_daemon &&
+                            socket.starts_with("/run/diskhb/") &&
+                            access(daemon::config_path_default, F_OK) != 0 && errno == ENOENT;
+        if (is_new) {
+            throw setup_error(exit_no_daemon,
+                              problem.what() + std::string(daemon::not_set_up_text));
+        }
+        throw;
+    }
 }
 
 control::json printable_reply(const control::json& reply) {

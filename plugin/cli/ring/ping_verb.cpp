@@ -215,8 +215,7 @@ verb add_ping(CLI::App& app) {
     CLI::App* const command =
         app.add_subcommand("ping", "Measure the round-trip time to a node over the volume");
     command->add_option("NODE", options->node, "node id, or name in corosync.conf")->required();
-    command
-        ->add_option("-c,--count", options->count, "stop after COUNT pings; 0 = until interrupted")
+    command->add_option("-c,--count", options->count, "stop after N pings; 0 = until interrupted")
         ->check(CLI::Range(0, 1000000))
         ->capture_default_str();
     command->add_option("-i,--interval", options->interval_s, "seconds between pings")
