@@ -32,7 +32,7 @@ install(FILES
 # The documents are installed in one folder, which messages name, so their links are adapted.
 set(documents CHANGELOG admin/choosing
     admin/drill admin/emergency admin/messages admin/metrics admin/pacemaker admin/packages admin/paths
-    admin/routes admin/storage admin/timers
+    admin/peers admin/routes admin/storage admin/timers
     design/architecture design/channel design/engine design/format design/glossary design/hacking
     design/quorum design/replication design/timeouts)
 foreach(document ${documents})

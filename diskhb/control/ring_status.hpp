@@ -123,7 +123,7 @@ struct ring_status {
     std::vector<ring_peer_status> peers;
     named_counts counters;  // counters of the ring; names from counter_name()
     named_counts packets;   // counters of the interface; names from tunnel_counter_name()
-    // The members below are missing if no route uses the ring.
+    // The members below are missing if neither a route nor `peers` uses the ring.
     std::optional<std::string> route_interface;
     std::optional<named_counts> routed;  // names from route_counter_name()
 };
@@ -165,6 +165,37 @@ BOOST_DESCRIBE_STRUCT(route_status, (),
                        gateway_answers, source, since_ms, changes, carriers_ready, can_carry,
                        carried_for))
 
+// An address of another node, for `peers`.
+struct peer_path_status {
+    std::uint32_t node = 0;
+    std::string name;
+    std::string address;
+    std::string source;            // this node's address in the same network
+    std::optional<unsigned> link;  // missing for an entry of peer_addresses
+    std::string way;               // where the kernel sends the packets: "network" or "ring"
+    bool network_answers = false;
+    std::uint64_t changes = 0;  // of `way`
+    double since_ms = 0;        // since the last change; 0 if there was none
+    // These four count only packets over the ring.
+    std::uint64_t packets_sent = 0;
+    std::uint64_t bytes_sent = 0;
+    std::uint64_t packets_received = 0;
+    std::uint64_t bytes_received = 0;
+    std::string error;  // why the probes or the route do not work; usually empty
+};
+BOOST_DESCRIBE_STRUCT(peer_path_status, (),
+                      (node, name, address, source, link, way, network_answers, changes, since_ms,
+                       packets_sent, bytes_sent, packets_received, bytes_received, error))
+
+struct peers_status {
+    std::string ring;
+    std::string interface;  // the ring's route interface
+    unsigned port = 0;
+    std::vector<peer_path_status> paths;
+    std::vector<std::string> unresolved;  // names in the nodelist; their addresses may be missing
+};
+BOOST_DESCRIBE_STRUCT(peers_status, (), (ring, interface, port, paths, unresolved))
+
 struct ping_reply {
     bool ok = true;
     std::optional<double> rtt_us;
@@ -176,7 +207,8 @@ struct ring_daemon_status : daemon_status {
     std::optional<node_list_status> node_list;
     std::vector<ring_status> rings;
     std::vector<route_status> routes;
+    std::optional<peers_status> peers;  // missing unless a ring has peers = true
 };
-BOOST_DESCRIBE_STRUCT(ring_daemon_status, (daemon_status), (node_list, rings, routes))
+BOOST_DESCRIBE_STRUCT(ring_daemon_status, (daemon_status), (node_list, rings, routes, peers))
 
 }  // namespace diskhb::control

@@ -42,7 +42,7 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb report* [-o _FILE_ | --print] [--local | --node _HOST_...] [--hours _N_] [--timeout _SECONDS_] [--no-journal] [--config _FILE_] [--json]
 
-*diskhb setup* --pcs | --crm --volume _VOLUME_ [--apply] [--quorum] [--network _NETWORK_] [--link _N_] [--no-agents]
+*diskhb setup* --pcs | --crm --volume _VOLUME_ [--apply] [--quorum] [--network _NETWORK_] [--link _N_] [--no-agents] [--no-peers]
 
 *diskhb setup* --pcs | --crm --remove [--apply] [--keep-timers]
 
@@ -204,6 +204,9 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	not answered for a second is _silent_; values that are then unknown are shown as _(not known)_. It is _impaired_ if its
 	interface is down, or lacks its address or a route. A terminal that is too
 	narrow for all columns shows only the more important ones. *--json* adds all counters.
+
+	With *peers* = true, it also shows each address of the other nodes as _network_, _ring_ or _NO REPLY_ (it does not answer
+	probes, and its traffic does not use the ring).
 
 	*--cluster*
 		Also shows the state that every node of the cluster reports: whether it is quorate, whether it runs on network or
@@ -413,6 +416,10 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	start a drill while the network is unstable: for 10 s after the network is back, knet detects a loss up to ten times
 	more slowly.
 
+	With *peers* = true, the cut also drops the probes of diskhbd, so all traffic between the nodes' Corosync addresses, such as
+	that of DLM and DRBD, uses the ring. The drill then opens TCP connections between the nodes, and fails if one is lost or
+	pauses for 4 s.
+
 	*--all*
 		Cuts the network of every node, which tests all paths over the ring. Default: of this node alone.
 
@@ -549,6 +556,10 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--no-agents*
 		Does not set up resource agents, for a cluster without Pacemaker.
+
+	*--no-peers*
+		Leaves *peers* = true out of a new diskhb.toml, so that the ring carries only Corosync's traffic. An existing
+		diskhb.toml is never changed.
 
 *setup* *--pcs* | *--crm* *--remove*
 	Prints the shell commands that take the resource agents, the quorum device and all rings of diskhb.toml out of the running

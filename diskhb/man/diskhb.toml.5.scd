@@ -15,7 +15,7 @@ diskhb-quorumd(8), tables *[[route]]* for other traffic over a ring, and up to t
 same on all nodes, or on all nodes of a site: nodes, node ids, ring addresses, UDP ports, timers and votes come from
 corosync.conf(5). Each daemon reads its own tables and ignores those of the others.
 
-Each daemon reads it at start. A change needs a restart of the daemon, except for the nodes of a ring, which
+Each daemon reads it at start. A change needs a restart of the daemon, except for the nodes of a ring and *peer_addresses*, which
 _systemctl reload diskhbd_ applies. An unknown key, or a value of a wrong type or out of range, ends
 the daemon with exit code 3 and a one-line error that names file, line, column, key, value
 and the allowed values. The option *--check* of each daemon finds such errors without starting it.
@@ -82,6 +82,20 @@ Each ring has a link, a volume and an interface of its own; no two rings may sha
 
 *interface* = "_NAME_"
 	The network interface that diskhbd creates, 1 to 15 characters. Default: "dhb0".
+
+## Traffic between the nodes
+
+*peers* = true | false
+	Whether TCP, UDP and ICMP between the nodes' network addresses use this ring while their network does not work.
+	diskhb does not encrypt them on the volume. Only one ring can have true. Default: false; *diskhb setup* writes true.
+	See diskhbd(8), "PEERS", and _/usr/share/doc/diskhb/peers.md_.
+
+*peer_addresses* = { _ID_ = ["_ADDRESS_", ...], ... }
+	Up to 8 addresses of each node in addition to those of the nodelist. List them in the same order for each node:
+	the first ones share a network, and so do the second ones. _systemctl reload diskhbd_ applies a change.
+
+*peer_port* = _1024..65534_
+	The UDP port for the probes, and the TCP port for *diskhb drill*; the same on all nodes. Default: 5404.
 
 ## Send and receive volumes
 

@@ -30,7 +30,7 @@ A ring never harms the cluster:
 - A volume that is missing, fails or hangs stops only its ring. diskhbd starts
   without the volume, and the ring starts automatically when the volume is available.
 - A packet is accepted only from the ring address of the node that wrote it, and only for this node's
-  ring address. diskhbd forwards only packets of a *[[route]]*, see "ROUTES".
+  ring address. diskhbd forwards other packets only for a *[[route]]* or for *peers*, see "ROUTES" and "PEERS".
 
 # OPTIONS
 
@@ -99,7 +99,7 @@ To remove a node:
 . On one node (of each site), _diskhb slot remove ID_.
 
 The rings continue to work meanwhile: interfaces stay up, incarnations do not change, no packet is dropped. A
-reload changes only the nodes. Interfaces, links, volumes, times and *[[route]]*
+reload changes only the nodes and *peer_addresses*. Interfaces, links, volumes, times, *peers*, *peer_port* and *[[route]]*
 (including the users that a carrier serves) need _systemctl restart diskhbd_. Corosync can keep running: it resends
 the packets that are lost on the ring meanwhile. To replace the volume of a ring, format the new one, set it on all nodes,
 and restart diskhbd on each. Do this while the network works: nodes with different volumes do not hear each other on the
@@ -119,10 +119,10 @@ starts, so after a crash they remain only until the next start.
   rule (21700) that sends forwarded packets for that address to this table, and a rule before it (21600) that keeps
   the node's own packets in the main table.
 
-*dhb0r* (the name of the ring's interface and an r) exists on nodes that use or carry a route, and disappears when
-diskhbd ends, even after a crash. Packets from it pass only from the user's own address to its
+*dhb0r* (the name of the ring's interface and an r) exists on nodes that use or carry a route or have *peers*, and disappears when
+diskhbd ends, even after a crash. Packets of a route pass only from the user's own address to its
 prefixes, or from these back to an address that this node carries. The receiver checks packets from the ring
-in the same way, by its own configuration. These packets never pass: packets between two of Corosync's addresses,
+in the same way, by its own configuration. A route never carries these packets: packets between two of Corosync's addresses,
 so that the network link cannot appear to work by way of the ring; packets of loopback, link-local and
 multicast addresses; packets that a carrier would have to forward to its own carrier. All of them are counted.
 
@@ -133,6 +133,23 @@ fill a queue that Corosync's packets use, nor delay the reading of these.
 Gateways are checked by ICMP echo, which needs CAP_NET_RAW, or the group of diskhbd in
 _net.ipv4.ping_group_range_. Users and carriers report to each other over the ring, each second and at
 each change, which routes are carried and which nodes are ready. A report is valid for 3.5 seconds.
+
+# PEERS
+
+With *peers* = true in diskhb.toml(5), diskhbd probes each address of the other nodes every 200 ms, on UDP port 5404.
+While an address does not answer, table 217001 has a route to it by *dhb0r*, with the smaller of the MTUs of network and
+ring. While this table has a route, there are rules with the priorities 21 to 25. They lead this host's own TCP, UDP and
+ICMP packets to the table, except those to the UDP ports of knet and of the probes.
+
+Routes and rules have the protocol number 217. After a crash, the routes are gone at once; the rules have no effect, and
+the next start removes them. diskhbd restores within a second what another program removes.
+
+*dhb0r* has the address 127.0.0.217 and a loose _rp_filter_, so that the kernel accepts packets from a node that has
+switched first. Sender and receiver both check the addresses and ports of each packet. The packets have the priority and the
+limits of routed packets.
+
+*--check* warns of other rules with these priorities, of strict reverse-path filters, and of firewall tables that have rules for the network's interface but none for
+*dhb0r*.
 
 # SIGNALS
 

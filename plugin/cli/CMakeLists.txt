@@ -5,19 +5,19 @@
 #   common <- volume <- quorum <- cluster <- {ring, report}
 add_library(diskhb_cli STATIC
     cluster/cluster_session.cpp cluster/cluster_status.cpp cluster/conf_edit.cpp
-    cluster/corosync_answer.cpp cluster/drill_check.cpp cluster/drill_text.cpp
+    cluster/corosync_answer.cpp cluster/dlm_check.cpp cluster/drill_check.cpp cluster/drill_text.cpp
     cluster/group_agent.cpp cluster/last_drill.cpp cluster/maintenance_check.cpp
     cluster/network_needs.cpp cluster/network_users.cpp cluster/pacemaker_answer.cpp
     cluster/pacemaker_health.cpp cluster/removal.cpp cluster/removal_plan.cpp
     cluster/setup_apply.cpp cluster/setup_check.cpp cluster/setup_facts.cpp cluster/setup_plan.cpp
     cluster/setup_quorum.cpp cluster/setup_slots.cpp cluster/setup_text.cpp
     common/configured_rings.cpp common/copy_lag.cpp common/daemon_status.cpp common/diagnostics.cpp
-    common/file.cpp common/json_output.cpp common/programs.cpp common/relay_firewall.cpp
+    common/file.cpp common/json_output.cpp common/relay_firewall.cpp
     common/reply_text.cpp common/table.cpp common/text.cpp common/verdict.cpp
     common/version_text.cpp quorum/quorum_attributes.cpp quorum/quorum_check.cpp
     quorum/quorum_report.cpp quorum/quorum_status_text.cpp quorum/sbd_devices.cpp
     report/local_report.cpp report/report_archive.cpp report/secret_filter.cpp
-    ring/copy_attributes.cpp ring/metrics.cpp ring/route_text.cpp ring/top.cpp
+    ring/copy_attributes.cpp ring/metrics.cpp ring/peer_text.cpp ring/route_text.cpp ring/top.cpp
     volume/capture_file.cpp volume/device_facts.cpp volume/live_nodes.cpp volume/path_silence.cpp
     volume/pcapng.cpp volume/slot_capture.cpp volume/slot_change.cpp volume/slot_plan.cpp
     volume/slot_report.cpp volume/unknown_data.cpp volume/volume_access.cpp volume/volume_meter.cpp

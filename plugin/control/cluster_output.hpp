@@ -136,6 +136,17 @@ BOOST_DESCRIBE_STRUCT(drill_node, (),
                       (node, name, detected_ms, back_ms, longest_gap_us, latency, quorum_losses,
                        membership_changes, ring_losses, problem, senders))
 
+// A TCP connection between the network addresses of two nodes, which tests `peers`.
+struct drill_connection {
+    std::uint32_t from = 0;
+    std::uint32_t to = 0;
+    std::string address;    // of node `to`
+    bool measured = false;  // false: it could not be opened before the cut
+    bool lost = false;
+    std::uint32_t longest_pause_ms = 0;
+};
+BOOST_DESCRIBE_STRUCT(drill_connection, (), (from, to, address, measured, lost, longest_pause_ms))
+
 struct drill_result_output {
     bool passed = false;
     std::vector<std::string> failures;
@@ -145,12 +156,13 @@ struct drill_result_output {
     std::uint64_t delivered = 0;
     std::uint64_t lost = 0;
     std::vector<drill_node> nodes;
-    bool for_all = false;               // the drill cut the network on every node
-    named<interconnect_output> states;  // the state at the end of each stage
+    bool for_all = false;                       // the drill cut the network on every node
+    named<interconnect_output> states;          // the state at the end of each stage
+    std::vector<drill_connection> connections;  // empty without `peers`
 };
 BOOST_DESCRIBE_STRUCT(drill_result_output, (),
                       (passed, failures, detected_ms, longest_gap_us, expected, delivered, lost,
-                       nodes, for_all, states))
+                       nodes, for_all, states, connections))
 
 struct drill_output : command_output {
     bool refused = false;  // the drill was not run, because it would be unsafe

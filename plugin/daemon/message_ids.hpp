@@ -37,4 +37,9 @@ inline constexpr const char* route_lost = "414822de923f4b2db15e176e31bdf2b6";
 inline constexpr const char* route_carrying = "cd762dfbea314bd1bef6e09ca444a48e";
 inline constexpr const char* route_not_carrying = "1a5fcc3acb74433d8faca25d131ec8cd";
 
+// Traffic between the nodes' network addresses.
+inline constexpr const char* peer_by_ring = "8b1f6d0c5a7e4c3fa2d94e61b7c08f35";
+inline constexpr const char* peer_by_network = "f35c29a4d8e14b07915a6c7e0d3b42e8";
+inline constexpr const char* peer_unanswered = "5d07e8b3c6294f1aab84d2f19c6e7a50";
+
 }  // namespace diskhb::daemon::message_id

@@ -50,8 +50,7 @@ class toml_section {
     // empty if the key is missing.
     std::vector<toml_section> sections(std::string_view key, const std::string& name);
 
-    // Marks the key of a sub-table as known; the sub-table itself is read by a
-    // separate toml_section.
+    // Marks a key, usually that of a sub-table, as known; a separate toml_section reads it.
     void take_table(std::string_view key) { (void)take(key); }
 
     // Throws an error for the first key that has not been read.

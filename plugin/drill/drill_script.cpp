@@ -99,12 +99,40 @@ void drill_script::stop(const std::string& why) {
     }
 }
 
+bool drill_script::is_ours(const corosync::group_member& from, std::uint64_t drill) const {
+    return drill == plan_.drill && std::ranges::count(plan_.participants, from) != 0;
+}
+
 void drill_script::on_report(const corosync::group_member& from, const drill_report& report) {
-    const bool is_ours = report.drill == plan_.drill &&
-                         std::find(plan_.participants.begin(), plan_.participants.end(), from) !=
-                             plan_.participants.end();
-    if (is_ours) {
+    if (is_ours(from, report.drill)) {
         reports_.insert_or_assign(from.node_id, report);
+    }
+}
+
+void drill_script::on_tcp_report(const corosync::group_member& from,
+                                 const drill_tcp_report& report) {
+    if (is_ours(from, report.drill)) {
+        connections_.insert_or_assign(from.node_id, report.connections);
+    }
+}
+
+// A connection that pauses for the whole cut has not used the ring, however short the cut was.
+void drill_script::judge_connections(drill_result& result) const {
+    result.connections = connections_;
+    const auto limit = std::min(tcp_pause_max, plan_.during);
+    for (const auto& [node_id, books] : connections_) {
+        for (const auto& each : books) {
+            const auto which = fmt::format("node {}: the TCP connection to node {} at {}", node_id,
+                                           each.node_id, each.address);
+            if (each.is_lost) {
+                result.failures.push_back(which + " was lost");
+            } else if (milliseconds(each.longest_pause_ms) >= limit) {
+                result.failures.push_back(fmt::format(
+                    "{} paused for {} ms, but the limit is {} ms; run diskhb setup --check on both "
+                    "nodes",
+                    which, each.longest_pause_ms, limit.count()));
+            }
+        }
     }
 }
 
@@ -184,6 +212,7 @@ drill_result drill_script::result() const {
             result.detected_ms = std::max(result.detected_ms.value_or(0), *report.detected_ms);
         }
     }
+    judge_connections(result);
     result.has_passed = stage_ == drill_stage::done && result.failures.empty();
     return result;
 }

@@ -39,7 +39,8 @@ struct drill_result {
     bool has_passed = false;
     std::vector<std::string> failures;              // why the drill failed, one sentence each
     std::map<std::uint32_t, drill_report> reports;  // by node id
-    std::optional<std::uint32_t> detected_ms;       // time until the slowest node detected the cut
+    std::map<std::uint32_t, std::vector<tcp_book>> connections;  // by the node that opened them
+    std::optional<std::uint32_t> detected_ms;  // time until the slowest node detected the cut
     std::uint64_t longest_gap_us = 0;
     std::uint64_t expected = 0;  // expected number of deliveries: `delivered` + `lost`
     std::uint64_t delivered = 0;
@@ -54,6 +55,8 @@ class drill_script {
     static constexpr std::chrono::seconds report_timeout{15};
     // Added to the participants' own time limits, so that the script ends the drill before they do.
     static constexpr std::chrono::seconds slack{5};
+    // What the switch to the ring and TCP's retransmission may take together.
+    static constexpr std::chrono::milliseconds tcp_pause_max{4000};
 
     using steady_time = watch::steady_time;
 
@@ -64,6 +67,7 @@ class drill_script {
     drill_actions tick(const watch::interconnect_state& state, const std::string& problem,
                        steady_time now);
     void on_report(const corosync::group_member& from, const drill_report& report);
+    void on_tcp_report(const corosync::group_member& from, const drill_tcp_report& report);
     // Ends the drill as soon as possible, after restoring the network.
     void stop(const std::string& why);
 
@@ -76,6 +80,8 @@ class drill_script {
   private:
     drill_actions enter(drill_stage next, steady_time now);
     bool has_all_reports() const;
+    bool is_ours(const corosync::group_member& from, std::uint64_t drill) const;
+    void judge_connections(drill_result& result) const;
     void judge(const drill_report& report, std::uint32_t node_id, drill_result& result) const;
 
     drill_plan plan_;
@@ -84,6 +90,7 @@ class drill_script {
     std::string stopped_;  // why the drill ended early; otherwise empty
     bool has_returned_ = false;
     std::map<std::uint32_t, drill_report> reports_;
+    std::map<std::uint32_t, std::vector<tcp_book>> connections_;
 };
 
 }  // namespace diskhb::drill

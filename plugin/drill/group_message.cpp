@@ -250,6 +250,19 @@ void describe(Codec& codec, Message& message) {
     codec.field(message.problem);
 }
 
+template <class Codec, class Message>
+requires std::same_as<std::remove_const_t<Message>, drill_tcp_report>
+void describe(Codec& codec, Message& message) {
+    codec.field(message.drill);
+    codec.list(message.connections, nodes_max * rings_max, [&](auto& each) {
+        codec.field(each.node_id);
+        codec.field(each.address);
+        codec.flag(each.was_connected);
+        codec.flag(each.is_lost);
+        codec.field(each.longest_pause_ms);
+    });
+}
+
 // The kind of a message is its index in the variant.
 template <std::size_t Kind = 0>
 std::optional<group_message> decode_kind(std::uint8_t kind, reader& from) {

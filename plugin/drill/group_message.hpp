@@ -135,8 +135,22 @@ struct drill_passed {
     std::uint64_t drill = 0;
 };
 
+// The TCP connection of a participant to one address of another node; see tcp_streams.hpp.
+struct tcp_book {
+    std::uint32_t node_id = 0;
+    std::string address;
+    bool was_connected = false;  // before the cut; if not, nothing was measured
+    bool is_lost = false;
+    std::uint32_t longest_pause_ms = 0;
+};
+// Sent before drill_report, by a participant whose ring has peers = true.
+struct drill_tcp_report {
+    std::uint64_t drill = 0;
+    std::vector<tcp_book> connections;
+};
+
 using group_message = std::variant<view_request, view, drill_begin, drill_phase, drill_data,
-                                   drill_end, drill_report, drill_passed>;
+                                   drill_end, drill_report, drill_passed, drill_tcp_report>;
 
 // Lists, texts and payloads that are too long are truncated.
 std::vector<std::byte> encode(const group_message& message);

@@ -20,6 +20,7 @@ namespace asio = boost::asio;
 namespace {
 
 constexpr const char* table = "inet diskhb_drill";
+constexpr unsigned tun_link_type = 65534;  // ARPHRD_NONE in linux/if_arp.h
 
 // The address pairs of one IP version as elements of an nft set, each with its timeout.
 std::string elements_of(const std::vector<knet_path>& paths, bool is_v6,
@@ -102,11 +103,13 @@ std::string cut_script(const std::vector<knet_path>& paths, std::chrono::millise
         const auto local = is_input ? "daddr" : "saddr";
         script += fmt::format(
             "add chain {0} {1} {{ type filter hook {1} priority -300; policy accept; }}\n"
-            "add rule {0} {1} meta l4proto {{ udp, sctp }} ip {2} . ip {3} . th dport @pairs4 "
+            "add rule {0} {1} meta {4} {5} meta l4proto tcp accept\n"
+            "add rule {0} {1} meta l4proto {{ udp, sctp, tcp }} ip {2} . ip {3} . th dport @pairs4 "
             "counter drop\n"
-            "add rule {0} {1} meta l4proto {{ udp, sctp }} ip6 {2} . ip6 {3} . th dport @pairs6 "
+            "add rule {0} {1} meta l4proto {{ udp, sctp, tcp }} ip6 {2} . ip6 {3} . th dport "
+            "@pairs6 "
             "counter drop\n",
-            table, hook, peer, local);
+            table, hook, peer, local, is_input ? "iiftype" : "oiftype", tun_link_type);
     }
     return script;
 }

@@ -26,6 +26,8 @@ constexpr std::size_t message_bytes_max = 16384;
 constexpr timeval answer_timeout{2, 0};
 // IFF_LOWER_UP in linux/if.h, which cannot be included together with net/if.h.
 constexpr unsigned flag_lower_up = 1U << 16;
+// IPV4_DEVCONF_RP_FILTER in linux/ip.h, which cannot be included together with netinet/ip.h.
+constexpr std::uint16_t setting_rp_filter = 8;
 
 int run_handler(const nlmsghdr* message, void* handler) {
     (*static_cast<const std::function<void(const nlmsghdr&)>*>(handler))(*message);
@@ -156,6 +158,21 @@ int netlink::disable_address_generation(int index) {
     return talk(message.header(), [](const nlmsghdr&) {});
 }
 
+int netlink::loosen_reverse_path_filter(int index) {
+    request message(RTM_NEWLINK, 0);
+    auto& fixed = message.fixed<ifinfomsg>();
+    fixed.ifi_family = AF_UNSPEC;
+    fixed.ifi_index = index;
+    auto* outer = mnl_attr_nest_start(&message.header(), IFLA_AF_SPEC);
+    auto* family = mnl_attr_nest_start(&message.header(), AF_INET);
+    auto* settings = mnl_attr_nest_start(&message.header(), IFLA_INET_CONF);
+    message.put(setting_rp_filter, std::uint32_t{2});
+    mnl_attr_nest_end(&message.header(), settings);
+    mnl_attr_nest_end(&message.header(), family);
+    mnl_attr_nest_end(&message.header(), outer);
+    return talk(message.header(), [](const nlmsghdr&) {});
+}
+
 std::vector<interface_address> netlink::addresses() {
     request message(RTM_GETADDR, NLM_F_DUMP);
     message.fixed<ifaddrmsg>();
@@ -188,7 +205,7 @@ int netlink::add_address(int index, const ip_address& address) {
     auto& fixed = message.fixed<ifaddrmsg>();
     fixed.ifa_family = family_of(address);
     fixed.ifa_prefixlen = address.host_prefix_bits();
-    fixed.ifa_scope = RT_SCOPE_UNIVERSE;
+    fixed.ifa_scope = address.is_loopback() ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
     fixed.ifa_index = static_cast<std::uint32_t>(index);
     message.put(IFA_LOCAL, address);
     message.put(IFA_ADDRESS, address);

@@ -8,6 +8,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "diskhb/error.hpp"
@@ -27,6 +28,11 @@ inline constexpr std::uint8_t route_protocol = 216;
 // starts.
 inline constexpr std::uint8_t carried_protocol = 217;
 inline constexpr std::uint32_t carried_table = 217;
+// The routing table for `peers`, and the priorities of its rules: ahead of those that
+// administrators commonly use. Routes and rules are marked with carried_protocol.
+inline constexpr std::uint32_t peer_table_id = 217001;
+inline constexpr std::uint32_t peer_priority_first = 21;
+inline constexpr std::uint32_t peer_priority_last = 25;
 
 // Metric of the guard routes: unreachable routes that catch packets for a peer while the ring's
 // interface is down. The metric is so high that any other route to the address takes precedence.
@@ -78,6 +84,24 @@ struct prefix_route {
     bool operator==(const prefix_route&) const = default;
 };
 
+// A rule for `peers`; see ip-rule(8).
+struct peer_rule {
+    enum class action {
+        look_up,  // in peer_table_id; matches only packets that this host sends itself
+        skip,     // continues at peer_priority_last
+        none,
+    };
+    ip_family family = ip_family::none;
+    std::uint32_t priority = 0;
+    action what = action::none;
+    std::optional<ip_prefix> source{};
+    std::uint8_t protocol = 0;  // 0: any
+    // The first and the last port, at most 65534; zeros: any, and also a lookup without ports.
+    std::pair<std::uint16_t, std::uint16_t> destination_ports{};
+    std::pair<std::uint16_t, std::uint16_t> source_ports{};
+    bool operator==(const peer_rule&) const = default;
+};
+
 // How the kernel would reach an address.
 struct way_to {
     int interface_index = 0;
@@ -105,6 +129,10 @@ class netlink {
     // Disables the IPv6 link-local address, and with it router solicitations on the ring.
     int disable_address_generation(int index);
 
+    // Sets rp_filter of the interface to 2. The kernel uses the higher of this value and that of
+    // net.ipv4.conf.all (ip-sysctl.rst).
+    int loosen_reverse_path_filter(int index);
+
     // The addresses of all interfaces.
     std::vector<interface_address> addresses();
     // Adds the address as /32 or /128. Returns EEXIST if it already exists.
@@ -130,6 +158,13 @@ class netlink {
     int add_carry_rules(const ip_address& destination);
     int remove_carry_rules(const ip_address& destination);
     std::vector<ip_address> carry_rules();
+
+    // Returns EEXIST if the rule exists.
+    int add_peer_rule(const peer_rule& rule);
+    // Removes all rules for `peers`; those that look up the table go first.
+    void remove_peer_rules();
+    // Whether another program has a rule with one of the priorities for `peers`.
+    bool has_foreign_peer_rules();
 
     // Returns ENETUNREACH or a similar error if there is no route.
     int find_way(const ip_address& destination, way_to& found);

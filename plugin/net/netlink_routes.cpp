@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Implements the part of netlink.hpp that [[route]] needs. References: rtnetlink(7),
+// Implements the part of netlink.hpp that [[route]] and `peers` need. References: rtnetlink(7),
 // ip-rule(8), linux/fib_rules.h. According to fib_table_insert in net/ipv4/fib_trie.c, a
 // route added without NLM_F_EXCL, NLM_F_REPLACE and NLM_F_APPEND is inserted before others
 // with the same prefix and metric.
@@ -33,7 +33,6 @@ void fill(request& message, const prefix_route& route) {
     auto& fixed = message.fixed<rtmsg>();
     fixed.rtm_family = family_of(destination.address);
     fixed.rtm_dst_len = destination.bits;
-    fixed.rtm_table = static_cast<std::uint8_t>(table_of(route));
     fixed.rtm_protocol = carried_protocol;
     fixed.rtm_type = RTN_UNICAST;
     const bool is_link = !route.gateway && fixed.rtm_family == AF_INET;
@@ -41,6 +40,7 @@ void fill(request& message, const prefix_route& route) {
     if (destination.bits != 0) {
         message.put(RTA_DST, destination.address);
     }
+    message.put(RTA_TABLE, table_of(route));
     message.put(RTA_OIF, static_cast<std::uint32_t>(route.interface_index));
     if (route.gateway) {
         message.put(RTA_GATEWAY, *route.gateway);
@@ -183,6 +183,75 @@ std::vector<ip_address> netlink::carry_rules() {
         });
     }
     return found;
+}
+
+int netlink::add_peer_rule(const peer_rule& rule) {
+    request message(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL);
+    auto& fixed = message.fixed<fib_rule_hdr>();
+    fixed.family = rule.family == ip_family::v4 ? AF_INET : AF_INET6;
+    fixed.action = FR_ACT_NOP;
+    message.put(FRA_PRIORITY, rule.priority);
+    message.put(FRA_PROTOCOL, &carried_protocol, sizeof carried_protocol);
+    if (rule.what == peer_rule::action::look_up) {
+        fixed.action = FR_ACT_TO_TBL;
+        message.put(FRA_TABLE, peer_table_id);
+        message.put(FRA_IIFNAME, std::string("lo"));
+    } else if (rule.what == peer_rule::action::skip) {
+        fixed.action = FR_ACT_GOTO;
+        message.put(FRA_GOTO, peer_priority_last);
+    }
+    if (rule.source) {
+        fixed.src_len = rule.source->bits;
+        message.put(FRA_SRC, rule.source->address);
+    }
+    if (rule.protocol != 0) {
+        message.put(FRA_IP_PROTO, &rule.protocol, sizeof rule.protocol);
+    }
+    for (const auto& [type, ports] : {std::pair(FRA_DPORT_RANGE, rule.destination_ports),
+                                      std::pair(FRA_SPORT_RANGE, rule.source_ports)}) {
+        if (const fib_rule_port_range range{ports.first, ports.second}; range.start != 0) {
+            message.put(type, &range, sizeof range);
+        }
+    }
+    return talk(message.header(), [](const nlmsghdr&) {});
+}
+
+// The kernel removes the first rule that has the given attributes (rule_find in
+// net/core/fib_rules.c).
+void netlink::remove_peer_rules() {
+    const auto remove_one = [this](std::uint8_t family, std::uint32_t priority, std::uint8_t what) {
+        request message(RTM_DELRULE, 0);
+        auto& fixed = message.fixed<fib_rule_hdr>();
+        fixed.family = family;
+        fixed.action = what;
+        message.put(FRA_PRIORITY, priority);
+        message.put(FRA_PROTOCOL, &carried_protocol, sizeof carried_protocol);
+        return talk(message.header(), [](const nlmsghdr&) {}) == 0;
+    };
+    for (const std::uint8_t what : {std::uint8_t{FR_ACT_TO_TBL}, std::uint8_t{FR_ACT_UNSPEC}}) {
+        for (auto priority = peer_priority_first; priority <= peer_priority_last; ++priority) {
+            while (remove_one(AF_INET, priority, what) || remove_one(AF_INET6, priority, what)) {
+            }
+        }
+    }
+}
+
+bool netlink::has_foreign_peer_rules() {
+    bool is_found = false;
+    for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
+        request message(RTM_GETRULE, NLM_F_DUMP);
+        message.fixed<fib_rule_hdr>().family = family;
+        talk(message.header(), [&](const nlmsghdr& answer) {
+            const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
+            const auto* protocol = attributes.by_type[FRA_PROTOCOL];
+            const auto priority = attributes.number(FRA_PRIORITY);
+            const bool is_ours =
+                protocol != nullptr && mnl_attr_get_u8(protocol) == carried_protocol;
+            is_found = is_found || (!is_ours && priority >= peer_priority_first &&
+                                    priority <= peer_priority_last);
+        });
+    }
+    return is_found;
 }
 
 int netlink::find_way(const ip_address& destination, way_to& found) {

@@ -12,9 +12,11 @@ namespace {
 // Header sizes and protocol numbers from RFC 791, RFC 8200 and RFC 768.
 constexpr std::size_t ipv4_header_bytes_min = 20;
 constexpr std::size_t ipv6_header_bytes = 40;
+constexpr std::size_t ipv6_fragment_header_bytes = 8;
 constexpr std::size_t udp_header_bytes = 8;
 constexpr std::uint8_t protocol_icmp = 1;
 constexpr std::uint8_t protocol_udp = 17;
+constexpr std::uint8_t protocol_ipv6_fragment = 44;
 constexpr std::uint8_t protocol_icmpv6 = 58;
 
 // A knet packet begins with a version byte and a type byte (libknet/onwire.h in kronosnet 1.25).
@@ -118,6 +120,30 @@ std::optional<ip_packet> parse_ip_packet(std::span<const std::byte> bytes) noexc
         default:
             return std::nullopt;
     }
+}
+
+std::optional<transport_header> parse_transport(std::span<const std::byte> bytes,
+                                                const ip_packet& packet) noexcept {
+    transport_header header{packet.protocol, std::nullopt};
+    auto payload = packet.payload;
+    bool is_first = true;
+    if (packet.source.family == ip_family::v4) {
+        is_first = (big_endian_at(bytes, 6) & 0x1fff) == 0;
+    } else if (packet.protocol == protocol_ipv6_fragment) {
+        if (payload.size() < ipv6_fragment_header_bytes) {
+            return std::nullopt;
+        }
+        header.protocol = byte_at(payload, 0);
+        is_first = big_endian_at(payload, 2) >> 3 == 0;
+        payload = payload.subspan(ipv6_fragment_header_bytes);
+    }
+    if (header.protocol == protocol_udp && is_first) {
+        if (payload.size() < udp_header_bytes) {
+            return std::nullopt;
+        }
+        header.udp_destination_port = big_endian_at(payload, 2);
+    }
+    return header;
 }
 
 packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept {

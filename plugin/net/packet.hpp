@@ -54,6 +54,16 @@ struct ip_packet {
 // of them is wrong.
 std::optional<ip_packet> parse_ip_packet(std::span<const std::byte> bytes) noexcept;
 
+// The transport protocol of a packet, behind an IPv6 fragment header if there is one.
+struct transport_header {
+    std::uint8_t protocol = 0;
+    // Unset unless the packet begins a UDP datagram.
+    std::optional<std::uint16_t> udp_destination_port;
+};
+// `packet` was parsed from `bytes`. Returns nullopt if a header is incomplete.
+std::optional<transport_header> parse_transport(std::span<const std::byte> bytes,
+                                                const ip_packet& packet) noexcept;
+
 // How knet uses the link: its UDP port, and whether encryption hides the packet types.
 struct knet_traits {
     std::uint16_t port = 0;

@@ -131,6 +131,7 @@ control::ring_status status_of(const ring_snapshot& ring) {
 std::string status_reply(const daemon_config& config, const control::node_list_status& nodes,
                          const std::vector<ring_snapshot>& rings,
                          const std::vector<control::route_status>& routes,
+                         const std::optional<control::peers_status>& peers,
                          std::chrono::seconds uptime) {
     control::ring_daemon_status status;
     daemon::identify(
@@ -141,6 +142,7 @@ std::string status_reply(const daemon_config& config, const control::node_list_s
         status.rings.push_back(status_of(ring));
     }
     status.routes = routes;
+    status.peers = peers;
     return daemon::to_line(control::as_json(status));
 }
 

@@ -55,21 +55,27 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
     for (const auto& ring : config_.rings) {
         rings_.push_back(std::make_unique<running_ring>(
             ring, config_, kernel_,
-            [this](std::uint32_t from, daemon_topic topic, std::span<const std::byte> bytes) {
+            [this, &ring](std::uint32_t from, daemon_topic topic,
+                          std::span<const std::byte> bytes) {
                 if (topic == daemon_topic::copy) {
                     copies_->on_ring_message(from, bytes);
                 } else if (topic == daemon_topic::routes) {
                     routes_->on_ring_message(from, bytes);
+                } else if (topic == daemon_topic::peers && ring.interface == config_.peers.ring) {
+                    peers_->on_ring_message(from, bytes);
                 }
             },
             log_));
+        if (ring.interface == config_.peers.ring) {
+            peers_ = std::make_unique<peer_service>(loop_, config_, *rings_.back(), kernel_, log_);
+        }
     }
     copies_ = std::make_unique<copy_service>(loop_, config_, ring_accesses(), log_);
     routes_ = std::make_unique<route_service>(loop_, config_, rings_, kernel_, log_);
 }
 
 ring_daemon::~ring_daemon() {
-    // The threads of the rings call into copies_ and routes_, so the rings must be destroyed first.
+    // The threads of the rings call into the services, so the rings must be destroyed first.
     rings_.clear();
 }
 
@@ -96,6 +102,9 @@ void ring_daemon::run() {
     }
     copies_->start();
     routes_->start();
+    if (peers_) {
+        peers_->start();
+    }
     daemon::handle_signals(
         signals_, log_, [this] { reload(true); }, [this] { loop_.stop(); });
     daemon::repeat(change_timer_, change_interval, [this] {
@@ -154,6 +163,7 @@ void ring_daemon::on_reload(const daemon_config& fresh, bool was_asked) {
     auto change = ringd::take_nodes(config_, fresh);
     const auto nodes = to_text(change.nodes);
     const auto needs_restart = change.needs_restart;
+    const bool has_other_paths = change.config.peers.paths != config_.peers.paths;
     take_nodes(std::move(change));
     if (!was_asked) {
         return;
@@ -162,6 +172,8 @@ void ring_daemon::on_reload(const daemon_config& fresh, bool was_asked) {
         log_.error("nothing was reloaded: {}", reload_error_);
     } else if (!nodes.empty()) {
         log_.info("reloaded: {}", nodes);
+    } else if (has_other_paths) {
+        log_.info("reloaded: the addresses for peers have changed");
     } else if (needs_restart.empty()) {
         log_.info("{} and {} have not changed", config_path_, config_.corosync_conf_path);
     }
@@ -195,6 +207,9 @@ void ring_daemon::take_nodes(node_list_change change) {
     std::swap(config_.network, change.config.network);
     std::swap(config_.cluster_addresses, change.config.cluster_addresses);
     std::swap(config_.unresolved, change.config.unresolved);
+    std::swap(config_.peers.paths, change.config.peers.paths);
+    std::swap(config_.peers.network_ports, change.config.peers.network_ports);
+    config_.peers.ping_timeouts_ms = change.config.peers.ping_timeouts_ms;
     for (std::size_t index = 0; index < rings_.size(); ++index) {
         set_nodes(config_.rings[index], change.config.rings[index]);
         rings_[index]->set_cluster_addresses(config_.cluster_addresses);
@@ -204,6 +219,9 @@ void ring_daemon::take_nodes(node_list_change change) {
     }
     if (has_other_nodes) {
         remove_stale_routes(config_, kernel_);
+    }
+    if (peers_) {
+        peers_->take_paths();
     }
 }
 
@@ -253,6 +271,7 @@ void ring_daemon::handle_request(const std::string& line,
         case control::request_verb::status:
             look_at_nodes();
             answer(status_reply(config_, node_list(), snapshots(), routes_->report(),
+                                peers_ ? std::optional(peers_->report()) : std::nullopt,
                                 std::chrono::duration_cast<std::chrono::seconds>(
                                     std::chrono::steady_clock::now() - started_)));
             return;

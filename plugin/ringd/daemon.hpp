@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// diskhbd: one engine and one TUN per ring (two TUNs if a route uses the ring), and a main loop for
+// diskhbd: one engine and one TUN per ring (two if routes or `peers` use it), and a main loop for
 // all tasks that are not urgent: signals, the control socket, the change log, interface repairs,
 // systemd. Packets never pass through the main loop. Threads: the main loop, two for pings and
-// reloads, and for each ring the TUN readers (`tunnel`, `route_tunnel`) and the threads of the
-// engine (`node`).
+// reloads, one that asks Corosync for `peers`, and for each ring the TUN readers (`tunnel`,
+// `route_tunnel`) and the threads of the engine (`node`).
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -23,6 +23,7 @@
 #include "plugin/ringd/control_protocol.hpp"
 #include "plugin/ringd/copy/copy_service.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/peer/peer_service.hpp"
 #include "plugin/ringd/route/route_service.hpp"
 
 namespace spdlog {
@@ -82,6 +83,7 @@ class ring_daemon {
     std::vector<std::unique_ptr<running_ring>> rings_;
     std::unique_ptr<copy_service> copies_;
     std::unique_ptr<route_service> routes_;
+    std::unique_ptr<peer_service> peers_;  // null unless a ring has peers = true
     std::string status_text_;
 };
 

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "plugin/daemon/peer_obstacles.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/ringd/config/address_conflict.hpp"
@@ -31,6 +32,13 @@ int run(const program_options& chosen) {
             if (const auto warning = shared_network_warning(ring, present); !warning.empty()) {
                 fmt::print("warning: {}\n", warning);
             }
+        }
+        std::set<net::ip_address> sources;
+        for (const auto& path : config.peers.paths) {
+            sources.insert(path.source);
+        }
+        for (const auto& each : peer_obstacles(sources, route_interface_of(config.peers.ring))) {
+            fmt::print("warning: peers: {}\n", each);
         }
         fmt::print("{}", describe(config));
         fmt::print("{}", check_volumes(config));

@@ -182,6 +182,11 @@ add_lab_test(sites_refusals 400 sites/test_refusals.py)
 add_lab_test(routes 1800 routes/test_routes.py)
 add_lab_test(routes_priority 1200 routes/test_priority.py)
 add_lab_test(routes_cluster 300 routes/test_cluster.py)
+# Tests of `peers`, with which the ring carries the traffic between the nodes' network addresses.
+add_lab_test(peers_cuts 1200 peers/test_cuts.py)
+add_lab_test(peers_faults 600 peers/test_faults.py faults)
+add_lab_test(peers_drill 300 peers/test_faults.py drill)
+side_by_side(STREAMS peers_cuts peers_faults peers_drill)
 # Tests with Pacemaker and the resource agents.
 add_lab_test(pacemaker 900 pacemaker/test_pacemaker.py)
 add_lab_test(pacemaker_copy 900 pacemaker/test_copy.py)

@@ -48,7 +48,8 @@ set(single_threaded
     ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
     watch/interconnect_test.cpp watch/stream_record_test.cpp
-    cli/cluster/maintenance_check_test.cpp)
+    cli/cluster/maintenance_check_test.cpp cli/cluster/dlm_check_test.cpp
+    ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp)
 foreach(source ${single_threaded})
     file(STRINGS ${source} starts_thread REGEX "std::j?thread|std::async|boost/asio")
     if(starts_thread)

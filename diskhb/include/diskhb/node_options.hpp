@@ -16,6 +16,7 @@ namespace diskhb {
 enum class daemon_topic : std::uint16_t {
     copy = 1,    // requests to copy a volume now
     routes = 2,  // which node carries which routes
+    peers = 3,   // whether a node accepts traffic for its network addresses over the ring
 };
 
 // automatic: io_uring for block devices if available, otherwise pread/pwrite.

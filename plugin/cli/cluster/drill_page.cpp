@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/cli/cluster/drill_page.hpp"
+#include "plugin/cli/cluster/drill_text.hpp"
 
 #include <fmt/format.h>
 
@@ -51,6 +52,9 @@ void add_drill_figures(html_page& page, const control::drill_result_output& resu
                           {"Longest gap", whole_us_text(result.longest_gap_us)},
                           {"Messages delivered", std::to_string(result.delivered)},
                           {"Messages lost", std::to_string(result.lost)}});
+    if (const auto tcp = connections_text(result.connections); !tcp.empty()) {
+        page.add_paragraph(tcp + ".");
+    }
     if (!result.passed) {
         page.add_paragraph(
             "These figures cover only the nodes that reported, and the messages that they knew "

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "plugin/cli/common/table.hpp"
 #include "plugin/cli/common/text.hpp"
 
@@ -84,6 +86,29 @@ std::vector<control::drill_check_output> output_of(const std::vector<drill_preco
     return output;
 }
 
+std::string connections_text(const std::vector<control::drill_connection>& connections) {
+    using control::drill_connection;
+    if (connections.empty()) {
+        return {};
+    }
+    const auto missing = std::ranges::count(connections, false, &drill_connection::measured);
+    std::vector<std::string> parts;
+    if (missing != std::ssize(connections)) {
+        parts.push_back(fmt::format(
+            "{} measured, {} lost, longest pause {} ms", std::ssize(connections) - missing,
+            std::ranges::count(connections, true, &drill_connection::lost),
+            std::ranges::max(connections, {}, &drill_connection::longest_pause_ms)
+                .longest_pause_ms));
+    }
+    if (missing != 0) {
+        parts.push_back(fmt::format(
+            "{} NOT MEASURED, because they could not be opened: all nodes need peers = true, and a "
+            "firewall must accept TCP on peer_port (default 5404)",
+            missing));
+    }
+    return fmt::format("TCP connections between the nodes: {}", fmt::join(parts, "; "));
+}
+
 std::string result_text(const drill_result& result, const watch::node_names& names) {
     table nodes({{"node", 0, true},
                  {"noticed", 2},
@@ -103,6 +128,9 @@ std::string result_text(const drill_result& result, const watch::node_names& nam
     auto text = nodes.text(terminal_width());
     text += fmt::format("  messages delivered: {} of {}, {} lost\n", result.delivered,
                         result.expected, result.lost);
+    if (const auto tcp = connections_text(output_of(result, names).connections); !tcp.empty()) {
+        text += "  " + tcp + "\n";
+    }
     for (const auto& failure : result.failures) {
         text += "  " + in_colour(colour::bad, printable(failure)) + "\n";
     }
@@ -128,6 +156,12 @@ control::drill_result_output output_of(const drill_result& result, const watch::
         auto& node = output.nodes.emplace_back(output_of(report));
         node.node = node_id;
         node.name = watch::name_of_node(node_id, names);
+    }
+    for (const auto& [node_id, books] : result.connections) {
+        for (const auto& each : books) {
+            output.connections.push_back({node_id, each.node_id, printable(each.address),
+                                          each.was_connected, each.is_lost, each.longest_pause_ms});
+        }
     }
     return output;
 }

@@ -18,5 +18,7 @@ std::vector<control::drill_check_output> output_of(const std::vector<drill_preco
 std::string result_text(const drill::drill_result& result, const watch::node_names& names);
 control::drill_result_output output_of(const drill::drill_result& result,
                                        const watch::node_names& names);
+// One line without a line feed; empty if there are no connections.
+std::string connections_text(const std::vector<control::drill_connection>& connections);
 
 }  // namespace diskhb::cli

@@ -131,6 +131,11 @@ class drill_run {
                 script_->on_report(from, report);
             }
         };
+        call.group.on_tcp_report = [this](const auto& from, const auto& report) {
+            if (script_) {
+                script_->on_tcp_report(from, report);
+            }
+        };
         call.group.on_data = [this](const auto& from, const auto& data, auto delivered) {
             if (record_.trace) {
                 record_.trace->on_data(from, data, delivered);

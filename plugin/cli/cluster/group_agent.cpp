@@ -75,6 +75,10 @@ void group_agent::on_message(const corosync::group_member& from, std::span<const
         if (handlers_.on_report) {
             handlers_.on_report(from, *report);
         }
+    } else if (const auto* const tcp = std::get_if<drill::drill_tcp_report>(&*message)) {
+        if (handlers_.on_tcp_report) {
+            handlers_.on_tcp_report(from, *tcp);
+        }
     } else if (const auto* const passed = std::get_if<drill::drill_passed>(&*message)) {
         if (participant_.confirms(from, *passed)) {
             record_pass();
@@ -84,8 +88,29 @@ void group_agent::on_message(const corosync::group_member& from, std::span<const
         if (data != nullptr && handlers_.on_data) {
             handlers_.on_data(from, *data, delivered);
         }
-        run(participant_.on_message(from, *message, *options_.state, delivered));
+        const auto actions = participant_.on_message(from, *message, *options_.state, delivered);
+        follow_tcp(*message);
+        run(actions);
         keep_ticking();
+    }
+}
+
+// All nodes take their results at drill_end, before they send their last message. They close the
+// connections only when all last messages have arrived, so no node takes that for a loss.
+void group_agent::follow_tcp(const drill::group_message& message) {
+    if (const auto* const begin = std::get_if<drill::drill_begin>(&message)) {
+        if (participant_.is_active() && peers_ && !tcp_) {
+            tcp_.emplace(loop_, *peers_);
+            tcp_drill_ = begin->drill;
+        }
+    } else if (const auto* const phase = std::get_if<drill::drill_phase>(&message)) {
+        if (tcp_ && phase->drill == tcp_drill_) {
+            tcp_->stop_connecting();
+        }
+    } else if (const auto* const end = std::get_if<drill::drill_end>(&message)) {
+        if (tcp_ && end->drill == tcp_drill_) {
+            options_.send(drill::encode(drill::drill_tcp_report{tcp_drill_, tcp_->books()}));
+        }
     }
 }
 
@@ -104,7 +129,10 @@ void group_agent::answer(std::uint64_t token) {
         [this, token, alive = std::weak_ptr<int>(alive_)](const std::string& reply,
                                                           const std::string& problem) {
             if (!alive.expired()) {
-                measure_and_send(std::make_shared<drill::view>(make_view(token, reply, problem)));
+                const auto status = read_status<control::ring_daemon_status>(
+                    control::json::parse(reply, nullptr, false));
+                peers_ = status.peers;
+                measure_and_send(std::make_shared<drill::view>(make_view(token, status, problem)));
             }
         });
 }
@@ -137,7 +165,7 @@ void group_agent::measure_and_send(std::shared_ptr<drill::view> seen) {
     }
 }
 
-drill::view group_agent::make_view(std::uint64_t token, const std::string& reply,
+drill::view group_agent::make_view(std::uint64_t token, const control::ring_daemon_status& status,
                                    const std::string& problem) const {
     const auto& state = *options_.state;
     drill::view seen;
@@ -149,8 +177,6 @@ drill::view group_agent::make_view(std::uint64_t token, const std::string& reply
     seen.name = options_.name;
     seen.members = state.members;
     seen.others = state.others;
-    const auto status =
-        read_status<control::ring_daemon_status>(control::json::parse(reply, nullptr, false));
     if (status.rings.empty()) {
         for (const auto link : options_.ring_links) {
             drill::ring_view ring;
@@ -213,12 +239,16 @@ void group_agent::cut(std::chrono::milliseconds hold) {
             handlers_.on_cut(false, std::chrono::steady_clock::now());
         }
     };
-    const auto paths = drill::network_paths(links_, options_.conf, options_.ring_links);
+    auto paths = drill::network_paths(links_, options_.conf, options_.ring_links);
     if (!options_.may_cut || paths.empty()) {
         done(options_.may_cut ? "knet has no addresses on the network"
                               : "diskhb watch is running with --no-cut",
              std::chrono::steady_clock::now());
         return;
+    }
+    for (std::size_t index = peers_ ? paths.size() : 0; index-- > 0;) {
+        paths.push_back({paths[index].local_address, paths[index].peer_address,
+                         static_cast<std::uint16_t>(peers_->port)});
     }
     activity(fmt::format("a drill is cutting this node's network for at most {} ms", hold.count()));
     cut_.emplace(loop_, std::vector<std::string>{"/proc/self/exe", "drill", "--guard"},
@@ -235,6 +265,9 @@ void group_agent::give_back() {
 
 // Runs the participant's own timer during a drill, because cluster_session ticks too slowly for it.
 void group_agent::keep_ticking() {
+    if (!participant_.is_active()) {
+        tcp_.reset();
+    }
     if (is_ticking_ || !participant_.is_active()) {
         return;
     }

@@ -16,6 +16,7 @@
 #include "plugin/drill/drill_participant.hpp"
 #include "plugin/drill/group_message.hpp"
 #include "plugin/drill/network_cut.hpp"
+#include "plugin/drill/tcp_streams.hpp"
 #include "plugin/watch/corosync_client.hpp"
 
 namespace diskhb::cli {
@@ -36,6 +37,8 @@ class group_agent {
     struct handlers {
         std::function<void(const corosync::group_member&, const drill::view&)> on_view;
         std::function<void(const corosync::group_member&, const drill::drill_report&)> on_report;
+        std::function<void(const corosync::group_member&, const drill::drill_tcp_report&)>
+            on_tcp_report;
         std::function<void(const corosync::group_member&, const drill::drill_data&,
                            watch::steady_time delivered)>
             on_data;
@@ -70,8 +73,9 @@ class group_agent {
   private:
     void answer(std::uint64_t token);
     void measure_and_send(std::shared_ptr<drill::view> seen);
-    drill::view make_view(std::uint64_t token, const std::string& reply,
+    drill::view make_view(std::uint64_t token, const control::ring_daemon_status& status,
                           const std::string& problem) const;
+    void follow_tcp(const drill::group_message& message);
     void cut(std::chrono::milliseconds hold);
     void give_back();
     void record_pass();
@@ -86,6 +90,10 @@ class group_agent {
     corosync::link_report links_;
     std::vector<corosync::group_member> members_;
     std::optional<drill::network_cut> cut_;
+    std::optional<control::peers_status>
+        peers_;  // from the last view request, which precedes a drill
+    std::optional<drill::tcp_streams> tcp_;
+    std::uint64_t tcp_drill_ = 0;
     std::shared_ptr<int> alive_;  // expires with the agent, so that late replies are ignored
 };
 

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <filesystem>
 
+#include "base/content_of.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/file.hpp"
 #include "plugin/cli/volume/volume_text.hpp"

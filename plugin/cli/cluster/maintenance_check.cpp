@@ -52,6 +52,12 @@ std::string network_refusal(const maintenance_facts& facts) {
         if (route != facts.ring->routes.end()) {
             return fmt::format("route {} uses the ring now; repair its gateway first", route->name);
         }
+        for (const auto& path : facts.ring->peers.value_or(control::peers_status()).paths) {
+            if (path.way == "ring") {
+                return fmt::format("traffic to {} uses the ring now; repair that network first",
+                                   path.address);
+            }
+        }
     }
     return {};
 }

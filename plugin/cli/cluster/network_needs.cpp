@@ -49,15 +49,50 @@ network_need dlm_need(const network_users& users) {
         services.emplace_back("lvmlockd");
     }
     const auto name = fmt::format("{}", fmt::join(services, ", "));
+    if (users.has_peers) {
+        return {
+            name,
+            {diagnostic::severity::note,
+             name + ": DLM uses TCP; with peers = true, the ring carries it; some kernels do not "
+                    "start DLM over TCP if Corosync has more than one link, and need "
+                    "protocol=sctp (see /usr/share/doc/diskhb/peers.md)"},
+            true};
+    }
     const bool is_used = !users.dlm_lockspaces.empty();
     return {name,
             {is_used ? diagnostic::severity::error : diagnostic::severity::advice,
              fmt::format(
                  "{}: DLM uses TCP, and therefore only one Corosync link: while the network is "
-                 "lost, everything that uses its lockspaces ({}{}) hangs; with some kernels, DLM "
-                 "does not even start over TCP if Corosync has more than one link; stop the "
-                 "cluster, set protocol=sctp in /etc/dlm/dlm.conf on all nodes, and start it again",
+                 "lost, everything that uses its lockspaces ({}{}) hangs; make peers = true work "
+                 "on all nodes, or set protocol=sctp in /etc/dlm/dlm.conf, which some kernels need "
+                 "anyway if Corosync has more than one link (see /usr/share/doc/diskhb/peers.md)",
                  name, fmt::join(users.dlm_lockspaces, ", "), is_used ? "" : "none yet")}};
+}
+
+network_need drbd_need(const network_users& users) {
+    const auto name = fmt::format("DRBD ({})", fmt::join(users.drbd_devices, ", "));
+    const auto& uncovered = users.drbd_addresses_uncovered;
+    if (uncovered.empty() && !users.drbd_addresses_covered.empty()) {
+        return {name,
+                {diagnostic::severity::note,
+                 name + " replicates over the ring while the network is lost, at the ring's speed"},
+                true};
+    }
+    const auto remedy =
+        !users.has_peers
+            ? std::string(
+                  "make peers = true work on all nodes (see /usr/share/doc/diskhb/peers.md)")
+        : uncovered.empty() ? std::string(
+                                  "check that its addresses are in the nodelist or in "
+                                  "peer_addresses")
+                            : fmt::format("add {} to peer_addresses", fmt::join(uncovered, ", "));
+    return {
+        name,
+        {diagnostic::severity::advice,
+         fmt::format("{} does not replicate while the network is lost, although the cluster "
+                     "stays together; {}; also set its fencing option and a fence-peer handler, "
+                     "so that a node with outdated data cannot be promoted",
+                     name, remedy)}};
 }
 
 }  // namespace
@@ -76,19 +111,14 @@ std::vector<network_need> needs_of(const network_users& users) {
         needs.push_back(dlm_need(users));
     }
     if (!users.drbd_devices.empty()) {
-        const auto name = fmt::format("DRBD ({})", fmt::join(users.drbd_devices, ", "));
-        needs.push_back(
-            {name,
-             {advice, name + " does not replicate while the network is lost, although the cluster "
-                             "stays together; set its fencing option and a fence-peer handler, so "
-                             "that a node with outdated data cannot be promoted"}});
+        needs.push_back(drbd_need(users));
     }
     if (users.has_remote_nodes) {
-        needs.push_back(
-            {"Pacemaker Remote nodes",
-             {advice,
-              "Pacemaker Remote nodes are reached only over the network, and are fenced when it is "
-              "lost; connect them over a redundant network, for example a bond"}});
+        needs.push_back({"Pacemaker Remote nodes",
+                         {advice,
+                          "Pacemaker Remote nodes are reached only over the network, also with "
+                          "peers, and are fenced when it is "
+                          "lost; connect them over a redundant network, for example a bond"}});
     }
     for (const auto& each : users.fence_devices) {
         add_device_need("the fence device", each,

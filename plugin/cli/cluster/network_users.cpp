@@ -8,8 +8,10 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <set>
 #include <sstream>
 
+#include "base/content_of.hpp"
 #include "plugin/cli/cluster/xml_tags.hpp"
 #include "plugin/cli/common/file.hpp"
 #include "plugin/cli/volume/path_silence.hpp"
@@ -160,6 +162,68 @@ std::vector<network_device> fence_devices_in(std::string_view cib) {
     return devices;
 }
 
+// The addresses in statements like "address 10.1.0.1:7789;" and "address ipv6 [fd00::1]:7789;"
+// (drbd.conf(5)).
+std::set<net::ip_address> drbd_addresses() {
+    auto text = content_of("/etc/drbd.conf");
+    for (const auto& name : names_in("/etc/drbd.d", "")) {
+        text += name.ends_with(".res") ? "\n" + content_of("/etc/drbd.d/" + name) : "";
+    }
+    std::ranges::replace_if(
+        text, [](char c) { return c == ';' || c == '{' || c == '}'; }, ' ');
+    std::set<net::ip_address> addresses;
+    std::istringstream lines(text);
+    bool is_expected = false;
+    for (std::string line; std::getline(lines, line);) {
+        std::istringstream fields(line.substr(0, line.find('#')));
+        for (std::string word; fields >> word;) {
+            auto host = word.substr(0, word.rfind(word.starts_with('[') ? ']' : ':'));
+            host.erase(0, host.starts_with('[') ? 1 : 0);
+            if (const auto address = net::parse_ip_address(host); address && is_expected) {
+                addresses.insert(*address);
+            }
+            is_expected = word == "address" || (is_expected && word.starts_with("ipv"));
+        }
+    }
+    return addresses;
+}
+
+void sort_drbd_addresses(const corosync::corosync_conf& conf,
+                         const std::vector<configured_ring>& rings, network_users& users) {
+    std::set<std::optional<net::ip_address>> covered;
+    for (const auto& ring : rings) {
+        for (const auto& text : ring.peer_addresses) {
+            covered.insert(net::parse_ip_address(text));
+        }
+    }
+    for (const auto& node : conf.nodes) {
+        for (const auto& text : node.ring_address) {
+            covered.insert(text.empty() ? std::nullopt : net::resolve(text, conf.totem.ip_version));
+        }
+    }
+    for (const auto& address : drbd_addresses()) {
+        (covered.contains(address) ? users.drbd_addresses_covered : users.drbd_addresses_uncovered)
+            .push_back(net::to_string(address));
+    }
+}
+
+bool do_peers_work(const control::ring_daemon_status& status) {
+    if (!status.peers) {
+        return false;
+    }
+    for (const auto& ring : status.rings) {
+        for (const auto& node : ring.peers) {
+            const auto works = [&](const control::peer_path_status& path) {
+                return path.node == node.node && (path.network_answers || path.way == "ring");
+            };
+            if (node.state == "alive" && std::ranges::none_of(status.peers->paths, works)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 const char* cib_path() {
     const char* const given = std::getenv("CIB_file");
     return given != nullptr ? given : "/var/lib/pacemaker/cib/cib.xml";
@@ -170,7 +234,8 @@ const char* cib_path() {
 std::string stored_cib() { return content_of(cib_path()); }
 
 network_users find_network_users(const corosync::corosync_conf& conf,
-                                 const std::vector<configured_ring>& rings) {
+                                 const std::vector<configured_ring>& rings,
+                                 const std::optional<control::ring_daemon_status>& status) {
     network_users found;
     const auto mounts = mounted_file_systems();
     for (const auto& ring : rings) {
@@ -192,6 +257,11 @@ network_users find_network_users(const corosync::corosync_conf& conf,
     found.has_dlm = !protocol.empty();
     found.dlm_uses_sctp = protocol.starts_with('1');
     found.drbd_devices = names_in("/sys/block", "drbd");
+    found.has_peers =
+        std::ranges::any_of(rings, &configured_ring::has_peers) && status && do_peers_work(*status);
+    if (found.has_peers && !found.drbd_devices.empty()) {
+        sort_drbd_addresses(conf, rings, found);
+    }
     const auto cib = stored_cib();
     found.is_cib_closed = cib.empty() && access(cib_path(), R_OK) != 0 && errno == EACCES;
     found.fence_devices = fence_devices_in(cib);

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Finds services on this host, other than Corosync, that depend on the cluster's network: a ring
-// keeps the cluster together when this network fails, but it does not carry these services.
-// Read-only; not thread-safe.
+// keeps the cluster together when this network fails, but it carries these services only with
+// `peers`. Read-only; not thread-safe.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "control/ring_status.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/diagnostics.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
@@ -34,6 +35,10 @@ struct network_users {
     std::vector<std::string> dlm_lockspaces;
     bool dlm_uses_sctp = false;  // with SCTP, DLM also uses the rings' addresses
     std::vector<std::string> drbd_devices;
+    bool has_peers = false;  // `peers` works; see find_network_users()
+    // Those in DRBD's configuration. Covered: `peers` leads the address over the ring.
+    std::vector<std::string> drbd_addresses_covered;
+    std::vector<std::string> drbd_addresses_uncovered;
     bool has_remote_nodes = false;  // Pacemaker Remote
 };
 
@@ -41,14 +46,17 @@ struct network_users {
 // the path. Empty if it cannot be read.
 std::string stored_cib();
 
-// May block: resolves host names, and follows the paths of the volumes.
+// May block: resolves host names, and follows the paths of the volumes. `peers` counts only if
+// diskhb.toml has it, and `status` shows that it works with every node that is alive.
 network_users find_network_users(const corosync::corosync_conf& conf,
-                                 const std::vector<configured_ring>& rings);
+                                 const std::vector<configured_ring>& rings,
+                                 const std::optional<control::ring_daemon_status>& status);
 
 // A service that fails with the network, or may do so.
 struct network_need {
     std::string name;  // a few words
     diagnostic finding;
+    bool is_covered = false;  // `peers` keeps it working
 };
 // A pure function.
 std::vector<network_need> needs_of(const network_users& users);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "diskhb/error.hpp"
+#include "plugin/cli/cluster/dlm_check.hpp"
 #include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/cli/cluster/setup_plan.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
@@ -17,6 +18,7 @@
 #include "plugin/cli/volume/device_facts.hpp"
 #include "plugin/daemon/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/daemon/peer_obstacles.hpp"
 #include "plugin/daemon/service_account.hpp"
 
 namespace diskhb::cli {
@@ -65,10 +67,40 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
     }
 }
 
+void look_at_peers(const control::peers_status& peers, std::vector<diagnostic>& found) {
+    const auto advise = [&](const std::string& text) {
+        const diagnostic finding{diagnostic::severity::advice, "peers: " + text};
+        if (std::ranges::count(found, finding) == 0) {
+            found.push_back(finding);
+        }
+    };
+    std::set<net::ip_address> sources;
+    for (const auto& path : peers.paths) {
+        if (const auto source = net::parse_ip_address(path.source)) {
+            sources.insert(*source);
+        }
+        if (!path.error.empty()) {
+            advise(path.error);
+        } else if (path.way == "ring") {
+            advise(fmt::format("traffic to node {} at {} goes over the ring; repair that network",
+                               path.node, path.address));
+        } else if (!path.network_answers) {
+            advise(fmt::format(
+                "node {} at {} does not answer probes; check that diskhbd runs there with peers = "
+                "true, and that both firewalls accept UDP port {}",
+                path.node, path.address, peers.port));
+        }
+    }
+    std::ranges::for_each(daemon::peer_obstacles(sources, peers.interface), advise);
+}
+
 void look_at_drill_and_firewall(setup_check_facts& input) {
     input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
     if (!input.status) {
         return;
+    }
+    if (input.status->peers) {
+        look_at_peers(*input.status->peers, input.of_host);
     }
     for (const auto& route : input.status->routes) {
         if (const auto warning = relay_firewall_warning(route); !warning.empty()) {
@@ -118,13 +150,15 @@ setup_check_facts gather_setup(const setup_places& places) {
                             file, daemon::service_account));
         }
     }
-    input.users = find_network_users(input.conf, rings);
     try {
         input.status = ask_status<control::ring_daemon_status>(places.socket);
     } catch (const setup_error& problem) {
         input.status_problem = problem.what();
     }
+    input.users = find_network_users(input.conf, rings, input.status);
     look_at_drill_and_firewall(input);
+    std::ranges::move(check_dlm(find_dlm_facts(input.users, rings)),
+                      std::back_inserter(input.of_host));
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
     input.has_shim = has_qdevice_shim();
     input.is_enabled = is_enabled("diskhbd.service");

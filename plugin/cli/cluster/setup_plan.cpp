@@ -101,6 +101,16 @@ unsigned choose_link(const corosync_conf& conf) {
     return link;
 }
 
+// diskhbd refuses a peer_port that a link uses; see diskhb.toml(5).
+std::string peer_keys(const corosync_conf& conf) {
+    constexpr std::uint16_t usual = corosync::default_port - 1;
+    auto port = usual;
+    while (std::ranges::count(conf.links, port, &corosync::knet_link::port) != 0) {
+        --port;
+    }
+    return port == usual ? "peers = true\n" : fmt::format("peers = true\npeer_port = {}\n", port);
+}
+
 class planner {
   public:
     explicit planner(const plan_facts& input) : input_(input) {}
@@ -204,17 +214,20 @@ class planner {
         if (!input_.has_config) {
             auto content = fmt::format(
                 "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
-                "interface = {}\nlink = {}\nvolume = {}\n",
-                toml_string(input_.interface), plan_.link, toml_string(input_.volume));
+                "interface = {}\nlink = {}\nvolume = {}\n{}",
+                toml_string(input_.interface), plan_.link, toml_string(input_.volume),
+                input_.with_peers ? peer_keys(input_.conf) : "");
             if (input_.with_quorum) {
                 content += fmt::format("\n[quorum]\nvolumes = [{}]\n", toml_string(input_.volume));
             }
             content += corosync_section(input_.conf.path);
-            plan_.steps.push_back({"on every node: write the diskhb configuration",
-                                   {},
-                                   input_.config_path,
-                                   std::move(content),
-                                   false});
+            std::string what = "on every node: write the diskhb configuration";
+            if (input_.with_peers) {
+                what +=
+                    "; with peers = true, the ring also carries other traffic between the nodes, "
+                    "unencrypted, while the network is lost (--no-peers leaves that out)";
+            }
+            plan_.steps.push_back({what, {}, input_.config_path, std::move(content), false});
         }
         if (input_.lacks_slots) {
             run("on one node: give each node id a slot on the volume",
@@ -436,7 +449,9 @@ void refuse_unfit(const corosync_conf& conf) {
         }
     }
     if (conf.nodes.size() < 2) {
-        throw setup_error(exit_config, fmt::format("{}: lists fewer than two nodes", conf.path));
+        throw setup_error(
+            exit_config,
+            fmt::format("{}: lists fewer than two nodes; create the cluster first", conf.path));
     }
 }
 
@@ -469,6 +484,9 @@ words command_for_others(const plan_facts& input, unsigned link) {
     }
     if (!input.with_agents) {
         command.emplace_back("--no-agents");
+    }
+    if (!input.with_peers) {
+        command.emplace_back("--no-peers");
     }
     command.emplace_back("--apply");
     return command;

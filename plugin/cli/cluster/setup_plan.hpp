@@ -54,6 +54,7 @@ struct plan_facts {
     bool with_quorum = false;                 // add a quorum device
     bool with_shim = false;                   // the unit corosync-qdevice is installed
     bool with_agents = true;
+    bool with_peers = true;
     std::optional<conf_record> record;  // from an earlier run on this node
     corosync::timers timers;
     device_values device;

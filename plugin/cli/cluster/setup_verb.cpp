@@ -20,6 +20,7 @@
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/json_output.hpp"
+#include "plugin/cli/common/table.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/common/verdict.hpp"
 #include "plugin/cli/common/waiting.hpp"
@@ -45,6 +46,7 @@ struct setup_command {
     bool json = false;
     bool with_quorum = false;
     bool without_agents = false;
+    bool without_peers = false;
     std::string volume;
     std::string interface = interface_default;
     std::optional<unsigned> link;
@@ -240,7 +242,7 @@ setup_plan make_plan(const setup_command& command) {
     input.config_path = command.config;
     input.has_quorum_config = input.has_config && has_quorum_section(command.config);
     input.running = ask_what_runs();
-    const auto users = find_network_users(input.conf, {});
+    const auto users = find_network_users(input.conf, {}, {});
     input.has_dlm_on_tcp = !users.dlm_lockspaces.empty() && !users.dlm_uses_sctp;
     input.cib = stored_cib();
     input.is_formatted = is_formatted_for(command.volume, input.conf.totem.cluster_name);
@@ -248,6 +250,7 @@ setup_plan make_plan(const setup_command& command) {
     input.with_quorum = command.with_quorum;
     input.with_shim = has_qdevice_shim();
     input.with_agents = !command.without_agents;
+    input.with_peers = !command.without_peers;
     const auto nodes = std::max<std::size_t>(input.conf.nodes.size(), 2);
     input.timers = timers_for(command, input.is_formatted, nodes);
     return plan_with_record(std::move(input));
@@ -264,7 +267,7 @@ int run_check(const setup_command& command) {
     if (command.json) {
         print_output(output_of(diagnostics));
     } else {
-        fmt::print("{}", setup_check_text(diagnostics));
+        fmt::print("{}", folded(setup_check_text(diagnostics), terminal_width()));
     }
     return is_safe(diagnostics) ? exit_ok : exit_failed;
 }
@@ -375,6 +378,8 @@ verb add_setup(CLI::App& app) {
     command->add_flag("--quorum", options->with_quorum,
                       "also set up a quorum device on the volume");
     command->add_flag("--no-agents", options->without_agents, "do not set up resource agents");
+    command->add_flag("--no-peers", options->without_peers,
+                      "let the ring carry only Corosync's traffic");
     command->add_option("--seconds", options->seconds, "how long to measure the volume, in seconds")
         ->check(CLI::Range(0, 3600))
         ->capture_default_str();
@@ -386,7 +391,7 @@ verb add_setup(CLI::App& app) {
     auto* const remove = command->add_flag(
         "--remove", options->remove, "take agents, quorum device and all rings out of the cluster");
     remove->excludes("--check", "--volume", "--interface", "--link", "--network", "--quorum",
-                     "--no-agents");
+                     "--no-agents", "--no-peers");
     command
         ->add_flag("--keep-timers", options->keep_timers,
                    "with --remove: do not restore the former values in corosync.conf")

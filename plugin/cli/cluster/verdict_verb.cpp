@@ -65,11 +65,13 @@ node_facts gather(const verdict_command& command) {
 
 // Returns nullopt if that is not known. A name server or a file server may be lost with the
 // network, and must not delay the verdict for long.
-std::optional<std::vector<std::string>> what_needs_the_network(const std::string& config) {
-    std::packaged_task<network_users()> search([config] {
+std::optional<std::vector<std::string>> what_needs_the_network(const verdict_command& command) {
+    std::packaged_task<network_users()> search([config = command.config, socket = command.socket] {
         const auto root = daemon::parse_toml(daemon::read_text(config), config);
-        return find_network_users(daemon::read_cluster(root, config, daemon::real_host()),
-                                  configured_rings(config));
+        return find_network_users(
+            daemon::read_cluster(root, config, daemon::real_host()), configured_rings(config),
+            ask_status_if_any<control::ring_daemon_status>(socket, std::chrono::milliseconds(500))
+                .status);
     });
     auto users = search.get_future();
     std::thread(std::move(search)).detach();
@@ -79,7 +81,9 @@ std::optional<std::vector<std::string>> what_needs_the_network(const std::string
     try {
         std::vector<std::string> names;
         for (const auto& each : needs_of(users.get())) {
-            names.push_back(printable(each.name));
+            if (!each.is_covered) {
+                names.push_back(printable(each.name));
+            }
         }
         return names;
     } catch (const setup_error&) {
@@ -95,7 +99,7 @@ int run_verdict(const verdict_command& command) {
         fmt::print("{}{}", to_attributes(report), maintenance_attribute(report.maintenance));
         return exit_ok;
     }
-    const auto needs = what_needs_the_network(command.config);
+    const auto needs = what_needs_the_network(command);
     if (command.json) {
         auto output = output_of(report, facts);
         output.needs_network = needs;

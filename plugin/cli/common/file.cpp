@@ -138,12 +138,6 @@ void replace_entry(const std::string& path, std::string_view content, mode_t mod
     write_new(path, path, content, "", mode);
 }
 
-std::string content_of(const std::string& path) {
-    std::ostringstream content;
-    content << std::ifstream(path, std::ios::binary).rdbuf();
-    return content.str();
-}
-
 bool file_starts_with(const std::string& path, std::string_view prefix) {
     std::string start(prefix.size(), '\0');
     return std::ifstream(path, std::ios::binary).read(start.data(), std::ssize(start)) &&

@@ -24,9 +24,6 @@ void replace_file(const std::string& path, std::string_view content, mode_t mode
 // For directories in which another user could plant a link.
 void replace_entry(const std::string& path, std::string_view content, mode_t mode);
 
-// The content of a file; empty if it cannot be read.
-std::string content_of(const std::string& path);
-
 // Whether a regular file can be read and begins with `prefix`.
 bool file_starts_with(const std::string& path, std::string_view prefix);
 

@@ -11,7 +11,7 @@
 #include "base/printable.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/file.hpp"
-#include "plugin/cli/common/programs.hpp"
+#include "plugin/daemon/programs.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -42,10 +42,10 @@ bool write_last_page(const std::string& path, const std::string& html) {
 page_origin read_origin() {
     utsname host{};
     (void)uname(&host);
-    const auto programs =
-        run_programs({program_call{{"corosync", "-v"}}, program_call{{"pacemakerd", "--version"}}},
-                     std::chrono::seconds(3));
-    const auto version = [](const program_result& program) {
+    const auto programs = daemon::run_programs({daemon::program_call{{"corosync", "-v"}},
+                                                daemon::program_call{{"pacemakerd", "--version"}}},
+                                               std::chrono::seconds(3));
+    const auto version = [](const daemon::program_result& program) {
         return program.exit_code == 0 ? program.output.substr(0, program.output.find('\n'))
                                       : "not known";
     };

@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "base/printable.hpp"
-#include "plugin/cli/common/programs.hpp"
+#include "plugin/daemon/programs.hpp"
 
 namespace diskhb::cli {
 
@@ -47,8 +47,8 @@ std::string relay_firewall_warning(const control::route_status& route) {
     if (!route.carried_for || route.prefixes.empty()) {
         return {};
     }
-    const program_call list{{"nft", "--terse", "list", "ruleset"}};
-    const auto rules = run_programs({list}, std::chrono::seconds(2)).front();
+    const daemon::program_call list{{"nft", "--terse", "list", "ruleset"}};
+    const auto rules = daemon::run_programs({list}, std::chrono::seconds(2)).front();
     if (rules.exit_code != 0) {
         return fmt::format("cannot check whether the firewall forwards relayed packets: nft: {}",
                            rules.problem);

@@ -8,10 +8,10 @@
 #include <sstream>
 
 #include "plugin/cli/common/configured_rings.hpp"
-#include "plugin/cli/common/programs.hpp"
 #include "plugin/cli/report/report_archive.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
 #include "plugin/daemon/cluster_config.hpp"
+#include "plugin/daemon/programs.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -176,7 +176,7 @@ class report_collector {
     }
 
     void run() {
-        auto results = run_programs(calls_, std::chrono::seconds(options_.timeout_s));
+        auto results = daemon::run_programs(calls_, std::chrono::seconds(options_.timeout_s));
         for (std::size_t index = 0; index < results.size(); ++index) {
             auto& each = results[index];
             if (each.exit_code != negative_[index] || each.output.empty()) {
@@ -193,7 +193,7 @@ class report_collector {
     std::set<std::string> volumes_;
     // One element for each call of plan().
     std::vector<control::report_part> parts_;
-    std::vector<program_call> calls_;
+    std::vector<daemon::program_call> calls_;
     std::vector<int> negative_;
 };
 
@@ -203,9 +203,10 @@ void copy_to_journal(control::report_node& node) {
     std::erase_if(shown.parts, [](const auto& part) {
         return part.name.ends_with(".log") || part.name.ends_with(".json");
     });
-    const program_call call{{"systemd-cat", "--identifier=diskhb-report", "--level-prefix=false"},
-                            parts_text(shown)};
-    if (const auto done = run_programs({call}, journal_timeout).front(); done.exit_code != 0) {
+    const daemon::program_call call{
+        {"systemd-cat", "--identifier=diskhb-report", "--level-prefix=false"}, parts_text(shown)};
+    if (const auto done = daemon::run_programs({call}, journal_timeout).front();
+        done.exit_code != 0) {
         node.parts.push_back({"copy in the journal", call.words.front(), done.problem, {}});
     }
 }

@@ -10,12 +10,12 @@
 #include "plugin/cli/cluster/setup_plan.hpp"
 #include "plugin/cli/common/file.hpp"
 #include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/programs.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/report/local_report.hpp"
 #include "plugin/cli/report/report_archive.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
 #include "plugin/daemon/cluster_config.hpp"
+#include "plugin/daemon/programs.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -33,10 +33,10 @@ struct report_command {
 };
 
 // The call that prints the report of a node. `host`: empty for this node.
-program_call report_call(const report_options& options, const std::string& host) {
-    program_call call{{own_program(), "report", "--print", "--json", "--config=" + options.config,
-                       fmt::format("--hours={}", options.hours),
-                       fmt::format("--timeout={}", options.timeout_s)}};
+daemon::program_call report_call(const report_options& options, const std::string& host) {
+    daemon::program_call call{
+        {own_program(), "report", "--print", "--json", "--config=" + options.config,
+         fmt::format("--hours={}", options.hours), fmt::format("--timeout={}", options.timeout_s)}};
     if (options.no_journal) {
         call.words.emplace_back("--no-journal");
     }
@@ -64,7 +64,7 @@ std::vector<std::string> other_hosts(const std::string& config) {
     return hosts;
 }
 
-control::report_node read_node_report(const std::string& name, const program_result& done) {
+control::report_node read_node_report(const std::string& name, const daemon::program_result& done) {
     // A login script may print lines before the report.
     const auto start = std::min(done.output.size(), done.output.find("{\n"));
     control::report_output received;
@@ -95,7 +95,7 @@ std::vector<control::report_node> collect_reports(const report_command& command)
         nodes.push_back(
             {"other nodes", secret_filter().apply(problem.what()) + "; name them with --node", {}});
     }
-    std::vector<program_call> calls{report_call(command.options, "")};
+    std::vector<daemon::program_call> calls{report_call(command.options, "")};
     for (const auto& host : hosts) {
         calls.push_back(report_call(command.options, host));
     }
@@ -104,7 +104,7 @@ std::vector<control::report_node> collect_reports(const report_command& command)
         std::chrono::seconds(command.options.timeout_s) + journal_timeout + ssh_timeout;
     fmt::print(stderr, "diskhb: collecting from {}, for at most {} s\n", fmt::join(hosts, ", "),
                timeout.count());
-    const auto results = run_programs(calls, timeout);
+    const auto results = daemon::run_programs(calls, timeout);
     for (std::size_t index = 0; index < hosts.size(); ++index) {
         nodes.push_back(read_node_report(hosts[index], results[index]));
     }
@@ -117,8 +117,8 @@ std::string write_archive(const std::string& wanted,
     const auto now = std::time(nullptr);
     const auto folder = fmt::format("diskhb-report-{:%Y%m%dT%H%M%S}Z", fmt::gmtime(now));
     const auto path = wanted.empty() ? folder + ".tar.gz" : wanted;
-    const program_call pack{{"gzip"}, report_archive(folder, nodes, now)};
-    const auto packed = run_programs({pack}, gzip_timeout).front();
+    const daemon::program_call pack{{"gzip"}, report_archive(folder, nodes, now)};
+    const auto packed = daemon::run_programs({pack}, gzip_timeout).front();
     if (packed.exit_code != 0) {
         throw setup_error(exit_failed, fmt::format("{}: not written: gzip: {}; use --print", path,
                                                    packed.problem));

@@ -184,6 +184,24 @@ void add_route(exposition& out, const control::route_status& route) {
     }
 }
 
+void add_peer_path(exposition& out, const control::peer_path_status& path) {
+    const labels names = {
+        {"node", std::to_string(path.node)}, {"name", path.name}, {"address", path.address}};
+    out.gauge("diskhb_peers_on_ring", "Whether traffic to the address goes over the ring.", names,
+              one_if(path.way == "ring"));
+    out.gauge("diskhb_peers_network_answers",
+              "Whether the address answers probes over the network.", names,
+              one_if(path.network_answers));
+    const auto count = [&](const char* name, const char* help, std::uint64_t value) {
+        out.counter(fmt::format("diskhb_peers_{}_total", name), help, names, value);
+    };
+    count("changes", "Switches between the network and the ring.", path.changes);
+    count("packets_sent", "Packets sent to the address over the ring.", path.packets_sent);
+    count("bytes_sent", "Bytes sent to the address over the ring.", path.bytes_sent);
+    count("packets_received", "Packets received from it over the ring.", path.packets_received);
+    count("bytes_received", "Bytes received from it over the ring.", path.bytes_received);
+}
+
 void add_peer(exposition& out, const std::string& ring, const control::ring_peer_status& peer) {
     const labels names = {{"ring", ring}, {"node", std::to_string(peer.node)}, {"name", peer.name}};
     const auto& state = peer.state;
@@ -438,6 +456,9 @@ std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
         }
         for (const auto& each : ring->routes) {
             add_route(out, each);
+        }
+        for (const auto& each : ring->peers.value_or(control::peers_status()).paths) {
+            add_peer_path(out, each);
         }
     }
     if (quorum) {

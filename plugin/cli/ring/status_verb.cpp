@@ -19,6 +19,7 @@
 #include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/common/version_text.hpp"
+#include "plugin/cli/ring/peer_text.hpp"
 #include "plugin/cli/ring/route_text.hpp"
 #include "plugin/daemon/cluster_config.hpp"
 
@@ -172,7 +173,7 @@ std::string status_lines(const control::ring_daemon_status& status) {
     for (const auto& ring : status.rings) {
         text += ring_lines(ring);
     }
-    return text + route_lines(status.routes);
+    return text + (status.peers ? peer_path_lines(*status.peers) : "") + route_lines(status.routes);
 }
 
 // The replies from the other nodes and from Pacemaker, or the reason why a reply is missing. A

@@ -12,6 +12,7 @@
 #include "plugin/cli/common/reply_text.hpp"
 #include "plugin/cli/common/table.hpp"
 #include "plugin/cli/common/text.hpp"
+#include "plugin/cli/ring/peer_text.hpp"
 
 namespace diskhb::cli {
 
@@ -174,6 +175,29 @@ std::string ring_part(const control::ring_status* before, const control::ring_st
     return text + peers.text(width);
 }
 
+std::string peers_part(const top_facts& input, const control::peers_status& peers) {
+    using control::peer_path_status;
+    table paths({{"node", 0, true},
+                 {"address", 0, true},
+                 {"way", 0, true},
+                 {"ring out", 1},
+                 {"ring in", 2},
+                 {"changes", 3}});
+    for (const auto& path : peers.paths) {
+        const auto* const before =
+            input.before && input.before->peers
+                ? find_by(input.before->peers->paths, &peer_path_status::address, path)
+                : nullptr;
+        const auto per_second = [&](auto member) {
+            return quantity(rate(before, path, member, input.seconds)) + "B/s";
+        };
+        paths.add({node_text(path.node, path.name), path.address, peer_way_text(path),
+                   per_second(&peer_path_status::bytes_sent),
+                   per_second(&peer_path_status::bytes_received), std::to_string(path.changes)});
+    }
+    return "\n" + in_colour(colour::bold, "peers") + "\n" + paths.text(input.width);
+}
+
 std::string quorum_part(const control::quorum_daemon_status& quorum) {
     const auto good = std::ranges::count_if(quorum.volumes, [](const auto& volume) {
         return volume_state_text(volume.state, static_cast<double>(volume.io_pending_ms)) == "ok";
@@ -203,6 +227,7 @@ std::string top_picture(const top_facts& input) {
                              : nullptr;
             text += ring_part(before, ring, input.seconds, input.width);
         }
+        text += now.peers ? peers_part(input, *now.peers) : "";
     }
     if (input.quorum) {
         text += quorum_part(*input.quorum);

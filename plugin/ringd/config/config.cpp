@@ -248,6 +248,7 @@ ring_config read_ring(daemon::toml_section& section, const corosync::corosync_co
     ring.engine.message_window_bytes = 0;  // no message service: IP packets do not need it
     ring.ttl_given = section.has("ttl_ms");
     read_tuning(section, ring.engine);
+    take_peer_keys(section);
     section.refuse_unknown_keys();
     read_addresses(section, conf, local, host, ring);
     return ring;
@@ -290,8 +291,8 @@ std::vector<network_address> read_network(const corosync::corosync_conf& conf,
     return all;
 }
 
-// Unresolved names whose addresses are needed: on all links for [[route]], on link 0 for copy
-// requests. Names on the rings' own links have already been resolved.
+// Unresolved names whose addresses are needed: on all links for [[route]] and `peers`, on link
+// 0 for copy requests. Names on the rings' own links have already been resolved.
 std::vector<std::string> unresolved_names(const corosync::corosync_conf& conf,
                                           const daemon::host_questions& host,
                                           const daemon_config& config) {
@@ -299,7 +300,8 @@ std::vector<std::string> unresolved_names(const corosync::corosync_conf& conf,
     for (const auto& node : conf.nodes) {
         for (std::size_t link = 0; link < node.ring_address.size(); ++link) {
             const auto& text = node.ring_address[link];
-            const bool is_needed = !config.routes.empty() || (link == 0 && has_copies(config));
+            const bool is_needed = !config.routes.empty() || !config.peers.ring.empty() ||
+                                   (link == 0 && has_copies(config));
             if (is_needed && !text.empty() && !host.resolve(text, conf.totem.ip_version)) {
                 names.push_back(text);
             }
@@ -343,7 +345,7 @@ void read_routes(const toml::table& root, const std::string& path,
                 return route.ring == ring.interface &&
                        (route.user(config.node_id) != nullptr || route.is_carrier(config.node_id));
             });
-        if (has_route) {
+        if (has_route || ring.interface == config.peers.ring) {
             ring.engine.routed_queue_bytes = routed_queue_bytes_default;
         }
     }
@@ -395,6 +397,14 @@ daemon_config build(const toml::table& root, const std::string& path,
         auto ring = read_ring(section, conf, local, host);
         refuse_twins(section, config.rings, ring);
         config.rings.push_back(std::move(ring));
+    }
+    nodelist_facts facts{conf, host, local.node_id, {}};
+    for (const auto& ring : config.rings) {
+        facts.ring_links.insert(ring.link);
+    }
+    for (std::size_t index = 0; index < config.rings.size(); ++index) {
+        read_peers(*(*rings)[index].as_table(), path, config.rings[index].interface, facts,
+                   config.peers);
     }
     read_routes(root, path, conf, host, config);
     config.unresolved = unresolved_names(conf, host, config);
@@ -472,7 +482,7 @@ std::string describe(const daemon_config& config) {
     for (const auto& route : config.routes) {
         text += describe(route, config.node_id);
     }
-    return text;
+    return text + describe(config.peers);
 }
 
 }  // namespace diskhb::ringd

@@ -16,6 +16,7 @@
 #include "plugin/daemon/cluster_config.hpp"
 #include "plugin/daemon/startup_wait.hpp"
 #include "plugin/net/packet.hpp"
+#include "plugin/ringd/config/peer_config.hpp"
 #include "plugin/ringd/config/route_config.hpp"
 #include "plugin/ringd/config/volume_roles.hpp"
 
@@ -60,7 +61,7 @@ struct network_address {
 
 struct ring_config {
     std::string interface;
-    std::string route_interface;  // for [[route]] packets; exists only if a route uses the ring
+    std::string route_interface;  // exists only if a [[route]] or `peers` uses the ring
     unsigned link = 0;            // Corosync's link number
     std::string volume;           // the send volume
     volume_roles roles;
@@ -86,6 +87,7 @@ struct daemon_config {
     std::vector<network_address> network;    // link 0 addresses of all nodes, if resolved
     std::vector<ring_config> rings;
     std::vector<route_config> routes;  // including routes that this node neither uses nor carries
+    peer_config peers;
     std::vector<net::ip_address> cluster_addresses;  // addresses of all nodes on all links; sorted
     // Host names that do not resolve yet. The rings do not need them; diskhbd looks them up again
     // later.

@@ -51,7 +51,7 @@ std::string first_difference(const std::string& before, const std::string& now) 
             return new_line.substr(std::min(new_line.find_first_not_of(' '), new_line.size()));
         }
     }
-    return "fewer rings or routes";
+    return "fewer rings or routes, or no peers";
 }
 
 // Returns `fresh`, but keeps the TTL of `running`, and the values derived from it, for rings
@@ -66,6 +66,29 @@ daemon_config with_derived_times_of(const daemon_config& running, daemon_config 
             engine.ttl = in_use.ttl;
             engine.beat_interval = in_use.beat_interval;
             engine.flush_deadline = in_use.flush_deadline;
+        }
+    }
+    return fresh;
+}
+
+// The name service may fail with the network. An address for `peers` therefore stays as long as its
+// entries in the nodelist do, even if their names no longer resolve.
+daemon_config with_resolved_paths_of(const daemon_config& running, daemon_config fresh) {
+    auto& paths = fresh.peers.paths;
+    const auto is_unchanged = [&](std::uint32_t node_id, unsigned link) {
+        const auto* const now = find(fresh.nodes, node_id);
+        return now != nullptr &&
+               now->ring_address[link] == find(running.nodes, node_id)->ring_address[link];
+    };
+    for (std::size_t index = 0; index < running.peers.paths.size(); ++index) {
+        const auto& old = running.peers.paths[index];
+        const auto replaces = [&](const peer_path& each) {
+            return each.address == old.address ||
+                   (each.node_id == old.node_id && each.link == old.link);
+        };
+        if (old.link && is_unchanged(old.node_id, *old.link) &&
+            is_unchanged(running.node_id, *old.link) && std::ranges::none_of(paths, replaces)) {
+            paths.insert(paths.begin() + std::min(std::ptrdiff_t(index), std::ssize(paths)), old);
         }
     }
     return fresh;
@@ -112,7 +135,8 @@ void set_nodes(ring_config& ring, const ring_config& from) {
     ring.roles.receive_from = from.roles.receive_from;
 }
 
-node_list_change take_nodes(const daemon_config& running, const daemon_config& fresh) {
+node_list_change take_nodes(const daemon_config& running, const daemon_config& read) {
+    const auto fresh = with_resolved_paths_of(running, read);
     node_list_change change{running, {}, {}};
     if (has_same_rings(running, fresh)) {
         auto& next = change.config;
@@ -120,6 +144,9 @@ node_list_change take_nodes(const daemon_config& running, const daemon_config& f
         next.network = fresh.network;
         next.cluster_addresses = fresh.cluster_addresses;
         next.unresolved = fresh.unresolved;
+        if (next.peers.ring == fresh.peers.ring && next.peers.port == fresh.peers.port) {
+            next.peers = fresh.peers;
+        }
         for (std::size_t index = 0; index < next.rings.size(); ++index) {
             set_nodes(next.rings[index], fresh.rings[index]);
         }

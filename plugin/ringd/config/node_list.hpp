@@ -36,7 +36,7 @@ struct node_list_change {
     // empty and `config` is the running configuration.
     std::string needs_restart;
 };
-node_list_change take_nodes(const daemon_config& running, const daemon_config& fresh);
+node_list_change take_nodes(const daemon_config& running, const daemon_config& read);
 
 // Copies the node-dependent settings of a ring; `from` must have the same volumes.
 void set_nodes(ring_config& ring, const ring_config& from);

@@ -2,12 +2,12 @@
 #include "plugin/ringd/copy/copy_network.hpp"
 
 #include <fmt/format.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <boost/asio/buffer.hpp>
 #include <utility>
+
+#include "plugin/net/endpoint.hpp"
 
 namespace diskhb::ringd {
 
@@ -16,17 +16,6 @@ using asio::ip::udp;
 using boost::system::error_code;
 
 namespace {
-
-asio::ip::address address_of(const net::ip_address& from) {
-    if (from.family == net::ip_family::v4) {
-        asio::ip::address_v4::bytes_type bytes{};
-        std::copy_n(from.bytes.begin(), bytes.size(), bytes.begin());
-        return asio::ip::address_v4(bytes);
-    }
-    asio::ip::address_v6::bytes_type bytes{};
-    std::copy_n(from.bytes.begin(), bytes.size(), bytes.begin());
-    return asio::ip::address_v6(bytes);
-}
 
 const network_address* find_node(const daemon_config& config, std::uint32_t node_id) {
     const auto found =
@@ -49,22 +38,8 @@ std::string copy_network::open() {
     if (own == nullptr) {
         return fmt::format("{} has no ring0_addr for this node", config_.corosync_conf_path);
     }
-    const udp::endpoint here(address_of(own->address), config_.request_port);
-    error_code error;
-    (void)socket_.open(here.protocol(), error);
-    if (!error) {
-        const int on = 1;
-        const bool is_v4 = here.address().is_v4();
-        (void)setsockopt(socket_.native_handle(), is_v4 ? IPPROTO_IP : IPPROTO_IPV6,
-                         is_v4 ? IP_FREEBIND : IPV6_FREEBIND, &on, sizeof on);
-        (void)socket_.non_blocking(true, error);
-    }
-    if (!error) {
-        (void)socket_.bind(here, error);
-    }
-    if (error) {
-        error_code ignored;
-        (void)socket_.close(ignored);
+    const udp::endpoint here(net::to_asio(own->address), config_.request_port);
+    if (const auto error = net::bind_freely(socket_, here)) {
         return fmt::format("UDP port {} on {}: {}", config_.request_port,
                            here.address().to_string(), error.message());
     }
@@ -79,7 +54,7 @@ void copy_network::send(std::uint32_t to, const std::string& text) {
     }
     error_code ignored;
     (void)socket_.send_to(asio::buffer(text),
-                          udp::endpoint(address_of(node->address), config_.request_port), 0,
+                          udp::endpoint(net::to_asio(node->address), config_.request_port), 0,
                           ignored);
 }
 
@@ -100,7 +75,7 @@ void copy_network::receive() {
 
 bool copy_network::is_from_its_node(const copy_message& message) const {
     const network_address* const node = find_node(config_, message.from);
-    return node != nullptr && address_of(node->address) == sender_.address();
+    return node != nullptr && net::to_asio(node->address) == sender_.address();
 }
 
 }  // namespace diskhb::ringd

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "base/clock.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/ringd/copy/copy_message.hpp"
@@ -55,8 +56,8 @@ running_ring::running_ring(const ring_config& config, const daemon_config& whole
       engine_(config.volume, options_of(config, tunnel_, on_message)),
       changes_(config) {
     report_ = interface_.check();
-    if (!table_.empty()) {
-        routed_ = std::make_unique<route_tunnel>(config, table_, kernel);
+    if (!table_.empty() || whole.peers.ring == config.interface) {
+        routed_ = std::make_unique<route_tunnel>(config, table_, peers_, kernel);
     }
     tunnel_.set_foreign([this, on_message = std::move(on_message)](
                             std::uint32_t from, std::span<const std::byte> packet) {
@@ -113,7 +114,7 @@ ring_snapshot running_ring::snapshot() const {
 
 std::string running_ring::log_changes() {
     const auto now = engine_.statistics();
-    const auto clock = std::chrono::steady_clock::now().time_since_epoch();
+    const auto clock = std::chrono::nanoseconds(steady_ns());
     for (const auto& line : changes_.observe(now, clock)) {
         daemon::log_event(log_, level_of(line.level), line.text, line.message_id);
     }
@@ -137,6 +138,17 @@ void running_ring::check_interface() {
     follow_interface();
     for (const auto& repair : report_.repairs) {
         log_.warn("{}; repaired", repair);
+    }
+}
+
+void running_ring::check_route_interface() {
+    try {
+        if (routed_ && routed_->check()) {
+            log_.warn("interface {} was missing and has been recreated; repaired",
+                      config_.route_interface);
+        }
+    } catch (const setup_error& error) {
+        log_.error("{}", error.what());
     }
 }
 

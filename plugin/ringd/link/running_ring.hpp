@@ -30,7 +30,7 @@ class running_ring {
     using message_function = std::function<void(std::uint32_t from, daemon_topic topic,
                                                 std::span<const std::byte> bytes)>;
 
-    // Creates the interface, and a second one if `whole` has routes over this ring. All arguments
+    // Creates the interface, and a second one if routes or `peers` use this ring. All arguments
     // except on_message must outlive the ring. Throws setup_error.
     running_ring(const ring_config& config, const daemon_config& whole, net::netlink& kernel,
                  message_function on_message, spdlog::logger& log);
@@ -63,8 +63,10 @@ class running_ring {
         table_.set_carrier(route, node_id);
     }
     int route_interface_index() const noexcept { return routed_ ? routed_->interface_index() : 0; }
-    // Returns true if the routes' interface had vanished and was recreated. Throws setup_error.
-    bool check_route_interface() { return routed_ && routed_->check(); }
+    // Recreates the routes' interface if it has vanished, and logs that. It then has a new index,
+    // and no routes.
+    void check_route_interface();
+    peer_table& peers() noexcept { return peers_; }
 
   private:
     // Checks and repairs the interface; logs whether it went down or came up, and new errors.
@@ -74,7 +76,8 @@ class running_ring {
     spdlog::logger& log_;
     ring_interface interface_;
     route_table table_;
-    std::unique_ptr<route_tunnel> routed_;  // null if no route uses the ring
+    peer_table peers_;
+    std::unique_ptr<route_tunnel> routed_;  // null if neither a route nor `peers` uses the ring
     tunnel tunnel_;
     node engine_;  // delivers into tunnel_, so it must be destroyed before tunnel_
     change_log changes_;

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <utility>
 
+#include "base/clock.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
 
@@ -24,7 +25,7 @@ constexpr std::chrono::milliseconds upkeep_interval{1000};
 constexpr std::chrono::milliseconds word_is_good_for{3500};
 constexpr unsigned route_messages_most = 64;
 
-std::chrono::nanoseconds clock_now() { return std::chrono::steady_clock::now().time_since_epoch(); }
+std::chrono::nanoseconds clock_now() { return std::chrono::nanoseconds(steady_ns()); }
 
 running_ring* ring_of(const std::vector<std::unique_ptr<running_ring>>& rings,
                       const std::string& interface) {
@@ -63,6 +64,7 @@ route_service::used_route::used_route(asio::io_context& loop, const route_config
       index(position),
       source(user.source),
       ring(&over),
+      ring_index(over.route_interface_index()),
       policy(policy_options(route, user.node_id)),
       probe(loop, route.probe, route.probe != route.gateway),
       interface(route.gateway_interface) {}
@@ -254,20 +256,13 @@ void route_service::check_carried(nanoseconds now) {
 
 void route_service::check_interfaces() {
     for (const auto& ring : rings_) {
-        try {
-            if (!ring->check_route_interface()) {
-                continue;
-            }
-            log_.warn("interface {} was missing and has been recreated; repaired",
-                      ring->config().route_interface);
-        } catch (const setup_error& error) {
-            log_.error("{}", error.what());
-            continue;
-        }
-        for (auto& route : used_) {
-            if (route->ring == ring.get() && route->policy.current().carrier != 0) {
-                keep_ring_route(*route);
-            }
+        ring->check_route_interface();
+    }
+    for (auto& route : used_) {
+        const int index = route->ring->route_interface_index();
+        if (std::exchange(route->ring_index, index) != index &&
+            route->policy.current().carrier != 0) {
+            keep_ring_route(*route);
         }
     }
 }

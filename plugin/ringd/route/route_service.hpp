@@ -27,7 +27,7 @@
 
 namespace diskhb::ringd {
 
-// Removes all routes and rules that [[route]] has ever set in this network namespace.
+// Removes all routes and rules that [[route]] and `peers` have set in this network namespace.
 void remove_all_carried(net::netlink& kernel);
 
 class route_service {
@@ -61,6 +61,7 @@ class route_service {
         const std::size_t index;  // index of the route in daemon_config::routes
         const net::ip_address source;
         running_ring* const ring;
+        int ring_index;  // of the ring's route interface, at the last check
         route_policy policy;
         net::gateway_probe probe;
         std::map<std::uint32_t, route_word> ready;  // last message from each carrier

@@ -54,6 +54,7 @@ const net::prefix_route* best_of(const std::vector<net::prefix_route>& routes,
 }  // namespace
 
 void remove_all_carried(net::netlink& kernel) {
+    kernel.remove_peer_rules();
     for (const auto& destination : kernel.carry_rules()) {
         (void)kernel.remove_carry_rules(destination);
     }

@@ -10,6 +10,8 @@
 #include <cstring>
 #include <utility>
 
+#include "base/clock.hpp"
+
 namespace diskhb::ringd {
 
 namespace {
@@ -44,9 +46,11 @@ fault_counters counters_of(route_fault fault) noexcept {
 
 }  // namespace
 
-route_tunnel::route_tunnel(const ring_config& ring, const route_table& table, net::netlink& kernel)
+route_tunnel::route_tunnel(const ring_config& ring, const route_table& table,
+                           const peer_table& peers, net::netlink& kernel)
     : ring_(ring),
       table_(table),
+      peers_(peers),
       kernel_(kernel),
       fd_(open_tun(ring.route_interface, false)),
       reader_(ring.route_interface, fd_.get()) {
@@ -110,12 +114,13 @@ void route_tunnel::release() noexcept {
 void route_tunnel::handle(std::span<const std::byte> packet) noexcept {
     count(route_counter::packets_read);
     count(route_counter::bytes_read, packet.size());
-    const auto decision = table_.decide_outbound(packet);
+    const auto of_peers = peers_.decide_outbound(packet);
+    const auto decision = of_peers ? route_decision(*of_peers) : table_.decide_outbound(packet);
     if (decision.fault != route_fault::none) {
         count(counters_of(decision.fault).dropped);
         return;
     }
-    const auto now = std::chrono::steady_clock::now().time_since_epoch();
+    const auto now = std::chrono::nanoseconds(steady_ns());
     if (!window_.may_send(decision.node_id, now, unread_)) {
         count(route_counter::dropped_unread);
         return;
@@ -127,10 +132,14 @@ void route_tunnel::handle(std::span<const std::byte> packet) noexcept {
     }
     window_.on_sent();
     count(route_counter::packets_sent);
+    if (of_peers) {
+        of_peers->count->add(packet.size());
+    }
 }
 
 void route_tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet) noexcept {
-    const auto fault = table_.decide_inbound(from, packet);
+    const auto of_peers = peers_.decide_inbound(from, packet);
+    const auto fault = of_peers ? of_peers->fault : table_.decide_inbound(from, packet);
     if (fault != route_fault::none) {
         count(counters_of(fault).refused);
         return;
@@ -142,6 +151,9 @@ void route_tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet
     }
     count(route_counter::packets_written);
     count(route_counter::bytes_written, packet.size());
+    if (of_peers) {
+        of_peers->count->add(packet.size());
+    }
 }
 
 route_statistics route_tunnel::statistics() const noexcept {

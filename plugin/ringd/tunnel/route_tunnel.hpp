@@ -15,6 +15,7 @@
 
 #include "plugin/net/netlink.hpp"
 #include "plugin/ringd/config/config.hpp"
+#include "plugin/ringd/tunnel/peer_table.hpp"
 #include "plugin/ringd/tunnel/route_table.hpp"
 #include "plugin/ringd/tunnel/route_window.hpp"
 #include "plugin/ringd/tunnel/tun_reader.hpp"
@@ -50,9 +51,9 @@ using route_statistics = std::array<std::uint64_t, route_counter_count>;
 
 class route_tunnel {
   public:
-    // Creates the interface. `ring`, `table` and `kernel` must outlive the tunnel. Throws
-    // setup_error.
-    route_tunnel(const ring_config& ring, const route_table& table, net::netlink& kernel);
+    // Creates the interface. All arguments must outlive the tunnel. Throws setup_error.
+    route_tunnel(const ring_config& ring, const route_table& table, const peer_table& peers,
+                 net::netlink& kernel);
 
     // Returns how many packets a node has not read yet.
     using unread_function = std::function<std::uint64_t(std::uint32_t node_id)>;
@@ -81,6 +82,7 @@ class route_tunnel {
 
     const ring_config& ring_;
     const route_table& table_;
+    const peer_table& peers_;
     net::netlink& kernel_;
     owned_fd fd_;
     int index_ = 0;

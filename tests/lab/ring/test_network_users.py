@@ -60,6 +60,22 @@ CASES = [
     (FILE, {"/sys/block/drbd0/size": "8"}, "advice", "DRBD (drbd0)"),
     (FILE, {CIB: '<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>'}, "advice", "Pacemaker Remote nodes"),
 ]
+PEERS = {"/run/other.toml": "[[ring]]\nvolume = '/run/v'\npeers = true\npeer_addresses = { 1 = ['fd00::1'], 2 = ['fd00::2'] }"}
+
+
+def drbd(*addresses):
+    hosts = "".join(f"on n {{ address {each}:7789; }} # address 10.0.0.1:1;\n" for each in addresses)
+    return {"/sys/block/drbd0/size": "8", "/etc/drbd.d/r0.res": f"resource r0 {{\n{hosts}}}"}
+
+
+# The files of the host, and what setup --check says.
+WITH_PEERS = [
+    (DLM, "note    DLM, GFS2 at /srv, lvmlockd: DLM uses TCP; with peers = true"),
+    (drbd("10.77.0.1", "ipv4 10.77.0.2"), "note    DRBD (drbd0) replicates over the ring"),
+    (drbd("ipv6 [fd00::1]", "ipv6 [fd00::2]"), "note    DRBD (drbd0) replicates over the ring"),
+    (drbd("10.8.0.1", "10.8.0.2"), "add 10.8.0.1, 10.8.0.2 to peer_addresses"),
+    ({PROTOCOL: "0", "/etc/dlm/dlm.conf": "protocol=sctp"}, "has protocol=sctp, but the running DLM uses TCP"),
+]
 
 
 def on_host_with(lab, volume, files, *words):
@@ -99,9 +115,14 @@ def network_users(lab, report):
         if name:
             text = on_host_with(lab, volume, files, "setup", "--check")
             report.check(f"{severity:8}{name.removeprefix('perhaps ')}" in text, f"no {severity} for {name}: {text}")
+    for files, finding in WITH_PEERS:
+        text = on_host_with(lab, FILE, {**PEERS, **files}, "setup", "--check")
+        report.check(finding in text, f"no '{finding}': {text}")
+        named = json.loads(on_host_with(lab, FILE, {**PEERS, **files}, "verdict", "--json"))["needs_network"]
+        report.check(bool(named) == ("peer_addresses" in finding), f"the verdict names {named} for {files}")
     report.check("needs the network: DLM, GFS2" in on_host_with(lab, FILE, DLM, "verdict"), "the text does not name DLM")
     full_shm(lab, report)
 
 
 if __name__ == "__main__":
-    run("network_users", network_users, nodes=2)
+    run("network_users", network_users, nodes=2, ring_options="peers = true\n")

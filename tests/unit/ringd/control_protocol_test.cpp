@@ -70,7 +70,7 @@ TEST(control_reply, of_a_status_names_rings_peers_and_every_counter) {
     nodes.is_current = false;
     nodes.added = {3};
     nodes.text = "node 3 was added";
-    const auto text = status_reply(config, nodes, {snapshot}, {}, std::chrono::seconds(5));
+    const auto text = status_reply(config, nodes, {snapshot}, {}, {}, std::chrono::seconds(5));
     EXPECT_EQ(text.find('\n'), std::string::npos);
     const auto value = json::parse(text);
     EXPECT_TRUE(value["ok"].get<bool>());

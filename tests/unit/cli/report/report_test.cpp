@@ -2,9 +2,9 @@
 // What must not get into a report: secrets, and names that lead out of its folder.
 #include <gtest/gtest.h>
 
-#include "plugin/cli/common/programs.hpp"
 #include "plugin/cli/report/report_archive.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
+#include "plugin/daemon/programs.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -32,8 +32,8 @@ TEST(secret_filter, removes_the_arguments_of_commands_however_they_are_quoted) {
 TEST(report_archive, keeps_the_names_from_another_node_inside_its_folder) {
     const control::report_node hostile{
         "..", "", {{"../../etc/x", "", "", "text"}, {std::string(600, 'a'), "", "", ""}}};
-    const program_call list{{"tar", "-t"}, report_archive("top", {hostile}, 0)};
-    const auto listed = run_programs({list}, std::chrono::seconds(60)).front();
+    const daemon::program_call list{{"tar", "-t"}, report_archive("top", {hostile}, 0)};
+    const auto listed = daemon::run_programs({list}, std::chrono::seconds(60)).front();
     EXPECT_EQ(listed.problem, "");
     EXPECT_EQ(listed.output,
               "top/_../_.._.._etc_x\ntop/_../" + std::string(70, 'a') + "\ntop/summary.txt\n");

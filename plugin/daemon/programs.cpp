@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/cli/common/programs.hpp"
+#include "plugin/daemon/programs.hpp"
 
 #include <fmt/format.h>
 #include <sys/mman.h>
@@ -7,12 +7,12 @@
 #include <cstring>
 #include <deque>
 
+#include "base/content_of.hpp"
 #include "base/owned_fd.hpp"
 #include "base/write_all.hpp"
-#include "plugin/cli/common/file.hpp"
 #include "plugin/daemon/child_process.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::daemon {
 namespace {
 
 // Input and output are files in memory: they need no disk space, and never block the program.
@@ -20,7 +20,7 @@ class running_program {
   public:
     running_program(boost::asio::io_context& loop, const program_call& call,
                     std::chrono::seconds timeout)
-        : child_(std::make_shared<daemon::child_process>(loop)) {
+        : child_(std::make_shared<child_process>(loop)) {
         if (!input_ || !output_ || !write_all(input_.get(), call.input)) {
             result_.problem = fmt::format("cannot be started: {}", std::strerror(errno));
             return;
@@ -48,7 +48,7 @@ class running_program {
         return fmt::format("/proc/{}/fd/{}", getpid(), file.get());
     }
 
-    void on_end(const daemon::child_process::outcome& how) {
+    void on_end(const child_process::outcome& how) {
         if (how.signal != 0) {
             result_.problem = fmt::format("ended by a signal: {}", strsignal(how.signal));
             return;
@@ -60,7 +60,7 @@ class running_program {
                                             how.last_line.empty() ? "" : ": ", how.last_line);
     }
 
-    std::shared_ptr<daemon::child_process> child_;
+    std::shared_ptr<child_process> child_;
     owned_fd input_{memfd_create("input", MFD_CLOEXEC)};
     owned_fd output_{memfd_create("output", MFD_CLOEXEC)};
     program_result result_;
@@ -83,4 +83,4 @@ std::vector<program_result> run_programs(const std::vector<program_call>& calls,
     return results;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::daemon

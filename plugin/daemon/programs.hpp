@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace diskhb::cli {
+namespace diskhb::daemon {
 
 struct program_call {
     std::vector<std::string> words;  // the program, which is searched in $PATH, and its arguments
@@ -25,4 +25,4 @@ struct program_result {
 std::vector<program_result> run_programs(const std::vector<program_call>& calls,
                                          std::chrono::seconds timeout);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::daemon

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/cli/ring/peer_text.hpp"
+
+#include <fmt/format.h>
+
+#include "plugin/cli/common/reply_text.hpp"
+#include "plugin/cli/common/text.hpp"
+
+namespace diskhb::cli {
+
+std::string peer_way_text(const control::peer_path_status& path) {
+    if (path.way == "ring") {
+        return in_colour(colour::bold, "ring");
+    }
+    return path.network_answers ? in_colour(colour::good, "network")
+                                : in_colour(colour::bad, "NO REPLY");
+}
+
+std::string peer_path_lines(const control::peers_status& peers) {
+    auto text = fmt::format("\n{}: traffic to the other nodes, over {} if their network fails\n",
+                            in_colour(colour::bold, "peers"), peers.ring);
+    for (const auto& path : peers.paths) {
+        text += fmt::format("  node {} at {}: {}", node_text(path.node, path.name), path.address,
+                            peer_way_text(path));
+        if (path.way != "ring" && !path.network_answers) {
+            text += fmt::format(" to probes on UDP port {}; not using the ring", peers.port);
+        } else if (path.changes != 0) {
+            text += fmt::format(" for {}, {} changes", duration_text(path.since_ms / 1000),
+                                path.changes);
+        }
+        text += path.error.empty() ? "\n" : "\n    " + in_colour(colour::bad, path.error) + "\n";
+    }
+    for (const auto& name : peers.unresolved) {
+        text += fmt::format(
+            "  {}\n", in_colour(colour::bad, name + " does not resolve; add it to /etc/hosts"));
+    }
+    return text;
+}
+
+}  // namespace diskhb::cli

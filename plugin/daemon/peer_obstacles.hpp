@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Finds settings of this host that drop the traffic of `peers` when it arrives over the ring
+// instead of the network. diskhbd cannot see such drops: it only hands the packets to the kernel.
+// Thread-safe.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "plugin/net/ip_address.hpp"
+
+namespace diskhb::daemon {
+
+struct peer_interfaces {
+    std::set<std::string> network;      // those with this node's addresses
+    std::string ring;                   // the ring's route interface
+    std::set<net::ip_family> families;  // of the addresses
+};
+
+// These return one line with a remedy for each table that treats a network interface specially, but
+// not the ring's, or that has a strict reverse-path filter. They read the output of `nft list
+// ruleset` and of `iptables-save`. Pure functions.
+std::vector<std::string> nft_obstacles(const std::string& ruleset, const peer_interfaces& names);
+std::vector<std::string> iptables_obstacles(const std::string& program, const std::string& saved,
+                                            const peer_interfaces& names);
+
+// One line with a remedy for each finding: a missing address, a strict rp_filter, firewall rules,
+// or a firewall that cannot be read. `sources`: this node's addresses. Runs nft(8) and iptables.
+std::vector<std::string> peer_obstacles(const std::set<net::ip_address>& sources,
+                                        const std::string& ring_interface);
+
+}  // namespace diskhb::daemon

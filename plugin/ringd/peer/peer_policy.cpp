@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/peer/peer_policy.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace diskhb::ringd {
+
+peer_actions peer_policy::step(const peer_input& input, time now) {
+    const bool were_proven = are_probes_proven_;
+    std::visit([&](const auto& what) { take(what, now); }, input);
+    const auto* const due = std::get_if<probe_is_due>(&input);
+    peer_actions actions;
+    actions.use_ring = is_lost_ && !is_overruled() && now < ring_until_;
+    actions.ask_corosync =
+        due != nullptr && due->is_on_ring && (is_lost_ || missed_ >= suspect_after);
+    actions.probe_ring = actions.ask_corosync && !is_overruled();
+    actions.are_probes_blocked = due != nullptr && were_proven && !are_probes_proven_;
+    return actions;
+}
+
+// Counts probes instead of time, so that a stall of this process does not look like a loss.
+void peer_policy::take(const probe_is_due& due, time now) {
+    link_ = due.link;
+    if (!std::exchange(is_answered_, false)) {
+        missed_ = std::min(missed_ + 1, lost_after);
+        answers_ = 0;
+    }
+    if (missed_ == lost_after && !is_lost_) {
+        lose_network(now);
+    }
+    if (missed_ == 0 || link_ != link_view::up || !ping_timeout_) {
+        agreed_at_ = now;
+    } else if (now - agreed_at_ >= *ping_timeout_ + report_time) {
+        are_probes_proven_ = false;
+    }
+}
+
+void peer_policy::lose_network(time now) {
+    is_lost_ = true;
+    const bool is_flapping = back_at_ && now - *back_at_ < stable_time;
+    answers_needed_ =
+        is_flapping ? std::min(answers_needed_ * back_after_factor, back_after_max) : back_after;
+}
+
+void peer_policy::take(const network_has_answered&, time now) {
+    is_answered_ = true;
+    missed_ = 0;
+    if (is_lost_ && ++answers_ >= answers_needed_) {
+        is_lost_ = false;
+        back_at_ = now;
+        ring_until_ = {};
+    }
+    are_probes_proven_ = are_probes_proven_ || !is_lost_;
+}
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Decides whether the traffic to one address of another node uses the network or the ring. A pure
+// state machine, step(input, now) -> actions. Not thread-safe.
+//
+// The network counts as lost if probes get no reply; a round trip also finds a loss in one
+// direction. But a firewall may drop only the probes. Until they have worked once, and after knet
+// has kept reaching the address without them, Corosync must therefore confirm the loss.
+// The ring is used only while the other node confirms over the ring that it accepts the traffic.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <variant>
+
+namespace diskhb::ringd {
+
+// What Corosync reports of the address's link; for an address that is not in the nodelist, of all
+// links other than rings together.
+enum class link_view {
+    unknown,  // Corosync does not answer, or does not reach the node at all
+    up,
+    down,  // but it reaches the node over another link
+};
+
+// A probe is sent over the network now. Must arrive every peer_policy::probe_interval.
+struct probe_is_due {
+    bool is_on_ring = false;  // the node reads our writes
+    link_view link = link_view::unknown;
+};
+struct network_has_answered {};
+struct ring_has_answered {};
+// The policy of another address of the node has returned are_probes_blocked.
+struct probes_are_blocked {};
+using peer_input =
+    std::variant<probe_is_due, network_has_answered, ring_has_answered, probes_are_blocked>;
+
+struct peer_actions {
+    bool use_ring = false;
+    bool probe_ring = false;  // send a probe over the ring, too
+    bool ask_corosync = false;
+    bool are_probes_blocked = false;  // knet still reaches the address; set once
+};
+
+class peer_policy {
+  public:
+    static constexpr std::chrono::milliseconds probe_interval{200};
+    // Unanswered probes in a row. The switch then precedes TCP's third retransmission, at 1.4 s.
+    static constexpr unsigned lost_after = 4;
+    // The ring and Corosync are asked earlier, so that their answers are there in time.
+    static constexpr unsigned suspect_after = 2;
+    // Answered probes in a row. The number grows with each loss within stable_time of a return.
+    static constexpr unsigned back_after = 2;
+    static constexpr unsigned back_after_factor = 4;
+    static constexpr unsigned back_after_max = 128;
+    static constexpr std::chrono::seconds stable_time{10};
+    static constexpr std::chrono::seconds ring_timeout{3};
+    // What knet's thread and our query of Corosync add to the ping timeout.
+    static constexpr std::chrono::seconds report_time{1};
+
+    // `ping_timeout`: of the address's link; unset if the address is not in the nodelist.
+    explicit peer_policy(std::optional<std::chrono::milliseconds> ping_timeout)
+        : ping_timeout_(ping_timeout) {}
+
+    peer_actions step(const peer_input& input, std::chrono::nanoseconds now);
+
+    // False before the first reply, and from a loss until enough replies have arrived.
+    bool network_answers() const noexcept { return !is_lost_ && are_probes_proven_; }
+    // Whether the traffic stays on the network because only unproven probes speak against it.
+    bool is_overruled() const noexcept { return link_ != link_view::down && !are_probes_proven_; }
+
+  private:
+    using time = std::chrono::nanoseconds;
+    void take(const probe_is_due& due, time now);
+    void take(const network_has_answered&, time now);
+    void take(const ring_has_answered&, time now) { ring_until_ = now + ring_timeout; }
+    void take(const probes_are_blocked&, time) {
+        are_probes_proven_ = are_probes_proven_ && missed_ == 0;
+    }
+    void lose_network(time now);
+
+    std::optional<std::chrono::milliseconds> ping_timeout_;
+    bool is_answered_ = true;  // the last probe
+    unsigned missed_ = 0;
+    unsigned answers_ = 0;
+    unsigned answers_needed_ = back_after;
+    bool is_lost_ = false;
+    bool are_probes_proven_ = false;
+    link_view link_ = link_view::unknown;
+    time agreed_at_{0};  // when the probes last did not contradict knet
+    std::optional<time> back_at_;
+    time ring_until_{0};
+};
+
+}  // namespace diskhb::ringd

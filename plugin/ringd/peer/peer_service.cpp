@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/peer/peer_service.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/logger.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "base/clock.hpp"
+#include "plugin/daemon/main_loop.hpp"
+#include "plugin/daemon/message_ids.hpp"
+#include "plugin/daemon/process.hpp"
+
+namespace diskhb::ringd {
+
+namespace {
+
+constexpr unsigned upkeep_ticks = 5;
+// Enough for a probe and a reply for each address of 128 nodes with four networks.
+constexpr unsigned peer_messages_most = 1024;
+
+std::string peer_text(const peer_path& path) {
+    return fmt::format("node {} ({}) at {}", path.node_id, path.name.empty() ? "-" : path.name,
+                       net::to_string(path.address));
+}
+
+std::string route_error_text(const peer_path& path, int error) {
+    return fmt::format("the route over the ring cannot be set: {}{}", std::strerror(error),
+                       error == EINVAL ? fmt::format("; is {} an address of this host?",
+                                                     net::to_string(path.source))
+                                       : std::string());
+}
+
+}  // namespace
+
+peer_service::path_state::path_state(const peer_path& chosen, const peer_config& peers)
+    : path(chosen),
+      policy(chosen.link
+                 ? std::optional(std::chrono::milliseconds(peers.ping_timeouts_ms[*chosen.link]))
+                 : std::nullopt),
+      token(random_incarnation() / 2),
+      answered_token(token) {}
+
+peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& config,
+                           running_ring& ring, net::netlink& kernel, spdlog::logger& log)
+    : loop_(loop),
+      config_(config),
+      ring_(ring),
+      log_(log),
+      timer_(loop),
+      routes_(kernel),
+      inbox_(loop, peer_messages_most,
+             [this](std::uint32_t from, auto bytes) { on_ring_probe(from, bytes); }) {}
+
+void peer_service::start() {
+    take_paths();
+    daemon::repeat(timer_, peer_policy::probe_interval, [this] { tick(); });
+}
+
+void peer_service::take_paths() {
+    const auto& paths = config_.peers.paths;
+    std::erase_if(
+        paths_, [&](const auto& each) { return std::ranges::count(paths, each.second.path) == 0; });
+    for (const auto& path : paths) {
+        paths_.try_emplace(path.address, path, config_.peers);
+    }
+    keep_sockets();
+    keep_routes();
+}
+
+void peer_service::tick() {
+    const auto on_ring = nodes_on_ring();
+    const auto links = corosync_.latest().links;
+    for (auto& [address, state] : paths_) {
+        ++state.token;
+        step(state, probe_is_due{on_ring.contains(state.path.node_id), view_of(state.path, links)});
+        sockets_.at(state.path.source)->send({false, state.path.source, address, state.token});
+    }
+    if (std::exchange(is_asking_, false)) {
+        corosync_.ask();
+    }
+    if (++ticks_ % upkeep_ticks == 0) {
+        ring_.check_route_interface();
+        keep_sockets();
+        has_to_route_ = true;
+    }
+    if (has_to_route_) {
+        keep_routes();
+    }
+}
+
+// The engine's statistics are costly, and matter only after a probe got no reply.
+std::set<std::uint32_t> peer_service::nodes_on_ring() const {
+    std::set<std::uint32_t> nodes;
+    const auto is_well = [](const auto& each) {
+        return each.second.answered_token == each.second.token &&
+               each.second.policy.network_answers();
+    };
+    if (!std::ranges::all_of(paths_, is_well)) {
+        for (const auto& peer : ring_.engine().statistics().peers) {
+            if (peer.hears_us) {
+                nodes.insert(peer.node_id);
+            }
+        }
+    }
+    return nodes;
+}
+
+link_view peer_service::view_of(const peer_path& path, const corosync::link_report& links) const {
+    const auto node = std::ranges::find(links.others, path.node_id, &corosync::node_links::node_id);
+    auto view = link_view::unknown;
+    for (unsigned link = 0; node != links.others.end() && link < node->links.size(); ++link) {
+        if (!node->links[link].connected) {
+            continue;
+        }
+        const bool is_ring = std::ranges::count(config_.rings, link, &ring_config::link) != 0;
+        if (!is_ring && path.link.value_or(link) == link) {
+            return link_view::up;
+        }
+        view = link_view::down;
+    }
+    return view;
+}
+
+void peer_service::step(path_state& state, const peer_input& input) {
+    const auto actions = state.policy.step(input, nanoseconds(steady_ns()));
+    is_asking_ = is_asking_ || actions.ask_corosync;
+    if (actions.probe_ring) {
+        send_over_ring(state.path.node_id, {false, state.path.source, state.path.address, 0});
+    }
+    if (std::exchange(state.wants_ring, actions.use_ring) != actions.use_ring) {
+        has_to_route_ = true;
+    }
+    if (actions.are_probes_blocked) {
+        for (auto& [address, other] : paths_) {
+            if (other.path.node_id == state.path.node_id && !other.path.link) {
+                step(other, probes_are_blocked{});
+            }
+        }
+    }
+}
+
+// The path whose two addresses the probe names; null if this node has none.
+peer_service::path_state* peer_service::find(const peer_probe& probe) {
+    const auto found = paths_.find(probe.is_reply ? probe.target : probe.source);
+    const auto& own = probe.is_reply ? probe.source : probe.target;
+    return found != paths_.end() && found->second.path.source == own ? &found->second : nullptr;
+}
+
+void peer_service::on_network_probe(const peer_probe& probe) {
+    path_state* const state = find(probe);
+    if (state == nullptr) {
+        return;
+    }
+    if (!probe.is_reply) {
+        sockets_.at(probe.target)->send({true, probe.source, probe.target, probe.token});
+    } else if (probe.token > state->answered_token && probe.token <= state->token &&
+               state->token - probe.token < peer_policy::lost_after) {
+        state->answered_token = probe.token;
+        step(*state, network_has_answered{});
+        if (has_to_route_) {
+            keep_routes();
+        }
+    }
+}
+
+// Needs no token: the ring delivers nothing that is old or from another node.
+void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes) {
+    const auto probe = parse_peer_probe(bytes);
+    path_state* const state = probe ? find(*probe) : nullptr;
+    if (state == nullptr || state->path.node_id != from) {
+        return;
+    }
+    if (probe->is_reply) {
+        step(*state, ring_has_answered{});
+    } else {
+        send_over_ring(from, {true, probe->source, probe->target, probe->token});
+    }
+}
+
+void peer_service::send_over_ring(std::uint32_t node_id, const peer_probe& probe) {
+    (void)ring_.engine().submit_daemon_message(node_id, packet_type::control, daemon_topic::peers,
+                                               encode(probe));
+}
+
+// A socket that cannot be opened does not end the daemon: Corosync's link state then decides.
+void peer_service::keep_sockets() {
+    auto former = std::exchange(sockets_, {});
+    const auto reported = std::exchange(socket_errors_, {});
+    for (const auto& path : config_.peers.paths) {
+        if (auto kept = former.extract(path.source)) {
+            sockets_.insert(std::move(kept));
+        } else if (!sockets_.contains(path.source)) {
+            sockets_[path.source] = std::make_shared<probe_socket>(
+                loop_, path.source, config_.peers.port,
+                [this](const peer_probe& probe) { on_network_probe(probe); });
+        }
+    }
+    for (const auto& [address, socket] : former) {
+        socket->close();
+    }
+    for (const auto& [address, socket] : sockets_) {
+        if (const auto error = socket->open()) {
+            socket_errors_[address] = fmt::format(
+                "cannot use UDP port {} on {}: {}; free it, or change peer_port on all nodes",
+                config_.peers.port, net::to_string(address), error.message());
+            if (!reported.contains(address)) {
+                log_.error("peers: {}", socket_errors_[address]);
+            }
+        }
+    }
+}
+
+void peer_service::keep_routes() {
+    has_to_route_ = false;
+    peer_routes::wish wanted{config_.peers.paths,
+                             {},
+                             config_.peers.network_ports,
+                             ring_.route_interface_index(),
+                             ring_.config().mtu_bytes};
+    wanted.network_ports.merge(corosync_.latest().ports);
+    ring_.peers().set(wanted.all, wanted.network_ports);
+    for (const auto& [address, state] : paths_) {
+        if (state.wants_ring) {
+            wanted.on_ring.push_back(state.path);
+        }
+    }
+    auto errors = routes_.keep(wanted);
+    for (auto& [address, state] : paths_) {
+        const int error = errors[address];
+        const bool is_on_ring = state.wants_ring && error == 0;
+        const bool is_new_error = std::exchange(state.route_error, error) != error && error != 0;
+        const bool has_changed = std::exchange(state.is_on_ring, is_on_ring) != is_on_ring;
+        if (has_changed) {
+            ++state.changes;
+            state.since = nanoseconds(steady_ns());
+        }
+        if (has_changed || is_new_error) {
+            log_change(state);
+        }
+    }
+}
+
+void peer_service::log_change(const path_state& state) {
+    const auto who = peer_text(state.path);
+    if (state.is_on_ring) {
+        daemon::log_event(log_, spdlog::level::warn,
+                          fmt::format("peers: {} does not answer over the network; traffic to it "
+                                      "goes over ring {}",
+                                      who, config_.peers.ring),
+                          daemon::message_id::peer_by_ring);
+    } else if (state.policy.network_answers()) {
+        daemon::log_event(
+            log_, spdlog::level::info,
+            fmt::format("peers: {} answers again; traffic to it goes over the network", who),
+            daemon::message_id::peer_by_network);
+    } else {
+        const auto why = state.route_error != 0 ? route_error_text(state.path, state.route_error)
+                         : state.policy.is_overruled()
+                             ? fmt::format(
+                                   "Corosync reports no loss of that network; if this lasts, check "
+                                   "the firewall for UDP port {}",
+                                   config_.peers.port)
+                             : "it does not answer over the ring either";
+        daemon::log_event(log_, spdlog::level::err,
+                          fmt::format("peers: {} does not answer over the network, but traffic to "
+                                      "it does not use the ring: {}",
+                                      who, why),
+                          daemon::message_id::peer_unanswered);
+    }
+}
+
+control::peers_status peer_service::report() const {
+    control::peers_status status{config_.peers.ring,
+                                 ring_.config().route_interface,
+                                 config_.peers.port,
+                                 {},
+                                 config_.unresolved};
+    for (const auto& path : config_.peers.paths) {
+        const path_state& state = paths_.at(path.address);
+        const peer_traffic& traffic = ring_.peers().traffic(path.address);
+        auto& one = status.paths.emplace_back();
+        one.node = path.node_id;
+        one.name = path.name;
+        one.address = net::to_string(path.address);
+        one.source = net::to_string(path.source);
+        one.link = path.link;
+        one.way = state.is_on_ring ? "ring" : "network";
+        one.network_answers = state.policy.network_answers();
+        one.changes = state.changes;
+        const auto since =
+            state.changes == 0 ? nanoseconds(0) : nanoseconds(steady_ns()) - state.since;
+        one.since_ms = std::chrono::duration<double, std::milli>(since).count();
+        one.packets_sent = traffic.sent.packets;
+        one.bytes_sent = traffic.sent.bytes;
+        one.packets_received = traffic.received.packets;
+        one.bytes_received = traffic.received.bytes;
+        if (state.route_error != 0) {
+            one.error = route_error_text(path, state.route_error);
+        } else if (const auto found = socket_errors_.find(path.source);
+                   found != socket_errors_.end()) {
+            one.error = found->second;
+        }
+    }
+    return status;
+}
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Runs `peers`: probes the other nodes' addresses, answers their probes, lets a policy decide for
+// each address, and changes the kernel's routes accordingly. Runs on the main loop's thread, except
+// on_ring_message().
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <map>
+#include <memory>
+#include <set>
+#include <span>
+#include <string>
+
+#include "control/ring_status.hpp"
+#include "plugin/net/datagram_inbox.hpp"
+#include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/peer/link_monitor.hpp"
+#include "plugin/ringd/peer/peer_policy.hpp"
+#include "plugin/ringd/peer/peer_routes.hpp"
+#include "plugin/ringd/peer/probe_socket.hpp"
+
+namespace diskhb::ringd {
+
+class peer_service {
+  public:
+    // `ring` is the one that config.peers names. All arguments must outlive the use of the service.
+    peer_service(boost::asio::io_context& loop, const daemon_config& config, running_ring& ring,
+                 net::netlink& kernel, spdlog::logger& log);
+
+    void start();
+    // Applies a changed config.peers. Addresses that remain keep their state.
+    void take_paths();
+
+    // Handles a daemon message with the topic `peers`. Called on the engine's threads.
+    void on_ring_message(std::uint32_t from, std::span<const std::byte> bytes) noexcept {
+        inbox_.put(from, bytes);
+    }
+
+    control::peers_status report() const;
+
+  private:
+    using nanoseconds = std::chrono::nanoseconds;
+    struct path_state {
+        path_state(const peer_path& chosen, const peer_config& peers);
+
+        peer_path path;
+        peer_policy policy;
+        // Tokens count up from a random number. A reply counts once, and only while it is recent.
+        std::uint64_t token;
+        std::uint64_t answered_token;
+        bool wants_ring = false;
+        bool is_on_ring = false;  // the kernel has its route
+        int route_error = 0;
+        std::uint64_t changes = 0;
+        nanoseconds since{0};
+    };
+
+    void tick();
+    std::set<std::uint32_t> nodes_on_ring() const;
+    link_view view_of(const peer_path& path, const corosync::link_report& links) const;
+    void step(path_state& state, const peer_input& input);
+    path_state* find(const peer_probe& probe);
+    void on_network_probe(const peer_probe& probe);
+    void on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes);
+    void send_over_ring(std::uint32_t node_id, const peer_probe& probe);
+    void keep_sockets();
+    void keep_routes();
+    void log_change(const path_state& state);
+
+    boost::asio::io_context& loop_;
+    const daemon_config& config_;
+    running_ring& ring_;
+    spdlog::logger& log_;
+    boost::asio::steady_timer timer_;
+    peer_routes routes_;
+    link_monitor corosync_;
+    std::map<net::ip_address, path_state> paths_;                       // by the peer's address
+    std::map<net::ip_address, std::shared_ptr<probe_socket>> sockets_;  // by our address
+    std::map<net::ip_address, std::string> socket_errors_;
+    bool is_asking_ = false;  // a policy has asked for Corosync's link states since the last tick
+    bool has_to_route_ = false;
+    unsigned ticks_ = 0;
+    net::datagram_inbox inbox_;
+};
+
+}  // namespace diskhb::ringd

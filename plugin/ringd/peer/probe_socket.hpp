@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The UDP socket for the probes of one of this node's addresses. Main thread only.
+#pragma once
+
+#include <array>
+#include <boost/asio/ip/udp.hpp>
+#include <functional>
+#include <memory>
+
+#include "plugin/ringd/peer/peer_probe.hpp"
+
+namespace diskhb::ringd {
+
+// A pending read keeps the object alive, so close() must be called.
+class probe_socket : public std::enable_shared_from_this<probe_socket> {
+  public:
+    // Called for probes to this address and for replies to its probes, but only if they come from
+    // the other address that they name.
+    using listener = std::function<void(const peer_probe&)>;
+
+    probe_socket(boost::asio::io_context& loop, const net::ip_address& own, std::uint16_t port,
+                 listener on_probe)
+        : own_(own), port_(port), on_probe_(std::move(on_probe)), socket_(loop) {}
+
+    // Does nothing if the socket is open.
+    boost::system::error_code open();
+    void close();
+    // Never blocks. A probe that cannot be sent is lost.
+    void send(const peer_probe& probe);
+
+  private:
+    boost::asio::ip::udp::endpoint other_end(const peer_probe& probe) const;
+    void receive();
+
+    const net::ip_address own_;
+    const std::uint16_t port_;
+    const listener on_probe_;
+    boost::asio::ip::udp::socket socket_;
+    boost::asio::ip::udp::endpoint sender_;
+    std::array<std::byte, peer_probe_bytes> buffer_{};
+};
+
+}  // namespace diskhb::ringd

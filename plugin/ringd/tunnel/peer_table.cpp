@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/tunnel/peer_table.hpp"
+
+#include <netinet/in.h>
+
+#include <algorithm>
+
+namespace diskhb::ringd {
+
+std::array<std::uint8_t, 3> peer_protocols(net::ip_family family) noexcept {
+    const std::uint8_t icmp = family == net::ip_family::v4 ? int{IPPROTO_ICMP} : IPPROTO_ICMPV6;
+    return {IPPROTO_TCP, IPPROTO_UDP, icmp};
+}
+
+void peer_table::set(const std::vector<peer_path>& paths,
+                     const std::set<std::uint16_t>& network_ports) {
+    content next{{}, {}, network_ports};
+    for (const auto& path : paths) {
+        next.peers[path.address] = {path.node_id, &traffic_[path.address]};
+        next.own.insert(path.source);
+    }
+    if (next != content_.get()) {
+        content_.set(std::move(next));
+    }
+}
+
+const peer_table::entry* peer_table::content::find(const net::ip_address& here,
+                                                   const net::ip_address& there) const noexcept {
+    const auto found = peers.find(there);
+    return found != peers.end() && own.contains(here) ? &found->second : nullptr;
+}
+
+// The kernel's rules already keep these packets off the ring, but another program may remove one.
+// Later fragments have no port; without the first one, the receiver discards them.
+route_fault peer_table::content::check(std::span<const std::byte> bytes,
+                                       const net::ip_packet& packet) const noexcept {
+    const auto header = net::parse_transport(bytes, packet);
+    if (!header) {
+        return route_fault::malformed;
+    }
+    if (std::ranges::count(peer_protocols(packet.source.family), header->protocol) == 0) {
+        return route_fault::not_configured;
+    }
+    const auto& port = header->udp_destination_port;
+    return port && network_ports.contains(*port) ? route_fault::cluster_address : route_fault::none;
+}
+
+std::optional<peer_table::decision> peer_table::decide_outbound(
+    std::span<const std::byte> bytes) const noexcept {
+    const content& now = content_.get();
+    const auto packet = net::parse_ip_packet(bytes);
+    const entry* const peer = packet ? now.find(packet->source, packet->destination) : nullptr;
+    if (peer == nullptr) {
+        return std::nullopt;
+    }
+    return decision{{now.check(bytes, *packet), peer->node_id}, &peer->traffic->sent};
+}
+
+std::optional<peer_table::decision> peer_table::decide_inbound(
+    std::uint32_t from, std::span<const std::byte> bytes) const noexcept {
+    const content& now = content_.get();
+    const auto packet = net::parse_ip_packet(bytes);
+    const entry* const peer = packet ? now.find(packet->destination, packet->source) : nullptr;
+    if (peer == nullptr || peer->node_id != from) {
+        return std::nullopt;
+    }
+    return decision{{now.check(bytes, *packet), from}, &peer->traffic->received};
+}
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/peer/peer_policy.hpp"
+
+#include <gtest/gtest.h>
+
+#include "plugin/ringd/peer/peer_probe.hpp"
+
+namespace diskhb::ringd {
+namespace {
+
+class peer_policy_test : public testing::Test {
+  protected:
+    // One interval: a probe, and the replies that the surroundings give. Returns use_ring.
+    bool tick() {
+        now_ += peer_policy::probe_interval;
+        auto actions = policy_.step(probe_is_due{true, link_}, now_);
+        if (actions.probe_ring && ring_answers_) {
+            actions = policy_.step(ring_has_answered{}, now_);
+        }
+        return network_answers_ ? policy_.step(network_has_answered{}, now_).use_ring
+                                : actions.use_ring;
+    }
+    // The number of intervals until the way is this one; 0 if that does not happen in 200 s.
+    unsigned ticks_until(bool use_ring) {
+        for (unsigned count = 1; count <= 1000; ++count) {
+            if (tick() == use_ring) {
+                return count;
+            }
+        }
+        return 0;
+    }
+    unsigned cut() {
+        network_answers_ = false;
+        return ticks_until(true);
+    }
+    unsigned heal() {
+        network_answers_ = true;
+        return ticks_until(false);
+    }
+
+    peer_policy policy_{std::chrono::milliseconds(1200)};
+    std::chrono::nanoseconds now_{std::chrono::hours(1)};
+    bool network_answers_ = true;
+    bool ring_answers_ = true;
+    link_view link_ = link_view::up;
+};
+
+TEST_F(peer_policy_test, leaves_within_a_second_before_knet_notices_and_returns_after_two_replies) {
+    EXPECT_EQ(ticks_until(true), 0U);
+    EXPECT_EQ(cut(), 5U);
+    EXPECT_EQ(heal(), 2U);
+}
+
+TEST_F(peer_policy_test, asks_neither_the_ring_nor_corosync_while_the_network_answers) {
+    tick();
+    const auto actions = policy_.step(probe_is_due{true, link_}, now_);
+    EXPECT_FALSE(actions.probe_ring || actions.ask_corosync);
+}
+
+TEST_F(peer_policy_test, does_not_use_a_ring_over_which_the_node_does_not_answer) {
+    tick();
+    link_ = link_view::unknown;
+    ring_answers_ = false;
+    EXPECT_EQ(cut(), 0U);
+    ring_answers_ = true;
+    EXPECT_EQ(ticks_until(true), 1U);
+    ring_answers_ = false;
+    EXPECT_EQ(ticks_until(false), 15U);
+}
+
+TEST_F(peer_policy_test, follows_corosync_if_the_probes_have_never_worked) {
+    EXPECT_EQ(cut(), 0U);
+    link_ = link_view::unknown;
+    EXPECT_EQ(ticks_until(true), 0U);
+    link_ = link_view::down;
+    EXPECT_EQ(ticks_until(true), 1U);
+    link_ = link_view::up;
+    EXPECT_EQ(ticks_until(false), 1U);
+    EXPECT_FALSE(policy_.network_answers());
+}
+
+TEST_F(peer_policy_test, stops_trusting_probes_that_knet_keeps_contradicting) {
+    tick();
+    cut();
+    EXPECT_EQ(ticks_until(false), 7U);
+    EXPECT_EQ(ticks_until(true), 0U);
+}
+
+TEST_F(peer_policy_test, trusts_the_probes_of_a_network_that_knet_does_not_use) {
+    policy_ = peer_policy(std::nullopt);
+    tick();
+    cut();
+    EXPECT_EQ(ticks_until(false), 0U);
+    EXPECT_FALSE(policy_.step(probes_are_blocked{}, now_).use_ring);
+}
+
+TEST_F(peer_policy_test, waits_longer_for_a_network_that_flaps) {
+    link_ = link_view::down;
+    for (const unsigned replies : {2U, 8U, 32U, 128U, 128U}) {
+        cut();
+        EXPECT_EQ(heal(), replies);
+    }
+    ticks_until(true);
+    cut();
+    EXPECT_EQ(heal(), 2U);
+}
+
+TEST_F(peer_policy_test, takes_a_stall_of_its_own_for_one_lost_probe) {
+    tick();
+    network_answers_ = false;
+    now_ += std::chrono::minutes(1);
+    EXPECT_FALSE(tick() || tick());
+}
+
+TEST(peer_probe_test, is_parsed_only_if_it_is_complete) {
+    for (const char* const text : {"192.0.2.1", "fd00::1"}) {
+        const auto address = *net::parse_ip_address(text);
+        const peer_probe probe{true, address, address, 0x0102030405060708};
+        auto bytes = encode(probe);
+        EXPECT_EQ(parse_peer_probe(bytes), probe);
+        EXPECT_FALSE(parse_peer_probe(std::span(bytes).first(peer_probe_bytes - 1)));
+        for (std::size_t index = 0; index < 6; ++index) {
+            auto damaged = bytes;
+            damaged[index] ^= std::byte{0x10};
+            EXPECT_FALSE(parse_peer_probe(damaged)) << index;
+        }
+    }
+}
+
+}  // namespace
+}  // namespace diskhb::ringd
