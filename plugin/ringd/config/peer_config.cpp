@@ -112,8 +112,8 @@ void add_listed_paths(const address_lists& lists, const nodelist_facts& facts, p
         }
         for (std::size_t index = 0; index < list.size(); ++index) {
             // The network may have become a Corosync link since it was listed.
-            const auto has_address = [&](const peer_path& each) {
-                return each.address == list[index] || each.source == list[index];
+            const auto has_address = [listed = list[index]](const peer_path& each) {
+                return each.address == listed || each.source == listed;
             };
             if (std::ranges::none_of(peers.paths, has_address)) {
                 peers.paths.push_back({node_id, node->name, own->second[index], list[index], {}});

@@ -77,11 +77,15 @@ def kills(lab, report, streams):
     one = lab.nodes[0]
     count = 50 if SOAK else 3
     report.step(f"kill -9 at a random moment, {count} times")
-    for _ in range(count):
+    for number in range(count):
         one.end_process("diskhbd", signal.SIGKILL)
         report.check("table 217001" not in one.run(["ip", "route", "show", "table", "all"]).stdout, "a route has survived")
         one.start_diskhbd()
-        time.sleep(random.uniform(0.5, 2.5))
+        # Every other kill hits the start of the daemon. More in a row would only make TCP back off for minutes.
+        if number % 2:
+            peers.wait_way(lab, "ring")
+            peers.wait_flowing(streams)
+        time.sleep(random.uniform(0, 2.5))
     peers.wait_way(lab, "ring")
     peers.wait_flowing(streams)
 
