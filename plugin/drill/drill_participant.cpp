@@ -304,7 +304,7 @@ drill_actions drill_participant::tick(const interconnect_state& state, steady_ti
         send_due(actions, now);
     } else if (has_all() || now - *ending_since_ > collect_time) {
         is_active_ = false;
-        actions.push_back(send_to_group{report()});
+        actions.emplace_back(std::in_place_type<send_to_group>, report());
     }
     return actions;
 }
