@@ -77,7 +77,8 @@ setup_error connection_error(const corosync::error_code& error) {
     }
     if (error == corosync::to_error(CS_ERR_LIBRARY)) {
         return setup_error(exit_no_daemon,
-                           "Corosync: not reachable; run systemctl status corosync");
+                           "Corosync: it is not running, or has closed the connection; run "
+                           "systemctl status corosync");
     }
     const bool is_running = error == corosync::to_error(CS_ERR_NO_SPACE);
     return setup_error(exit_no_daemon, fmt::format("Corosync: {}{}", error.message(),
