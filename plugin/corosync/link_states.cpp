@@ -35,25 +35,29 @@ result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t
     return report;
 }
 
+result<link_report> read_link_states(cfg& links, cmap& map) {
+    const auto nodes = map.nodes();
+    if (!nodes) {
+        return nodes.error();
+    }
+    std::vector<std::uint32_t> ids;
+    for (const auto& node : *nodes) {
+        ids.push_back(node.node_id);
+    }
+    return read_link_states(links, ids);
+}
+
 result<link_report> read_link_states() {
     boost::asio::io_context never_run;
     cmap map(never_run, {});
     if (const auto error = map.connect(); error) {
         return error;
     }
-    const auto nodes = map.nodes();
-    if (!nodes) {
-        return nodes.error();
-    }
     cfg links(never_run, {});
     if (const auto error = links.connect(); error) {
         return error;
     }
-    std::vector<std::uint32_t> ids;
-    for (const auto& node : *nodes) {
-        ids.push_back(node.node_id);
-    }
-    auto report = read_link_states(links, ids);
+    auto report = read_link_states(links, map);
     if (report) {
         report->in_maintenance = maintenance_group().nodes();
     }

@@ -47,6 +47,9 @@ struct link_report {
 result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t>& node_ids,
                                      const std::function<void()>& on_answer = {});
 
+// The same for all nodes in the nodelist.
+result<link_report> read_link_states(cfg& links, cmap& map);
+
 // Queries all nodes, over connections opened for this one query. Callable from any thread.
 result<link_report> read_link_states();
 

@@ -9,6 +9,8 @@
 #include <cstring>
 #include <memory>
 
+#include "base/assert.hpp"
+
 namespace diskhb::net {
 
 bool ip_address::is_multicast() const noexcept {
@@ -38,6 +40,10 @@ bool ip_address::is_unspecified() const noexcept {
     return std::all_of(bytes.begin(), bytes.end(), [](auto b) { return b == 0; });
 }
 
+bool ip_address::is_routable_unicast() const noexcept {
+    return !is_multicast() && !is_loopback() && !is_link_local() && !is_unspecified();
+}
+
 ip_address make_ip_address(std::span<const std::uint8_t> bytes) noexcept {
     ip_address address;
     if (bytes.size() == 4) {
@@ -48,6 +54,15 @@ ip_address make_ip_address(std::span<const std::uint8_t> bytes) noexcept {
         return address;
     }
     std::memcpy(address.bytes.data(), bytes.data(), bytes.size());
+    return address;
+}
+
+ip_address address_at(std::span<const std::byte> bytes, std::size_t offset,
+                      ip_family family) noexcept {
+    ip_address address;
+    address.family = family;
+    DISKHB_ASSERT(offset <= bytes.size() && bytes.size() - offset >= address.size_bytes());
+    std::memcpy(address.bytes.data(), bytes.data() + offset, address.size_bytes());
     return address;
 }
 

@@ -25,11 +25,18 @@ struct ip_address {
     bool is_loopback() const noexcept;    // 127.0.0.0/8 or ::1
     bool is_link_local() const noexcept;  // 169.254.0.0/16 or fe80::/10
     bool is_unspecified() const noexcept;
+    // None of the four above: the address can name one host beyond its own link.
+    bool is_routable_unicast() const noexcept;
     auto operator<=>(const ip_address&) const = default;
 };
 
 // Builds an address from 4 or 16 bytes in network byte order. Any other size yields family `none`.
 ip_address make_ip_address(std::span<const std::uint8_t> bytes) noexcept;
+
+// Reads an address in network byte order. The caller has checked that `bytes` holds 4 (IPv4) or 16
+// (IPv6) bytes from `offset` on.
+ip_address address_at(std::span<const std::byte> bytes, std::size_t offset,
+                      ip_family family) noexcept;
 
 // Parses a numeric address; nullopt if the text is not one.
 std::optional<ip_address> parse_ip_address(const std::string& text);

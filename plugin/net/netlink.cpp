@@ -34,6 +34,13 @@ int run_handler(const nlmsghdr* message, void* handler) {
     return MNL_CB_OK;
 }
 
+ifinfomsg& fill_link(request& message, int index) {
+    auto& fixed = message.fixed<ifinfomsg>();
+    fixed.ifi_family = AF_UNSPEC;
+    fixed.ifi_index = index;
+    return fixed;
+}
+
 void fill_route(request& message, const host_route& route) {
     auto& fixed = message.fixed<rtmsg>();
     fixed.rtm_family = family_of(route.destination);
@@ -129,9 +136,7 @@ int netlink::find_link(const std::string& name, link_info& found) {
 
 int netlink::set_link(int index, const link_options& settings) {
     request message(RTM_NEWLINK, 0);
-    auto& fixed = message.fixed<ifinfomsg>();
-    fixed.ifi_family = AF_UNSPEC;
-    fixed.ifi_index = index;
+    auto& fixed = fill_link(message, index);
     if (settings.up) {
         fixed.ifi_change = IFF_UP;
         fixed.ifi_flags = *settings.up ? unsigned{IFF_UP} : 0U;
@@ -147,9 +152,7 @@ int netlink::set_link(int index, const link_options& settings) {
 
 int netlink::disable_address_generation(int index) {
     request message(RTM_NEWLINK, 0);
-    auto& fixed = message.fixed<ifinfomsg>();
-    fixed.ifi_family = AF_UNSPEC;
-    fixed.ifi_index = index;
+    fill_link(message, index);
     auto* outer = mnl_attr_nest_start(&message.header(), IFLA_AF_SPEC);
     auto* inner = mnl_attr_nest_start(&message.header(), AF_INET6);
     mnl_attr_put_u8(&message.header(), IFLA_INET6_ADDR_GEN_MODE, IN6_ADDR_GEN_MODE_NONE);
@@ -160,9 +163,7 @@ int netlink::disable_address_generation(int index) {
 
 int netlink::loosen_reverse_path_filter(int index) {
     request message(RTM_NEWLINK, 0);
-    auto& fixed = message.fixed<ifinfomsg>();
-    fixed.ifi_family = AF_UNSPEC;
-    fixed.ifi_index = index;
+    fill_link(message, index);
     auto* outer = mnl_attr_nest_start(&message.header(), IFLA_AF_SPEC);
     auto* family = mnl_attr_nest_start(&message.header(), AF_INET);
     auto* settings = mnl_attr_nest_start(&message.header(), IFLA_INET_CONF);

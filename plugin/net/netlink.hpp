@@ -180,6 +180,8 @@ class netlink {
     using message_handler = std::function<void(const nlmsghdr&)>;
     // Sends the request, and reads until the acknowledgement or the end of the dump.
     int talk(nlmsghdr& request, const message_handler& handler);
+    // Calls the handler for each routing rule of IPv4 and IPv6.
+    void for_each_rule(const message_handler& handler);
 
     mnl_socket* socket_ = nullptr;
     std::uint32_t sequence_ = 0;

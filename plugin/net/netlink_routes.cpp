@@ -24,6 +24,11 @@ namespace {
 constexpr std::uint32_t local_rule_priority = 21600;
 constexpr std::uint32_t carry_rule_priority = 21700;
 
+bool is_our_rule(const attribute_table& attributes) {
+    const auto* protocol = attributes.by_type[FRA_PROTOCOL];
+    return protocol != nullptr && mnl_attr_get_u8(protocol) == carried_protocol;
+}
+
 std::uint32_t table_of(const prefix_route& route) {
     return route.table_id == 0 ? std::uint32_t{RT_TABLE_MAIN} : route.table_id;
 }
@@ -166,22 +171,24 @@ int netlink::remove_carry_rules(const ip_address& destination) {
     return result;
 }
 
-std::vector<ip_address> netlink::carry_rules() {
-    std::vector<ip_address> found;
+void netlink::for_each_rule(const message_handler& handler) {
     for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
         request message(RTM_GETRULE, NLM_F_DUMP);
         message.fixed<fib_rule_hdr>().family = family;
-        talk(message.header(), [&](const nlmsghdr& answer) {
-            const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
-            const auto* protocol = attributes.by_type[FRA_PROTOCOL];
-            const auto destination = attributes.address(FRA_DST);
-            if (answer.nlmsg_type == RTM_NEWRULE && protocol != nullptr && destination &&
-                mnl_attr_get_u8(protocol) == carried_protocol &&
-                std::count(found.begin(), found.end(), *destination) == 0) {
-                found.push_back(*destination);
-            }
-        });
+        talk(message.header(), handler);
     }
+}
+
+std::vector<ip_address> netlink::carry_rules() {
+    std::vector<ip_address> found;
+    for_each_rule([&](const nlmsghdr& answer) {
+        const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
+        const auto destination = attributes.address(FRA_DST);
+        if (answer.nlmsg_type == RTM_NEWRULE && is_our_rule(attributes) && destination &&
+            std::count(found.begin(), found.end(), *destination) == 0) {
+            found.push_back(*destination);
+        }
+    });
     return found;
 }
 
@@ -238,19 +245,12 @@ void netlink::remove_peer_rules() {
 
 bool netlink::has_foreign_peer_rules() {
     bool is_found = false;
-    for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
-        request message(RTM_GETRULE, NLM_F_DUMP);
-        message.fixed<fib_rule_hdr>().family = family;
-        talk(message.header(), [&](const nlmsghdr& answer) {
-            const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
-            const auto* protocol = attributes.by_type[FRA_PROTOCOL];
-            const auto priority = attributes.number(FRA_PRIORITY);
-            const bool is_ours =
-                protocol != nullptr && mnl_attr_get_u8(protocol) == carried_protocol;
-            is_found = is_found || (!is_ours && priority >= peer_priority_first &&
-                                    priority <= peer_priority_last);
-        });
-    }
+    for_each_rule([&](const nlmsghdr& answer) {
+        const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
+        const auto priority = attributes.number(FRA_PRIORITY);
+        is_found = is_found || (!is_our_rule(attributes) && priority >= peer_priority_first &&
+                                priority <= peer_priority_last);
+    });
     return is_found;
 }
 

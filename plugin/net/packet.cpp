@@ -33,16 +33,6 @@ std::uint16_t big_endian_at(std::span<const std::byte> bytes, std::size_t offset
     return static_cast<std::uint16_t>(byte_at(bytes, offset) << 8 | byte_at(bytes, offset + 1));
 }
 
-ip_address address_at(std::span<const std::byte> bytes, std::size_t offset,
-                      ip_family family) noexcept {
-    ip_address address;
-    address.family = family;
-    for (std::size_t index = 0; index < address.size_bytes(); ++index) {
-        address.bytes[index] = byte_at(bytes, offset + index);
-    }
-    return address;
-}
-
 std::optional<ip_packet> parse_ipv4(std::span<const std::byte> bytes) noexcept {
     if (bytes.size() < ipv4_header_bytes_min) {
         return std::nullopt;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/cli/cluster/drill_page.hpp"
-#include "plugin/cli/cluster/drill_text.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+
+#include "plugin/cli/cluster/drill_text.hpp"
 
 namespace diskhb::cli {
 namespace {

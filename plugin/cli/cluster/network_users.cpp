@@ -13,7 +13,6 @@
 
 #include "base/content_of.hpp"
 #include "plugin/cli/cluster/xml_tags.hpp"
-#include "plugin/cli/common/file.hpp"
 #include "plugin/cli/volume/path_silence.hpp"
 #include "plugin/net/netlink.hpp"
 

@@ -14,7 +14,6 @@
 #include <fstream>
 #include <iterator>
 #include <optional>
-#include <sstream>
 
 #include "base/owned_fd.hpp"
 #include "base/write_all.hpp"

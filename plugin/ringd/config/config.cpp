@@ -141,8 +141,7 @@ net::ip_address ring_address(const daemon::toml_section& section,
                                                    "nor a name that this host can resolve",
                                                    link, text, here)));
     }
-    if (address->is_multicast() || address->is_loopback() || address->is_unspecified() ||
-        address->is_link_local()) {
+    if (!address->is_routable_unicast()) {
         section.fail("link", fmt::format("ring{}_addr {} of {} is a multicast, loopback, "
                                          "link-local or zero address; give each node its own "
                                          "address, from a network used for nothing else",

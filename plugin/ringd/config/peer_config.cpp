@@ -13,17 +13,12 @@ namespace {
 
 using address_lists = std::map<std::uint32_t, std::vector<net::ip_address>>;  // by node id
 
-bool is_of_one_host(const net::ip_address& address) {
-    return !address.is_multicast() && !address.is_loopback() && !address.is_link_local() &&
-           !address.is_unspecified();
-}
-
 std::optional<net::ip_address> link_address(const nodelist_facts& facts,
                                             const corosync::conf_node& node, unsigned link) {
     const auto& text = node.ring_address[link];
     const auto address =
         text.empty() ? std::nullopt : facts.host.resolve(text, facts.conf.totem.ip_version);
-    return address && is_of_one_host(*address) ? address : std::nullopt;
+    return address && address->is_routable_unicast() ? address : std::nullopt;
 }
 
 // Two links may use the same addresses with different ports; the first one counts. An address that
@@ -63,7 +58,7 @@ std::vector<net::ip_address> read_address_list(daemon::toml_section& section,
     std::vector<net::ip_address> addresses;
     for (const auto& text : *texts) {
         const auto address = net::parse_ip_address(text);
-        if (!address || !is_of_one_host(*address)) {
+        if (!address || !address->is_routable_unicast()) {
             section.fail(key, fmt::format("\"{}\" must be a numeric address, and not a multicast, "
                                           "loopback, link-local or zero address",
                                           text));

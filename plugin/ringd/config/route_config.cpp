@@ -141,8 +141,7 @@ std::optional<net::ip_address> given_source(daemon::toml_section& sources, std::
         return std::nullopt;
     }
     const auto address = net::parse_ip_address(*text);
-    if (!address || address->family != family || address->is_multicast() ||
-        address->is_loopback() || address->is_unspecified() || address->is_link_local()) {
+    if (!address || address->family != family || !address->is_routable_unicast()) {
         sources.fail(key,
                      "must be an address of that node, with the same IP version as the prefixes, "
                      "and not a multicast, loopback, link-local or zero address");

@@ -54,13 +54,8 @@ class link_monitor::worker {
   private:
     answer query() {
         is_connected_ = is_connected_ || (!map_.connect() && !links_.connect());
-        const auto nodes = map_.nodes();
-        std::vector<std::uint32_t> ids;
-        for (const auto& node : nodes ? *nodes : std::vector<corosync::listed_node>()) {
-            ids.push_back(node.node_id);
-        }
-        const auto report = corosync::read_link_states(links_, ids);
-        if (!nodes || !report) {
+        const auto report = corosync::read_link_states(links_, map_);
+        if (!report) {
             disconnect();
             return {};
         }

@@ -14,15 +14,6 @@ constexpr std::size_t source_at = 6;
 constexpr std::size_t target_at = 22;
 constexpr std::size_t token_at = 38;
 
-net::ip_address probe_address(std::span<const std::byte> bytes, std::size_t offset) noexcept {
-    net::ip_address address;
-    address.family = static_cast<net::ip_family>(bytes[family_at]);
-    for (std::size_t index = 0; index < address.size_bytes(); ++index) {
-        address.bytes[index] = load<std::uint8_t>(bytes, offset + index);
-    }
-    return address;
-}
-
 }  // namespace
 
 std::array<std::byte, peer_probe_bytes> encode(const peer_probe& probe) noexcept {
@@ -45,7 +36,8 @@ std::optional<peer_probe> parse_peer_probe(std::span<const std::byte> bytes) noe
     if (kind > 1 || (family != net::ip_family::v4 && family != net::ip_family::v6)) {
         return std::nullopt;
     }
-    return peer_probe{kind == 1, probe_address(bytes, source_at), probe_address(bytes, target_at),
+    return peer_probe{kind == 1, net::address_at(bytes, source_at, family),
+                      net::address_at(bytes, target_at, family),
                       load<std::uint64_t>(bytes, token_at)};
 }
 

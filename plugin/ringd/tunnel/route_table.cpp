@@ -49,8 +49,7 @@ bool route_table::is_of_cluster(const net::ip_address& address) const noexcept {
 
 route_fault route_table::check_addresses(const net::ip_packet& packet) const noexcept {
     for (const auto* address : {&packet.source, &packet.destination}) {
-        if (address->is_multicast() || address->is_loopback() || address->is_link_local() ||
-            address->is_unspecified()) {
+        if (!address->is_routable_unicast()) {
             return route_fault::local_address;
         }
     }
