@@ -18,6 +18,7 @@
 
 #include "base/clock.hpp"
 #include "diskhb/error.hpp"
+#include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::net {
 
@@ -31,14 +32,9 @@ using question = std::array<std::uint8_t, header_bytes + sizeof(std::uint64_t)>;
 std::uint8_t question_type(bool v4) { return v4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST; }
 std::uint8_t answer_type(bool v4) { return v4 ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY; }
 
-// Internet checksum (RFC 1071); for IPv6, the kernel computes it.
+// For IPv6, the kernel computes the checksum.
 void put_checksum(question& bytes) {
-    std::uint32_t sum = 0;
-    for (std::size_t index = 0; index < bytes.size(); index += 2) {
-        sum += static_cast<std::uint32_t>(bytes[index]) << 8 | bytes[index + 1];
-    }
-    sum = (sum & 0xffff) + (sum >> 16);
-    sum = ~(sum + (sum >> 16)) & 0xffff;
+    const auto sum = internet_checksum(std::as_bytes(std::span(bytes)));
     bytes[2] = static_cast<std::uint8_t>(sum >> 8);
     bytes[3] = static_cast<std::uint8_t>(sum & 0xff);
 }

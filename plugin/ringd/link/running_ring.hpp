@@ -66,6 +66,8 @@ class running_ring {
     // Recreates the routes' interface if it has vanished, and logs that. It then has a new index,
     // and no routes.
     void check_route_interface();
+    // Hands a packet to the host as if it had arrived on the routes' interface, which must exist.
+    void inject(std::span<const std::byte> packet) const noexcept { routed_->inject(packet); }
     peer_table& peers() noexcept { return peers_; }
 
   private:

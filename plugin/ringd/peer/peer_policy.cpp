@@ -15,6 +15,7 @@ peer_actions peer_policy::step(const peer_input& input, time now) {
     actions.ask_corosync =
         due != nullptr && due->is_on_ring && (is_lost_ || missed_ >= suspect_after);
     actions.probe_ring = actions.ask_corosync && !is_overruled();
+    actions.probe_firewalls = actions.probe_ring && link_ != link_view::down;
     actions.are_probes_blocked = due != nullptr && were_proven && !are_probes_proven_;
     return actions;
 }

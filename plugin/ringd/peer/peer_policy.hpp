@@ -6,6 +6,8 @@
 // direction. But a firewall may drop only the probes. Until they have worked once, and after knet
 // has kept reaching the address without them, Corosync must therefore confirm the loss.
 // The ring is used only while the other node confirms over the ring that it accepts the traffic.
+// Unless Corosync confirms the loss, that answer must also pass the firewalls of both nodes:
+// otherwise the traffic could leave a working network for an interface on which it is dropped.
 #pragma once
 
 #include <chrono>
@@ -37,7 +39,8 @@ using peer_input =
 
 struct peer_actions {
     bool use_ring = false;
-    bool probe_ring = false;  // send a probe over the ring, too
+    bool probe_ring = false;       // send a probe over the ring, too
+    bool probe_firewalls = false;  // this probe and its reply must pass the firewalls
     bool ask_corosync = false;
     bool are_probes_blocked = false;  // knet still reaches the address; set once
 };

@@ -13,6 +13,7 @@
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::ringd {
 
@@ -21,6 +22,8 @@ namespace {
 constexpr unsigned upkeep_ticks = 5;
 // Enough for a probe and a reply for each address of 128 nodes with four networks.
 constexpr unsigned peer_messages_most = 1024;
+// A reply over the ring counts for this number of later probes.
+constexpr unsigned ring_tokens = peer_policy::ring_timeout / peer_policy::probe_interval;
 
 std::string peer_text(const peer_path& path) {
     return fmt::format("node {} ({}) at {}", path.node_id, path.name.empty() ? "-" : path.name,
@@ -41,7 +44,7 @@ peer_service::path_state::path_state(const peer_path& chosen, const peer_config&
       policy(chosen.link
                  ? std::optional(std::chrono::milliseconds(peers.ping_timeouts_ms[*chosen.link]))
                  : std::nullopt),
-      token(random_incarnation() / 2),
+      token(random_incarnation() % (firewall_test_bit / 2)),
       answered_token(token) {}
 
 peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& config,
@@ -129,7 +132,8 @@ void peer_service::step(path_state& state, const peer_input& input) {
     const auto actions = state.policy.step(input, nanoseconds(steady_ns()));
     is_asking_ = is_asking_ || actions.ask_corosync;
     if (actions.probe_ring) {
-        send_over_ring(state.path.node_id, {false, state.path.source, state.path.address, 0});
+        const auto token = actions.probe_firewalls ? state.token | firewall_test_bit : 0;
+        send_over_ring(state.path.node_id, {false, state.path.source, state.path.address, token});
     }
     if (std::exchange(state.wants_ring, actions.use_ring) != actions.use_ring) {
         has_to_route_ = true;
@@ -155,7 +159,12 @@ void peer_service::on_network_probe(const peer_probe& probe) {
     if (state == nullptr) {
         return;
     }
-    if (!probe.is_reply) {
+    if (probe.tests_firewalls()) {
+        // Anything on the network can send such a datagram, so a reply needs a recent token.
+        if (!probe.is_reply || state->token - (probe.token ^ firewall_test_bit) < ring_tokens) {
+            take_ring_probe(*state, probe);
+        }
+    } else if (!probe.is_reply) {
         sockets_.at(probe.target)->send({true, probe.source, probe.target, probe.token});
     } else if (probe.token > state->answered_token && probe.token <= state->token &&
                state->token - probe.token < peer_policy::lost_after) {
@@ -174,10 +183,19 @@ void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> 
     if (state == nullptr || state->path.node_id != from) {
         return;
     }
-    if (probe->is_reply) {
-        step(*state, ring_has_answered{});
+    if (probe->tests_firewalls()) {
+        ring_.inject(net::make_udp_packet(state->path.address, state->path.source,
+                                          config_.peers.port, encode(*probe)));
     } else {
-        send_over_ring(from, {true, probe->source, probe->target, probe->token});
+        take_ring_probe(*state, *probe);
+    }
+}
+
+void peer_service::take_ring_probe(path_state& state, const peer_probe& probe) {
+    if (probe.is_reply) {
+        step(state, ring_has_answered{});
+    } else {
+        send_over_ring(state.path.node_id, {true, probe.source, probe.target, probe.token});
     }
 }
 
@@ -264,7 +282,10 @@ void peer_service::log_change(const path_state& state) {
                                    "Corosync reports no loss of that network; if this lasts, check "
                                    "the firewall for UDP port {}",
                                    config_.peers.port)
-                             : "it does not answer over the ring either";
+                             : fmt::format(
+                                   "it does not answer over the ring either; if it runs, check "
+                                   "that both firewalls accept UDP port {} on {}",
+                                   config_.peers.port, ring_.config().route_interface);
         daemon::log_event(log_, spdlog::level::err,
                           fmt::format("peers: {} does not answer over the network, but traffic to "
                                       "it does not use the ring: {}",

@@ -63,6 +63,7 @@ class peer_service {
     path_state* find(const peer_probe& probe);
     void on_network_probe(const peer_probe& probe);
     void on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes);
+    void take_ring_probe(path_state& state, const peer_probe& probe);
     void send_over_ring(std::uint32_t node_id, const peer_probe& probe);
     void keep_sockets();
     void keep_routes();

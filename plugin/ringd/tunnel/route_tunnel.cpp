@@ -156,6 +156,10 @@ void route_tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet
     }
 }
 
+void route_tunnel::inject(std::span<const std::byte> packet) const noexcept {
+    [[maybe_unused]] const auto written = write(fd_.get(), packet.data(), packet.size());
+}
+
 route_statistics route_tunnel::statistics() const noexcept {
     route_statistics values{};
     for (std::size_t index = 0; index < route_counter_count; ++index) {

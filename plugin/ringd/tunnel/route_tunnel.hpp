@@ -72,6 +72,8 @@ class route_tunnel {
 
     // Checks a node's packet that is not for a ring address, then writes it to the TUN.
     void deliver(std::uint32_t from, std::span<const std::byte> packet) noexcept;
+    // Writes a packet of this daemon to the TUN, unchecked and uncounted. It may be lost.
+    void inject(std::span<const std::byte> packet) const noexcept;
 
     route_statistics statistics() const noexcept;  // callable from any thread
 

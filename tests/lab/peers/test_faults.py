@@ -26,12 +26,26 @@ def findings(node):
     return peers.diskhb(node, "setup", "--check").stdout
 
 
+def blocked_ring(lab, report):
+    report.step("a firewall drops the probes of the second network, and everything on dhb0r")
+    one = lab.nodes[0]
+    one.run(["nft", CHAIN + "iifname dhb0r drop; add rule inet site in meta nfproto ipv6 udp dport 5404 drop"])
+    wait_until(lambda: not any(path["network_answers"] for node in lab.nodes for path in peers.paths(node) if "link" not in path),
+               20, "both nodes to miss the probes")
+    time.sleep(2)  # twice the time of a switch
+    changes = [path["changes"] for node in lab.nodes for path in peers.paths(node)]
+    report.check(changes == [0] * 4, f"traffic has left a network that works: {changes}")
+    one.run(["nft", "delete table inet site"])
+    peers.wait_way(lab, "network")
+
+
 def blocked_probes(lab, report):
-    report.step("a firewall drops the probes, and the network works")
+    report.step("a firewall drops the probes on the network, which works")
     one, two = lab.nodes
-    one.run(["nft", CHAIN + "udp dport 5404 drop"])
+    one.run(["nft", CHAIN + "iifname eth0 udp dport 5404 drop"])
     wait_until(lambda: two.log_text("/var/log/diskhbd.log").count("check the firewall for UDP port 5404") >= 2, 20,
                "Corosync's link state to lead the traffic to both addresses back")
+    one.run(["nft", CHAIN + "udp dport 5404 drop"])
     one.end_process("diskhbd")
     one.start_diskhbd()
     wait_until(lambda: "does not answer probes" in findings(one), 15, "setup --check to report it")
@@ -119,6 +133,7 @@ def faults(lab, report):
     peers.add_ipv6(lab)
     lab.wait_whole(30)
     streams = TcpStreams(lab, peers.addresses_of)
+    blocked_ring(lab, report)
     blocked_probes(lab, report)
     peers.wait_flowing(streams)
     small_mtu(lab, report)

@@ -3,10 +3,13 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstring>
 #include <random>
 #include <string>
 #include <vector>
+
+#include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::net {
 namespace {
@@ -206,6 +209,26 @@ TEST(inbound_packet, is_accepted_only_from_the_senders_address_to_ours) {
     EXPECT_EQ(decide_inbound(2, bytes(3), table_v4()), inbound_fault::malformed);
     EXPECT_EQ(decide_inbound(2, ip("fd00::2", "fd00::1", 17, bytes(8)), table_v6()),
               inbound_fault::none);
+}
+
+TEST(udp_packet_test, has_the_checksum_of_the_example_in_rfc_1071) {
+    const std::array<std::uint8_t, 8> example{0x00, 0x01, 0xf2, 0x03, 0xf4, 0xf5, 0xf6, 0xf7};
+    EXPECT_EQ(internet_checksum(std::as_bytes(std::span(example))), 0xffff - 0xddf2);
+}
+
+TEST(udp_packet_test, is_parsed_as_it_was_built) {
+    const std::array<std::byte, 3> payload{std::byte{1}, std::byte{2}, std::byte{3}};
+    for (const std::string network : {"192.0.2.", "fd00::"}) {
+        const auto source = *parse_ip_address(network + "1");
+        const auto destination = *parse_ip_address(network + "2");
+        const auto built = make_udp_packet(source, destination, 5404, payload);
+        const auto packet = parse_ip_packet(built);
+        ASSERT_TRUE(packet);
+        EXPECT_EQ(packet->source, source);
+        EXPECT_EQ(packet->destination, destination);
+        EXPECT_EQ(parse_transport(built, *packet).value().udp_destination_port, 5404);
+        EXPECT_TRUE(std::ranges::equal(packet->payload.subspan(8), payload));
+    }
 }
 
 }  // namespace

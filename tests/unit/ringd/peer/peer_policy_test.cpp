@@ -14,7 +14,7 @@ class peer_policy_test : public testing::Test {
     bool tick() {
         now_ += peer_policy::probe_interval;
         auto actions = policy_.step(probe_is_due{true, link_}, now_);
-        if (actions.probe_ring && ring_answers_) {
+        if (actions.probe_ring && ring_answers_ && !(actions.probe_firewalls && is_ring_blocked_)) {
             actions = policy_.step(ring_has_answered{}, now_);
         }
         return network_answers_ ? policy_.step(network_has_answered{}, now_).use_ring
@@ -42,6 +42,7 @@ class peer_policy_test : public testing::Test {
     std::chrono::nanoseconds now_{std::chrono::hours(1)};
     bool network_answers_ = true;
     bool ring_answers_ = true;
+    bool is_ring_blocked_ = false;  // by a firewall
     link_view link_ = link_view::up;
 };
 
@@ -66,6 +67,17 @@ TEST_F(peer_policy_test, does_not_use_a_ring_over_which_the_node_does_not_answer
     EXPECT_EQ(ticks_until(true), 1U);
     ring_answers_ = false;
     EXPECT_EQ(ticks_until(false), 15U);
+}
+
+TEST_F(peer_policy_test, uses_a_ring_behind_a_firewall_only_if_corosync_confirms_the_loss) {
+    policy_ = peer_policy(std::nullopt);
+    tick();
+    is_ring_blocked_ = true;
+    EXPECT_EQ(cut(), 0U);
+    link_ = link_view::unknown;
+    EXPECT_EQ(ticks_until(true), 0U);
+    link_ = link_view::down;
+    EXPECT_EQ(ticks_until(true), 1U);
 }
 
 TEST_F(peer_policy_test, follows_corosync_if_the_probes_have_never_worked) {
