@@ -8,7 +8,8 @@
 Meanwhile a CPG stream runs. While the versions are mixed, the network is cut, so that the ring
 carries the stream, and a node leaves the membership and returns. No message may be lost, all nodes
 stay quorate, the device keeps its vote on nodes whose daemons are not being replaced, and a feature
-is only in use while all live nodes understand it.
+is only in use while all live nodes understand it. Nodes with the newer programs have peers = true; their
+traffic to a node with the older ones must stay off the ring.
 """
 import json
 import os
@@ -16,6 +17,7 @@ import subprocess
 import sys
 import time
 
+import peers
 from lab import build_dir
 from quorum_scenario import run_quorum
 from sandbox import wait_until
@@ -28,6 +30,10 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 CUT_S = 3
 # Time until every node has read and acknowledged the first block of a restarted node.
 SETTLED_S = 3
+
+
+def set_peers(node, is_on):
+    node.run(["sed", "-i", "/^peers = /d" + ("; /^link = /a peers = true" if is_on else ""), "/etc/diskhb/diskhb.toml"])
 
 
 class Upgrade:
@@ -58,6 +64,7 @@ class Upgrade:
     def replace(self, node, build):
         """Restarts both daemons of a node from another build."""
         node.build = build
+        set_peers(node, build == self.newer)
         began_ns = time.monotonic_ns()
         node.end_process("diskhbd")
         node.start_diskhbd()
@@ -113,6 +120,11 @@ class Upgrade:
         self.lab.cut("all")
         wait_link(self.lab, 0, False, 10)
         stream.run_for(CUT_S)
+        newer = [node for node in self.lab.nodes if node.build == self.newer]
+        older = [node.id for node in self.lab.nodes if node not in newer]
+        for node in newer:
+            changes = [path["changes"] for path in peers.paths(node) if path["node"] in older]
+            self.report.check(changes == [0] * len(older), f"{node.name} has used the ring for an older node: {changes}")
         self.lab.heal()
         wait_link(self.lab, 0, True, 60)
 
