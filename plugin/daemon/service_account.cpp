@@ -44,14 +44,17 @@ bool is_closed(const std::string& path, int mode, const passwd& account) {
     return child > 0 && wait_for(child) == 1;
 }
 
-void let_udev_look(const std::string& path) {
-    const char* const words[] = {"timeout",  "5",          "udevadm", "trigger",
-                                 "--settle", path.c_str(), nullptr};
+constexpr const char* udev_timeout_s = "20";
+
+// Returns false if udev has not finished in time.
+bool let_udev_look(const std::string& path) {
+    constexpr int timed_out = 124;  // timeout(1)
+    const char* const words[] = {"timeout",  udev_timeout_s, "udevadm", "trigger",
+                                 "--settle", path.c_str(),   nullptr};
     pid_t child = 0;
-    if (posix_spawnp(&child, words[0], nullptr, nullptr, const_cast<char* const*>(words),
-                     environ) == 0) {
-        wait_for(child);
-    }
+    return posix_spawnp(&child, words[0], nullptr, nullptr, const_cast<char* const*>(words),
+                        environ) != 0 ||
+           wait_for(child) != timed_out;
 }
 
 }  // namespace
@@ -69,9 +72,15 @@ std::string why_closed_to_service(const std::string& path, volume_access how,
             "{}: the daemons' user {} is not allowed to open it: change its group to {}", path,
             account, account);
     }
-    let_udev_look(path);
+    const bool has_finished = let_udev_look(path);
     if (!is_closed(path, mode, *known)) {
         return {};
+    }
+    if (!has_finished) {
+        return fmt::format(
+            "{}: the daemons' user {} is not allowed to open it yet, and udev has not processed it "
+            "within {} s: check that the volume responds, and try again",
+            path, account, udev_timeout_s);
     }
     return fmt::format(
         "{}: the daemons' user {} is not allowed to open it, and udev does not set its group to "
