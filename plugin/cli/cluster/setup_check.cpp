@@ -133,7 +133,8 @@ class setup_checker {
         }
         const auto nodes = std::max<std::size_t>(input_.conf.nodes.size(), 2);
         const auto advised = corosync::advise_timers(times, static_cast<unsigned>(nodes));
-        for (const auto& warning : corosync::check_timers(input_.conf, link, times, advised)) {
+        for (const auto& warning :
+             corosync::check_timers(input_.conf, link, times, advised, input_.ring_links)) {
             if (warning.key == "totem.crypto_cipher") {
                 continue;  // check_corosync_conf() reports this once for the whole file
             }
@@ -141,6 +142,13 @@ class setup_checker {
                                                                                 : severity::advice,
                 fmt::format("{} = {}: {}; fix: {}", warning.key, warning.value, warning.problem,
                             warning.fix));
+        }
+        if (advised.token_ms >
+            corosync::advise_timers({}, static_cast<unsigned>(nodes)).token_ms * 2) {
+            add(severity::note,
+                fmt::format("link {}: its volume has recently taken up to {} ms one way; if that "
+                            "was a single event, run diskhb measure before you change timers",
+                            link, times.one_way_us_p999 / 1000));
         }
     }
 
@@ -322,7 +330,9 @@ class setup_checker {
                                 "to it would go over the ring",
                                 who));
             } else if (peer.heard && !peer.on_network) {
-                add(severity::advice, fmt::format("{} is reachable only over the ring", who));
+                add(severity::advice, fmt::format("{} is reachable only over the ring, which has "
+                                                  "no spare now: repair the network",
+                                                  who));
             }
         }
     }

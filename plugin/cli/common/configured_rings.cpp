@@ -83,4 +83,12 @@ std::vector<unsigned> links_of(const std::vector<configured_ring>& rings) {
     return links;
 }
 
+std::vector<unsigned> ring_links_of_host() {
+    try {
+        return links_of(configured_rings(daemon::config_path_default));
+    } catch (const setup_error&) {
+        return {};
+    }
+}
+
 }  // namespace diskhb::cli

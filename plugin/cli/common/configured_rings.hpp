@@ -34,5 +34,7 @@ struct configured_volumes {
 configured_volumes volumes_in(const std::string& path);
 
 std::vector<unsigned> links_of(const std::vector<configured_ring>& rings);
+// The links of the rings in the default diskhb.toml; empty if that file cannot be read.
+std::vector<unsigned> ring_links_of_host();
 
 }  // namespace diskhb::cli

@@ -134,7 +134,8 @@ diagnostics gather(const measure_command& command) {
     found.advised = corosync::advise_timers(found.ring, found.nodes);
     if (conf) {
         found.conf_path = conf->path;
-        found.warnings = corosync::check_timers(*conf, command.link, found.ring, found.advised);
+        found.warnings = corosync::check_timers(*conf, command.link, found.ring, found.advised,
+                                                ring_links_of_host());
     }
     return found;
 }

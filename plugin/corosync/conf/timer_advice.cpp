@@ -47,8 +47,12 @@ std::uint64_t least_join_ms(const ring_times& times) {
 class checker {
   public:
     checker(const corosync_conf& conf, std::size_t ring_link, const ring_times& times,
-            const timers& advised)
-        : conf_(conf), link_(ring_link), times_(times), advised_(advised) {}
+            const timers& advised, std::span<const unsigned> other_rings)
+        : conf_(conf),
+          link_(ring_link),
+          times_(times),
+          advised_(advised),
+          other_rings_(other_rings) {}
 
     std::vector<timer_diagnostic> run() {
         if (conf_.totem.transport != "knet") {
@@ -89,6 +93,9 @@ class checker {
     std::string key_of(std::size_t link, const char* name) const {
         return fmt::format("link {} {}", link, name);
     }
+    bool is_ring(std::size_t link) const {
+        return link == link_ || std::ranges::count(other_rings_, link) != 0;
+    }
     std::size_t node_count() const { return std::max<std::size_t>(2, conf_.nodes.size()); }
 
     void check_choice_of_link() {
@@ -106,7 +113,7 @@ class checker {
             // one with the lowest number (libknet/links.c).
             const bool preferred = ring.priority > network.priority ||
                                    (ring.priority == network.priority && link_ < other);
-            if (other != link_ && network.configured && preferred) {
+            if (!is_ring(other) && network.configured && preferred) {
                 unsafe(
                     key_of(link_, "knet_link_priority"), std::to_string(ring.priority),
                     fmt::format("Corosync uses the ring even while link {} (priority {}) is up",
@@ -147,7 +154,7 @@ class checker {
                        fmt::format("{} ms", each.ping_interval_ms),
                        fmt::format("knet sends at most one ping every {} ms", knet_tick_ms),
                        fmt::format("knet_ping_interval: {} for link {}",
-                                   link == link_ ? advised_.ring_ping_interval_ms
+                                   is_ring(link) ? advised_.ring_ping_interval_ms
                                                  : advised_.network_ping_interval_ms,
                                    link));
             }
@@ -166,7 +173,7 @@ class checker {
     void check_token() {
         std::uint64_t detection_ms = 0;
         for (std::size_t link = 0; link < link_count_max; ++link) {
-            if (link != link_ && conf_.links[link].configured) {
+            if (!is_ring(link) && conf_.links[link].configured) {
                 detection_ms =
                     std::max<std::uint64_t>(detection_ms, conf_.links[link].ping_timeout_ms);
             }
@@ -237,6 +244,7 @@ class checker {
     const std::size_t link_;
     const ring_times times_;
     const timers& advised_;
+    std::span<const unsigned> other_rings_;
     std::vector<timer_diagnostic> found_;
 };
 
@@ -279,8 +287,9 @@ timers advise_timers(const ring_times& times, unsigned nodes) {
 }
 
 std::vector<timer_diagnostic> check_timers(const corosync_conf& conf, std::size_t ring_link,
-                                           const ring_times& times, const timers& advised) {
-    return checker(conf, ring_link, times, advised).run();
+                                           const ring_times& times, const timers& advised,
+                                           std::span<const unsigned> other_rings) {
+    return checker(conf, ring_link, times, advised, other_rings).run();
 }
 
 }  // namespace diskhb::corosync

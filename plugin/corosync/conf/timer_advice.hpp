@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -55,7 +56,9 @@ struct timer_diagnostic {
 };
 
 // `ring_link` is the ring's link number, 0 .. link_count_max - 1. Returns `unsafe` warnings first.
+// All links count as networks, except `ring_link` and `other_rings`.
 std::vector<timer_diagnostic> check_timers(const corosync_conf& conf, std::size_t ring_link,
-                                           const ring_times& times, const timers& advised);
+                                           const ring_times& times, const timers& advised,
+                                           std::span<const unsigned> other_rings = {});
 
 }  // namespace diskhb::corosync

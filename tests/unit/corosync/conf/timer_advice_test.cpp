@@ -190,6 +190,17 @@ TEST(timer_check, reports_when_no_node_is_on_the_link) {
                             [](const auto& each) { return each.key == "link 5"; }));
 }
 
+TEST(timer_check, does_not_take_a_second_ring_for_a_network) {
+    const auto advised = advise_timers(fast, 3);
+    auto conf = parse_corosync_conf(conf_text(advised, 3), "c.conf");
+    conf.links[2] = conf.links[1];
+    EXPECT_FALSE(check_timers(conf, 1, fast, advised).empty());
+    const std::vector<unsigned> rings{1, 2};
+    for (const auto link : rings) {
+        EXPECT_TRUE(check_timers(conf, link, fast, advised, rings).empty()) << link;
+    }
+}
+
 TEST(timer_check, refuses_transports_without_links) {
     expect_one(check_with("version: 2", "version: 2\n transport: udpu"), unsafe, "totem.transport");
 }
