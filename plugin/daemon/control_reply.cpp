@@ -16,9 +16,8 @@ std::string error_reply(const std::string& error, int exit_code) {
 }
 
 std::string waiting_reply(const std::string& program, const std::string& waits_for) {
-    return to_line(control::as_json(
-        control::reply_head{false, program + " was started and is waiting: " + waits_for,
-                            exit_no_daemon, DISKHB_VERSION, waits_for}));
+    return to_line(control::as_json(control::reply_head{
+        false, program + " is waiting: " + waits_for, exit_no_daemon, DISKHB_VERSION, waits_for}));
 }
 
 std::string version_reply() {

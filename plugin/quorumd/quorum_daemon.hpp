@@ -72,7 +72,7 @@ class quorum_daemon {
     // quorum_daemon_reload.cpp: reloading corosync.conf at runtime.
     void handle_options(const device_options& in_force);
     void read_nodes();
-    void count_with(milliseconds detection);
+    bool count_with(milliseconds detection);
     void compare_with_file();
     bool know_all(const std::vector<std::uint32_t>& members) const;
     void update_slots();

@@ -53,16 +53,19 @@ void quorum_daemon::handle_options(const device_options& in_force) {
         return;
     }
     votes_in_force_ = in_force.votes;
-    count_with(in_force.detection);
+    const bool has_raised = count_with(in_force.detection);
     read_nodes();
+    if (has_raised) {
+        compare_with_file();  // reports a take_ms that has become too short for a restart
+    }
 }
 
 // A vote may still count until Corosync has detected that the node is dead. A longer detection time
 // applies immediately, because the other nodes rely on the times published in our blocks; a shorter
-// one applies only after a restart.
-void quorum_daemon::count_with(milliseconds detection) {
+// one applies only after a restart. Returns whether the times were raised.
+bool quorum_daemon::count_with(milliseconds detection) {
     if (is_stopping_ || detection <= config_.times.detection) {
-        return;
+        return false;
     }
     timings raised = config_.times;
     raised.detection = detection;
@@ -71,15 +74,13 @@ void quorum_daemon::count_with(milliseconds detection) {
         log_.error("token + consensus = {} ms: {}; exiting", detection.count(),
                    report.errors.front());
         begin_stop(exit_failed);
-        return;
+        return false;
     }
     log_.info("token + consensus = {} ms, was {} ms: take is now {} ms", detection.count(),
               config_.times.detection.count(), raised.take.count());
     config_.times = raised;
     step(times_were_raised{raised});
-    // Log an error if the configured take_ms is too short for the new detection time: a restart
-    // would fail.
-    compare_with_file();
+    return true;
 }
 
 void quorum_daemon::read_nodes() {
@@ -114,7 +115,9 @@ void quorum_daemon::read_nodes() {
     log_.info("{} has changed: now using nodes {}, the device has {} votes",
               config_.corosync_conf_path, fmt::join(ids_of(config_.nodes), ", "), votes);
     update_slots();
-    count_with(fresh.times.detection);
+    if (count_with(fresh.times.detection)) {
+        compare_with_file();
+    }
     for (const auto& error : check(config_).errors) {
         log_.error("diskhb-quorumd keeps running, but a restart would fail: {}", error);
     }

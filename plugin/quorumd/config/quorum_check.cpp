@@ -16,7 +16,11 @@ void check_device(const quorum_config& config, timing_diagnostics& report) {
             fmt::format("{}: quorum.provider is '{}': a quorum device requires corosync_votequorum",
                         conf, device.provider));
     }
-    if (device.model != "disk") {
+    if (device.model.empty()) {
+        report.errors.push_back(fmt::format(
+            "{}: has no quorum device: add one with the model disk, or disable diskhb-quorumd",
+            conf));
+    } else if (device.model != "disk") {
         report.errors.push_back(
             fmt::format("{}: quorum.device.model is '{}': set it to disk, so that Corosync and its "
                         "tools can identify the device",
