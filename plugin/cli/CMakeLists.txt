@@ -10,7 +10,8 @@ add_library(diskhb_cli STATIC
     cluster/network_needs.cpp cluster/network_users.cpp cluster/pacemaker_answer.cpp
     cluster/pacemaker_health.cpp cluster/removal.cpp cluster/removal_plan.cpp
     cluster/setup_apply.cpp cluster/setup_check.cpp cluster/setup_facts.cpp cluster/setup_plan.cpp
-    cluster/setup_quorum.cpp cluster/setup_slots.cpp cluster/setup_text.cpp
+    cluster/setup_quorum.cpp cluster/setup_requirements.cpp cluster/setup_slots.cpp
+    cluster/setup_text.cpp
     common/configured_rings.cpp common/copy_lag.cpp common/daemon_status.cpp common/diagnostics.cpp
     common/file.cpp common/json_output.cpp common/relay_firewall.cpp
     common/reply_text.cpp common/table.cpp common/text.cpp common/verdict.cpp

@@ -163,6 +163,23 @@ void add_interface(line_editor& file, const corosync::conf_item& after, unsigned
     file.add_after(after, "}");
 }
 
+const corosync::conf_item& place_in_totem(const line_editor& file) {
+    const auto* const name = file.find("totem.cluster_name");
+    return name != nullptr ? *name : file.place_in("totem");
+}
+
+// Changes nothing for a link that already has an interface section.
+void add_network_timers(line_editor& file, const corosync::corosync_conf& conf,
+                        const corosync::timers& timers) {
+    for (unsigned link = 0; link < conf.links.size(); ++link) {
+        if (conf.links[link].configured) {
+            add_interface(file, place_in_totem(file), link, network_priority(conf, link),
+                          timers.network_ping_interval_ms, timers.network_ping_timeout_ms,
+                          timers.pong_count);
+        }
+    }
+}
+
 // Sets `key` in the totem section to at least `value`. Keeps a higher value that is already in the
 // file.
 void raise(line_editor& file, const corosync::conf_item& after, const std::string& key,
@@ -311,8 +328,7 @@ std::string edited(std::string_view text, const corosync::corosync_conf& conf,
                    const conf_change& change) {
     line_editor file(text, conf);
     if (change.ring_link) {
-        const auto* const name = file.find("totem.cluster_name");
-        const auto* const place = name != nullptr ? name : &file.place_in("totem");
+        const auto* const place = &place_in_totem(file);
         const auto& timers = change.timers;
         add_addresses(file, conf, change);
         raise(file, *place, "token", timers.token_ms);
@@ -323,21 +339,20 @@ std::string edited(std::string_view text, const corosync::corosync_conf& conf,
         raise(file, *place, "token_retransmits_before_loss_const",
               timers.token_retransmits_before_loss);
         raise(file, *place, "join", timers.join_ms);
-        // The other links are networks. If one already has an interface section, add_interface()
-        // changes nothing.
-        for (unsigned link = 0; link < conf.links.size(); ++link) {
-            if (conf.links[link].configured) {
-                add_interface(file, *place, link, network_priority(conf, link),
-                              timers.network_ping_interval_ms, timers.network_ping_timeout_ms,
-                              timers.pong_count);
-            }
-        }
+        add_network_timers(file, conf, timers);
         add_interface(file, *place, *change.ring_link, 1, timers.ring_ping_interval_ms,
                       timers.ring_ping_timeout_ms, timers.pong_count);
     }
     if (change.device) {
         add_device(file, *change.device);
     }
+    return file.text();
+}
+
+std::string with_network_timers(std::string_view text, const corosync::corosync_conf& conf,
+                                const corosync::timers& timers) {
+    line_editor file(text, conf);
+    add_network_timers(file, conf, timers);
     return file.text();
 }
 

@@ -40,6 +40,10 @@ std::uint32_t needed_consensus_ms(const corosync::corosync_conf& conf, std::uint
 std::string edited(std::string_view text, const corosync::corosync_conf& conf,
                    const conf_change& change);
 
+// Only the part of edited() that sets priority and timers of the existing links.
+std::string with_network_timers(std::string_view text, const corosync::corosync_conf& conf,
+                                const corosync::timers& timers);
+
 // The knet_link_priority for a network link that keeps the order of the networks as it is.
 unsigned network_priority(const corosync::corosync_conf& conf, unsigned link);
 

@@ -158,6 +158,11 @@ void clean_node(const removal_facts& input, setup_plan& plan) {
     add_step(plan, "on every node: stop the other services of diskhb, and disable them",
              {"systemctl", "disable", "--now", "diskhb-watch.service", "diskhb-copyd.service",
               "diskhb-metrics.service", "diskhb-drill.timer"});
+    add_step(plan,
+             "on every node: clear the failure of diskhb-quorumd, which exits when its device is "
+             "removed",
+             {"systemctl", "--quiet", "reset-failed", "diskhb*.service"})
+        .may_fail = true;
     for (const auto& interface : input.interfaces) {
         add_step(plan, "on every node: delete the interface", {"ip", "link", "delete", interface});
     }
@@ -220,7 +225,7 @@ setup_plan plan_removal(const removal_facts& input) {
                  reload_command(input.shell))
             .by_hand = true;
     }
-    add_step(plan, "on every node that still has diskhb.toml: remove diskhb there",
+    add_step(plan, "on every other node that still has diskhb.toml: remove diskhb there",
              {"diskhb", "setup", input.shell == cluster_shell::pcs ? "--pcs" : "--crm", "--remove",
               "--apply"})
         .by_hand = true;

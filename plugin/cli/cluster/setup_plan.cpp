@@ -140,12 +140,7 @@ class planner {
                 {"systemctl", "enable", "--now", "diskhb-quorumd.service"});
         }
         add_agent_steps();
-        add_manual_step("on every node that has no ring yet: set it up there",
-                        command_for_others(input_, plan_.link));
-        run("check the result once all nodes have completed these steps",
-            {"diskhb", "setup", "--check"});
-        plan_.steps.back().may_fail = true;
-        plan_.steps.back().needs = precondition::connected;
+        add_closing_steps();
         return std::move(plan_);
     }
 
@@ -155,6 +150,26 @@ class planner {
     }
     void add_manual_step(std::string what, words command = {}) {
         plan_.steps.push_back({std::move(what), std::move(command), {}, {}, true, false});
+    }
+
+    void add_closing_steps() {
+        if (change_.ring_link && input_.ring_links.size() > 1) {
+            add_manual_step(
+                "on one node after another, while the network works: start the new ring; then run "
+                "diskhb setup --check",
+                {"systemctl", "restart", "diskhbd.service"});
+            return;
+        }
+        const bool is_last =
+            !change_.ring_link && !input_.has_config && input_.conf.nodes.size() == 2;
+        if (!is_last) {
+            add_manual_step("on every other node that has no ring yet: set it up there",
+                            command_for_others(input_, plan_.link));
+        }
+        run("check the result once all nodes have completed these steps",
+            {"diskhb", "setup", "--check"});
+        plan_.steps.back().may_fail = true;
+        plan_.steps.back().needs = precondition::connected;
     }
 
     // Chooses the link and the addresses of the ring. Adds no link if another node or an earlier
@@ -237,6 +252,7 @@ class planner {
 
     void add_pcs_steps() {
         if (change_.ring_link) {
+            add_pcs_network_timers();
             add_pcs_totem();
             words add = {"pcs", "cluster", "link", "add"};
             for (const auto& node : input_.conf.nodes) {
@@ -253,12 +269,6 @@ class planner {
             }
             run("on one node: add the ring to Corosync as another link; no node leaves the cluster",
                 add);
-            for (unsigned link = 0; link < input_.conf.links.size(); ++link) {
-                if (is_used(input_.conf, link) &&
-                    std::ranges::count(input_.ring_links, link) == 0) {
-                    advise_network_timers(link);
-                }
-            }
         }
         activate(may_lack_reload());
         if (has_to_add_device()) {
@@ -277,6 +287,28 @@ class planner {
                  fmt::format("timeout={}", input_.device.timeout_ms),
                  fmt::format("sync_timeout={}", input_.device.sync_timeout_ms),
                  fmt::format("votes={}", input_.device.votes), "model", "disk", "--force"});
+        }
+    }
+
+    // Corosync accepts these changes while it runs, but pcs does not. The next command of pcs
+    // copies the file to all nodes.
+    void add_pcs_network_timers() {
+        const auto text = with_network_timers(input_.conf_text, input_.conf, input_.timers);
+        if (text != input_.conf_text) {
+            plan_.steps.push_back(
+                {"on one node: shorten the timers of the network links, which pcs cannot do while "
+                 "the cluster runs",
+                 {},
+                 input_.conf.path,
+                 text,
+                 false});
+        }
+        const auto conf = corosync::parse_corosync_conf(text, input_.conf.path);
+        for (unsigned link = 0; link < conf.links.size(); ++link) {
+            if (is_used(conf, link) && std::ranges::count(input_.ring_links, link) == 0 &&
+                conf.links[link].ping_timeout_ms > input_.timers.network_ping_timeout_ms) {
+                advise_network_timers(link);
+            }
         }
     }
 
@@ -420,40 +452,6 @@ class planner {
 };
 
 }  // namespace
-
-void refuse_unfit(const corosync_conf& conf) {
-    if (conf.totem.transport != "knet") {
-        throw setup_error(
-            exit_config, fmt::format("{}: totem.transport is {}; a ring needs knet, which supports "
-                                     "more than one link; change it while the cluster is stopped",
-                                     conf.path, printable(conf.totem.transport)));
-    }
-    if (conf.totem.link_mode != "passive") {
-        throw setup_error(exit_config,
-                          fmt::format("{}: totem.link_mode is {}; with a ring it must be passive, "
-                                      "otherwise the network waits for the disk",
-                                      conf.path, printable(conf.totem.link_mode)));
-    }
-    if (conf.totem.cluster_name.empty()) {
-        throw setup_error(
-            exit_config, fmt::format("{}: has no totem.cluster_name, by which diskhb recognises "
-                                     "its volume; add it on all nodes while the cluster is stopped",
-                                     conf.path));
-    }
-    for (const auto& node : conf.nodes) {
-        if (node.name.empty()) {
-            throw setup_error(exit_config,
-                              fmt::format("{}:{}: node {} has no name; Corosync requires one if "
-                                          "there is more than one link",
-                                          conf.path, node.line, node.node_id));
-        }
-    }
-    if (conf.nodes.size() < 2) {
-        throw setup_error(
-            exit_config,
-            fmt::format("{}: lists fewer than two nodes; create the cluster first", conf.path));
-    }
-}
 
 bool takes_precedence(const corosync_conf& conf, unsigned link, unsigned other) {
     const auto own = conf.links[link].priority;
