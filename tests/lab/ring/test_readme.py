@@ -22,7 +22,7 @@ ELSEWHERE = (
     "tests/install-packages", "cmake --preset", "cmake --build",  # tests/run, with the preset release
     "cpack ", "apt-get install",  # admin.packages, tests/guests
     "diskhb setup --pcs", "diskhb setup --crm",  # lab.pacemaker_setup_pcs, lab.pacemaker_setup_crm
-    "pcs constraint",  # admin.examples
+    "pcs constraint", "crm configure location",  # admin.examples
     "diskhb maintenance",  # lab.maintenance
 )
 
