@@ -52,10 +52,10 @@ check() {
 
 # within SECONDS COMMAND...: retries until the command succeeds.
 within() {
-    local end=$((SECONDS + $1))
+    local end_us=$((${EPOCHREALTIME/[.,]/} + $1 * 1000000)) # SECONDS could end it a second early
     shift
     until "$@"; do
-        [ "$SECONDS" -lt "$end" ] || return 1
+        [ "${EPOCHREALTIME/[.,]/}" -lt "$end_us" ] || return 1
         sleep 0.05
     done
 }

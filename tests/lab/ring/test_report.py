@@ -91,7 +91,8 @@ def other_tools(lab, report):
                         ("pcs", ["cluster", "report", "--from", since, "--to", until])):
         report.step(f"the report of {tool}")
         node.run(["env", "-C", "/run/home", "HOME=/run/home", tool, *words, f"/run/by-{tool}"], timeout_s=180)
-        files = files_in(node, f"/run/by-{tool}.tar.bz2")
+        # crmsh 5 compresses with gzip, the others with bzip2.
+        files = files_in(node, node.run(["sh", "-c", f"ls /run/by-{tool}.tar.*"]).stdout.strip())
         for text in ("==== versions.txt", "ring dhb0", "==== volume-1-dump.txt", "/bin/true (removed)"):
             holds(report, files, "n1/journal.log", text)
         report.check(SECRET not in files.get("n1/journal.log", ""), "the secret is in the journal")
