@@ -96,6 +96,7 @@ Each ring has a link, a volume and an interface of its own; no two rings may sha
 
 *peer_port* = _1024..65534_
 	The UDP port for the probes, and the TCP port for *diskhb drill*; the same on all nodes. Default: 5404.
+	The firewall must accept both on the network and on *dhb0r*.
 
 ## Send and receive volumes
 

@@ -141,6 +141,9 @@ While an address does not answer, table 217001 has a route to it by *dhb0r*, wit
 ring. While this table has a route, there are rules with the priorities 21 to 25. They lead this host's own TCP, UDP and
 ICMP packets to the table, except those to the UDP ports of knet and of the probes.
 
+The route is set only if the other node answers over the ring. Unless Corosync reports the network as down, that probe and
+its reply must also pass the firewall: each node injects them into its *dhb0r*, from UDP port 65535 to the port of the probes.
+
 Routes and rules have the protocol number 217. After a crash, the routes are gone at once; the rules have no effect, and
 the next start removes them. diskhbd restores within a second what another program removes.
 

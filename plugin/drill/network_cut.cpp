@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "plugin/drill/cut_guard.hpp"
+#include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::drill {
 
@@ -111,6 +112,9 @@ std::string cut_script(const std::vector<knet_path>& paths, std::chrono::millise
             "counter drop\n",
             table, hook, peer, local, is_input ? "iiftype" : "oiftype", tun_link_type);
     }
+    // diskhbd's test of the firewall on the ring arrives from a pair of addresses that is cut.
+    script += fmt::format("insert rule {} input meta iiftype {} udp sport {} accept\n", table,
+                          tun_link_type, net::injected_source_port);
     return script;
 }
 

@@ -25,7 +25,7 @@ struct ip_address {
     bool is_loopback() const noexcept;    // 127.0.0.0/8 or ::1
     bool is_link_local() const noexcept;  // 169.254.0.0/16 or fe80::/10
     bool is_unspecified() const noexcept;
-    // None of the four above: the address can name one host beyond its own link.
+    // Not multicast, loopback, link-local or unspecified.
     bool is_routable_unicast() const noexcept;
     auto operator<=>(const ip_address&) const = default;
 };

@@ -65,7 +65,7 @@ std::vector<std::byte> make_udp_packet(const ip_address& source, const ip_addres
     summed.resize(udp_at + sizeof(udphdr));
     summed.insert(summed.end(), payload.begin(), payload.end());
     const auto udp = std::span(summed).subspan(udp_at);
-    put_word(udp, offsetof(udphdr, source), port);
+    put_word(udp, offsetof(udphdr, source), injected_source_port);
     put_word(udp, offsetof(udphdr, dest), port);
     put_word(udp, offsetof(udphdr, len), udp_bytes);
     const auto checksum = internet_checksum(summed);

@@ -87,8 +87,8 @@ void look_at_peers(const control::peers_status& peers, std::vector<diagnostic>& 
         } else if (!path.network_answers) {
             advise(fmt::format(
                 "node {} at {} does not answer probes; check that diskhbd runs there with peers = "
-                "true, and that both firewalls accept UDP port {}",
-                path.node, path.address, peers.port));
+                "true, and that both firewalls accept UDP port {}, also on {}",
+                path.node, path.address, peers.port, peers.interface));
         }
     }
     std::ranges::for_each(daemon::peer_obstacles(sources, peers.interface), advise);

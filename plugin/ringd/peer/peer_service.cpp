@@ -22,8 +22,8 @@ namespace {
 constexpr unsigned upkeep_ticks = 5;
 // Enough for a probe and a reply for each address of 128 nodes with four networks.
 constexpr unsigned peer_messages_most = 1024;
-// A reply over the ring counts for this number of later probes.
-constexpr unsigned ring_tokens = peer_policy::ring_timeout / peer_policy::probe_interval;
+// Probes over the ring, without a switch, after which the log says so.
+constexpr unsigned unanswered_ticks = peer_policy::ring_timeout / peer_policy::probe_interval;
 
 std::string peer_text(const peer_path& path) {
     return fmt::format("node {} ({}) at {}", path.node_id, path.name.empty() ? "-" : path.name,
@@ -80,7 +80,9 @@ void peer_service::tick() {
     for (auto& [address, state] : paths_) {
         ++state.token;
         step(state, probe_is_due{on_ring.contains(state.path.node_id), view_of(state.path, links)});
-        sockets_.at(state.path.source)->send({false, state.path.source, address, state.token});
+        state.is_unroutable = sockets_.at(state.path.source)
+                                  ->send({false, state.path.source, address, state.token}) ==
+                              boost::asio::error::network_unreachable;
     }
     if (std::exchange(is_asking_, false)) {
         corosync_.ask();
@@ -135,6 +137,14 @@ void peer_service::step(path_state& state, const peer_input& input) {
         const auto token = actions.probe_firewalls ? state.token | firewall_test_bit : 0;
         send_over_ring(state.path.node_id, {false, state.path.source, state.path.address, token});
     }
+    if (std::holds_alternative<probe_is_due>(input)) {
+        const bool is_stuck =
+            actions.probe_ring && !actions.use_ring && !state.policy.network_answers();
+        state.stuck_ticks = is_stuck ? state.stuck_ticks + 1 : 0;
+        if (state.stuck_ticks == unanswered_ticks) {
+            log_change(state);
+        }
+    }
     if (std::exchange(state.wants_ring, actions.use_ring) != actions.use_ring) {
         has_to_route_ = true;
     }
@@ -160,12 +170,13 @@ void peer_service::on_network_probe(const peer_probe& probe) {
         return;
     }
     if (probe.tests_firewalls()) {
-        // Anything on the network can send such a datagram, so a reply needs a recent token.
-        if (!probe.is_reply || state->token - (probe.token ^ firewall_test_bit) < ring_tokens) {
+        // Anything on the network can send such a datagram; only the one that we injected counts.
+        if (auto& injected = state->injected.at(probe.is_reply ? 1 : 0); injected == probe) {
+            injected.reset();
             take_ring_probe(*state, probe);
         }
     } else if (!probe.is_reply) {
-        sockets_.at(probe.target)->send({true, probe.source, probe.target, probe.token});
+        (void)sockets_.at(probe.target)->send({true, probe.source, probe.target, probe.token});
     } else if (probe.token > state->answered_token && probe.token <= state->token &&
                state->token - probe.token < peer_policy::lost_after) {
         state->answered_token = probe.token;
@@ -183,7 +194,9 @@ void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> 
     if (state == nullptr || state->path.node_id != from) {
         return;
     }
-    if (probe->tests_firewalls()) {
+    // Without a route, the reverse-path filter would drop the test, and the network is lost anyway.
+    if (probe->tests_firewalls() && !state->is_unroutable) {
+        state->injected.at(probe->is_reply ? 1 : 0) = probe;
         ring_.inject(net::make_udp_packet(state->path.address, state->path.source,
                                           config_.peers.port, encode(*probe)));
     } else {
@@ -276,16 +289,17 @@ void peer_service::log_change(const path_state& state) {
             fmt::format("peers: {} answers again; traffic to it goes over the network", who),
             daemon::message_id::peer_by_network);
     } else {
-        const auto why = state.route_error != 0 ? route_error_text(state.path, state.route_error)
-                         : state.policy.is_overruled()
-                             ? fmt::format(
-                                   "Corosync reports no loss of that network; if this lasts, check "
-                                   "the firewall for UDP port {}",
-                                   config_.peers.port)
-                             : fmt::format(
-                                   "it does not answer over the ring either; if it runs, check "
-                                   "that both firewalls accept UDP port {} on {}",
-                                   config_.peers.port, ring_.config().route_interface);
+        const auto why =
+            state.route_error != 0 ? route_error_text(state.path, state.route_error)
+            : state.policy.is_overruled()
+                ? fmt::format(
+                      "Corosync reports no loss of that network; if this lasts, check "
+                      "the firewall for UDP port {}",
+                      config_.peers.port)
+                : fmt::format(
+                      "it does not answer over the ring either; if diskhbd runs there, check "
+                      "that both firewalls accept UDP port {} on {}",
+                      config_.peers.port, ring_.config().route_interface);
         daemon::log_event(log_, spdlog::level::err,
                           fmt::format("peers: {} does not answer over the network, but traffic to "
                                       "it does not use the ring: {}",

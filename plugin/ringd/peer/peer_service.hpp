@@ -4,10 +4,12 @@
 // on_ring_message().
 #pragma once
 
+#include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -49,6 +51,10 @@ class peer_service {
         // Tokens count up from a random number. A reply counts once, and only while it is recent.
         std::uint64_t token;
         std::uint64_t answered_token;
+        // The firewall tests that have not come back yet: a probe, and a reply.
+        std::array<std::optional<peer_probe>, 2> injected;
+        bool is_unroutable = false;  // the kernel had no route for the last probe
+        unsigned stuck_ticks = 0;    // in which neither the network nor the ring has answered
         bool wants_ring = false;
         bool is_on_ring = false;  // the kernel has its route
         int route_error = 0;

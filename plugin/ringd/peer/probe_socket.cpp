@@ -33,10 +33,11 @@ boost::asio::ip::udp::endpoint probe_socket::other_end(const peer_probe& probe) 
     return {net::to_asio(probe.source == own_ ? probe.target : probe.source), port_};
 }
 
-void probe_socket::send(const peer_probe& probe) {
+boost::system::error_code probe_socket::send(const peer_probe& probe) {
     const auto bytes = encode(probe);
-    boost::system::error_code ignored;
-    socket_.send_to(boost::asio::buffer(bytes), other_end(probe), 0, ignored);
+    boost::system::error_code error;
+    socket_.send_to(boost::asio::buffer(bytes), other_end(probe), 0, error);
+    return error;
 }
 
 void probe_socket::receive() {
@@ -49,7 +50,7 @@ void probe_socket::receive() {
             }
             const auto probe = parse_peer_probe(std::span(buffer_).first(error ? 0 : size));
             if (probe && (probe->is_reply ? probe->source : probe->target) == own_ &&
-                sender_ == other_end(*probe)) {
+                (probe->tests_firewalls() || sender_ == other_end(*probe))) {
                 on_probe_(*probe);
             }
             receive();

@@ -15,7 +15,7 @@ namespace diskhb::ringd {
 class probe_socket : public std::enable_shared_from_this<probe_socket> {
   public:
     // Called for probes to this address and for replies to its probes, but only if they come from
-    // the other address that they name.
+    // the other address that they name. The listener must verify a firewall test itself.
     using listener = std::function<void(const peer_probe&)>;
 
     probe_socket(boost::asio::io_context& loop, const net::ip_address& own, std::uint16_t port,
@@ -26,7 +26,7 @@ class probe_socket : public std::enable_shared_from_this<probe_socket> {
     boost::system::error_code open();
     void close();
     // Never blocks. A probe that cannot be sent is lost.
-    void send(const peer_probe& probe);
+    boost::system::error_code send(const peer_probe& probe);
 
   private:
     boost::asio::ip::udp::endpoint other_end(const peer_probe& probe) const;

@@ -27,15 +27,29 @@ def findings(node):
 
 
 def blocked_ring(lab, report):
-    report.step("a firewall drops the probes of the second network, and everything on dhb0r")
+    report.step("a firewall drops the probes of the second network, and new connections on dhb0r")
     one = lab.nodes[0]
-    one.run(["nft", CHAIN + "iifname dhb0r drop; add rule inet site in meta nfproto ipv6 udp dport 5404 drop"])
+    one.run(["nft", CHAIN + "iifname eth0 meta nfproto ipv6 udp dport 5404 drop; add rule inet site in ct state established accept;"
+             " add rule inet site in iifname dhb0r drop"])
     wait_until(lambda: not any(path["network_answers"] for node in lab.nodes for path in peers.paths(node) if "link" not in path),
                20, "both nodes to miss the probes")
-    time.sleep(2)  # twice the time of a switch
+    wait_until(lambda: "accept UDP port 5404 on dhb0r" in one.log_text("/var/log/diskhbd.log"), 20, "the log to name the firewall")
     changes = [path["changes"] for node in lab.nodes for path in peers.paths(node)]
     report.check(changes == [0] * 4, f"traffic has left a network that works: {changes}")
     one.run(["nft", "delete table inet site"])
+    peers.wait_way(lab, "network")
+
+
+def lost_route(lab, report):
+    report.step("the second network fails alone, and its route disappears")
+    one = lab.nodes[0]
+    one.run("ip -6 route delete fd77::/64 dev eth0".split())
+    # The IPv6 counterpart of rp_filter, for the firewall test only.
+    one.run(["nft", CHAIN + "udp dport 5404 meta nfproto ipv6 fib saddr oif missing drop"])
+    wait_until(lambda: [path["way"] for node in lab.nodes for path in peers.paths(node)] == ["network", "ring"] * 2,
+               20, "only the second network to move to the ring")
+    one.run(["nft", "delete table inet site"])
+    one.run("ip -6 route add fd77::/64 dev eth0 proto kernel metric 256".split())
     peers.wait_way(lab, "network")
 
 
@@ -134,6 +148,7 @@ def faults(lab, report):
     lab.wait_whole(30)
     streams = TcpStreams(lab, peers.addresses_of)
     blocked_ring(lab, report)
+    lost_route(lab, report)
     blocked_probes(lab, report)
     peers.wait_flowing(streams)
     small_mtu(lab, report)
