@@ -520,7 +520,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 *setup* *--pcs* | *--crm*
 	Prints the shell commands that add a ring to the cluster of this host: the volume, diskhb.toml, a free private network for
 	the ring's addresses, the link, timers that suit the volume, the services, and the resource agents. Steps that
-	pcs or crmsh does not support are marked, and done in another way or left to you.
+	pcs or crmsh does not support are marked, and done in another way or left to you: with either shell, corosync.conf
+	is edited directly for the timers of the network links. To start a second ring, you restart the daemons yourself.
 
 	*--volume* _VOLUME_
 		The shared block device.

@@ -44,7 +44,7 @@ bool is_closed(const std::string& path, int mode, const passwd& account) {
     return child > 0 && wait_for(child) == 1;
 }
 
-constexpr const char* udev_timeout_s = "20";
+constexpr const char* udev_timeout_s = "15";
 
 // Returns false if udev has not finished in time.
 bool let_udev_look(const std::string& path) {

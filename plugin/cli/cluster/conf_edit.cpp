@@ -168,14 +168,17 @@ const corosync::conf_item& place_in_totem(const line_editor& file) {
     return name != nullptr ? *name : file.place_in("totem");
 }
 
-// Changes nothing for a link that already has an interface section.
+// Changes nothing for a link that already has an interface section. If any link has one, the
+// priorities stay, and so does the order of the networks.
 void add_network_timers(line_editor& file, const corosync::corosync_conf& conf,
-                        const corosync::timers& timers) {
+                        const conf_change& change) {
+    const auto& timers = change.timers;
+    const bool has_sections = file.has_any("totem.interface.");
     for (unsigned link = 0; link < conf.links.size(); ++link) {
-        if (conf.links[link].configured) {
-            add_interface(file, place_in_totem(file), link, network_priority(conf, link),
-                          timers.network_ping_interval_ms, timers.network_ping_timeout_ms,
-                          timers.pong_count);
+        if (conf.links[link].configured && std::ranges::count(change.other_rings, link) == 0) {
+            add_interface(
+                file, place_in_totem(file), link, has_sections ? conf.links[link].priority : 10,
+                timers.network_ping_interval_ms, timers.network_ping_timeout_ms, timers.pong_count);
         }
     }
 }
@@ -309,10 +312,6 @@ void remove_device(line_editor& file, const conf_versions& versions) {
 
 }  // namespace
 
-unsigned network_priority(const corosync::corosync_conf& conf, unsigned link) {
-    return values_of(conf, "totem.interface.").empty() ? 10 : conf.links[link].priority;
-}
-
 bool has_disk_device(const corosync::corosync_conf& conf) {
     return conf.find("quorum.device.model") == "disk";
 }
@@ -339,7 +338,7 @@ std::string edited(std::string_view text, const corosync::corosync_conf& conf,
         raise(file, *place, "token_retransmits_before_loss_const",
               timers.token_retransmits_before_loss);
         raise(file, *place, "join", timers.join_ms);
-        add_network_timers(file, conf, timers);
+        add_network_timers(file, conf, change);
         add_interface(file, *place, *change.ring_link, 1, timers.ring_ping_interval_ms,
                       timers.ring_ping_timeout_ms, timers.pong_count);
     }
@@ -350,9 +349,9 @@ std::string edited(std::string_view text, const corosync::corosync_conf& conf,
 }
 
 std::string with_network_timers(std::string_view text, const corosync::corosync_conf& conf,
-                                const corosync::timers& timers) {
+                                const conf_change& change) {
     line_editor file(text, conf);
-    add_network_timers(file, conf, timers);
+    add_network_timers(file, conf, change);
     return file.text();
 }
 

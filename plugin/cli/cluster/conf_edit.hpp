@@ -25,6 +25,7 @@ struct device_values {
 struct conf_change {
     std::optional<unsigned> ring_link;                // link number of the new ring
     std::map<std::uint32_t, std::string> ring_addrs;  // addresses on the ring, by node id
+    std::vector<unsigned> other_rings;                // links that are not networks
     // Totem values in the file are raised, but never lowered. Link timers are set only in new
     // interface sections.
     corosync::timers timers;
@@ -40,12 +41,9 @@ std::uint32_t needed_consensus_ms(const corosync::corosync_conf& conf, std::uint
 std::string edited(std::string_view text, const corosync::corosync_conf& conf,
                    const conf_change& change);
 
-// Only the part of edited() that sets priority and timers of the existing links.
+// Only the part of edited() that sets priority and timers of the network links.
 std::string with_network_timers(std::string_view text, const corosync::corosync_conf& conf,
-                                const corosync::timers& timers);
-
-// The knet_link_priority for a network link that keeps the order of the networks as it is.
-unsigned network_priority(const corosync::corosync_conf& conf, unsigned link);
+                                const conf_change& change);
 
 bool has_disk_device(const corosync::corosync_conf& conf);
 

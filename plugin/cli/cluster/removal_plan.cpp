@@ -158,10 +158,11 @@ void clean_node(const removal_facts& input, setup_plan& plan) {
     add_step(plan, "on every node: stop the other services of diskhb, and disable them",
              {"systemctl", "disable", "--now", "diskhb-watch.service", "diskhb-copyd.service",
               "diskhb-metrics.service", "diskhb-drill.timer"});
-    add_step(plan,
-             "on every node: clear the failure of diskhb-quorumd, which exits when its device is "
-             "removed",
-             {"systemctl", "--quiet", "reset-failed", "diskhb*.service"})
+    add_step(
+        plan,
+        "on every node: reset the failed state of diskhb-quorumd, which exits when its device is "
+        "removed",
+        {"systemctl", "--quiet", "reset-failed", "diskhb*.service"})
         .may_fail = true;
     for (const auto& interface : input.interfaces) {
         add_step(plan, "on every node: delete the interface", {"ip", "link", "delete", interface});

@@ -146,8 +146,8 @@ class setup_checker {
         if (advised.token_ms >
             corosync::advise_timers({}, static_cast<unsigned>(nodes)).token_ms * 2) {
             add(severity::note,
-                fmt::format("link {}: its volume has recently taken up to {} ms one way; if that "
-                            "was a single event, run diskhb measure before you change timers",
+                fmt::format("link {}: the recent one-way latency of its volume is {} ms (p99); if "
+                            "that was a one-off stall, run diskhb measure before you change timers",
                             link, times.one_way_us_p999 / 1000));
         }
     }
@@ -330,9 +330,10 @@ class setup_checker {
                                 "to it would go over the ring",
                                 who));
             } else if (peer.heard && !peer.on_network) {
-                add(severity::advice, fmt::format("{} is reachable only over the ring, which has "
-                                                  "no spare now: repair the network",
-                                                  who));
+                add(severity::advice,
+                    fmt::format("{} is reachable only over the ring; if the ring fails too, the "
+                                "cluster splits: repair the network",
+                                who));
             }
         }
     }

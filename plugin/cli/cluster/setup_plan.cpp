@@ -139,6 +139,9 @@ class planner {
             run("on every node: start the quorum device now, and enable it to start with Corosync",
                 {"systemctl", "enable", "--now", "diskhb-quorumd.service"});
         }
+        if (change_.ring_link) {
+            advise_network_timers();
+        }
         add_agent_steps();
         add_closing_steps();
         return std::move(plan_);
@@ -152,19 +155,19 @@ class planner {
         plan_.steps.push_back({std::move(what), std::move(command), {}, {}, true, false});
     }
 
+    bool is_ring(unsigned link) const {
+        return link == plan_.link || std::ranges::count(input_.ring_links, link) != 0;
+    }
+
     void add_closing_steps() {
-        if (change_.ring_link && input_.ring_links.size() > 1) {
+        add_manual_step("if another node has no ring yet: set it up there",
+                        command_for_others(input_, plan_.link));
+        if (input_.ring_links.size() > 1) {
             add_manual_step(
-                "on one node after another, while the network works: start the new ring; then run "
-                "diskhb setup --check",
-                {"systemctl", "restart", "diskhbd.service"});
+                "on each node in turn, while the network works and diskhb.toml has all rings: "
+                "restart the daemons to start the new ring; then run diskhb setup --check",
+                {"systemctl", "try-restart", "diskhbd.service", "diskhb-watch.service"});
             return;
-        }
-        const bool is_last =
-            !change_.ring_link && !input_.has_config && input_.conf.nodes.size() == 2;
-        if (!is_last) {
-            add_manual_step("on every other node that has no ring yet: set it up there",
-                            command_for_others(input_, plan_.link));
         }
         run("check the result once all nodes have completed these steps",
             {"diskhb", "setup", "--check"});
@@ -197,7 +200,7 @@ class planner {
         }
         for (unsigned above = plan_.link + 1; above < input_.conf.links.size(); ++above) {
             const auto& link = input_.conf.links[above];
-            if (link.configured && link.priority <= 1) {
+            if (link.configured && link.priority <= 1 && !is_ring(above)) {
                 throw setup_error(
                     exit_config, fmt::format("{}: knet would prefer the ring (link {}) to the "
                                              "network (link {}); set knet_link_priority to 10 for "
@@ -208,6 +211,7 @@ class planner {
         const auto stem = choose_network(input_);
         change_.ring_link = plan_.link;
         change_.timers = input_.timers;
+        change_.other_rings = input_.ring_links;
         for (const auto& [id, number] : host_numbers(input_.conf)) {
             change_.ring_addrs[id] = fmt::format("{}.{}", stem, number);
         }
@@ -290,38 +294,36 @@ class planner {
         }
     }
 
-    // Corosync accepts these changes while it runs, but pcs does not. The next command of pcs
-    // copies the file to all nodes.
+    // Corosync applies these changes on a reload, but pcs refuses to make them while the cluster
+    // runs. The next command of pcs copies the file to all nodes.
     void add_pcs_network_timers() {
-        const auto text = with_network_timers(input_.conf_text, input_.conf, input_.timers);
+        const auto text = with_network_timers(input_.conf_text, input_.conf, change_);
         if (text != input_.conf_text) {
             plan_.steps.push_back(
-                {"on one node: shorten the timers of the network links, which pcs cannot do while "
-                 "the cluster runs",
+                {"on one node: edit corosync.conf to shorten the timers of the network links; run "
+                 "the next pcs command on the same node",
                  {},
                  input_.conf.path,
                  text,
                  false});
         }
-        const auto conf = corosync::parse_corosync_conf(text, input_.conf.path);
-        for (unsigned link = 0; link < conf.links.size(); ++link) {
-            if (is_used(conf, link) && std::ranges::count(input_.ring_links, link) == 0 &&
-                conf.links[link].ping_timeout_ms > input_.timers.network_ping_timeout_ms) {
-                advise_network_timers(link);
-            }
-        }
     }
 
-    void advise_network_timers(unsigned link) {
+    // For links whose existing interface section is left as it is.
+    void advise_network_timers() {
+        const auto conf = corosync::parse_corosync_conf(plan_.new_conf, input_.conf.path);
         const auto& timers = input_.timers;
-        add_manual_step(
-            "in a maintenance window: shorten the link timers to detect a network failure sooner; "
-            "pcs can change them only while the cluster is stopped",
-            {"pcs", "cluster", "link", "update", std::to_string(link), "options",
-             fmt::format("link_priority={}", network_priority(input_.conf, link)),
-             fmt::format("ping_interval={}", timers.network_ping_interval_ms),
-             fmt::format("ping_timeout={}", timers.network_ping_timeout_ms),
-             fmt::format("pong_count={}", timers.pong_count)});
+        for (unsigned link = 0; link < conf.links.size(); ++link) {
+            if (is_used(conf, link) && !is_ring(link) &&
+                conf.links[link].ping_timeout_ms > timers.network_ping_timeout_ms) {
+                add_manual_step(fmt::format("to detect a network failure sooner: set "
+                                            "knet_ping_interval: {} and knet_ping_timeout: {} for "
+                                            "link {} in corosync.conf on all nodes, and reload",
+                                            timers.network_ping_interval_ms,
+                                            timers.network_ping_timeout_ms, link),
+                                reload_command(input_.shell));
+            }
+        }
     }
 
     void add_pcs_totem() {
@@ -402,11 +404,12 @@ class planner {
         if (input_.with_quorum) {
             add_agent("quorum", "10s");
         }
-        if (!change_.ring_link) {
+        if (!change_.ring_link && has_resource("diskhb-ring-clone")) {
             return;
         }
         add_manual_step(
-            "make a resource prefer nodes that have the network (or, with diskhb-storage, the "
+            "with three or more nodes: make a resource prefer nodes that have the network (or, "
+            "with diskhb-storage, the "
             "storage); do not use a negative score: the resource could not run anywhere after all "
             "nodes had lost the network",
             input_.shell == cluster_shell::pcs

@@ -105,10 +105,11 @@ void refuse_missing_address(const corosync::corosync_conf& conf, const corosync:
 }
 
 // Rejects a link that exists but is a network: one whose address belongs to another interface, or
-// one that knet prefers to all other links.
+// one that knet prefers to all links that are not among `rings`.
 void refuse_network(const corosync::corosync_conf& conf, const corosync::conf_node& node,
                     unsigned link, const std::string& interface,
-                    const std::vector<net::interface_address>& present) {
+                    const std::vector<net::interface_address>& present,
+                    const std::vector<unsigned>& rings) {
     if (node.ring_address[link].empty()) {
         return;
     }
@@ -120,7 +121,8 @@ void refuse_network(const corosync::corosync_conf& conf, const corosync::conf_no
                                       link, node.ring_address[link], *found));
     }
     for (unsigned other = 0; other < conf.links.size(); ++other) {
-        if (other != link && conf.links[other].configured && !takes_precedence(conf, link, other)) {
+        if (other != link && std::ranges::count(rings, other) == 0 &&
+            conf.links[other].configured && !takes_precedence(conf, link, other)) {
             return;
         }
     }
@@ -226,7 +228,8 @@ setup_plan make_plan(const setup_command& command) {
     if (node != nullptr) {
         input.node_name = node->name;
         if (input.ring_link) {
-            refuse_network(input.conf, *node, *input.ring_link, command.interface, present);
+            refuse_network(input.conf, *node, *input.ring_link, command.interface, present,
+                           input.ring_links);
         } else {
             refuse_missing_address(input.conf, *node, present);
         }
@@ -287,11 +290,12 @@ int run_remove(const setup_command& command) {
     const auto host = daemon::real_host();
     const auto& node = daemon::local_node(input.conf, host);
     const auto present = net::netlink().addresses();
-    for (const auto& ring : configured_rings(command.config)) {
+    const auto rings = configured_rings(command.config);
+    for (const auto& ring : rings) {
         if (ring.link >= corosync::link_count_max) {
             continue;
         }
-        refuse_network(input.conf, node, ring.link, ring.interface, present);
+        refuse_network(input.conf, node, ring.link, ring.interface, present, links_of(rings));
         input.ring_links.push_back(ring.link);
         if (net::link_info link;
             net::netlink().find_link(ring.interface, link) == 0 && link.kind == "tun") {

@@ -17,9 +17,10 @@ void check_device(const quorum_config& config, timing_diagnostics& report) {
                         conf, device.provider));
     }
     if (device.model.empty()) {
-        report.errors.push_back(fmt::format(
-            "{}: has no quorum device: add one with the model disk, or disable diskhb-quorumd",
-            conf));
+        report.errors.push_back(
+            fmt::format("{}: has no quorum device: add one with quorum.device.model set to disk, "
+                        "or disable diskhb-quorumd",
+                        conf));
     } else if (device.model != "disk") {
         report.errors.push_back(
             fmt::format("{}: quorum.device.model is '{}': set it to disk, so that Corosync and its "
