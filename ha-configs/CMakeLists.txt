@@ -7,7 +7,9 @@ set(DISKHB_UDEV_DIR /usr/lib/udev/rules.d CACHE PATH "Where udev finds rules of 
 install(FILES diskhbd.service diskhb-quorumd.service diskhb-copyd.service diskhb-metrics.service
     diskhb-watch.service diskhb-storage.service diskhb-drill.service diskhb-drill.timer
     DESTINATION ${DISKHB_UNIT_DIR} COMPONENT diskhb)
-install(PROGRAMS trigger-volumes package-hook DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT diskhb)
+configure_file(package-hook package-hook @ONLY)
+install(PROGRAMS trigger-volumes ${CMAKE_CURRENT_BINARY_DIR}/package-hook
+    DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT diskhb)
 install(PROGRAMS check-agents-removal DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)
 install(FILES 66-diskhb.rules DESTINATION ${DISKHB_UDEV_DIR} COMPONENT diskhb)
 install(FILES diskhb.sysusers DESTINATION /usr/lib/sysusers.d RENAME diskhb.conf COMPONENT diskhb)

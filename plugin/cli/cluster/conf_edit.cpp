@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/cli/cluster/conf_edit.hpp"
+#include "plugin/corosync/conf/link_roles.hpp"
 
 #include <fmt/format.h>
 
@@ -274,10 +275,7 @@ void restore_totem(line_editor& file, const conf_versions& versions) {
 void restore_networks(line_editor& file, const conf_versions& versions,
                       const std::vector<unsigned>& ring_links) {
     std::vector<std::string> added;
-    for (unsigned link = 0; link < corosync::link_count_max; ++link) {
-        if (!versions.now.links[link].configured || std::ranges::count(ring_links, link) != 0) {
-            continue;
-        }
+    for (const unsigned link : corosync::network_links(versions.now, ring_links)) {
         const auto prefix = fmt::format("totem.interface.{}.", link);
         if (values_of(versions.now, prefix) != values_of(versions.with, prefix)) {
             return;

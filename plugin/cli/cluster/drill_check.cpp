@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "plugin/cli/common/text.hpp"
+#include "plugin/corosync/conf/link_roles.hpp"
 
 namespace diskhb::cli {
 
@@ -258,16 +259,11 @@ drill_limits limits_of(const corosync::corosync_conf& conf,
                        const std::vector<unsigned>& ring_links) {
     drill_limits limits;
     limits.token_ms = conf.totem.token_ms;
-    for (unsigned link = 0; link < conf.links.size(); ++link) {
+    for (const unsigned link : corosync::network_links(conf, ring_links)) {
         const auto& timers = conf.links[link];
-        const bool is_ring =
-            std::find(ring_links.begin(), ring_links.end(), link) != ring_links.end();
-        if (timers.configured && !is_ring) {
-            limits.detection_ms =
-                std::max(limits.detection_ms, timers.ping_timeout_ms + knet_tick_ms);
-            limits.return_ms = std::max(
-                limits.return_ms, (timers.pong_count + 1) * timers.ping_interval_ms + knet_tick_ms);
-        }
+        limits.detection_ms = std::max(limits.detection_ms, timers.ping_timeout_ms + knet_tick_ms);
+        limits.return_ms = std::max(
+            limits.return_ms, (timers.pong_count + 1) * timers.ping_interval_ms + knet_tick_ms);
     }
     // A switch between links may lose the token. Totem sends the token again after
     // token_retransmit_ms; until then, no messages arrive.

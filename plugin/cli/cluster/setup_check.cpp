@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "plugin/cli/cluster/setup_plan.hpp"
 #include "plugin/cli/common/reply_text.hpp"
 #include "plugin/cli/common/verdict.hpp"
+#include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 
 namespace diskhb::cli {
@@ -83,15 +83,9 @@ class setup_checker {
                             conf.path, link, link));
             return;
         }
-        bool has_network = false;
-        for (unsigned other = 0; other < conf.links.size(); ++other) {
-            const bool is_ring =
-                std::count(input_.ring_links.begin(), input_.ring_links.end(), other) != 0;
-            if (is_ring || !conf.links[other].configured) {
-                continue;
-            }
-            has_network = true;
-            if (takes_precedence(conf, link, other)) {
+        const auto networks = corosync::network_links(conf, input_.ring_links);
+        for (const unsigned other : networks) {
+            if (corosync::takes_precedence(conf, link, other)) {
                 add(severity::error,
                     fmt::format(
                         "{}: the ring (link {}, priority {}) takes precedence over the network "
@@ -100,7 +94,7 @@ class setup_checker {
                         conf.links[other].priority));
             }
         }
-        if (!has_network) {
+        if (networks.empty()) {
             add(severity::error,
                 fmt::format("{}: the ring is the only link; add a link over the network",
                             conf.path));

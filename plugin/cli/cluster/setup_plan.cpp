@@ -11,6 +11,7 @@
 #include "plugin/cli/cluster/setup_facts.hpp"
 #include "plugin/cli/cluster/setup_slots.hpp"
 #include "plugin/cli/common/text.hpp"
+#include "plugin/corosync/conf/link_roles.hpp"
 
 namespace diskhb::cli {
 
@@ -19,6 +20,12 @@ namespace {
 using corosync::corosync_conf;
 using net::ip_address;
 using words = std::vector<std::string>;
+
+// Whether a node has an address on this link.
+bool is_used(const corosync_conf& conf, unsigned link) {
+    return std::ranges::any_of(conf.nodes,
+                               [&](const auto& node) { return !node.ring_address[link].empty(); });
+}
 
 // Candidates for the ring's network: /24 networks from the private ranges (RFC 1918) that are
 // rarely in use.
@@ -155,8 +162,10 @@ class planner {
         plan_.steps.push_back({std::move(what), std::move(command), {}, {}, true, false});
     }
 
-    bool is_ring(unsigned link) const {
-        return link == plan_.link || std::ranges::count(input_.ring_links, link) != 0;
+    std::vector<unsigned> networks_of(const corosync_conf& conf) const {
+        auto rings = input_.ring_links;
+        rings.push_back(plan_.link);
+        return corosync::network_links(conf, rings);
     }
 
     void add_closing_steps() {
@@ -198,9 +207,8 @@ class planner {
                 "Corosync has more than one link; stop the cluster, set protocol=sctp in "
                 "/etc/dlm/dlm.conf on all nodes, start the cluster, and run this again");
         }
-        for (unsigned above = plan_.link + 1; above < input_.conf.links.size(); ++above) {
-            const auto& link = input_.conf.links[above];
-            if (link.configured && link.priority <= 1 && !is_ring(above)) {
+        for (const unsigned above : networks_of(input_.conf)) {
+            if (above > plan_.link && input_.conf.links[above].priority <= 1) {
                 throw setup_error(
                     exit_config, fmt::format("{}: knet would prefer the ring (link {}) to the "
                                              "network (link {}); set knet_link_priority to 10 for "
@@ -313,8 +321,8 @@ class planner {
     void advise_network_timers() {
         const auto conf = corosync::parse_corosync_conf(plan_.new_conf, input_.conf.path);
         const auto& timers = input_.timers;
-        for (unsigned link = 0; link < conf.links.size(); ++link) {
-            if (is_used(conf, link) && !is_ring(link) &&
+        for (const unsigned link : networks_of(conf)) {
+            if (is_used(conf, link) &&
                 conf.links[link].ping_timeout_ms > timers.network_ping_timeout_ms) {
                 add_manual_step(fmt::format("to detect a network failure sooner: set "
                                             "knet_ping_interval: {} and knet_ping_timeout: {} for "
@@ -408,10 +416,9 @@ class planner {
             return;
         }
         add_manual_step(
-            "with three or more nodes: make a resource prefer nodes that have the network (or, "
-            "with diskhb-storage, the "
-            "storage); do not use a negative score: the resource could not run anywhere after all "
-            "nodes had lost the network",
+            "make a resource prefer nodes that have the network (this needs three nodes) or, with "
+            "diskhb-storage, the storage; do not use a negative score: the resource could not run "
+            "anywhere after all nodes had lost the network",
             input_.shell == cluster_shell::pcs
                 ? words{"pcs", "constraint", "location", "RESOURCE", "rule", "score=100000",
                         "diskhb-network", "eq", "1"}
@@ -455,17 +462,6 @@ class planner {
 };
 
 }  // namespace
-
-bool takes_precedence(const corosync_conf& conf, unsigned link, unsigned other) {
-    const auto own = conf.links[link].priority;
-    const auto priority = conf.links[other].priority;
-    return own > priority || (own == priority && link < other);
-}
-
-bool is_used(const corosync_conf& conf, unsigned link) {
-    return std::ranges::any_of(conf.nodes,
-                               [&](const auto& node) { return !node.ring_address[link].empty(); });
-}
 
 setup_plan plan_setup(const plan_facts& input) { return planner(input).make(); }
 

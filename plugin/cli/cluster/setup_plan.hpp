@@ -90,12 +90,6 @@ struct setup_plan {
 // Throws setup_error(exit_config) for a cluster that cannot have a ring.
 void refuse_unfit(const corosync::corosync_conf& conf);
 
-// Whether knet prefers `link` to `other`. The higher priority wins or, on a tie, the lower number.
-bool takes_precedence(const corosync::corosync_conf& conf, unsigned link, unsigned other);
-
-// Whether a node has an address on this link.
-bool is_used(const corosync::corosync_conf& conf, unsigned link);
-
 // REQUIRES: refuse_unfit() accepts the cluster. Throws setup_error: exit_config if there is no
 // place for the ring or the quorum device, exit_usage for an unusable network.
 setup_plan plan_setup(const plan_facts& input);

@@ -26,6 +26,7 @@
 #include "plugin/cli/common/waiting.hpp"
 #include "plugin/cli/volume/volume_access.hpp"
 #include "plugin/cli/volume/volume_meter.hpp"
+#include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/daemon/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
@@ -120,9 +121,8 @@ void refuse_network(const corosync::corosync_conf& conf, const corosync::conf_no
                                       "{}; correct --link, or the link in diskhb.toml",
                                       link, node.ring_address[link], *found));
     }
-    for (unsigned other = 0; other < conf.links.size(); ++other) {
-        if (other != link && std::ranges::count(rings, other) == 0 &&
-            conf.links[other].configured && !takes_precedence(conf, link, other)) {
+    for (const unsigned other : corosync::network_links(conf, rings)) {
+        if (other != link && !corosync::takes_precedence(conf, link, other)) {
             return;
         }
     }
@@ -291,11 +291,12 @@ int run_remove(const setup_command& command) {
     const auto& node = daemon::local_node(input.conf, host);
     const auto present = net::netlink().addresses();
     const auto rings = configured_rings(command.config);
+    const auto ring_links = links_of(rings);
     for (const auto& ring : rings) {
         if (ring.link >= corosync::link_count_max) {
             continue;
         }
-        refuse_network(input.conf, node, ring.link, ring.interface, present, links_of(rings));
+        refuse_network(input.conf, node, ring.link, ring.interface, present, ring_links);
         input.ring_links.push_back(ring.link);
         if (net::link_info link;
             net::netlink().find_link(ring.interface, link) == 0 && link.kind == "tun") {

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "plugin/corosync/conf/link_roles.hpp"
+
 namespace diskhb::corosync {
 namespace {
 
@@ -52,7 +54,9 @@ class checker {
           link_(ring_link),
           times_(times),
           advised_(advised),
-          other_rings_(other_rings) {}
+          rings_(other_rings.begin(), other_rings.end()) {
+        rings_.push_back(static_cast<unsigned>(link_));
+    }
 
     std::vector<timer_diagnostic> run() {
         if (conf_.totem.transport != "knet") {
@@ -93,9 +97,7 @@ class checker {
     std::string key_of(std::size_t link, const char* name) const {
         return fmt::format("link {} {}", link, name);
     }
-    bool is_ring(std::size_t link) const {
-        return link == link_ || std::ranges::count(other_rings_, link) != 0;
-    }
+    bool is_ring(std::size_t link) const { return std::ranges::count(rings_, link) != 0; }
     std::size_t node_count() const { return std::max<std::size_t>(2, conf_.nodes.size()); }
 
     void check_choice_of_link() {
@@ -107,17 +109,12 @@ class checker {
             return;
         }
         const knet_link& ring = conf_.links.at(link_);
-        for (std::size_t other = 0; other < link_count_max; ++other) {
-            const knet_link& network = conf_.links[other];
-            // knet uses the link with the highest priority, and among links of equal priority, the
-            // one with the lowest number (libknet/links.c).
-            const bool preferred = ring.priority > network.priority ||
-                                   (ring.priority == network.priority && link_ < other);
-            if (!is_ring(other) && network.configured && preferred) {
+        for (const unsigned other : network_links(conf_, rings_)) {
+            if (takes_precedence(conf_, static_cast<unsigned>(link_), other)) {
                 unsafe(
                     key_of(link_, "knet_link_priority"), std::to_string(ring.priority),
                     fmt::format("Corosync uses the ring even while link {} (priority {}) is up",
-                                other, network.priority),
+                                other, conf_.links[other].priority),
                     fmt::format("knet_link_priority: 10 for link {}, 1 for link {}", other, link_));
             }
         }
@@ -172,11 +169,8 @@ class checker {
     // ordinary volume stall.
     void check_token() {
         std::uint64_t detection_ms = 0;
-        for (std::size_t link = 0; link < link_count_max; ++link) {
-            if (!is_ring(link) && conf_.links[link].configured) {
-                detection_ms =
-                    std::max<std::uint64_t>(detection_ms, conf_.links[link].ping_timeout_ms);
-            }
+        for (const unsigned link : network_links(conf_, rings_)) {
+            detection_ms = std::max<std::uint64_t>(detection_ms, conf_.links[link].ping_timeout_ms);
         }
         const auto& totem = conf_.totem;
         const std::uint64_t over_ms = detection_ms + knet_tick_ms + totem.token_retransmit_ms +
@@ -244,7 +238,7 @@ class checker {
     const std::size_t link_;
     const ring_times times_;
     const timers& advised_;
-    std::span<const unsigned> other_rings_;
+    std::vector<unsigned> rings_;  // including link_
     std::vector<timer_diagnostic> found_;
 };
 

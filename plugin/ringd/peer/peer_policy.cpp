@@ -17,6 +17,11 @@ peer_actions peer_policy::step(const peer_input& input, time now) {
     actions.probe_ring = actions.ask_corosync && !is_overruled();
     actions.probe_firewalls = actions.probe_ring && link_ != link_view::down;
     actions.are_probes_blocked = due != nullptr && were_proven && !are_probes_proven_;
+    if (due != nullptr) {
+        const bool is_missed = actions.probe_ring && !actions.use_ring && !network_answers();
+        ring_missed_ = is_missed ? ring_missed_ + 1 : 0;
+        actions.is_cut_off = ring_missed_ == ring_timeout / probe_interval;
+    }
     return actions;
 }
 

@@ -43,6 +43,7 @@ struct peer_actions {
     bool probe_firewalls = false;  // this probe and its reply must pass the firewalls
     bool ask_corosync = false;
     bool are_probes_blocked = false;  // knet still reaches the address; set once
+    bool is_cut_off = false;  // no reply over the network or the ring for ring_timeout; set once
 };
 
 class peer_policy {
@@ -86,6 +87,7 @@ class peer_policy {
     bool is_answered_ = true;  // the last probe
     unsigned missed_ = 0;
     unsigned answers_ = 0;
+    unsigned ring_missed_ = 0;  // probes over the ring in a row, without a switch to it
     unsigned answers_needed_ = back_after;
     bool is_lost_ = false;
     bool are_probes_proven_ = false;

@@ -22,8 +22,6 @@ namespace {
 constexpr unsigned upkeep_ticks = 5;
 // Enough for a probe and a reply for each address of 128 nodes with four networks.
 constexpr unsigned peer_messages_most = 1024;
-// Probes over the ring, without a switch, after which the log says so.
-constexpr unsigned unanswered_ticks = peer_policy::ring_timeout / peer_policy::probe_interval;
 
 std::string peer_text(const peer_path& path) {
     return fmt::format("node {} ({}) at {}", path.node_id, path.name.empty() ? "-" : path.name,
@@ -137,13 +135,8 @@ void peer_service::step(path_state& state, const peer_input& input) {
         const auto token = actions.probe_firewalls ? state.token | firewall_test_bit : 0;
         send_over_ring(state.path.node_id, {false, state.path.source, state.path.address, token});
     }
-    if (std::holds_alternative<probe_is_due>(input)) {
-        const bool is_stuck =
-            actions.probe_ring && !actions.use_ring && !state.policy.network_answers();
-        state.stuck_ticks = is_stuck ? state.stuck_ticks + 1 : 0;
-        if (state.stuck_ticks == unanswered_ticks) {
-            log_change(state);
-        }
+    if (actions.is_cut_off) {
+        log_change(state);
     }
     if (std::exchange(state.wants_ring, actions.use_ring) != actions.use_ring) {
         has_to_route_ = true;

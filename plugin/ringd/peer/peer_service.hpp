@@ -54,7 +54,6 @@ class peer_service {
         // The firewall tests that have not come back yet: a probe, and a reply.
         std::array<std::optional<peer_probe>, 2> injected;
         bool is_unroutable = false;  // the kernel had no route for the last probe
-        unsigned stuck_ticks = 0;    // in which neither the network nor the ring has answered
         bool wants_ring = false;
         bool is_on_ring = false;  // the kernel has its route
         int route_error = 0;

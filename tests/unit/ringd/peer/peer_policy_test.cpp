@@ -14,6 +14,7 @@ class peer_policy_test : public testing::Test {
     bool tick() {
         now_ += peer_policy::probe_interval;
         auto actions = policy_.step(probe_is_due{true, link_}, now_);
+        cut_off_reports_ += actions.is_cut_off ? 1 : 0;
         if (actions.probe_ring && ring_answers_ && !(actions.probe_firewalls && is_ring_blocked_)) {
             actions = policy_.step(ring_has_answered{}, now_);
         }
@@ -44,6 +45,7 @@ class peer_policy_test : public testing::Test {
     bool ring_answers_ = true;
     bool is_ring_blocked_ = false;  // by a firewall
     link_view link_ = link_view::up;
+    unsigned cut_off_reports_ = 0;
 };
 
 TEST_F(peer_policy_test, leaves_within_a_second_before_knet_notices_and_returns_after_two_replies) {
@@ -67,6 +69,22 @@ TEST_F(peer_policy_test, does_not_use_a_ring_over_which_the_node_does_not_answer
     EXPECT_EQ(ticks_until(true), 1U);
     ring_answers_ = false;
     EXPECT_EQ(ticks_until(false), 15U);
+}
+
+TEST_F(peer_policy_test, reports_once_per_outage_that_neither_network_nor_ring_answers) {
+    tick();
+    link_ = link_view::unknown;
+    cut();
+    ticks_until(false);
+    EXPECT_EQ(cut_off_reports_, 0U);
+    ring_answers_ = false;
+    ticks_until(false);
+    ticks_until(true);
+    EXPECT_EQ(cut_off_reports_, 1U);
+    network_answers_ = true;
+    ticks_until(true);
+    cut();
+    EXPECT_EQ(cut_off_reports_, 2U);
 }
 
 TEST_F(peer_policy_test, uses_a_ring_behind_a_firewall_only_if_corosync_confirms_the_loss) {

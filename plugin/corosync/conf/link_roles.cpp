@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/corosync/conf/link_roles.hpp"
+
+#include <algorithm>
+
+namespace diskhb::corosync {
+
+std::vector<unsigned> network_links(const corosync_conf& conf,
+                                    const std::vector<unsigned>& ring_links) {
+    std::vector<unsigned> links;
+    for (unsigned link = 0; link < conf.links.size(); ++link) {
+        if (conf.links[link].configured && std::ranges::count(ring_links, link) == 0) {
+            links.push_back(link);
+        }
+    }
+    return links;
+}
+
+bool takes_precedence(const corosync_conf& conf, unsigned link, unsigned other) {
+    const auto own = conf.links.at(link).priority;
+    const auto priority = conf.links.at(other).priority;
+    return own > priority || (own == priority && link < other);
+}
+
+}  // namespace diskhb::corosync
