@@ -18,7 +18,10 @@ def plain(lab):
 def start_pcsd(lab):
     # Emulated, pcsd needs more than the default of 60 s to enable a service, also on a node that does not run diskhb.
     lab.on_nodes("echo default_request_timeout = 600 >>/usr/lib/python3/dist-packages/pcs/settings.py")
-    lab.on_nodes("echo hacluster:secret | chpasswd && systemctl start pcsd && apt-get install -y /share/diskhb-qdevice-shim_*.deb")
+    for unit in ("pcsd", "pcsd-ruby"):  # and more than systemd's 90 s to start
+        lab.write(f"/etc/systemd/system/{unit}.service.d/slow.conf", "[Service]\nTimeoutStartSec=600\n")
+    lab.on_nodes("apt-get install -y /share/diskhb-qdevice-shim_*.deb && systemctl daemon-reload && "
+                 "echo hacluster:secret | chpasswd && systemctl start pcsd", timeout=900)
     lab.n1.run("pcs host auth n1 n2 -u hacluster -p secret", timeout=600)
 
 

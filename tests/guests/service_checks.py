@@ -7,7 +7,7 @@ from cluster import DUMMY, Failed, answer, expect, last, links, start_pacemaker,
 from pace import pace
 
 GFS2, LVM = "/dev/disk/by-partlabel/other", "/dev/disk/by-partlabel/lvm"
-STALL_S = 5
+CUT_S, STALL_S = 120, 5
 # DRBD has a network of its own, with IPv6.
 PEERS = "peers = true\\npeer_addresses = { 1 = [\"fd77::1\"], 2 = [\"fd77::2\"] }"
 DRBD = """resource r0 {
@@ -82,14 +82,15 @@ def start_lvmlockd(lab):
 
 
 @contextlib.contextmanager
-def cut(lab, seconds):
-    """Cuts the network for at least this long. Yields the nodes' clocks at its beginning."""
-    began, clocks = pace.now(), {node: clock(node) for node in lab.nodes}
+def cut(lab):
+    """Cuts the network for at least CUT_S. Yields the nodes' clocks at its beginning."""
+    clocks = {node: clock(node) for node in lab.nodes}
     with without(lab, lab.n1, 0):
+        began = pace.now()
         for node in lab.nodes:
             expect(50, f"{node.name} runs on the ring alone", lambda node=node: links(node) == {0: False, 1: True})
         yield clocks
-        pace.sleep(max(0, began + seconds - pace.now()))
+        pace.sleep(max(0, began + CUT_S - pace.now()))
         if any(links(node)[0] for node in lab.nodes):
             raise Failed("knet takes the network for alive")
     whole(lab)
@@ -109,7 +110,7 @@ def services(lab):
     if needs := answer(lab.n1, "diskhb verdict --json").get("needs_network"):
         raise Failed(f"the verdict says that these need the network: {needs}")
     target = next(node for node in lab.nodes if not last(node)["dummy"])
-    with cut(lab, 120) as clocks:
+    with cut(lab) as clocks:
         lab.n1.run(f"crm_resource --move --resource dummy --node {target.name}")
         moved = expect(90, "the resource has moved", lambda: last(target)["dummy"])
         lab.n1.run("lvcreate --activate n --zero n --size 8M --name made shared", timeout=90)
@@ -128,15 +129,15 @@ def services(lab):
 
 def gfs2_stalls(lab, protocol):
     mount_gfs2(lab, protocol)
-    with cut(lab, 60) as clocks:
-        pace.sleep(45)
+    with cut(lab) as clocks:
+        pace.sleep(CUT_S)
         return max(longest_stall(node, "gfs2", clocks[node]) for node in lab.nodes)
 
 
 def unserved(lab):
     """Control for `services`: without peers, GFS2 stalls for the whole cut"""
     stall = gfs2_stalls(lab, "tcp")
-    if stall < 45:
+    if stall < CUT_S:
         raise Failed(f"GFS2 stalled for only {stall:.1f} s")
     return f"GFS2 had stalled for {stall:.0f} s, and still did"
 
