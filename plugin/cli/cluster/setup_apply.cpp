@@ -89,10 +89,10 @@ void save_backup(const std::string& conf_path, const char* suffix, const std::st
 
 std::string failure_text(const std::vector<std::string>& command) {
     // crmsh 5 gives no reason if ssh fails.
-    const char* const hint =
-        command == push_command(cluster_shell::crm)
-            ? " (it needs ssh without a password to all nodes: try crm cluster run uptime)"
-            : "";
+    const char* const hint = command == push_command(cluster_shell::crm)
+                                 ? " (it needs ssh without a password to all nodes, and crmsh 5 "
+                                   "needs sudo on them: try crm cluster run uptime)"
+                                 : "";
     return fmt::format(
         "{} failed{}; the earlier steps are not undone: fix the cause and run the same command "
         "again",
