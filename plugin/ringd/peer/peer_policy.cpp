@@ -12,11 +12,16 @@ peer_actions peer_policy::step(const peer_input& input, time now) {
     const auto* const due = std::get_if<probe_is_due>(&input);
     peer_actions actions;
     actions.use_ring = is_lost_ && !is_overruled() && now < ring_until_;
+    if (actions.use_ring && !has_switched_) {
+        switch_to_ring(now);
+    }
     actions.ask_corosync =
         due != nullptr && due->is_on_ring && (is_lost_ || missed_ >= suspect_after);
     actions.probe_ring = actions.ask_corosync && !is_overruled();
     actions.probe_firewalls = actions.probe_ring && link_ != link_view::down;
-    actions.are_probes_blocked = due != nullptr && were_proven && !are_probes_proven_;
+    if (ping_timeout_ && are_probes_proven_ != were_proven) {
+        actions.are_probes_blocked = were_proven;
+    }
     if (due != nullptr) {
         const bool is_missed = actions.probe_ring && !actions.use_ring && !network_answers();
         ring_missed_ = is_missed ? ring_missed_ + 1 : 0;
@@ -32,9 +37,7 @@ void peer_policy::take(const probe_is_due& due, time now) {
         missed_ = std::min(missed_ + 1, lost_after);
         answers_ = 0;
     }
-    if (missed_ == lost_after && !is_lost_) {
-        lose_network(now);
-    }
+    is_lost_ = is_lost_ || missed_ == lost_after;
     if (missed_ == 0 || link_ != link_view::up || !ping_timeout_) {
         agreed_at_ = now;
     } else if (now - agreed_at_ >= *ping_timeout_ + report_time) {
@@ -42,22 +45,37 @@ void peer_policy::take(const probe_is_due& due, time now) {
     }
 }
 
-void peer_policy::lose_network(time now) {
-    is_lost_ = true;
+// A loss that moves no traffic does not count as flapping.
+void peer_policy::switch_to_ring(time now) {
+    has_switched_ = true;
     const bool is_flapping = back_at_ && now - *back_at_ < stable_time;
     answers_needed_ =
         is_flapping ? std::min(answers_needed_ * back_after_factor, back_after_max) : back_after;
 }
 
-void peer_policy::take(const network_has_answered&, time now) {
+void peer_policy::take(const network_has_answered& reply, time now) {
+    if (has_switched_ && reply.is_late) {
+        return;
+    }
     is_answered_ = true;
     missed_ = 0;
-    if (is_lost_ && ++answers_ >= answers_needed_) {
-        is_lost_ = false;
+    if (has_switched_) {
+        if (++answers_ < answers_needed_) {
+            return;
+        }
+        has_switched_ = false;
         back_at_ = now;
-        ring_until_ = {};
     }
-    are_probes_proven_ = are_probes_proven_ || !is_lost_;
+    is_lost_ = false;
+    are_probes_proven_ = true;
+    is_blocked_ = false;
+    ring_until_ = {};
+}
+
+void peer_policy::take(const ring_has_answered& reply, time now) {
+    if (has_switched_ || !reply.is_overtaken) {
+        ring_until_ = now + ring_timeout;
+    }
 }
 
 }  // namespace diskhb::ringd

@@ -8,6 +8,8 @@
 // The ring is used only while the other node confirms over the ring that it accepts the traffic.
 // Unless Corosync confirms the loss, that answer must also pass the firewalls of both nodes:
 // otherwise the traffic could leave a working network for an interface on which it is dropped.
+// An overloaded node answers late over both the network and the ring. Before a switch, any reply
+// over the network therefore ends the suspicion, and cancels the confirmation.
 #pragma once
 
 #include <chrono>
@@ -30,10 +32,16 @@ struct probe_is_due {
     bool is_on_ring = false;  // the node reads our writes
     link_view link = link_view::unknown;
 };
-struct network_has_answered {};
-struct ring_has_answered {};
+struct network_has_answered {
+    bool is_late = false;  // at least lost_after probes were sent after the one it answers
+};
+struct ring_has_answered {
+    bool is_overtaken = false;  // the network has answered the same probe, or a later one
+};
 // The policy of another address of the node has returned are_probes_blocked.
-struct probes_are_blocked {};
+struct probes_are_blocked {
+    bool is_so = true;
+};
 using peer_input =
     std::variant<probe_is_due, network_has_answered, ring_has_answered, probes_are_blocked>;
 
@@ -42,7 +50,8 @@ struct peer_actions {
     bool probe_ring = false;       // send a probe over the ring, too
     bool probe_firewalls = false;  // this probe and its reply must pass the firewalls
     bool ask_corosync = false;
-    bool are_probes_blocked = false;  // knet still reaches the address; set once
+    // Set at a change: true if only knet still reaches the address, false if the probes work again.
+    std::optional<bool> are_probes_blocked;
     bool is_cut_off = false;  // no reply over the network or the ring for ring_timeout; set once
 };
 
@@ -53,7 +62,7 @@ class peer_policy {
     static constexpr unsigned lost_after = 4;
     // The ring and Corosync are asked earlier, so that their answers are there in time.
     static constexpr unsigned suspect_after = 2;
-    // Answered probes in a row. The number grows with each loss within stable_time of a return.
+    // Answered probes in a row. The number grows with each switch within stable_time of a return.
     static constexpr unsigned back_after = 2;
     static constexpr unsigned back_after_factor = 4;
     static constexpr unsigned back_after_max = 128;
@@ -69,19 +78,18 @@ class peer_policy {
     peer_actions step(const peer_input& input, std::chrono::nanoseconds now);
 
     // False before the first reply, and from a loss until enough replies have arrived.
-    bool network_answers() const noexcept { return !is_lost_ && are_probes_proven_; }
+    bool network_answers() const noexcept { return !is_lost_ && trusts_probes(); }
     // Whether the traffic stays on the network because only unproven probes speak against it.
-    bool is_overruled() const noexcept { return link_ != link_view::down && !are_probes_proven_; }
+    bool is_overruled() const noexcept { return link_ != link_view::down && !trusts_probes(); }
 
   private:
     using time = std::chrono::nanoseconds;
     void take(const probe_is_due& due, time now);
-    void take(const network_has_answered&, time now);
-    void take(const ring_has_answered&, time now) { ring_until_ = now + ring_timeout; }
-    void take(const probes_are_blocked&, time) {
-        are_probes_proven_ = are_probes_proven_ && missed_ == 0;
-    }
-    void lose_network(time now);
+    void take(const network_has_answered& reply, time now);
+    void take(const ring_has_answered& reply, time now);
+    void take(const probes_are_blocked& news, time) { is_blocked_ = news.is_so && missed_ != 0; }
+    bool trusts_probes() const noexcept { return are_probes_proven_ && !is_blocked_; }
+    void switch_to_ring(time now);
 
     std::optional<std::chrono::milliseconds> ping_timeout_;
     bool is_answered_ = true;  // the last probe
@@ -90,7 +98,9 @@ class peer_policy {
     unsigned ring_missed_ = 0;  // probes over the ring in a row, without a switch to it
     unsigned answers_needed_ = back_after;
     bool is_lost_ = false;
+    bool has_switched_ = false;  // the ring was chosen during this loss
     bool are_probes_proven_ = false;
+    bool is_blocked_ = false;  // according to another address of the node
     link_view link_ = link_view::unknown;
     time agreed_at_{0};  // when the probes last did not contradict knet
     std::optional<time> back_at_;

@@ -132,7 +132,7 @@ void peer_service::step(path_state& state, const peer_input& input) {
     const auto actions = state.policy.step(input, nanoseconds(steady_ns()));
     is_asking_ = is_asking_ || actions.ask_corosync;
     if (actions.probe_ring) {
-        const auto token = actions.probe_firewalls ? state.token | firewall_test_bit : 0;
+        const auto token = state.token | (actions.probe_firewalls ? firewall_test_bit : 0);
         send_over_ring(state.path.node_id, {false, state.path.source, state.path.address, token});
     }
     if (actions.is_cut_off) {
@@ -141,10 +141,10 @@ void peer_service::step(path_state& state, const peer_input& input) {
     if (std::exchange(state.wants_ring, actions.use_ring) != actions.use_ring) {
         has_to_route_ = true;
     }
-    if (actions.are_probes_blocked) {
+    if (actions.are_probes_blocked.has_value()) {
         for (auto& [address, other] : paths_) {
             if (other.path.node_id == state.path.node_id && !other.path.link) {
-                step(other, probes_are_blocked{});
+                step(other, probes_are_blocked{*actions.are_probes_blocked});
             }
         }
     }
@@ -170,17 +170,16 @@ void peer_service::on_network_probe(const peer_probe& probe) {
         }
     } else if (!probe.is_reply) {
         (void)sockets_.at(probe.target)->send({true, probe.source, probe.target, probe.token});
-    } else if (probe.token > state->answered_token && probe.token <= state->token &&
-               state->token - probe.token < peer_policy::lost_after) {
+    } else if (probe.token > state->answered_token && probe.token <= state->token) {
         state->answered_token = probe.token;
-        step(*state, network_has_answered{});
+        step(*state, network_has_answered{state->token - probe.token >= peer_policy::lost_after});
         if (has_to_route_) {
             keep_routes();
         }
     }
 }
 
-// Needs no token: the ring delivers nothing that is old or from another node.
+// Does not verify the token: the ring delivers nothing that is old or from another node.
 void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes) {
     const auto probe = parse_peer_probe(bytes);
     path_state* const state = probe ? find(*probe) : nullptr;
@@ -199,7 +198,7 @@ void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> 
 
 void peer_service::take_ring_probe(path_state& state, const peer_probe& probe) {
     if (probe.is_reply) {
-        step(state, ring_has_answered{});
+        step(state, ring_has_answered{(probe.token & ~firewall_test_bit) <= state.answered_token});
     } else {
         send_over_ring(state.path.node_id, {true, probe.source, probe.target, probe.token});
     }

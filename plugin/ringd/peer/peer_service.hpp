@@ -48,7 +48,7 @@ class peer_service {
 
         peer_path path;
         peer_policy policy;
-        // Tokens count up from a random number. A reply counts once, and only while it is recent.
+        // Tokens count up from a random number. A reply counts once.
         std::uint64_t token;
         std::uint64_t answered_token;
         // The firewall tests that have not come back yet: a probe, and a reply.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""peers = true under faults: firewalls, a small MTU, a flood, a deleted interface, deleted rules,
+"""peers = true under faults: a slow node, firewalls, a small MTU, a flood, a deleted interface, deleted rules,
 kill -9. And the drill, which must notice whether TCP survives.
 
     test_faults.py faults | drill
@@ -26,6 +26,19 @@ def findings(node):
     return peers.diskhb(node, "setup", "--check").stdout
 
 
+def slow_node(lab, report):
+    report.step("diskhbd on n2 gets a processor only now and then")
+    one, two = lab.nodes
+    peers.wait_way(lab, "network")
+    for _ in range(20 if SOAK else 3):
+        two.send_signal("diskhbd", signal.SIGSTOP)
+        wait_until(lambda: not any(path["network_answers"] for path in peers.paths(one)), 10, "n1 to miss the replies")
+        two.send_signal("diskhbd", signal.SIGCONT)
+        peers.wait_way(lab, "network")
+    changes = [path["changes"] for node in lab.nodes for path in peers.paths(node)]
+    report.check(changes == [0] * 4, f"traffic has left a network that works: {changes}")
+
+
 def blocked_ring(lab, report):
     report.step("a firewall drops the probes of the second network, and new connections on dhb0r")
     one = lab.nodes[0]
@@ -42,12 +55,19 @@ def blocked_ring(lab, report):
 
 def lost_route(lab, report):
     report.step("the second network fails alone, and its route disappears")
-    one = lab.nodes[0]
+    one, two = lab.nodes
     one.run("ip -6 route delete fd77::/64 dev eth0".split())
     # The IPv6 counterpart of rp_filter, for the firewall test only.
     one.run(["nft", CHAIN + "udp dport 5404 meta nfproto ipv6 fib saddr oif missing drop"])
-    wait_until(lambda: [path["way"] for node in lab.nodes for path in peers.paths(node)] == ["network", "ring"] * 2,
-               20, "only the second network to move to the ring")
+
+    def is_split():
+        return [path["way"] for node in lab.nodes for path in peers.paths(node)] == ["network", "ring"] * 2
+    wait_until(is_split, 20, "only the second network to move to the ring")
+    report.step("diskhbd on n2 hangs for some seconds")
+    two.send_signal("diskhbd", signal.SIGSTOP)
+    wait_until(lambda: peers.paths(one)[1]["way"] == "network", 20, "n1 to give up the ring")
+    two.send_signal("diskhbd", signal.SIGCONT)
+    wait_until(is_split, 20, "the second network to move to the ring again")
     one.run(["nft", "delete table inet site"])
     one.run("ip -6 route add fd77::/64 dev eth0 proto kernel metric 256".split())
     peers.wait_way(lab, "network")
@@ -147,6 +167,7 @@ def faults(lab, report):
     peers.add_ipv6(lab)
     lab.wait_whole(30)
     streams = TcpStreams(lab, peers.addresses_of)
+    slow_node(lab, report)
     blocked_ring(lab, report)
     lost_route(lab, report)
     blocked_probes(lab, report)

@@ -122,6 +122,9 @@ TEST_F(peer_policy_test, trusts_the_probes_of_a_network_that_knet_does_not_use) 
     cut();
     EXPECT_EQ(ticks_until(false), 0U);
     EXPECT_FALSE(policy_.step(probes_are_blocked{}, now_).use_ring);
+    EXPECT_EQ(ticks_until(true), 0U);
+    policy_.step(probes_are_blocked{false}, now_);
+    EXPECT_EQ(ticks_until(true), 1U);
 }
 
 TEST_F(peer_policy_test, waits_longer_for_a_network_that_flaps) {
@@ -140,6 +143,32 @@ TEST_F(peer_policy_test, takes_a_stall_of_its_own_for_one_lost_probe) {
     network_answers_ = false;
     now_ += std::chrono::minutes(1);
     EXPECT_FALSE(tick() || tick());
+}
+
+TEST_F(peer_policy_test, keeps_the_traffic_to_a_slow_node_on_the_network) {
+    tick();
+    link_ = link_view::unknown;
+    network_answers_ = ring_answers_ = false;
+    for (unsigned stall = 0; stall < 10; ++stall) {
+        for (unsigned probe = 0; probe < 8; ++probe) {
+            ASSERT_FALSE(tick());
+            // The reply from the end of the previous stall, however long the ring has delayed it.
+            ASSERT_FALSE(policy_.step(ring_has_answered{.is_overtaken = true}, now_).use_ring);
+        }
+        ASSERT_FALSE(policy_.step(network_has_answered{.is_late = true}, now_).use_ring);
+    }
+    ring_answers_ = true;
+    EXPECT_EQ(cut(), 5U);
+    EXPECT_EQ(heal(), 2U);
+}
+
+TEST_F(peer_policy_test, does_not_return_to_a_network_whose_replies_are_late) {
+    link_ = link_view::down;
+    cut();
+    for (unsigned probe = 0; probe < 10; ++probe) {
+        tick();
+        ASSERT_TRUE(policy_.step(network_has_answered{.is_late = true}, now_).use_ring);
+    }
 }
 
 TEST(peer_probe_test, is_parsed_only_if_it_is_complete) {
