@@ -114,17 +114,21 @@ class Upgrade:
         return [counters[key] for key in ("skipped_unknown_frames", "skipped_unknown_records",
                                           "rejected_malformed", "rejected_other_version")]
 
+    def switches_to_older(self):
+        """How often each newer node has changed the way to each older one, also while that was newer."""
+        newer = [node for node in self.lab.nodes if node.build == self.newer]
+        changes = {node.id: {path["node"]: path["changes"] for path in peers.paths(node)} for node in newer}
+        return {(node.id, other.id): changes[node.id][other.id] for node in newer for other in self.lab.nodes if other not in newer}
+
     def carry_by_ring(self, stream):
         """Cuts the network for a while."""
         self.report.step("the network is cut: the ring carries the stream")
+        before = self.switches_to_older()
         self.lab.cut("all")
         wait_link(self.lab, 0, False, 10)
         stream.run_for(CUT_S)
-        newer = [node for node in self.lab.nodes if node.build == self.newer]
-        older = [node.id for node in self.lab.nodes if node not in newer]
-        for node in newer:
-            changes = [path["changes"] for path in peers.paths(node) if path["node"] in older]
-            self.report.check(changes == [0] * len(older), f"{node.name} has used the ring for an older node: {changes}")
+        after = self.switches_to_older()
+        self.report.check(after == before, f"the ring was used for an older node: {before}, then {after}")
         self.lab.heal()
         wait_link(self.lab, 0, True, 60)
 
