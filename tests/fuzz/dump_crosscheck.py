@@ -31,12 +31,18 @@ ONLY_DECODER = ("superblock", "superblock_copy")
 def spoil(image, offset, dice):
     """Changes one to three bytes of the block at `offset`; usually corrects its checksum."""
     length = struct.unpack_from("<I", image, offset + 12)[0]
+    node_id = slice(offset + 96, offset + 100)
+    owner = image[node_id]
     for _ in range(dice.randint(1, 3)):
         at = offset + dice.choice([dice.randrange(8, 64), dice.randrange(96, 560)])
         if dice.random() < 0.5:
             image[at] ^= 1 << dice.randrange(8)
         else:
             image[at] = dice.choice([0, 1, 0x10, 0x7F, 0x80, 0xFF])
+    # Another id would give the slot to another node (format.md, "Slots"). The decoder is older than
+    # that rule, and names each node after its slot.
+    if image[offset:offset + 8] != b"DISKHBBA" and any(image[node_id]):
+        image[node_id] = owner
     if dice.random() < 0.8:
         image[offset + 64:offset + 68] = bytes(4)
         checksum = format_decoder.crc32c(bytes(image[offset:offset + length]))
@@ -56,21 +62,24 @@ def run(command):
     return json.loads(done.stdout)
 
 
-def difference(ours, theirs, path=""):
+def difference(ours, theirs, slots, path=""):
     """Returns the path of the first value that diskhb does not report as the decoder does, or None.
     Values that only diskhb reports do not count."""
     if isinstance(theirs, dict) and isinstance(ours, dict):
         for key, value in theirs.items():
             if key not in ours:
                 return f"{path}/{key}"
-            found = difference(ours[key], value, f"{path}/{key}")
+            found = difference(ours[key], value, slots, f"{path}/{key}")
             if found:
                 return found
         return None
     if isinstance(theirs, list) and isinstance(ours, list) and len(ours) == len(theirs):
-        found = [difference(one, other, f"{path}/{index}")
+        found = [difference(one, other, slots, f"{path}/{index}")
                  for index, (one, other) in enumerate(zip(ours, theirs))]
         return next(filter(None, found), None)
+    # No node owns a slot that the volume does not have.
+    if path.endswith("/destination") and theirs != "all" and int(theirs) > slots:
+        theirs = "0"
     # The decoder is not extended with new kinds of frames: diskhb may know the name of a kind for
     # which the decoder only prints "kind_" and a number.
     is_unnamed = isinstance(theirs, str) and theirs.startswith("kind_")
@@ -85,7 +94,7 @@ def compare(diskhb, volume, verb):
     theirs = run([sys.executable, os.path.join(UNIT, "format_decoder.py"), volume,
                   *("--" + word for word in verb)])
     found = difference(ours, {key: value for key, value in theirs.items()
-                              if key not in ONLY_DECODER})
+                              if key not in ONLY_DECODER}, theirs["slots"])
     if found:
         print(json.dumps({"diskhb": ours, "decoder": theirs}, indent=2))
         sys.exit(f"they differ in {found}")
