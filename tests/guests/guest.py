@@ -16,7 +16,6 @@ from pace import pace
 NETWORKS = 3
 NUMBERS = {"n1": 1, "n2": 2, "array": 10}
 # These make the emulation faster. Without random addresses, QEMU translates a library once instead of once per process.
-# Keep init_on_alloc: writes to a page that has held code are very slow in QEMU until that code is overwritten.
 PROCESSOR = "qemu64,+rdrand"
 FAST = "norandmaps nokaslr mitigations=off cryptomgr.notests audit=0 nowatchdog random.trust_cpu=on"
 

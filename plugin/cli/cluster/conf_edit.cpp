@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/cli/cluster/conf_edit.hpp"
-#include "plugin/corosync/conf/link_roles.hpp"
 
 #include <fmt/format.h>
 
@@ -10,6 +9,8 @@
 #include <set>
 #include <sstream>
 #include <vector>
+
+#include "plugin/corosync/conf/link_roles.hpp"
 
 namespace diskhb::cli {
 

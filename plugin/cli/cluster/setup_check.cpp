@@ -83,18 +83,7 @@ class setup_checker {
                             conf.path, link, link));
             return;
         }
-        const auto networks = corosync::network_links(conf, input_.ring_links);
-        for (const unsigned other : networks) {
-            if (corosync::takes_precedence(conf, link, other)) {
-                add(severity::error,
-                    fmt::format(
-                        "{}: the ring (link {}, priority {}) takes precedence over the network "
-                        "(link {}, priority {}): give the network the higher knet_link_priority",
-                        conf.path, link, conf.links[link].priority, other,
-                        conf.links[other].priority));
-            }
-        }
-        if (networks.empty()) {
+        if (corosync::network_links(conf, input_.ring_links).empty()) {
             add(severity::error,
                 fmt::format("{}: the ring is the only link; add a link over the network",
                             conf.path));

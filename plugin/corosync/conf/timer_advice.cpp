@@ -54,8 +54,8 @@ class checker {
           link_(ring_link),
           times_(times),
           advised_(advised),
-          rings_(other_rings.begin(), other_rings.end()) {
-        rings_.push_back(static_cast<unsigned>(link_));
+          networks_(network_links(conf, {other_rings.begin(), other_rings.end()})) {
+        std::erase(networks_, link_);
     }
 
     std::vector<timer_diagnostic> run() {
@@ -97,7 +97,7 @@ class checker {
     std::string key_of(std::size_t link, const char* name) const {
         return fmt::format("link {} {}", link, name);
     }
-    bool is_ring(std::size_t link) const { return std::ranges::count(rings_, link) != 0; }
+    bool is_network(std::size_t link) const { return std::ranges::count(networks_, link) != 0; }
     std::size_t node_count() const { return std::max<std::size_t>(2, conf_.nodes.size()); }
 
     void check_choice_of_link() {
@@ -109,7 +109,7 @@ class checker {
             return;
         }
         const knet_link& ring = conf_.links.at(link_);
-        for (const unsigned other : network_links(conf_, rings_)) {
+        for (const unsigned other : networks_) {
             if (takes_precedence(conf_, static_cast<unsigned>(link_), other)) {
                 unsafe(
                     key_of(link_, "knet_link_priority"), std::to_string(ring.priority),
@@ -151,8 +151,8 @@ class checker {
                        fmt::format("{} ms", each.ping_interval_ms),
                        fmt::format("knet sends at most one ping every {} ms", knet_tick_ms),
                        fmt::format("knet_ping_interval: {} for link {}",
-                                   is_ring(link) ? advised_.ring_ping_interval_ms
-                                                 : advised_.network_ping_interval_ms,
+                                   is_network(link) ? advised_.network_ping_interval_ms
+                                                    : advised_.ring_ping_interval_ms,
                                    link));
             }
             if (each.configured && each.ping_timeout_ms < 2 * each.ping_interval_ms) {
@@ -169,7 +169,7 @@ class checker {
     // ordinary volume stall.
     void check_token() {
         std::uint64_t detection_ms = 0;
-        for (const unsigned link : network_links(conf_, rings_)) {
+        for (const unsigned link : networks_) {
             detection_ms = std::max<std::uint64_t>(detection_ms, conf_.links[link].ping_timeout_ms);
         }
         const auto& totem = conf_.totem;
@@ -238,7 +238,7 @@ class checker {
     const std::size_t link_;
     const ring_times times_;
     const timers& advised_;
-    std::vector<unsigned> rings_;  // including link_
+    std::vector<unsigned> networks_;
     std::vector<timer_diagnostic> found_;
 };
 

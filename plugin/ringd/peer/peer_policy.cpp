@@ -10,13 +10,14 @@ peer_actions peer_policy::step(const peer_input& input, time now) {
     const bool were_proven = are_probes_proven_;
     std::visit([&](const auto& what) { take(what, now); }, input);
     const auto* const due = std::get_if<probe_is_due>(&input);
+    const bool is_lost = phase_ != phase::network;
     peer_actions actions;
-    actions.use_ring = is_lost_ && !is_overruled() && now < ring_until_;
-    if (actions.use_ring && !has_switched_) {
+    actions.use_ring = is_lost && !is_overruled() && now < ring_until_;
+    if (actions.use_ring && phase_ == phase::lost) {
         switch_to_ring(now);
     }
     actions.ask_corosync =
-        due != nullptr && due->is_on_ring && (is_lost_ || missed_ >= suspect_after);
+        due != nullptr && due->is_on_ring && (is_lost || missed_ >= suspect_after);
     actions.probe_ring = actions.ask_corosync && !is_overruled();
     actions.probe_firewalls = actions.probe_ring && link_ != link_view::down;
     if (ping_timeout_ && are_probes_proven_ != were_proven) {
@@ -37,7 +38,9 @@ void peer_policy::take(const probe_is_due& due, time now) {
         missed_ = std::min(missed_ + 1, lost_after);
         answers_ = 0;
     }
-    is_lost_ = is_lost_ || missed_ == lost_after;
+    if (phase_ == phase::network && missed_ == lost_after) {
+        phase_ = phase::lost;
+    }
     if (missed_ == 0 || link_ != link_view::up || !ping_timeout_) {
         agreed_at_ = now;
     } else if (now - agreed_at_ >= *ping_timeout_ + report_time) {
@@ -47,33 +50,32 @@ void peer_policy::take(const probe_is_due& due, time now) {
 
 // A loss that moves no traffic does not count as flapping.
 void peer_policy::switch_to_ring(time now) {
-    has_switched_ = true;
+    phase_ = phase::switched;
     const bool is_flapping = back_at_ && now - *back_at_ < stable_time;
     answers_needed_ =
         is_flapping ? std::min(answers_needed_ * back_after_factor, back_after_max) : back_after;
 }
 
 void peer_policy::take(const network_has_answered& reply, time now) {
-    if (has_switched_ && reply.is_late) {
+    if (phase_ == phase::switched && reply.is_late) {
         return;
     }
     is_answered_ = true;
     missed_ = 0;
-    if (has_switched_) {
+    if (phase_ == phase::switched) {
         if (++answers_ < answers_needed_) {
             return;
         }
-        has_switched_ = false;
         back_at_ = now;
     }
-    is_lost_ = false;
+    phase_ = phase::network;
     are_probes_proven_ = true;
     is_blocked_ = false;
     ring_until_ = {};
 }
 
 void peer_policy::take(const ring_has_answered& reply, time now) {
-    if (has_switched_ || !reply.is_overtaken) {
+    if (phase_ == phase::switched || !reply.is_overtaken) {
         ring_until_ = now + ring_timeout;
     }
 }

@@ -78,12 +78,17 @@ class peer_policy {
     peer_actions step(const peer_input& input, std::chrono::nanoseconds now);
 
     // False before the first reply, and from a loss until enough replies have arrived.
-    bool network_answers() const noexcept { return !is_lost_ && trusts_probes(); }
+    bool network_answers() const noexcept { return phase_ == phase::network && trusts_probes(); }
     // Whether the traffic stays on the network because only unproven probes speak against it.
     bool is_overruled() const noexcept { return link_ != link_view::down && !trusts_probes(); }
 
   private:
     using time = std::chrono::nanoseconds;
+    enum class phase {
+        network,
+        lost,      // the probes get no reply
+        switched,  // and the ring was chosen during this loss
+    };
     void take(const probe_is_due& due, time now);
     void take(const network_has_answered& reply, time now);
     void take(const ring_has_answered& reply, time now);
@@ -97,8 +102,7 @@ class peer_policy {
     unsigned answers_ = 0;
     unsigned ring_missed_ = 0;  // probes over the ring in a row, without a switch to it
     unsigned answers_needed_ = back_after;
-    bool is_lost_ = false;
-    bool has_switched_ = false;  // the ring was chosen during this loss
+    phase phase_ = phase::network;
     bool are_probes_proven_ = false;
     bool is_blocked_ = false;  // according to another address of the node
     link_view link_ = link_view::unknown;

@@ -317,7 +317,7 @@ TEST(setup_check, finds_nothing_unsafe_in_a_good_cluster) {
 TEST(setup_check, reports_unsafe_settings) {
     auto input = good_setup();
     input.conf.links[1].priority = 20;
-    EXPECT_NE(first_error(input).find("takes precedence over the network"), std::string::npos);
+    EXPECT_NE(first_error(input).find("uses the ring even while link 0"), std::string::npos);
 
     input = good_setup();
     input.conf.totem.link_mode = "active";
