@@ -151,8 +151,8 @@ the next start removes them. diskhbd restores within a second what another progr
 switched first. Sender and receiver both check the addresses and ports of each packet. The packets have the priority and the
 limits of routed packets.
 
-*--check* warns of other rules with these priorities, of strict reverse-path filters, and of firewall tables that have rules for the network's interface but none for
-*dhb0r*.
+*--check* warns of other rules with a priority of 25 or less, of strict reverse-path filters, and of firewall tables that have
+rules for the network's interface but none for *dhb0r* in the same direction.
 
 # SIGNALS
 

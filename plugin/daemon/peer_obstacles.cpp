@@ -39,11 +39,18 @@ bool names_interface(const words& line, const std::string& interface) {
     });
 }
 
-// What the rules of one table do. Chains that only see forwarded packets do not count.
+// "oif" also occurs in a check of the reverse path.
+bool names_output_interface(const words& line) {
+    return has_word(line, {"oif", "oifname", "-o"}) && !has_word(line, {"fib"});
+}
+
+// What the rules of one table do with the packets of one direction. Chains that only see forwarded
+// packets do not count.
 struct firewall_table {
     std::string name;
-    std::string input_chain{};
-    std::string network{};  // a network interface that a rule names
+    bool is_outgoing = false;
+    std::string base_chain{};  // at the hook input or output
+    std::string network{};     // a network interface that a rule names
     bool names_ring = false;
     bool chain_names_ring = false;  // so far, in the current chain
     bool checks_reverse_path = false;
@@ -74,6 +81,21 @@ struct firewall_table {
     }
 };
 
+// Each table has two entries: for incoming packets, then for outgoing ones.
+class firewall_tables {
+  public:
+    void add(const std::string& name) {
+        all_.push_back({name, false});
+        all_.push_back({name, true});
+    }
+    // REQUIRES: a table was added.
+    firewall_table& last(bool is_outgoing) { return all_.at(all_.size() - (is_outgoing ? 1 : 2)); }
+    const std::vector<firewall_table>& all() const { return all_; }
+
+  private:
+    std::vector<firewall_table> all_;
+};
+
 void judge_table(const firewall_table& table, const std::string& ring, const std::string& remedy,
                  words& found) {
     if (table.checks_reverse_path) {
@@ -94,10 +116,11 @@ void judge_table(const firewall_table& table, const std::string& ring, const std
             "connections may be dropped on the ring; give both interfaces the same rules",
             table.name, table.network, ring));
     } else if (table.drops) {
-        found.push_back(fmt::format(
-            "the firewall table {} has rules for {} but none for {}, so it may drop the traffic "
-            "on the ring; give both interfaces the same rules{}",
-            table.name, table.network, ring, remedy.empty() ? "" : ", or " + remedy));
+        found.push_back(
+            fmt::format("the firewall table {} has rules for packets {} {} but none for {}, so it "
+                        "may drop the traffic on the ring; give both interfaces the same rules{}",
+                        table.name, table.is_outgoing ? "to" : "from", table.network, ring,
+                        remedy.empty() ? "" : ", or " + remedy));
     }
 }
 
@@ -108,10 +131,10 @@ std::string nft_remedy(const firewall_table& table, const std::string& ring) {
             "--add-interface={} && firewall-cmd --reload",
             table.network, ring);
     }
-    return table.input_chain.empty()
+    return table.base_chain.empty()
                ? std::string()
-               : fmt::format("accept all of it: nft insert rule {} {} iifname {} accept",
-                             table.name, table.input_chain, ring);
+               : fmt::format("accept all of it: nft insert rule {} {} {} {} accept", table.name,
+                             table.base_chain, table.is_outgoing ? "oifname" : "iifname", ring);
 }
 
 // The higher of the two values applies; 1 is strict (ip-sysctl.rst).
@@ -149,34 +172,35 @@ void add_firewall_obstacles(const peer_interfaces& names, words& found) {
 }  // namespace
 
 words nft_obstacles(const std::string& ruleset, const peer_interfaces& names) {
-    std::vector<firewall_table> tables;
+    firewall_tables tables;
     std::string chain;
-    bool is_forward = false;
+    words hook;  // the line that attaches the current chain to a hook
     std::istringstream lines(ruleset);
     for (std::string text; std::getline(lines, text);) {
         const auto line = words_in(text);
         if (line.size() >= 3 && line[0] == "table") {
-            tables.push_back({line[1] + " " + line[2]});
-            is_forward = false;
+            tables.add(line[1] + " " + line[2]);
+            hook.clear();
+        } else if (tables.all().empty()) {
+            continue;
         } else if (line.size() >= 2 && line[0] == "chain") {
             chain = line[1];
-            if (!tables.empty()) {
-                tables.back().chain_names_ring = false;
+            tables.last(false).chain_names_ring = false;
+            hook.clear();
+        } else {
+            hook = has_word(line, {"hook"}) ? line : hook;
+            auto& table = tables.last(has_word(hook, {"output", "postrouting"}) ||
+                                      names_output_interface(line));
+            if (has_word(hook, {"input", "output"})) {
+                table.base_chain = chain;
             }
-            is_forward = false;
-        } else if (!tables.empty()) {
-            const bool is_hook = has_word(line, {"hook"});
-            is_forward = is_forward || (is_hook && has_word(line, {"forward"}));
-            if (is_hook && has_word(line, {"input"})) {
-                tables.back().input_chain = chain;
-            }
-            if (!is_forward) {
-                tables.back().add_rule(line, names);
+            if (!has_word(hook, {"forward"})) {
+                table.add_rule(line, names);
             }
         }
     }
     words found;
-    for (const auto& table : tables) {
+    for (const auto& table : tables.all()) {
         if (table.name.starts_with("inet ") || table.name.starts_with("ip")) {
             judge_table(table, names.ring, nft_remedy(table, names.ring), found);
         }
@@ -186,24 +210,22 @@ words nft_obstacles(const std::string& ruleset, const peer_interfaces& names) {
 
 words iptables_obstacles(const std::string& program, const std::string& saved,
                          const peer_interfaces& names) {
-    std::vector<firewall_table> tables;
+    firewall_tables tables;
     std::istringstream lines(saved);
     for (std::string text; std::getline(lines, text);) {
         const auto line = words_in(text);
         if (text.starts_with('*')) {
-            tables.push_back({text.substr(1)});
-        } else if (!tables.empty() && !has_word(line, {"FORWARD", ":FORWARD"})) {
-            tables.back().add_rule(line, names);
+            tables.add(text.substr(1));
+        } else if (!tables.all().empty() && !has_word(line, {"FORWARD", ":FORWARD"})) {
+            tables.last(has_word(line, {"OUTPUT", ":OUTPUT"}) || names_output_interface(line))
+                .add_rule(line, names);
         }
     }
     words found;
-    for (const auto& table : tables) {
-        judge_table(
-            table, names.ring,
-            table.name == "filter"
-                ? fmt::format("accept all of it: {} -I INPUT -i {} -j ACCEPT", program, names.ring)
-                : "",
-            found);
+    for (const auto& table : tables.all()) {
+        const auto remedy = fmt::format("accept all of it: {} -I {} {} -j ACCEPT", program,
+                                        table.is_outgoing ? "OUTPUT -o" : "INPUT -i", names.ring);
+        judge_table(table, names.ring, table.name == "filter" ? remedy : "", found);
     }
     return found;
 }
@@ -218,11 +240,10 @@ words peer_obstacles(const std::set<net::ip_address>& sources, const std::string
     net::netlink kernel;
     if (kernel.has_foreign_peer_rules()) {
         found.push_back(
-            fmt::format("another program has routing rules with a priority from {} to {}, which "
-                        "packets would skip "
-                        "while traffic uses the ring; see ip rule and ip -6 rule, and give them "
-                        "other priorities",
-                        net::peer_priority_first, net::peer_priority_last));
+            fmt::format("another program has routing rules with a priority of {0} or less, which "
+                        "can keep traffic off the ring or be skipped; see ip rule and ip -6 rule, "
+                        "and give them a priority above {0}",
+                        net::peer_priority_last));
     }
     const auto present = kernel.addresses();
     for (const auto& source : sources) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Finds settings of this host that drop the traffic of `peers` when it arrives over the ring
+// Finds settings of this host that drop the traffic of `peers` when it uses the ring
 // instead of the network. diskhbd cannot see such drops: it only hands the packets to the kernel.
 // Thread-safe.
 #pragma once
@@ -18,9 +18,9 @@ struct peer_interfaces {
     std::set<net::ip_family> families;  // of the addresses
 };
 
-// These return one line with a remedy for each table that treats a network interface specially, but
-// not the ring's, or that has a strict reverse-path filter. They read the output of `nft list
-// ruleset` and of `iptables-save`. Pure functions.
+// These return one line with a remedy for each table and direction that treats a network interface
+// specially, but not the ring's, or that has a strict reverse-path filter. They read the output of
+// `nft list ruleset` and of `iptables-save`. Pure functions.
 std::vector<std::string> nft_obstacles(const std::string& ruleset, const peer_interfaces& names);
 std::vector<std::string> iptables_obstacles(const std::string& program, const std::string& saved,
                                             const peer_interfaces& names);

@@ -163,11 +163,13 @@ class netlink {
     int add_peer_rule(const peer_rule& rule);
     // Removes all rules for `peers`; those that look up the table go first.
     void remove_peer_rules();
-    // Whether another program has a rule with one of the priorities for `peers`.
+    // Whether another program has a rule among or before those for `peers`.
     bool has_foreign_peer_rules();
 
-    // Returns ENETUNREACH or a similar error if there is no route.
-    int find_way(const ip_address& destination, way_to& found);
+    // Returns ENETUNREACH or a similar error if there is no route. With `tcp_source`, finds the way
+    // of a TCP connection from this address of the host.
+    int find_way(const ip_address& destination, way_to& found,
+                 const std::optional<ip_address>& tcp_source = {});
     int find_entry(const ip_address& destination, route_entry& found);
     // Unicast routes in the main table, except those set up for [[route]]. For a route with
     // multiple next hops, interface_index is 0.

@@ -6,6 +6,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/fib_rules.h>
 #include <linux/rtnetlink.h>
+#include <netinet/in.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -248,18 +249,27 @@ bool netlink::has_foreign_peer_rules() {
     for_each_rule([&](const nlmsghdr& answer) {
         const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
         const auto priority = attributes.number(FRA_PRIORITY);
-        is_found = is_found || (!is_our_rule(attributes) && priority >= peer_priority_first &&
-                                priority <= peer_priority_last);
+        is_found = is_found ||
+                   (!is_our_rule(attributes) && priority != 0 && priority <= peer_priority_last);
     });
     return is_found;
 }
 
-int netlink::find_way(const ip_address& destination, way_to& found) {
+int netlink::find_way(const ip_address& destination, way_to& found,
+                      const std::optional<ip_address>& tcp_source) {
     request message(RTM_GETROUTE, 0);
     auto& fixed = message.fixed<rtmsg>();
     fixed.rtm_family = family_of(destination);
     fixed.rtm_dst_len = destination.host_prefix_bits();
     message.put(RTA_DST, destination);
+    if (tcp_source) {
+        const std::uint8_t protocol = IPPROTO_TCP;
+        const std::uint16_t any_port = htons(1);
+        fixed.rtm_src_len = tcp_source->host_prefix_bits();
+        message.put(RTA_SRC, *tcp_source);
+        message.put(RTA_IP_PROTO, &protocol, sizeof protocol);
+        message.put(RTA_DPORT, &any_port, sizeof any_port);
+    }
     return talk(message.header(), [&](const nlmsghdr& answer) {
         const auto attributes = attribute_table::of<rtmsg>(answer);
         found.interface_index = static_cast<int>(attributes.number(RTA_OIF));

@@ -16,9 +16,9 @@ peer_actions peer_policy::step(const peer_input& input, time now) {
     if (actions.use_ring && phase_ == phase::lost) {
         switch_to_ring(now);
     }
-    actions.ask_corosync =
-        due != nullptr && due->is_on_ring && (is_lost || missed_ >= suspect_after);
-    actions.probe_ring = actions.ask_corosync && !is_overruled();
+    const bool is_suspect = due != nullptr && (is_lost || missed_ >= suspect_after);
+    actions.ask_corosync = is_suspect && (due->is_on_ring || actions.use_ring);
+    actions.probe_ring = is_suspect && due->is_on_ring && !is_overruled();
     actions.probe_firewalls = actions.probe_ring && link_ != link_view::down;
     if (ping_timeout_ && are_probes_proven_ != were_proven) {
         actions.are_probes_blocked = were_proven;
@@ -41,9 +41,12 @@ void peer_policy::take(const probe_is_due& due, time now) {
     if (phase_ == phase::network && missed_ == lost_after) {
         phase_ = phase::lost;
     }
+    if (!due.is_on_ring && (missed_ == 0 || link_ == link_view::up)) {
+        ring_until_ = {};  // the node has left the ring, and the network may work
+    }
     if (missed_ == 0 || link_ != link_view::up || !ping_timeout_) {
         agreed_at_ = now;
-    } else if (now - agreed_at_ >= *ping_timeout_ + report_time) {
+    } else if (now - agreed_at_ >= std::max(*ping_timeout_, knet_backoff_time) + report_time) {
         are_probes_proven_ = false;
     }
 }
@@ -62,16 +65,26 @@ void peer_policy::take(const network_has_answered& reply, time now) {
     }
     is_answered_ = true;
     missed_ = 0;
+    are_probes_proven_ = true;
+    is_blocked_ = false;
+    count_losses(reply.skipped);
     if (phase_ == phase::switched) {
-        if (++answers_ < answers_needed_) {
+        const bool is_stable = ++answers_ >= answers_needed_ && !is_lossy_;
+        if (!is_stable && now < ring_until_) {
             return;
         }
         back_at_ = now;
     }
-    phase_ = phase::network;
-    are_probes_proven_ = true;
-    is_blocked_ = false;
-    ring_until_ = {};
+    phase_ = is_lossy_ ? phase::lost : phase::network;
+    if (!is_lossy_) {
+        ring_until_ = {};
+    }
+}
+
+void peer_policy::count_losses(unsigned skipped) {
+    const unsigned raised = loss_score_ + 2 * std::min(skipped, lost_after);
+    loss_score_ = std::clamp(raised, 1U, lossy_score + 1) - 1;
+    is_lossy_ = loss_score_ == lossy_score || (is_lossy_ && loss_score_ != 0);
 }
 
 void peer_policy::take(const ring_has_answered& reply, time now) {

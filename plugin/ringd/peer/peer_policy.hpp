@@ -9,7 +9,8 @@
 // Unless Corosync confirms the loss, that answer must also pass the firewalls of both nodes:
 // otherwise the traffic could leave a working network for an interface on which it is dropped.
 // An overloaded node answers late over both the network and the ring. Before a switch, any reply
-// over the network therefore ends the suspicion, and cancels the confirmation.
+// over the network therefore ends the suspicion, and cancels the confirmation. That does not apply
+// to a network that keeps losing more than a third of the probes: TCP hardly advances on it.
 #pragma once
 
 #include <chrono>
@@ -34,6 +35,7 @@ struct probe_is_due {
 };
 struct network_has_answered {
     bool is_late = false;  // at least lost_after probes were sent after the one it answers
+    unsigned skipped = 0;  // earlier probes, since the previous reply, that got no reply
 };
 struct ring_has_answered {
     bool is_overtaken = false;  // the network has answered the same probe, or a later one
@@ -63,11 +65,18 @@ class peer_policy {
     // The ring and Corosync are asked earlier, so that their answers are there in time.
     static constexpr unsigned suspect_after = 2;
     // Answered probes in a row. The number grows with each switch within stable_time of a return.
+    // The limit is low, because the ring cannot carry all that a working network can.
     static constexpr unsigned back_after = 2;
     static constexpr unsigned back_after_factor = 4;
-    static constexpr unsigned back_after_max = 128;
+    static constexpr unsigned back_after_max = 16;
     static constexpr std::chrono::seconds stable_time{10};
     static constexpr std::chrono::seconds ring_timeout{3};
+    // A lost probe adds two to the score, and a reply subtracts one. The network is lossy from this
+    // score until the score is 0 again. One outage counts as lost_after probes at most.
+    static constexpr unsigned lossy_score = 16;
+    // For this long after a start or a loss of the link, knet multiplies the ping timeout
+    // (_adjust_pong_timeouts in libknet/threads_heartbeat.c).
+    static constexpr std::chrono::milliseconds knet_backoff_time{10'000};
     // What knet's thread and our query of Corosync add to the ping timeout.
     static constexpr std::chrono::seconds report_time{1};
 
@@ -95,6 +104,7 @@ class peer_policy {
     void take(const probes_are_blocked& news, time) { is_blocked_ = news.is_so && missed_ != 0; }
     bool trusts_probes() const noexcept { return are_probes_proven_ && !is_blocked_; }
     void switch_to_ring(time now);
+    void count_losses(unsigned skipped);
 
     std::optional<std::chrono::milliseconds> ping_timeout_;
     bool is_answered_ = true;  // the last probe
@@ -102,6 +112,8 @@ class peer_policy {
     unsigned answers_ = 0;
     unsigned ring_missed_ = 0;  // probes over the ring in a row, without a switch to it
     unsigned answers_needed_ = back_after;
+    unsigned loss_score_ = 0;
+    bool is_lossy_ = false;
     phase phase_ = phase::network;
     bool are_probes_proven_ = false;
     bool is_blocked_ = false;  // according to another address of the node

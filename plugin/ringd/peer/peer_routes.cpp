@@ -92,6 +92,9 @@ std::map<net::ip_address, int> peer_routes::keep(const wish& wanted) {
         const auto& address = route.destination.address;
         const int error = kernel_.add_prefix_route(route);
         errors[address] = error == 0 || error == EEXIST ? rule_error : error;
+        if (errors[address] == 0 && is_bypassed(route)) {
+            errors[address] = bypassed;
+        }
         has_changed = has_changed || error == 0;
         has_ipv6 = has_ipv6 || address.family == net::ip_family::v6;
     }
@@ -99,6 +102,12 @@ std::map<net::ip_address, int> peer_routes::keep(const wish& wanted) {
         drop_cached_routes(wanted.interface_index);
     }
     return errors;
+}
+
+bool peer_routes::is_bypassed(const net::prefix_route& route) {
+    net::way_to way;
+    return kernel_.find_way(route.destination.address, way, route.source) == 0 &&
+           way.interface_index != route.interface_index;
 }
 
 // The other node may switch before this one. Even a loose rp_filter drops such packets if their

@@ -4,6 +4,7 @@
 // process, because their interface does; the rules then have no effect. Main thread only.
 #pragma once
 
+#include <cerrno>
 #include <map>
 #include <set>
 #include <vector>
@@ -28,6 +29,9 @@ class peer_routes {
         std::uint32_t mtu_bytes = 0;
     };
 
+    // The error if the route is set, but the kernel uses another one.
+    static constexpr int bypassed = EXDEV;
+
     explicit peer_routes(net::netlink& kernel) : kernel_(kernel) {}
 
     // Changes the kernel accordingly, and restores what another program has removed. Returns an
@@ -38,6 +42,7 @@ class peer_routes {
     void accept_packets(const wish& wanted);
     int keep_rules(const wish& wanted, bool& has_changed);
     std::vector<net::prefix_route> routes_for(const wish& wanted);
+    bool is_bypassed(const net::prefix_route& route);
     void drop_cached_routes(int interface_index);
 
     net::netlink& kernel_;

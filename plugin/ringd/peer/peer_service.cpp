@@ -29,6 +29,12 @@ std::string peer_text(const peer_path& path) {
 }
 
 std::string route_error_text(const peer_path& path, int error) {
+    if (error == peer_routes::bypassed) {
+        return fmt::format(
+            "a routing rule of another program takes precedence; see ip rule and ip -6 rule, and "
+            "give it a priority above {}",
+            net::peer_priority_last);
+    }
     return fmt::format("the route over the ring cannot be set: {}{}", std::strerror(error),
                        error == EINVAL ? fmt::format("; is {} an address of this host?",
                                                      net::to_string(path.source))
@@ -171,8 +177,9 @@ void peer_service::on_network_probe(const peer_probe& probe) {
     } else if (!probe.is_reply) {
         (void)sockets_.at(probe.target)->send({true, probe.source, probe.target, probe.token});
     } else if (probe.token > state->answered_token && probe.token <= state->token) {
-        state->answered_token = probe.token;
-        step(*state, network_has_answered{state->token - probe.token >= peer_policy::lost_after});
+        const auto skipped = probe.token - std::exchange(state->answered_token, probe.token) - 1;
+        step(*state, network_has_answered{state->token - probe.token >= peer_policy::lost_after,
+                                          static_cast<unsigned>(skipped)});
         if (has_to_route_) {
             keep_routes();
         }

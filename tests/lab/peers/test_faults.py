@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""peers = true under faults: a slow node, firewalls, a small MTU, a flood, a deleted interface, deleted rules,
-kill -9. And the drill, which must notice whether TCP survives.
+"""peers = true under faults: a slow node, a lossy network, firewalls, foreign rules, a small MTU, a flood,
+a deleted interface, deleted rules, kill -9. And the drill, which must notice whether TCP survives.
 
     test_faults.py faults | drill
 
@@ -26,17 +26,20 @@ def findings(node):
     return peers.diskhb(node, "setup", "--check").stdout
 
 
+def check_no_switch(lab, report):
+    changes = [path["changes"] for node in lab.nodes for path in peers.paths(node)]
+    report.check(changes == [0] * 4, f"traffic has left a network that works: {changes}")
+
+
 def slow_node(lab, report):
     report.step("diskhbd on n2 gets a processor only now and then")
     one, two = lab.nodes
-    peers.wait_way(lab, "network")
     for _ in range(20 if SOAK else 3):
         two.send_signal("diskhbd", signal.SIGSTOP)
         wait_until(lambda: not any(path["network_answers"] for path in peers.paths(one)), 10, "n1 to miss the replies")
         two.send_signal("diskhbd", signal.SIGCONT)
         peers.wait_way(lab, "network")
-    changes = [path["changes"] for node in lab.nodes for path in peers.paths(node)]
-    report.check(changes == [0] * 4, f"traffic has left a network that works: {changes}")
+    check_no_switch(lab, report)
 
 
 def blocked_ring(lab, report):
@@ -47,8 +50,7 @@ def blocked_ring(lab, report):
     wait_until(lambda: not any(path["network_answers"] for node in lab.nodes for path in peers.paths(node) if "link" not in path),
                20, "both nodes to miss the probes")
     wait_until(lambda: "accept UDP port 5404 on dhb0r" in one.log_text("/var/log/diskhbd.log"), 20, "the log to name the firewall")
-    changes = [path["changes"] for node in lab.nodes for path in peers.paths(node)]
-    report.check(changes == [0] * 4, f"traffic has left a network that works: {changes}")
+    check_no_switch(lab, report)
     one.run(["nft", "delete table inet site"])
     peers.wait_way(lab, "network")
 
@@ -73,11 +75,31 @@ def lost_route(lab, report):
     peers.wait_way(lab, "network")
 
 
+def lossy_network(lab, report):
+    report.step("the network loses two of three probes, and never four in a row")
+    one = lab.nodes[0]
+    one.run(["nft", CHAIN + "iifname eth0 ip protocol udp udp dport 5404 @th,96,8 1 numgen inc mod 3 != 0 drop"])
+    wait_until(lambda: peers.paths(one)[0]["way"] == "ring", 20, "the traffic to move to the ring")
+    one.run(["nft", "delete table inet site"])
+    peers.wait_way(lab, "network")
+
+
+def foreign_rule(lab, report):
+    report.step("another program's routing rules lead past the ring")
+    one = lab.nodes[0]
+    for family, network in (("-4", "10.77.0.0/24"), ("-6", "fd77::/64")):
+        one.run(["sh", "-ec", f"ip {family} route add {network} dev eth0 table 100; ip {family} rule add from {network} lookup 100"])
+    wait_until(lambda: all(path["way"] == "network" and "takes precedence" in path["error"] for path in peers.paths(one)), 10,
+               "the status to name the rules")
+    one.run(["sh", "-ec", "for family in -4 -6; do ip $family rule delete lookup 100; ip $family route flush table 100; done"])
+    peers.wait_way(lab, "ring")
+
+
 def blocked_probes(lab, report):
     report.step("a firewall drops the probes on the network, which works")
     one, two = lab.nodes
     one.run(["nft", CHAIN + "iifname eth0 udp dport 5404 drop"])
-    wait_until(lambda: two.log_text("/var/log/diskhbd.log").count("check the firewall for UDP port 5404") >= 2, 20,
+    wait_until(lambda: two.log_text("/var/log/diskhbd.log").count("check the firewall for UDP port 5404") >= 2, 30,
                "Corosync's link state to lead the traffic to both addresses back")
     one.run(["nft", CHAIN + "udp dport 5404 drop"])
     one.end_process("diskhbd")
@@ -170,9 +192,11 @@ def faults(lab, report):
     slow_node(lab, report)
     blocked_ring(lab, report)
     lost_route(lab, report)
+    lossy_network(lab, report)
     blocked_probes(lab, report)
     peers.wait_flowing(streams)
     small_mtu(lab, report)
+    foreign_rule(lab, report)
     removed_by_others(lab, report, streams)
     errors = streams.stop()
     report.check(not errors, f"connections were lost or damaged: {errors}")
@@ -209,10 +233,10 @@ def drill(lab, report):
     report.step("a firewall accepts TCP only on the network's interface")
     two.run(["nft", CHAIN + "iifname eth0 accept; add rule inet site in meta l4proto tcp drop"])
     two.run(["sysctl", "-qw", "net.ipv4.conf.all.rp_filter=0", "net.ipv4.conf.eth0.rp_filter=1"])
-    two.run(["ip", "-6", "rule", "add", "priority", "24", "to", "fd99::/64", "lookup", "100"])
+    two.run(["ip", "-6", "rule", "add", "priority", "10", "to", "fd99::/64", "lookup", "100"])
     remedy = "nft insert rule inet site in iifname dhb0r accept"
     for said in (findings(two), two.run([lab.binary("bin/diskhbd"), "--check"]).stdout):
-        report.check(remedy in said and "net/ipv4/conf/eth0/rp_filter = 2" in said and "priority from 21 to 25" in said,
+        report.check(remedy in said and "net/ipv4/conf/eth0/rp_filter = 2" in said and "priority of 25 or less" in said,
                      f"no remedy in: {said}")
     settle(lab)
     done = peers.diskhb(one, *words)

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <utility>
+
 #include "plugin/ringd/peer/peer_probe.hpp"
 
 namespace diskhb::ringd {
@@ -13,13 +15,17 @@ class peer_policy_test : public testing::Test {
     // One interval: a probe, and the replies that the surroundings give. Returns use_ring.
     bool tick() {
         now_ += peer_policy::probe_interval;
-        auto actions = policy_.step(probe_is_due{true, link_}, now_);
+        auto actions = policy_.step(probe_is_due{is_on_ring_, link_}, now_);
         cut_off_reports_ += actions.is_cut_off ? 1 : 0;
         if (actions.probe_ring && ring_answers_ && !(actions.probe_firewalls && is_ring_blocked_)) {
             actions = policy_.step(ring_has_answered{}, now_);
         }
-        return network_answers_ ? policy_.step(network_has_answered{}, now_).use_ring
-                                : actions.use_ring;
+        if (!network_answers_) {
+            ++skipped_;
+            return actions.use_ring;
+        }
+        return policy_.step(network_has_answered{.skipped = std::exchange(skipped_, 0)}, now_)
+            .use_ring;
     }
     // The number of intervals until the way is this one; 0 if that does not happen in 200 s.
     unsigned ticks_until(bool use_ring) {
@@ -42,6 +48,8 @@ class peer_policy_test : public testing::Test {
     peer_policy policy_{std::chrono::milliseconds(1200)};
     std::chrono::nanoseconds now_{std::chrono::hours(1)};
     bool network_answers_ = true;
+    unsigned skipped_ = 0;
+    bool is_on_ring_ = true;
     bool ring_answers_ = true;
     bool is_ring_blocked_ = false;  // by a firewall
     link_view link_ = link_view::up;
@@ -112,7 +120,7 @@ TEST_F(peer_policy_test, follows_corosync_if_the_probes_have_never_worked) {
 TEST_F(peer_policy_test, stops_trusting_probes_that_knet_keeps_contradicting) {
     tick();
     cut();
-    EXPECT_EQ(ticks_until(false), 7U);
+    EXPECT_EQ(ticks_until(false), 51U) << "knet may need 10 s to notice a real loss";
     EXPECT_EQ(ticks_until(true), 0U);
 }
 
@@ -129,13 +137,46 @@ TEST_F(peer_policy_test, trusts_the_probes_of_a_network_that_knet_does_not_use) 
 
 TEST_F(peer_policy_test, waits_longer_for_a_network_that_flaps) {
     link_ = link_view::down;
-    for (const unsigned replies : {2U, 8U, 32U, 128U, 128U}) {
+    for (const unsigned replies : {2U, 8U, 16U, 16U}) {
         cut();
         EXPECT_EQ(heal(), replies);
     }
     ticks_until(true);
     cut();
     EXPECT_EQ(heal(), 2U);
+}
+
+TEST_F(peer_policy_test, leaves_a_network_that_loses_many_probes_but_never_four_in_a_row) {
+    for (const unsigned lost : {3U, 2U, 1U}) {
+        unsigned ticks_on_ring = 0;
+        for (unsigned probe = 0; probe < 100; ++probe) {
+            network_answers_ = probe % (lost + 1) == 0;
+            ticks_on_ring = tick() ? ticks_on_ring + 1 : 0;
+        }
+        EXPECT_GE(ticks_on_ring, 60U) << lost;
+        EXPECT_LE(heal(), 18U);
+        EXPECT_EQ(ticks_until(true), 0U);
+    }
+}
+
+TEST_F(peer_policy_test, stays_on_a_network_that_loses_one_probe_in_four) {
+    for (unsigned probe = 0; probe < 1000; ++probe) {
+        network_answers_ = probe % 4 != 3;
+        ASSERT_FALSE(tick());
+    }
+}
+
+TEST_F(peer_policy_test, does_not_wait_for_a_node_that_has_left_the_ring_if_the_network_may_work) {
+    link_ = link_view::down;
+    cut();
+    is_on_ring_ = false;
+    EXPECT_TRUE(tick());
+    EXPECT_TRUE(policy_.step(probe_is_due{false, link_}, now_).ask_corosync);
+    link_ = link_view::up;
+    EXPECT_FALSE(tick());
+    network_answers_ = true;
+    tick();
+    EXPECT_TRUE(policy_.network_answers());
 }
 
 TEST_F(peer_policy_test, takes_a_stall_of_its_own_for_one_lost_probe) {

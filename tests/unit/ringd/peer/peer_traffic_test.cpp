@@ -199,5 +199,27 @@ TEST(peer_obstacles_test, finds_rules_for_the_network_that_the_ring_lacks) {
                 ElementsAre(HasSubstr("iptables -I INPUT -i dhb0r -j ACCEPT")));
 }
 
+TEST(peer_obstacles_test, judges_each_direction_by_itself) {
+    const daemon::peer_interfaces names{{"eth0"}, "dhb0r", {net::ip_family::v4}};
+    const auto with_output = [&](const std::string& rules) {
+        return daemon::nft_obstacles(
+            "table inet f {\nchain in {\ntype filter hook input priority filter; policy drop;\n"
+            "iifname { eth0, dhb0r } accept\n}\n"
+            "chain out {\ntype filter hook output priority filter; policy accept;\n" +
+                rules + "\n}\n}\n",
+            names);
+    };
+    EXPECT_THAT(with_output("oifname eth0 accept\nreject"),
+                ElementsAre(HasSubstr("nft insert rule inet f out oifname dhb0r accept")));
+    EXPECT_THAT(with_output("oifname { eth0, dhb0r } accept\nreject"), IsEmpty());
+    EXPECT_THAT(with_output("oifname eth0 counter"), IsEmpty());
+    EXPECT_THAT(
+        daemon::iptables_obstacles(
+            "iptables",
+            "*filter\n:OUTPUT DROP [0:0]\n-A INPUT -i dhb0r -j ACCEPT\n-A site -o eth0 -j ACCEPT\n",
+            names),
+        ElementsAre(HasSubstr("iptables -I OUTPUT -o dhb0r -j ACCEPT")));
+}
+
 }  // namespace
 }  // namespace diskhb::ringd::peer_traffic_test
