@@ -43,6 +43,9 @@ void peer_policy::take(const probe_is_due& due, time now) {
     }
     if (!due.is_on_ring && (missed_ == 0 || link_ == link_view::up)) {
         ring_until_ = {};  // the node has left the ring, and the network may work
+        if (missed_ == 0) {
+            return_to_network(now);
+        }
     }
     if (missed_ == 0 || link_ != link_view::up || !ping_timeout_) {
         agreed_at_ = now;
@@ -68,11 +71,14 @@ void peer_policy::take(const network_has_answered& reply, time now) {
     are_probes_proven_ = true;
     is_blocked_ = false;
     count_losses(reply.skipped);
+    if (phase_ != phase::switched || now >= ring_until_ ||
+        (++answers_ >= answers_needed_ && !is_lossy_)) {
+        return_to_network(now);
+    }
+}
+
+void peer_policy::return_to_network(time now) {
     if (phase_ == phase::switched) {
-        const bool is_stable = ++answers_ >= answers_needed_ && !is_lossy_;
-        if (!is_stable && now < ring_until_) {
-            return;
-        }
         back_at_ = now;
     }
     phase_ = is_lossy_ ? phase::lost : phase::network;

@@ -104,6 +104,7 @@ class peer_policy {
     void take(const probes_are_blocked& news, time) { is_blocked_ = news.is_so && missed_ != 0; }
     bool trusts_probes() const noexcept { return are_probes_proven_ && !is_blocked_; }
     void switch_to_ring(time now);
+    void return_to_network(time now);
     void count_losses(unsigned skipped);
 
     std::optional<std::chrono::milliseconds> ping_timeout_;

@@ -179,6 +179,15 @@ TEST_F(peer_policy_test, does_not_wait_for_a_node_that_has_left_the_ring_if_the_
     EXPECT_TRUE(policy_.network_answers());
 }
 
+TEST_F(peer_policy_test, ends_the_damping_if_the_node_leaves_the_ring) {
+    link_ = link_view::down;
+    cut();
+    network_answers_ = true;
+    ASSERT_TRUE(tick());
+    EXPECT_FALSE(policy_.step(probe_is_due{false, link_}, now_).use_ring);
+    EXPECT_TRUE(policy_.network_answers());
+}
+
 TEST_F(peer_policy_test, takes_a_stall_of_its_own_for_one_lost_probe) {
     tick();
     network_answers_ = false;
