@@ -137,7 +137,7 @@ each change, which routes are carried and which nodes are ready. A report is val
 # PEERS
 
 With *peers* = true in diskhb.toml(5), diskhbd probes each address of the other nodes every 200 ms, on UDP port 5404.
-While an address does not answer, table 217001 has a route to it by *dhb0r*, with the smaller of the MTUs of network and
+While an address does not answer reliably, table 217001 has a route to it by *dhb0r*, with the smaller of the MTUs of network and
 ring. While this table has a route, there are rules with the priorities 21 to 25. They lead this host's own TCP, UDP and
 ICMP packets to the table, except those to the UDP ports of knet and of the probes.
 
@@ -151,7 +151,7 @@ the next start removes them. diskhbd restores within a second what another progr
 switched first. Sender and receiver both check the addresses and ports of each packet. The packets have the priority and the
 limits of routed packets.
 
-*--check* warns of other rules with a priority of 25 or less, of strict reverse-path filters, and of firewall tables that have
+*--check* warns of other rules with a priority from 1 to 25, of strict reverse-path filters, and of firewall tables that have
 rules for the network's interface but none for *dhb0r* in the same direction.
 
 # SIGNALS

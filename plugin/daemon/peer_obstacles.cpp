@@ -39,6 +39,8 @@ bool names_interface(const words& line, const std::string& interface) {
     });
 }
 
+bool is_drop(const words& line) { return has_word(line, {"drop", "reject", "DROP", "REJECT"}); }
+
 // "oif" also occurs in a check of the reverse path.
 bool names_output_interface(const words& line) {
     return has_word(line, {"oif", "oifname", "-o"}) && !has_word(line, {"fib"});
@@ -55,14 +57,16 @@ struct firewall_table {
     bool chain_names_ring = false;  // so far, in the current chain
     bool checks_reverse_path = false;
     bool drops = false;
+    bool drops_ring = false;  // by its name
     bool tracks_by_interface = false;
 
     void add_rule(const words& line, const peer_interfaces& names) {
-        const bool is_drop = has_word(line, {"drop", "reject", "DROP", "REJECT"});
-        const bool is_for_ring = !is_drop && names_interface(line, names.ring);
+        const bool is_for_ring = !is_drop(line) && names_interface(line, names.ring);
+        drops_ring = drops_ring || (is_drop(line) && names_interface(line, names.ring) &&
+                                    !has_word(line, {"!", "!="}));
         names_ring = names_ring || is_for_ring;
         chain_names_ring = chain_names_ring || is_for_ring;
-        drops = drops || is_drop;
+        drops = drops || is_drop(line);
         const bool is_unused = (!names.families.contains(net::ip_family::v6) &&
                                 (name.starts_with("ip6 ") || has_word(line, {"ipv6"}))) ||
                                (!names.families.contains(net::ip_family::v4) &&
@@ -90,6 +94,13 @@ class firewall_tables {
     }
     // REQUIRES: a table was added.
     firewall_table& last(bool is_outgoing) { return all_.at(all_.size() - (is_outgoing ? 1 : 2)); }
+    // A chain without a hook may be called for both directions, so its drops count for both.
+    void add_unhooked_rule(const words& line, const peer_interfaces& names) {
+        last(names_output_interface(line)).add_rule(line, names);
+        if (is_drop(line) && !has_word(line, {"iif", "iifname", "-i"})) {
+            last(true).drops = true;
+        }
+    }
     const std::vector<firewall_table>& all() const { return all_; }
 
   private:
@@ -107,10 +118,18 @@ void judge_table(const firewall_table& table, const std::string& ring, const std
                 ? "set IPv6_rpfilter=no in firewalld.conf"
                 : fmt::format("add a rule before that check which accepts packets from {}", ring)));
     }
-    if (table.network.empty() || table.names_ring) {
+    // The zones of firewalld apply to both directions.
+    if (table.names_ring || (table.is_outgoing && table.name.ends_with(" firewalld"))) {
         return;
     }
-    if (table.tracks_by_interface) {
+    if (table.network.empty()) {
+        if (table.drops_ring) {
+            found.push_back(
+                fmt::format("the firewall table {} drops packets on {}; give it the same rules as "
+                            "the network's interface",
+                            table.name, ring));
+        }
+    } else if (table.tracks_by_interface) {
         found.push_back(fmt::format(
             "the firewall table {} changes connection tracking for {} but not for {}, so running "
             "connections may be dropped on the ring; give both interfaces the same rules",
@@ -119,8 +138,8 @@ void judge_table(const firewall_table& table, const std::string& ring, const std
         found.push_back(
             fmt::format("the firewall table {} has rules for packets {} {} but none for {}, so it "
                         "may drop the traffic on the ring; give both interfaces the same rules{}",
-                        table.name, table.is_outgoing ? "to" : "from", table.network, ring,
-                        remedy.empty() ? "" : ", or " + remedy));
+                        table.name, table.is_outgoing ? "that leave through" : "that arrive on",
+                        table.network, ring, remedy.empty() ? "" : ", or " + remedy));
     }
 }
 
@@ -187,16 +206,17 @@ words nft_obstacles(const std::string& ruleset, const peer_interfaces& names) {
             chain = line[1];
             tables.last(false).chain_names_ring = false;
             hook.clear();
-        } else {
+        } else if (has_word(line, {"hook"}) || !hook.empty()) {
             hook = has_word(line, {"hook"}) ? line : hook;
-            auto& table = tables.last(has_word(hook, {"output", "postrouting"}) ||
-                                      names_output_interface(line));
-            if (has_word(hook, {"input", "output"})) {
+            auto& table = tables.last(has_word(hook, {"output", "postrouting"}));
+            if (has_word(hook, {"input", "output"}) && hook.size() > 1 && hook[1] == "filter") {
                 table.base_chain = chain;
             }
             if (!has_word(hook, {"forward"})) {
                 table.add_rule(line, names);
             }
+        } else {
+            tables.add_unhooked_rule(line, names);
         }
     }
     words found;
@@ -216,9 +236,12 @@ words iptables_obstacles(const std::string& program, const std::string& saved,
         const auto line = words_in(text);
         if (text.starts_with('*')) {
             tables.add(text.substr(1));
-        } else if (!tables.all().empty() && !has_word(line, {"FORWARD", ":FORWARD"})) {
-            tables.last(has_word(line, {"OUTPUT", ":OUTPUT"}) || names_output_interface(line))
-                .add_rule(line, names);
+        } else if (tables.all().empty() || has_word(line, {"FORWARD", ":FORWARD"})) {
+            continue;
+        } else if (has_word(line, {"INPUT", ":INPUT", "OUTPUT", ":OUTPUT"})) {
+            tables.last(has_word(line, {"OUTPUT", ":OUTPUT"})).add_rule(line, names);
+        } else {
+            tables.add_unhooked_rule(line, names);
         }
     }
     words found;
@@ -240,9 +263,9 @@ words peer_obstacles(const std::set<net::ip_address>& sources, const std::string
     net::netlink kernel;
     if (kernel.has_foreign_peer_rules()) {
         found.push_back(
-            fmt::format("another program has routing rules with a priority of {0} or less, which "
-                        "can keep traffic off the ring or be skipped; see ip rule and ip -6 rule, "
-                        "and give them a priority above {0}",
+            fmt::format("another program has routing rules with a priority from 1 to {0}: they can "
+                        "keep traffic off the ring, or the rules of diskhbd can bypass them; see "
+                        "ip rule and ip -6 rule, and give them a priority number greater than {0}",
                         net::peer_priority_last));
     }
     const auto present = kernel.addresses();
@@ -269,6 +292,7 @@ words peer_obstacles(const std::set<net::ip_address>& sources, const std::string
             interface));
     }
     add_firewall_obstacles(names, found);
+    found.erase(std::unique(found.begin(), found.end()), found.end());  // of both directions
     std::ranges::transform(found, found.begin(), [](const auto& each) { return printable(each); });
     return found;
 }

@@ -166,8 +166,8 @@ class netlink {
     // Whether another program has a rule among or before those for `peers`.
     bool has_foreign_peer_rules();
 
-    // Returns ENETUNREACH or a similar error if there is no route. With `tcp_source`, finds the way
-    // of a TCP connection from this address of the host.
+    // Returns ENETUNREACH or a similar error if there is no route. With `tcp_source`, looks up the
+    // route for a TCP connection from this address of the host.
     int find_way(const ip_address& destination, way_to& found,
                  const std::optional<ip_address>& tcp_source = {});
     int find_entry(const ip_address& destination, route_entry& found);

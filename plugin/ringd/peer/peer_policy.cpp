@@ -94,6 +94,7 @@ void peer_policy::count_losses(unsigned skipped) {
 }
 
 void peer_policy::take(const ring_has_answered& reply, time now) {
+    ring_missed_ = 0;
     if (phase_ == phase::switched || !reply.is_overtaken) {
         ring_until_ = now + ring_timeout;
     }

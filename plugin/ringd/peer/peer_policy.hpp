@@ -10,7 +10,8 @@
 // otherwise the traffic could leave a working network for an interface on which it is dropped.
 // An overloaded node answers late over both the network and the ring. Before a switch, any reply
 // over the network therefore ends the suspicion, and cancels the confirmation. That does not apply
-// to a network that keeps losing more than a third of the probes: TCP hardly advances on it.
+// to a network that keeps losing more than a third of the probes: TCP makes almost no progress on
+// it.
 #pragma once
 
 #include <chrono>
@@ -71,8 +72,8 @@ class peer_policy {
     static constexpr unsigned back_after_max = 16;
     static constexpr std::chrono::seconds stable_time{10};
     static constexpr std::chrono::seconds ring_timeout{3};
-    // A lost probe adds two to the score, and a reply subtracts one. The network is lossy from this
-    // score until the score is 0 again. One outage counts as lost_after probes at most.
+    // A lost probe adds two to the score, and a reply subtracts one. The network becomes lossy at
+    // this score, and recovers at 0. One outage counts as lost_after probes at most.
     static constexpr unsigned lossy_score = 16;
     // For this long after a start or a loss of the link, knet multiplies the ping timeout
     // (_adjust_pong_timeouts in libknet/threads_heartbeat.c).
@@ -95,7 +96,7 @@ class peer_policy {
     using time = std::chrono::nanoseconds;
     enum class phase {
         network,
-        lost,      // the probes get no reply
+        lost,      // the probes get no reply, or too few
         switched,  // and the ring was chosen during this loss
     };
     void take(const probe_is_due& due, time now);
@@ -111,7 +112,7 @@ class peer_policy {
     bool is_answered_ = true;  // the last probe
     unsigned missed_ = 0;
     unsigned answers_ = 0;
-    unsigned ring_missed_ = 0;  // probes over the ring in a row, without a switch to it
+    unsigned ring_missed_ = 0;  // probes over the ring in a row without a reply
     unsigned answers_needed_ = back_after;
     unsigned loss_score_ = 0;
     bool is_lossy_ = false;

@@ -32,7 +32,7 @@ std::string route_error_text(const peer_path& path, int error) {
     if (error == peer_routes::bypassed) {
         return fmt::format(
             "a routing rule of another program takes precedence; see ip rule and ip -6 rule, and "
-            "give it a priority above {}",
+            "give it a priority number greater than {}",
             net::peer_priority_last);
     }
     return fmt::format("the route over the ring cannot be set: {}{}", std::strerror(error),
@@ -277,11 +277,12 @@ void peer_service::keep_routes() {
 void peer_service::log_change(const path_state& state) {
     const auto who = peer_text(state.path);
     if (state.is_on_ring) {
-        daemon::log_event(log_, spdlog::level::warn,
-                          fmt::format("peers: {} does not answer over the network; traffic to it "
-                                      "goes over ring {}",
-                                      who, config_.peers.ring),
-                          daemon::message_id::peer_by_ring);
+        daemon::log_event(
+            log_, spdlog::level::warn,
+            fmt::format("peers: {} does not answer reliably over the network; traffic to it "
+                        "goes over ring {}",
+                        who, config_.peers.ring),
+            daemon::message_id::peer_by_ring);
     } else if (state.policy.network_answers()) {
         daemon::log_event(
             log_, spdlog::level::info,
@@ -299,11 +300,12 @@ void peer_service::log_change(const path_state& state) {
                       "it does not answer over the ring either; if diskhbd runs there, check "
                       "that both firewalls accept UDP port {} on {}",
                       config_.peers.port, ring_.config().route_interface);
-        daemon::log_event(log_, spdlog::level::err,
-                          fmt::format("peers: {} does not answer over the network, but traffic to "
-                                      "it does not use the ring: {}",
-                                      who, why),
-                          daemon::message_id::peer_unanswered);
+        daemon::log_event(
+            log_, spdlog::level::err,
+            fmt::format("peers: {} does not answer reliably over the network, but traffic to "
+                        "it does not use the ring: {}",
+                        who, why),
+            daemon::message_id::peer_unanswered);
     }
 }
 

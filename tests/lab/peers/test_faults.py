@@ -104,7 +104,7 @@ def blocked_probes(lab, report):
     one.run(["nft", CHAIN + "udp dport 5404 drop"])
     one.end_process("diskhbd")
     one.start_diskhbd()
-    wait_until(lambda: "does not answer probes" in findings(one), 15, "setup --check to report it")
+    wait_until(lambda: "does not answer probes reliably" in findings(one), 15, "setup --check to report it")
     lab.wait_whole(30)
     ways = [(path["way"], path["changes"]) for path in peers.paths(one)]
     report.check(ways == [("network", 0)] * 2, f"n1 has left a network that works: {ways}")
@@ -236,7 +236,7 @@ def drill(lab, report):
     two.run(["ip", "-6", "rule", "add", "priority", "10", "to", "fd99::/64", "lookup", "100"])
     remedy = "nft insert rule inet site in iifname dhb0r accept"
     for said in (findings(two), two.run([lab.binary("bin/diskhbd"), "--check"]).stdout):
-        report.check(remedy in said and "net/ipv4/conf/eth0/rp_filter = 2" in said and "priority of 25 or less" in said,
+        report.check(remedy in said and "net/ipv4/conf/eth0/rp_filter = 2" in said and "priority from 1 to 25" in said,
                      f"no remedy in: {said}")
     settle(lab)
     done = peers.diskhb(one, *words)

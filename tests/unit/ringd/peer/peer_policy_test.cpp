@@ -159,6 +159,18 @@ TEST_F(peer_policy_test, leaves_a_network_that_loses_many_probes_but_never_four_
     }
 }
 
+TEST_F(peer_policy_test, does_not_report_a_ring_as_silent_whose_replies_are_only_overtaken) {
+    for (const unsigned skipped : {4U, 4U, 4U}) {
+        policy_.step(network_has_answered{.skipped = skipped}, now_);
+    }
+    ring_answers_ = false;
+    while (!policy_.network_answers()) {
+        ASSERT_FALSE(tick());
+        policy_.step(ring_has_answered{.is_overtaken = true}, now_);
+    }
+    EXPECT_EQ(cut_off_reports_, 0U);
+}
+
 TEST_F(peer_policy_test, stays_on_a_network_that_loses_one_probe_in_four) {
     for (unsigned probe = 0; probe < 1000; ++probe) {
         network_answers_ = probe % 4 != 3;

@@ -213,6 +213,10 @@ TEST(peer_obstacles_test, judges_each_direction_by_itself) {
                 ElementsAre(HasSubstr("nft insert rule inet f out oifname dhb0r accept")));
     EXPECT_THAT(with_output("oifname { eth0, dhb0r } accept\nreject"), IsEmpty());
     EXPECT_THAT(with_output("oifname eth0 counter"), IsEmpty());
+    EXPECT_THAT(with_output("oifname eth0 accept\njump last\n}\nchain last {\nreject"),
+                testing::SizeIs(1));
+    EXPECT_THAT(with_output("oifname dhb0r reject"),
+                ElementsAre(HasSubstr("drops packets on dhb0r")));
     EXPECT_THAT(
         daemon::iptables_obstacles(
             "iptables",
