@@ -3,7 +3,7 @@
 #   base <- format <- {device, log} <- engine <- copy;  base <- channel
 # control sends requests to a running daemon.
 add_library(diskhb STATIC
-    base/clock.cpp
+    base/clock.cpp base/realtime_thread.cpp
     format/batch.cpp format/envelope.cpp format/error.cpp format/extension.cpp format/features.cpp
     format/frame.cpp format/geometry.cpp format/node_statement.cpp format/quorum_block.cpp
     format/slot_map.cpp format/superblock.cpp format/table_block.cpp

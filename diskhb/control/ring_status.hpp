@@ -107,6 +107,7 @@ struct ring_status {
     int io_errno = 0;
     std::string incarnation;
     std::uint64_t memory_bytes = 0;
+    std::optional<bool> realtime;  // the ring's threads have real-time priority
     double ttl_ms = 0;
     double write_latency_us_p50 = 0;
     double write_latency_us_p99 = 0;
@@ -129,7 +130,7 @@ struct ring_status {
 };
 BOOST_DESCRIBE_STRUCT(ring_status, (),
                       (interface, link, address, interface_up, interface_error, qdisc, mtu, volume,
-                       state, error, io_errno, incarnation, memory_bytes, ttl_ms,
+                       state, error, io_errno, incarnation, memory_bytes, realtime, ttl_ms,
                        write_latency_us_p50, write_latency_us_p99, read_latency_us_p50,
                        read_latency_us_p99, io_pending_ms, program_version, features,
                        features_in_use, features_waiting, read_deadline_ms, receive, copy, peers,

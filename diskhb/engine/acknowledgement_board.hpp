@@ -11,6 +11,7 @@
 #include <span>
 #include <vector>
 
+#include "base/priority_mutex.hpp"
 #include "engine/send_queue.hpp"
 #include "format/table_block.hpp"
 
@@ -68,7 +69,7 @@ class acknowledgement_board {
     }
 
   private:
-    mutable std::mutex lock_;
+    mutable priority_mutex lock_;
     std::vector<format::acknowledgement> entries_;
     std::optional<std::uint64_t> wanted_by_ns_;
     std::shared_ptr<waker> flusher_;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <mutex>
 
+#include "base/priority_mutex.hpp"
 #include "diskhb/error.hpp"
 
 namespace diskhb::engine {
@@ -42,7 +43,7 @@ class echo_table {
     // Waits for the reply and ends the request. Errors: timed_out; closed if the token is unknown.
     result<std::chrono::nanoseconds> wait(std::uint64_t token,
                                           std::chrono::nanoseconds timeout) noexcept {
-        std::unique_lock guard(lock_);
+        std::unique_lock<std::mutex> guard(lock_);
         entry* const found = find(token);
         if (found == nullptr) {
             return errc::closed;
@@ -71,7 +72,7 @@ class echo_table {
         return nullptr;
     }
 
-    std::mutex lock_;
+    priority_mutex lock_;
     std::condition_variable changed_;
     std::array<entry, 32> pending_{};
     std::uint64_t last_token_ = 0;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/priority_mutex.hpp"
 #include "engine/ring_engine.hpp"
 #include "engine/volume_identity.hpp"
 
@@ -70,7 +71,7 @@ class engine_holder {
 
   private:
     ring_resources context_;
-    mutable std::mutex peers_lock_;
+    mutable priority_mutex peers_lock_;
     node_options latest_options_;  // the options with the latest peers; guarded by peers_lock_
     node_options engine_options_;  // the options the engine was built with
     std::unique_ptr<ring_engine> engine_;

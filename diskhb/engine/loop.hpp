@@ -10,6 +10,7 @@
 #include <mutex>
 #include <string>
 
+#include "base/priority_mutex.hpp"
 #include "diskhb/statistics.hpp"
 #include "engine/engine_holder.hpp"
 #include "engine/volume_opener.hpp"
@@ -68,7 +69,7 @@ class shared_volume_state {
     }
 
   private:
-    mutable std::mutex lock_;
+    mutable priority_mutex lock_;
     volume_state state_;
 };
 

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "base/bytes.hpp"
+#include "base/priority_mutex.hpp"
 
 namespace diskhb::engine {
 namespace {
@@ -58,7 +59,7 @@ struct message_service::assembly {
         used = 0;
     }
 
-    std::mutex lock;
+    priority_mutex lock;
     std::uint64_t sender_incarnation = 0;
     std::atomic<std::uint64_t> wanted{0};  // next expected piece number; modified under the lock
     std::vector<std::byte> message;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/clock.hpp"
+#include "base/priority_mutex.hpp"
 #include "engine/message_window.hpp"
 #include "engine/receive_queue.hpp"
 #include "engine/send_queue.hpp"
@@ -81,7 +82,7 @@ class message_service {
     log::counters* counts_;
     const clock* clock_;
     std::atomic<std::uint64_t> our_incarnation_{0};  // changed only under lock_
-    mutable std::mutex lock_;                        // guards outboxes_
+    mutable priority_mutex lock_;                    // guards outboxes_
     std::vector<std::unique_ptr<outbox>> outboxes_;  // indexed by slot; null if not a peer
     // Indexed by slot. Each has its own lock, taken by the peer's receiver thread and by
     // restart(). Lock order: lock_ first.

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "base/bytes.hpp"
+#include "base/realtime_thread.hpp"
 #include "engine/engine_thread.hpp"
 #include "engine/flusher_loop.hpp"
 #include "engine/node_options_check.hpp"
@@ -115,6 +116,7 @@ class node::implementation : public std::enable_shared_from_this<implementation>
     std::vector<driven_loop<engine::receiver_loop>> areas_;  // index 0 is the send volume
 
     std::atomic<bool> stopping_{false};
+    std::atomic<bool> is_realtime_{false};
     std::mutex end_lock_;
     std::condition_variable ended_;
     int running_ = 0;
@@ -156,11 +158,14 @@ void node::implementation::start_thread(std::function<void()> body) {
 template <class Loop>
 void node::implementation::run(driven_loop<Loop>& driven, const char* name) {
     engine::set_up_thread(name);
+    realtime_thread scheduling(options_.realtime_priority);
+    is_realtime_.store(scheduling.is_realtime(), std::memory_order_relaxed);
     for (;;) {
         const engine::turn next = driven.loop->step(stopping_.load(std::memory_order_relaxed));
         if (next.has_ended) {
             return;
         }
+        scheduling.keep_budget();
         const std::uint64_t now_ns = clock_.now_ns();
         if (next.next_ns > now_ns) {
             driven.waker->wait(engine::until(next.next_ns, now_ns));
@@ -319,6 +324,7 @@ result<std::chrono::nanoseconds> node::implementation::echo(
 diskhb::statistics node::implementation::statistics() const {
     diskhb::statistics now;
     now.volume = path_;
+    now.is_realtime = is_realtime_.load(std::memory_order_relaxed);
     now.incarnation = engine_.incarnation();
     const auto read_state = areas_[0].loop->state();
     // If reading works but writing does not, report the flusher's state.

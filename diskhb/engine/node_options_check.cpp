@@ -58,6 +58,7 @@ void check_receive_from(const node_options& options, const std::string& send_vol
 }  // namespace
 
 node_options checked_options(node_options options, const std::string& send_volume) {
+    require("realtime_priority", options.realtime_priority, 0, 99);
     require<nanoseconds>("ttl", options.ttl, 1ms, 10s);
     require<nanoseconds>("beat_interval", options.beat_interval, 5ms, 10s);
     require<nanoseconds>("peer_timeout", options.peer_timeout, options.beat_interval * 3, 60s);

@@ -22,7 +22,7 @@ bool receive_queue::put(std::uint32_t from, std::span<const std::byte> payload) 
 
 result<received> receive_queue::take(std::span<std::byte> into,
                                      std::chrono::nanoseconds timeout) noexcept {
-    std::unique_lock guard(lock_);
+    std::unique_lock<std::mutex> guard(lock_);
     const auto ready = [this] { return records_.used() > 0 || closed_; };
     // Do not wait with a zero timeout: that would still enter the kernel.
     if (!ready() && (timeout.count() <= 0 || !changed_.wait_for(guard, timeout, ready))) {

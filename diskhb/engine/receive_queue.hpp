@@ -8,6 +8,7 @@
 #include <mutex>
 #include <span>
 
+#include "base/priority_mutex.hpp"
 #include "diskhb/node.hpp"
 #include "engine/byte_circle.hpp"
 
@@ -37,7 +38,7 @@ class receive_queue {
     };
 
     byte_circle records_;
-    std::mutex lock_;
+    priority_mutex lock_;
     std::condition_variable changed_;
     bool closed_ = false;
 };

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/latency.hpp"
+#include "base/priority_mutex.hpp"
 #include "device/block_device.hpp"
 #include "engine/acknowledgement_board.hpp"
 #include "engine/echo_deadline.hpp"
@@ -216,7 +217,7 @@ class receiver {
     // Modified only by the receiver's thread, under lock_; that thread can therefore
     // read it without the lock.
     std::list<peer_entry> peers_;
-    mutable std::mutex lock_;  // guards the data in peers_ that other threads use
+    mutable priority_mutex lock_;  // guards the data in peers_ that other threads use
     std::optional<std::vector<slotted_node>> new_peers_;  // guarded by lock_
     std::atomic<bool> has_new_peers_{false};
     std::atomic<bool> has_peers_{false};

@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 
+#include "base/priority_mutex.hpp"
 #include "engine/echo_table.hpp"
 #include "engine/flusher.hpp"
 #include "engine/message_service.hpp"
@@ -158,13 +159,13 @@ class ring_engine final : private send_observer, private receive_observer {
     std::vector<copy> copies_;
     // Held while a receiver is being built and while our incarnation or the peers change, so that a
     // new receiver misses no change.
-    std::mutex incarnations_lock_;
+    priority_mutex incarnations_lock_;
     // Set by the thread that reads the send volume. The release pairs with the acquire in
     // incarnation(): a thread that sees the new incarnation also sees that the messages of the old
     // one were discarded.
     std::atomic<std::uint64_t> incarnation_{0};
     std::uint64_t written_end_ = 0;
-    std::mutex delivery_lock_;
+    priority_mutex delivery_lock_;
     bool delivering_ = true;
 };
 

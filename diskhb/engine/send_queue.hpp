@@ -14,6 +14,7 @@
 #include <span>
 #include <vector>
 
+#include "base/priority_mutex.hpp"
 #include "device/block_device.hpp"
 #include "diskhb/node.hpp"
 #include "format/frame.hpp"
@@ -115,7 +116,7 @@ class send_queue {
 
     std::size_t fill_bytes_;
     std::size_t routed_flush_bytes_;
-    mutable std::mutex lock_;  // guards the buffers being filled, and the members below
+    mutable priority_mutex lock_;  // guards the buffers being filled, and the members below
     std::array<lane, packet_type_count> lanes_;
     wake_when wake_when_ = wake_when::never;
     std::shared_ptr<waker> waker_;

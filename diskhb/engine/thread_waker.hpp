@@ -10,6 +10,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "base/priority_mutex.hpp"
 #include "engine/loop.hpp"
 
 namespace diskhb::engine {
@@ -26,7 +27,7 @@ class thread_waker final : public loop_waker {
             queue_->wait(timeout);
             return;
         }
-        std::unique_lock guard(lock_);
+        std::unique_lock<std::mutex> guard(lock_);
         changed_.wait_for(guard, timeout, [this] { return woken_; });
         woken_ = false;
     }
@@ -42,7 +43,7 @@ class thread_waker final : public loop_waker {
     }
 
   private:
-    std::mutex lock_;
+    priority_mutex lock_;
     std::condition_variable changed_;
     device::queue* queue_ = nullptr;
     bool woken_ = false;

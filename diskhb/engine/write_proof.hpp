@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <mutex>
 
+#include "base/priority_mutex.hpp"
 #include "device/block_device.hpp"
 
 namespace diskhb::engine {
@@ -67,7 +68,7 @@ class write_proof {
     };
 
     const proof_limits limits_;
-    mutable std::mutex lock_;
+    mutable priority_mutex lock_;
     std::uint64_t blocks_begun_ = 0;
     std::array<proof, 2> proofs_{};
 };

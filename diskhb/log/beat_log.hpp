@@ -11,6 +11,8 @@
 #include <mutex>
 #include <optional>
 
+#include "base/priority_mutex.hpp"
+
 namespace diskhb::log {
 
 class beat_log {
@@ -82,7 +84,7 @@ class beat_log {
         std::array<entry, sparse_entries> sparse{};
     };
 
-    mutable std::mutex lock_;
+    mutable priority_mutex lock_;
     std::uint64_t incarnation_ = 0;
     std::uint64_t latest_ = 0;  // newest beat of this incarnation
     std::unique_ptr<entries> kept_ = std::make_unique<entries>();

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <mutex>
 
+#include "base/priority_mutex.hpp"
 #include "format/geometry.hpp"
 
 namespace diskhb::log {
@@ -52,7 +53,7 @@ class clock_watch {
         std::uint64_t count = 0;
     };
 
-    std::mutex lock_;
+    priority_mutex lock_;
     std::array<witness, format::slots_max> witnesses_{};
     std::atomic<std::uint64_t> floor_ns_{0};
 };

@@ -61,11 +61,20 @@ is a complete file.
 
 # [process]
 
-*realtime* = true | false
-	Whether all threads run with SCHED_RR, priority 50, below Corosync's 99. Default: false. The
-	receiver polls its volume without a pause while packets arrive; on a host with two processors, such a thread
-	with real-time priority delays the programs that it serves. On a loaded host with more processors, true keeps
-	the latency of the ring low.
+*realtime* = "auto" | true | false
+	Which threads run with SCHED_RR, priority 50, below Corosync's 99. Without real-time priority, a client that floods
+	Corosync can leave so little processor time to a ring that its link goes down.
+
+	"auto", the default: the threads that carry Corosync's packets, if diskhbd may use at least two processors
+	and corosync.conf does not turn _sched_rr_ off.
+
+	true: all threads, except the reader of routed packets. Do not use it with one processor: a busy Corosync then
+	stops the ring completely.
+
+	false: none.
+
+	Each real-time thread of a ring uses at most half of a processor. If the host does not permit real-time
+	scheduling, diskhbd runs without it, and *diskhb setup --check* reports that.
 
 # [[ring]]
 

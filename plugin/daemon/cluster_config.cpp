@@ -2,6 +2,7 @@
 #include "plugin/daemon/cluster_config.hpp"
 
 #include <fmt/format.h>
+#include <sched.h>
 
 #include <algorithm>
 #include <array>
@@ -22,7 +23,12 @@ constexpr std::array<std::string_view, 6> known_tables = {"corosync", "control",
 }  // namespace
 
 host_questions real_host() {
-    return {&corosync::read_corosync_conf, &corosync::read_host_identity, &net::resolve};
+    cpu_set_t allowed;
+    // The call fails only if the host has more processors than the set can hold.
+    const int processors =
+        sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : CPU_SETSIZE;
+    return {&corosync::read_corosync_conf, &corosync::read_host_identity, &net::resolve,
+            static_cast<unsigned>(processors)};
 }
 
 std::string read_text(const std::string& path) {

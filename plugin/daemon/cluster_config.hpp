@@ -33,6 +33,7 @@ struct host_questions {
     std::function<corosync::host_identity()> identity;
     std::function<std::optional<net::ip_address>(const std::string& name, net::ip_preference)>
         resolve;
+    unsigned processors = 1;  // on which this process may run
 };
 host_questions real_host();
 

@@ -41,9 +41,9 @@ void lock_memory(spdlog::logger& log);
 // Protects the process from the OOM killer. If that fails, logs a warning and continues.
 void avoid_oom_killer(spdlog::logger& log);
 
-// Switches to SCHED_RR, with a lower priority than Corosync, which uses the highest priority. Call
-// before any other thread starts.
+// Lower than that of Corosync, which uses the highest priority.
 inline constexpr int realtime_priority = 50;
+// Switches the process to SCHED_RR. Call before any other thread starts.
 void become_realtime(spdlog::logger& log);
 
 // The notify functions have no effect if the daemon was not started by systemd.

@@ -52,6 +52,17 @@ std::string toml_section::required_text(std::string_view key) {
     return *value;
 }
 
+std::optional<bool> toml_section::boolean_or_auto(std::string_view key) {
+    const auto* node = take(key);
+    if (node == nullptr || node->value_exact<std::string>() == "auto") {
+        return std::nullopt;
+    }
+    if (!node->is_boolean()) {
+        fail_type(key, "\"auto\", true or false");
+    }
+    return node->value_exact<bool>();
+}
+
 bool toml_section::boolean(std::string_view key, bool fallback) {
     const auto* node = take(key);
     if (node == nullptr) {

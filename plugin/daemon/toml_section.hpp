@@ -33,6 +33,7 @@ class toml_section {
     std::optional<std::string> text(std::string_view key);
     std::string required_text(std::string_view key);
     bool boolean(std::string_view key, bool fallback);
+    std::optional<bool> boolean_or_auto(std::string_view key);  // nullopt also for "auto"
     std::int64_t integer(std::string_view key, std::int64_t fallback, std::int64_t minimum,
                          std::int64_t maximum);
     std::optional<std::int64_t> integer(std::string_view key, std::int64_t minimum,

@@ -115,6 +115,10 @@ add_lab_test(cuts_5_nodes 600 ring/test_cuts.py 5 200)
 add_lab_test(cuts_in_a_row 1200 ring/test_cuts_in_a_row.py)
 add_lab_test(flood 400 ring/test_flood.py)
 add_lab_test(flood_encrypted 400 ring/test_flood.py encrypted)
+foreach(volume file tmpfs loop)
+    add_lab_test(spin_${volume} 300 ring/test_spin.py ${volume})
+endforeach()
+add_lab_test(spin_control 300 ring/test_spin.py file control)
 add_lab_test(node_death 300 ring/test_node_death.py)
 add_lab_test(daemon_restart 400 ring/test_daemon_restart.py)
 add_lab_test(node_list 600 ring/test_node_list.py)
@@ -247,4 +251,5 @@ set_property(TEST lab.cuts_3_nodes lab.drill_timer lab.quorum_split_lowest lab.q
 long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted demo_two_sites quorum_split_highest
     quorum_split_three quorum_defaults quorum_volume_of_three quorum_daemon_at_once
     quorum_partly_connected lifecycle
-    quorum_ring_apart sites sites_5_ms sites_storage routes_priority upgrade upgrade_reference)
+    quorum_ring_apart sites sites_5_ms sites_storage routes_priority upgrade upgrade_reference
+    spin_tmpfs spin_loop spin_control)

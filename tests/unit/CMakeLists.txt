@@ -3,7 +3,7 @@
 # single_threaded_tests start no threads, so ThreadSanitizer can find nothing there, and tests/run
 # builds that program with ThreadSanitizer only for --soak.
 set(single_threaded
-    base/latency_test.cpp
+    base/cpu_budget_test.cpp base/latency_test.cpp
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
     cli/cluster/drill_check_test.cpp cli/cluster/page_test.cpp
     cli/cluster/removal_plan_test.cpp
@@ -57,6 +57,7 @@ foreach(source ${single_threaded})
     endif()
 endforeach()
 set(threaded
+    base/realtime_thread_test.cpp
     channel/channel_test.cpp channel/greeting_test.cpp
     cli/common/file_test.cpp
     cli/volume/volume_meter_test.cpp
@@ -85,6 +86,7 @@ list(SORT single_threaded COMPARE FILE_BASENAME)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
+    base/cpu_budget_test.cpp base/realtime_thread_test.cpp
     cli/cluster/page_test.cpp
     cli/cluster/removal_plan_test.cpp
     cli/cluster/maintenance_check_test.cpp

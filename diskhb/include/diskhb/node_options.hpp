@@ -36,6 +36,9 @@ struct node_options {
     std::vector<receive_volume> receive_from;
     std::string cluster_name;  // must match the name on the volume; empty: any
     io_backend backend = io_backend::automatic;
+    // 1 .. 99: the node's threads run with SCHED_RR at this priority if the process may, and then
+    // use at most half of a processor each. 0: they inherit the scheduling of start()'s caller.
+    int realtime_priority = 0;
 
     // Sender and receiver drop frames older than this. 1 ms .. 10 s.
     std::chrono::nanoseconds ttl = std::chrono::milliseconds(200);

@@ -32,7 +32,9 @@ class setup_checker {
         check_unseen_volumes();
         for (const auto& volume : input_.paths) {
             check_paths(volume);
+            check_loop_device(volume);
         }
+        check_scheduling();
         for (const auto& each : needs_of(input_.users)) {
             add(each.finding.how_bad, each.finding.text);
         }
@@ -233,6 +235,39 @@ class setup_checker {
                                           : std::string("an unlimited time"),
                         path.device));
                 return;
+            }
+        }
+    }
+
+    // The kernel's workers for a loop device are ordinary threads, whatever priority diskhbd has.
+    void check_loop_device(const ring_volume_paths& volume) {
+        const auto& conf = input_.conf;
+        if (!volume.is_loop || !conf.is_realtime() || volume.link >= conf.links.size()) {
+            return;
+        }
+        const auto advised = corosync::advise_timers({}, 2);
+        const bool is_unsafe =
+            conf.totem.token_ms < advised.token_ms ||
+            conf.links[volume.link].ping_timeout_ms < advised.ring_ping_timeout_ms;
+        add(is_unsafe ? severity::error : severity::advice,
+            fmt::format(
+                "link {} uses the loop device {}, whose I/O can stall for seconds while a client "
+                "floods Corosync; use a shared disk{}",
+                volume.link, volume.volume,
+                is_unsafe ? fmt::format(", or at least set totem.token to {} and this link's "
+                                        "knet_ping_timeout to {}",
+                                        advised.token_ms, advised.ring_ping_timeout_ms)
+                          : ""));
+    }
+
+    void check_scheduling() {
+        for (const auto& ring : rings()) {
+            if (input_.conf.is_realtime() && ring.realtime == false) {
+                add(severity::advice,
+                    fmt::format("{}: Corosync has real-time priority, but this ring does not, so a "
+                                "client that floods Corosync can stall it; give the node at least "
+                                "two processors, and see realtime in diskhb.toml(5)",
+                                ring.interface));
             }
         }
     }

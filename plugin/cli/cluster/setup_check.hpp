@@ -22,6 +22,7 @@ struct ring_volume_paths {
     std::string volume;
     unsigned link = 0;
     std::vector<path_silence> paths;
+    bool is_loop = false;  // a loop device
 };
 
 struct setup_check_facts {

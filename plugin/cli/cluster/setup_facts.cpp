@@ -2,6 +2,7 @@
 #include "plugin/cli/cluster/setup_facts.hpp"
 
 #include <fmt/format.h>
+#include <linux/major.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -46,7 +47,9 @@ bool is_enabled(const std::string& unit) {
 void look_at_volumes(const std::vector<configured_ring>& rings, const std::string& sys_root,
                      setup_check_facts& input) {
     const auto look_at = [&](const std::string& volume, unsigned link, daemon::volume_access how) {
-        input.paths.push_back({volume, link, path_silences(device_number(volume), sys_root)});
+        const auto number = device_number(volume);
+        input.paths.push_back({volume, link, path_silences(number, sys_root),
+                               number.starts_with(fmt::format("{}:", LOOP_MAJOR))});
         if (const auto why = why_unseen(volume); !why.empty()) {
             input.unseen.push_back(fmt::format("{}: {}", volume, why));
         } else if (const auto read_only = why_read_only(volume);
@@ -85,10 +88,11 @@ void look_at_peers(const control::peers_status& peers, std::vector<diagnostic>& 
             advise(fmt::format("traffic to node {} at {} goes over the ring; repair that network",
                                path.node, path.address));
         } else if (!path.network_answers) {
-            advise(fmt::format(
-                "node {} at {} does not answer probes; check that diskhbd runs there with peers = "
-                "true, and that both firewalls accept UDP port {}, also on {}",
-                path.node, path.address, peers.port, peers.interface));
+            advise(
+                fmt::format("node {} at {} does not answer probes reliably; check that diskhbd "
+                            "runs there with peers = "
+                            "true, and that both firewalls accept UDP port {}, also on {}",
+                            path.node, path.address, peers.port, peers.interface));
         }
     }
     std::ranges::for_each(daemon::peer_obstacles(sources, peers.interface), advise);

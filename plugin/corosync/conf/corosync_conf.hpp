@@ -83,6 +83,8 @@ struct corosync_conf {
     // The last value given for a path, as in Corosync's map.
     std::optional<std::string> find(std::string_view item_path) const;
     const conf_node* find_node(std::uint32_t node_id) const noexcept;
+    // Whether Corosync asks for SCHED_RR at the highest priority (exec/main.c).
+    bool is_realtime() const { return find("system.sched_rr").value_or("yes") == "yes"; }
 };
 
 // Throws setup_error(exit_config) with "PATH:LINE: reason" for a file that Corosync would reject,

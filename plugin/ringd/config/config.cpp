@@ -9,6 +9,7 @@
 
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/toml_section.hpp"
+#include "plugin/ringd/config/scheduling_config.hpp"
 
 namespace diskhb::ringd {
 
@@ -373,11 +374,8 @@ void read_sockets(const toml::table& root, const std::string& path, daemon_confi
 daemon_config build(const toml::table& root, const std::string& path,
                     const daemon::host_questions& host) {
     const daemon::toml_section top(root, "diskhb.toml", path);
-    daemon::toml_section process_part(daemon::sub_table(root, path, "process"), "[process]", path);
     daemon_config config;
     read_sockets(root, path, config);
-    config.realtime = process_part.boolean("realtime", false);
-    process_part.refuse_unknown_keys();
 
     const auto conf = daemon::read_cluster(root, path, host);
     refuse_other_transports(conf);
@@ -397,6 +395,7 @@ daemon_config build(const toml::table& root, const std::string& path,
         refuse_twins(section, config.rings, ring);
         config.rings.push_back(std::move(ring));
     }
+    read_scheduling(root, path, conf, host, config);
     nodelist_facts facts{conf, host, local.node_id, {}};
     for (const auto& ring : config.rings) {
         facts.ring_links.insert(ring.link);
@@ -442,10 +441,10 @@ daemon::startup_options startup_of(const std::string& program, const std::string
 }
 
 std::string describe(const daemon_config& config) {
-    auto text = fmt::format("node {} ({}) of cluster {}, from {}; control socket {}{}\n",
-                            config.node_id, config.node_name.empty() ? "-" : config.node_name,
-                            config.cluster_name, config.corosync_conf_path, config.control_socket,
-                            config.realtime ? "; real-time scheduling" : "");
+    auto text =
+        fmt::format("node {} ({}) of cluster {}, from {}; control socket {}{}\n", config.node_id,
+                    config.node_name.empty() ? "-" : config.node_name, config.cluster_name,
+                    config.corosync_conf_path, config.control_socket, scheduling_text(config));
     for (const auto& ring : config.rings) {
         const auto& engine = ring.engine;
         text +=

@@ -79,6 +79,7 @@ struct daemon_config {
     std::string control_socket;
     std::string copy_socket;         // diskhb-copyd's control socket
     std::uint16_t request_port = 0;  // UDP, for copy requests from other nodes; 0: disabled
+    // Whether all threads are real-time. For those of a ring, see node_options::realtime_priority.
     bool realtime = false;
     std::string cluster_name;
     std::uint32_t node_id = 0;

@@ -80,9 +80,11 @@ void running_ring::start() {
             },
             [this](std::uint32_t node_id) { return engine_.unread_by(node_id); });
     }
-    tunnel_.start([this](std::uint32_t to, packet_type type, std::span<const std::byte> payload) {
-        return engine_.submit(to, type, payload);
-    });
+    tunnel_.start(
+        [this](std::uint32_t to, packet_type type, std::span<const std::byte> payload) {
+            return engine_.submit(to, type, payload);
+        },
+        config_.engine.realtime_priority);
     engine_.start();
 }
 

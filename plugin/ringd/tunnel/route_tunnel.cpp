@@ -99,7 +99,7 @@ void route_tunnel::start(tunnel::submit_function submit, unread_function unread)
     unread_ = std::move(unread);
     reader_.start({[this](std::span<const std::byte> packet) { handle(packet); },
                    [this] { count(route_counter::read_errors); }},
-                  reader_niceness);
+                  {.niceness = reader_niceness});
 }
 
 void route_tunnel::stop() { reader_.stop(); }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -11,6 +12,8 @@
 #include <cerrno>
 #include <cstring>
 #include <utility>
+
+#include "base/realtime_thread.hpp"
 
 namespace diskhb::ringd {
 
@@ -35,9 +38,9 @@ tun_reader::tun_reader(std::string name, int fd)
 
 tun_reader::~tun_reader() { stop(); }
 
-void tun_reader::start(handlers call, int niceness) {
+void tun_reader::start(handlers call, priority wanted) {
     call_ = std::move(call);
-    thread_ = std::thread([this, niceness] { read_packets(niceness); });
+    thread_ = std::thread([this, wanted] { read_packets(wanted); });
     // Linux limits thread names to 15 characters.
     pthread_setname_np(thread_.native_handle(), ("t:" + name_).substr(0, 15).c_str());
 }
@@ -52,17 +55,21 @@ void tun_reader::stop() {
     thread_.join();
 }
 
-void tun_reader::read_packets(int niceness) noexcept {
-    if (niceness != 0) {
+void tun_reader::read_packets(priority wanted) noexcept {
+    realtime_thread scheduling(wanted.realtime);
+    if (wanted.niceness != 0) {
+        const sched_param ordinary{};  // the thread may have inherited real-time priority
+        (void)sched_setscheduler(0, SCHED_OTHER, &ordinary);
         // 0 is the calling thread: on Linux the nice value is per thread (sched(7)).
         const auto own = static_cast<id_t>(0);
-        (void)setpriority(PRIO_PROCESS, own, getpriority(PRIO_PROCESS, own) + niceness);
+        (void)setpriority(PRIO_PROCESS, own, getpriority(PRIO_PROCESS, own) + wanted.niceness);
     }
     while (!stopping_.load(std::memory_order_acquire)) {
         pollfd waiting[2] = {{stop_event_.get(), POLLIN, 0}, {fd_, POLLIN, 0}};
         // For a failing TUN, poll() always returns immediately, so do not poll the TUN.
         (void)poll(waiting, failing_ ? 1 : 2, failing_ ? poll_failing_ms : poll_ms);
         while (!stopping_.load(std::memory_order_acquire) && read_one()) {
+            scheduling.keep_budget();
         }
     }
 }

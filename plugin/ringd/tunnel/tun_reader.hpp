@@ -21,6 +21,11 @@ class tun_reader {
         std::function<void()> on_error;  // a read failed; it is retried
     };
 
+    struct priority {
+        int realtime = 0;  // see realtime_thread
+        int niceness = 0;  // not 0: the thread is ordinary, and adds this to its nice value
+    };
+
     // `fd` must be non-blocking, return one packet per read, and outlive the reader. Throws
     // setup_error.
     tun_reader(std::string name, int fd);
@@ -28,14 +33,13 @@ class tun_reader {
     tun_reader(const tun_reader&) = delete;
     tun_reader& operator=(const tun_reader&) = delete;
 
-    // Call once. The handlers run on the reader's thread and must not throw. `niceness` is added to
-    // the thread's nice value, so that the thread yields to others.
-    void start(handlers call, int niceness = 0);
+    // Call once. The handlers run on the reader's thread and must not throw.
+    void start(handlers call, priority wanted);
     // Stops the reader thread immediately.
     void stop();
 
   private:
-    void read_packets(int niceness) noexcept;
+    void read_packets(priority wanted) noexcept;
     // Returns false if the TUN has no packet waiting, or has failed.
     bool read_one() noexcept;
 

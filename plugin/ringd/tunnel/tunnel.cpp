@@ -60,10 +60,11 @@ tunnel::tunnel(std::string interface, int fd, net::address_table addresses,
 
 tunnel::~tunnel() { stop(); }
 
-void tunnel::start(submit_function submit) {
+void tunnel::start(submit_function submit, int realtime_priority) {
     submit_ = std::move(submit);
     reader_.start({[this](std::span<const std::byte> packet) { handle(packet); },
-                   [this] { count(tunnel_counter::read_errors); }});
+                   [this] { count(tunnel_counter::read_errors); }},
+                  {.realtime = realtime_priority});
 }
 
 void tunnel::stop() { reader_.stop(); }

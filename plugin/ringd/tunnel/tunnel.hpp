@@ -72,7 +72,8 @@ class tunnel {
     void set_addresses(net::address_table addresses) { addresses_.set(std::move(addresses)); }
 
     // Starts reading. `submit` is called on the reader's thread. Call once.
-    void start(submit_function submit);
+    // `realtime_priority`: see realtime_thread.
+    void start(submit_function submit, int realtime_priority = 0);
     // Stops the reader thread immediately.
     void stop();
 

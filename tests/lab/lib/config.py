@@ -44,11 +44,12 @@ def ring_address(node_id):
     return f"10.77.1.{number_of(node_id)}"
 
 
-def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=()):
+def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=(), realtime=False):
     """corosync.conf for all nodes, with or without the disk link and a quorum device.
 
     `device`: lines that configure a quorum device, in the quorum section. Corosync does not accept
-    two_node together with a quorum device.
+    two_node together with a quorum device. `realtime`: whether Corosync uses SCHED_RR, as it does on
+    a real node; such a lab needs the machine for itself.
     """
     links = [0, 1] if ring else [0] if IS_KNET else []
     lines = [
@@ -84,11 +85,11 @@ def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=()):
         lines += device
     elif len(node_ids) == 2:
         lines += ["    two_node: 1", "    wait_for_all: 1"]
-    # Containers and namespaces have neither a real-time budget nor their own cgroups.
+    # Namespaces do not have their own cgroups.
     lines += [
         "}",
         "system {",
-        "    sched_rr: no",
+        f"    sched_rr: {'yes' if realtime else 'no'}",
         "    move_to_root_cgroup: no",
         "    allow_knet_handle_fallback: yes",
         "}",

@@ -50,13 +50,14 @@ class Lab:
 
     def __init__(self, name="lab", nodes=3, volume="file", ring=True, timers=None, slots=8,
                  volume_bytes=256 << 20, ring_options="", encrypted=config.IS_KNET, directory=None,
-                 detached=False, quorum=None):
+                 detached=False, quorum=None, realtime=False):
         self.dir = os.path.abspath(directory or os.path.join(BASE, name))
         self.ring = ring
         self.timers = {**config.TIMERS, **(timers or {})}
         self.slots = slots
         self.ring_options = ring_options
         self.encrypted = encrypted
+        self.realtime = realtime
         self.key = os.urandom(256)  # knet's, as from corosync-keygen(8)
         self.detached = detached
         self.has_earlier_daemons = False  # whether a node may run daemons of an earlier version
@@ -135,7 +136,7 @@ class Lab:
         """Writes the configuration files of all nodes."""
         device = self.quorum.corosync_lines() if self.quorum else ()
         conf = config.corosync_conf([node.id for node in self.nodes], self.ring, self.timers,
-                                    self.encrypted, device)
+                                    self.encrypted, device, self.realtime)
         for node in self.nodes:
             has_ring = self.ring or not self.quorum
             node.write_config(conf, config.diskhb_toml(

@@ -275,10 +275,14 @@ class Node:
             raise LabError(f"{self.name}: diskhb ping says {done.stdout!r} {done.stderr!r}") \
                 from None
 
+    def ring_status(self):
+        """The first ring in the output of `diskhb status --json`."""
+        return json.loads(self.run([self.lab.binary("bin/diskhb"), "status",
+                                    "--json"]).stdout)["rings"][0]
+
     def ring_counters(self):
         """The counters of diskhbd, named as in diskhb/include/diskhb/counters.hpp."""
-        return json.loads(self.run([self.lab.binary("bin/diskhb"), "status",
-                                    "--json"]).stdout)["rings"][0]["counters"]
+        return self.ring_status()["counters"]
 
     def log_text(self, path=COROSYNC_LOG):
         """A whole log of the node; empty if there is none."""

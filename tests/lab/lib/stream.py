@@ -13,13 +13,14 @@ class Stream:
     """cpg_stream on every node (or on the given ones), from start() to stop()."""
 
     def __init__(self, lab, rate=1000, size=1024, flood=False, nodes=None, group="stream",
-                 drain_seconds=30, on_line=None):
+                 drain_seconds=30, on_line=None, spin=False):
         self.lab = lab
         self.nodes = nodes or lab.nodes
         self.argv = [lab.binary("tests/lab/cpg_stream"), "--group", group,
                      "--members", str(len(self.nodes)), "--size", str(size),
                      "--drain-seconds", str(drain_seconds)]
         self.argv += ["--flood"] if flood else ["--rate", str(rate)]
+        self.argv += ["--spin"] if spin else []
         self.drain_seconds = drain_seconds
         self.on_line = on_line
         self.seconds = {}  # by node id: the latest of the reports that arrive every second

@@ -389,6 +389,7 @@ int main(int argc, char** argv) {
     app.add_option("--size", options.size_bytes, "bytes a message")
         ->check(CLI::Range(sizeof(lab::message_head), std::size_t{1} << 20));
     app.add_flag("--flood", options.flood, "send as fast as CPG takes the messages");
+    app.add_flag("--spin", options.spin, "repeat a refused message at once, not after 1 ms");
     app.add_option("--seconds", options.seconds, "end after this time (default: at SIGTERM)");
     app.add_option("--drain-seconds", options.drain_seconds, "wait for the others at the end");
     CLI11_PARSE(app, argc, argv);

@@ -23,8 +23,9 @@ struct stream_options {
     std::size_t members = 1;  // start when this many nodes have joined
     double rate = 1000;       // messages per second
     std::size_t size_bytes = 1024;
-    bool flood = false;         // send as fast as CPG accepts messages
-    double seconds = 0;         // how long to send; 0: until SIGTERM
+    bool flood = false;  // send as fast as CPG accepts messages
+    bool spin = false;   // repeat a refused message at once, as Corosync's test/cpgbench.c does
+    double seconds = 0;  // how long to send; 0: until SIGTERM
     double drain_seconds = 30;  // maximum wait for the last messages of the other members
 };
 
@@ -99,7 +100,9 @@ class sender {
                 return false;
             }
             ++try_again_;
-            std::this_thread::sleep_for(1ms);
+            if (!options_.spin) {
+                std::this_thread::sleep_for(1ms);
+            }
         }
     }
 

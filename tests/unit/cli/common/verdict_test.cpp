@@ -314,6 +314,20 @@ TEST(setup_check, finds_nothing_unsafe_in_a_good_cluster) {
     EXPECT_NE(setup_check_text(check_setup(good_setup())).find("safe"), std::string::npos);
 }
 
+TEST(setup_check, reports_what_a_flooded_corosync_can_stall) {
+    auto input = good_setup();
+    input.paths.push_back({"/dev/loop0", 1, {}, true});
+    input.status->rings.at(0).realtime = false;
+    const auto text = setup_check_text(check_setup(input));
+    EXPECT_EQ(first_error(input), "");
+    EXPECT_NE(text.find("loop device /dev/loop0"), std::string::npos);
+    EXPECT_NE(text.find("this ring does not"), std::string::npos);
+    input.conf.totem.token_ms = 3000;
+    EXPECT_NE(first_error(input).find("set totem.token to 5000"), std::string::npos);
+    input.conf.items.push_back({"system.sched_rr", "no"});
+    EXPECT_EQ(setup_check_text(check_setup(input)).find("floods"), std::string::npos);
+}
+
 TEST(setup_check, reports_unsafe_settings) {
     auto input = good_setup();
     input.conf.links[1].priority = 20;

@@ -71,6 +71,22 @@ std::string replaced(std::string text, const std::string& what, const std::strin
     return text.replace(at, what.size(), with);
 }
 
+TEST(ring_scheduling, is_realtime_by_default_only_beside_a_realtime_corosync_on_two_processors) {
+    const auto priority = [](const std::string& value, unsigned processors,
+                             const std::string& sched_rr) {
+        auto host = host_with(two_links + ("system {\nsched_rr: " + sched_rr + "\n}\n"));
+        host.processors = processors;
+        const auto process = value.empty() ? "" : "[process]\nrealtime = " + value + "\n";
+        return parse_config(smallest + process, "d.toml", host).rings[0].engine.realtime_priority;
+    };
+    EXPECT_EQ(priority("", 2, "yes"), 50);
+    EXPECT_EQ(priority("'auto'", 2, "yes"), 50);
+    EXPECT_EQ(priority("", 1, "yes"), 0);
+    EXPECT_EQ(priority("", 2, "no"), 0);
+    EXPECT_EQ(priority("false", 2, "yes"), 0);
+    EXPECT_EQ(priority("true", 1, "no"), 50);
+}
+
 TEST(config, fills_in_everything_from_corosync_conf) {
     const auto config = parse(smallest);
     EXPECT_EQ(config.corosync_conf_path, "/etc/corosync/corosync.conf");
@@ -207,7 +223,8 @@ TEST(config, names_location_key_value_and_range_of_a_bad_value) {
     EXPECT_THAT(error_of_line("interface = \"a%d\""), HasSubstr("no space"));
     EXPECT_THAT(error_of_line("interface = \"\""), HasSubstr("must be a non-empty string"));
     EXPECT_THAT(error_of("[control]\nsocket = \"x.sock\"\n"), HasSubstr("absolute path"));
-    EXPECT_THAT(error_of("[process]\nrealtime = \"yes\"\n"), HasSubstr("true or false"));
+    EXPECT_THAT(error_of(std::string(smallest) + "[process]\nrealtime = \"yes\"\n"),
+                HasSubstr("true or false"));
 }
 
 TEST(config, refuses_unknown_keys_and_tables) {
