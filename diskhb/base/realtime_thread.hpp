@@ -18,6 +18,8 @@ class realtime_thread {
     // Call in each turn of the thread's loop, without holding a lock. Sleeps if a real-time thread
     // has used up its budget.
     void keep_budget() noexcept;
+    // See cpu_budget; always 0 for an ordinary thread.
+    std::uint64_t shortest_wait_ns() const noexcept { return budget_.shortest_wait_ns(); }
 
   private:
     bool is_realtime_ = false;

@@ -168,7 +168,8 @@ void node::implementation::run(driven_loop<Loop>& driven, const char* name) {
         scheduling.keep_budget();
         const std::uint64_t now_ns = clock_.now_ns();
         if (next.next_ns > now_ns) {
-            driven.waker->wait(engine::until(next.next_ns, now_ns));
+            const auto at_ns = std::max(next.next_ns, now_ns + scheduling.shortest_wait_ns());
+            driven.waker->wait(engine::until(at_ns, now_ns));
         }
     }
 }

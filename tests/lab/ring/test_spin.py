@@ -5,7 +5,7 @@ Ordinary threads then get hardly any processor time, but the ring must hold.
 
 test_spin.py file|tmpfs|loop [control]
 
-control: with realtime = false, the flood must hold up the writes; otherwise the test proves nothing.
+control: with realtime = false, the flood must hold up the messages; otherwise the test proves nothing.
 """
 import os
 import subprocess
@@ -19,6 +19,7 @@ IS_CONTROL = sys.argv[2:] == ["control"]
 SIZES = (64, 1024, 16384, 262144)
 SECONDS = 15 if SOAK else 3
 WRITE_MS = 50
+HELD_UP_MS = 100
 
 
 def spin(lab, report):
@@ -26,6 +27,7 @@ def spin(lab, report):
     lab.cut("all")
     wait_link(lab, 0, False, 20)
     downs = lab.downs(1)
+    gaps_ms = []
     for size in SIZES:
         report.step(f"messages of {size} B for {SECONDS} s")
         stream = Stream(lab, size=size, flood=True, spin=True, nodes=lab.nodes[:1], group=f"spin{size}").start()
@@ -33,13 +35,14 @@ def spin(lab, report):
         verdict = stream.stop()
         report.measured("messages a second, longest gap [ms]",
                         f"{verdict['sent'] / verdict['seconds']:.0f}, {verdict['longest_gap_ms']}")
+        gaps_ms.append(verdict["longest_gap_ms"])
         if not IS_CONTROL:
             report.check_unshaken(verdict)
             report.check_exact(verdict)
     write_ms = max(node.ring_status()["write_latency_us_p99"] for node in lab.nodes) / 1000
     if IS_CONTROL:
         report.measured("writes, p99 [ms]", f"{write_ms:.0f}")
-        report.check(write_ms > WRITE_MS, "the flood does not hold up ordinary threads")
+        report.check(max(gaps_ms) > HELD_UP_MS, "the flood does not hold up ordinary threads")
         return
     report.expect_within("writes, p99", write_ms, WRITE_MS)
     flaps = lab.downs(1) - downs

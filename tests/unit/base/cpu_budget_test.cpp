@@ -47,6 +47,15 @@ TEST_F(cpu_budget_test, never_delays_a_thread_below_its_share_and_seldom_reads_t
     EXPECT_LE(checks_, 101U);
 }
 
+TEST_F(cpu_budget_test, slows_polling_only_while_the_thread_is_loaded) {
+    for (const std::uint64_t idle_ns : {ms, ms / 2, ms}) {
+        for (unsigned count = 0; count < 100; ++count) {
+            turn(ms / 10, idle_ns);
+        }
+        EXPECT_EQ(budget_.shortest_wait_ns() != 0, idle_ns < ms);
+    }
+}
+
 TEST_F(cpu_budget_test, saves_up_no_more_than_a_burst) {
     turn(0, 60'000 * ms);
     while (turn(ms / 10) == 0) {
