@@ -152,6 +152,7 @@ peer_reader::news peer_reader::accept_beat(const format::table_view& seen,
     clock_stood_still_ =
         age_.advance(seen.clock_ns, last_issued_ns_, when.done_ns) || clock_stood_still_;
     age_.on_echo(echoed_ns(seen));
+    met_ns_ = met_ns_.value_or(seen.clock_ns);
     accepted_ns_ = when.done_ns;
     last_issued_ns_ = when.issued_ns;
     view_ = seen;
@@ -188,6 +189,7 @@ void peer_reader::start_behind(const newcomer& first) noexcept {
     position_ = first.header.head;
     next_sequence_ = first.next_sequence;
     damaged_since_ns_.reset();
+    met_ns_.reset();
     newcomer_ = {};
 }
 
@@ -309,6 +311,11 @@ void peer_reader::take_frames(std::span<const std::byte> area, std::uint64_t fir
             continue;
         }
         ++frames_read_;
+        // Every start of either node loses such frames, as it loses those of the first block. They
+        // have not expired, and must not raise an alarm.
+        if (found->submitted_ns <= met_ns_) {
+            continue;
+        }
         if (!is_deliverable(*found, now_ns)) {
             counts_->add(counter::dropped_expired_receive);
             continue;

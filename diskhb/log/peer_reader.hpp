@@ -151,6 +151,8 @@ class peer_reader {
     std::uint64_t position_ = 0;        // position of the next batch to read
     std::uint64_t next_sequence_ = 0;   // sequence number of the next frame to deliver
     std::optional<std::uint64_t> damaged_since_ns_;
+    // The peer's clock in the second block that we read of its incarnation; unset before that.
+    std::optional<std::uint64_t> met_ns_;
     newcomer newcomer_;
     std::array<std::uint64_t, 8> former_{};  // incarnations that have ended
     std::size_t former_next_ = 0;

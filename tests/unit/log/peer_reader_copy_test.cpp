@@ -65,7 +65,7 @@ TEST_F(copy_reader_test, delivers_nothing_without_an_echo_of_our_current_incarna
         }
     }
     EXPECT_THAT(taken(), IsEmpty());
-    EXPECT_EQ(count(counter::dropped_expired_receive), 39U);
+    EXPECT_EQ(count(counter::dropped_expired_receive), 38U);  // not those of the first two blocks
 }
 
 TEST_F(copy_reader_test, delivers_nothing_that_was_in_transit_for_too_long) {

@@ -111,6 +111,15 @@ TEST_F(peer_reader_test, follows_a_new_incarnation_from_its_second_block_on) {
     EXPECT_EQ(read(reborn, reborn.publish()), news::beat);
     EXPECT_THAT(taken(), ElementsAre("after"));
     EXPECT_EQ(reader_.frames_lost(), 0U);
+    EXPECT_EQ(count(counter::dropped_expired_receive), 0U);
+}
+
+TEST_F(peer_reader_test, does_not_count_frames_from_before_the_second_block_as_expired) {
+    EXPECT_EQ(read(log_, log_.publish()), news::first_sight);
+    pass(ms);
+    EXPECT_EQ(read(log_, log_.publish({"at the start"})), news::beat);
+    EXPECT_THAT(taken(), IsEmpty());
+    EXPECT_EQ(count(counter::dropped_expired_receive), 0U);
 }
 
 TEST_F(peer_reader_test, detects_our_clock_standstill_in_the_first_block_of_an_incarnation) {
