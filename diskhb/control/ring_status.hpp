@@ -108,6 +108,7 @@ struct ring_status {
     std::string incarnation;
     std::uint64_t memory_bytes = 0;
     std::optional<bool> realtime;  // the ring's threads have real-time priority
+    std::optional<bool> spare;     // the ring carries only pings, and the volume is read less often
     double ttl_ms = 0;
     double write_latency_us_p50 = 0;
     double write_latency_us_p99 = 0;
@@ -130,7 +131,7 @@ struct ring_status {
 };
 BOOST_DESCRIBE_STRUCT(ring_status, (),
                       (interface, link, address, interface_up, interface_error, qdisc, mtu, volume,
-                       state, error, io_errno, incarnation, memory_bytes, realtime, ttl_ms,
+                       state, error, io_errno, incarnation, memory_bytes, realtime, spare, ttl_ms,
                        write_latency_us_p50, write_latency_us_p99, read_latency_us_p50,
                        read_latency_us_p99, io_pending_ms, program_version, features,
                        features_in_use, features_waiting, read_deadline_ms, receive, copy, peers,

@@ -17,6 +17,7 @@
 #include <bitset>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/clock.hpp"
@@ -34,6 +35,7 @@
 #include "log/clock_watch.hpp"
 #include "log/counters.hpp"
 #include "log/send_log.hpp"
+#include "log/work.hpp"
 
 namespace diskhb::engine {
 
@@ -67,7 +69,8 @@ struct flusher_options {
     flush_options flush;
     log::log_start start;  // where each incarnation's log starts
     format::node_statement statement;
-    const log::clock_watch* watch = nullptr;  // null: assume that our clock never stops
+    const log::clock_watch* watch = nullptr;       // null: assume that our clock never stops
+    const keepalive_test* is_keepalive = nullptr;  // see log::is_work()
 };
 
 // Maximum number of blocks written by one flush: a batch, the padding before it, and
@@ -116,6 +119,8 @@ class flusher {
     bool has_taken_block() const noexcept { return last_write_ns_ != 0; }
     bool busy() const noexcept { return io_.is_pending(); }
     std::uint64_t incarnation() const noexcept { return incarnation_; }
+    // Whether a frame that is work has been taken for writing since the last call.
+    bool take_work() noexcept { return std::exchange(has_work_, false); }
 
     // How long the I/O in flight has been pending at now_ns; 0 if no I/O is in flight. Callable
     // from any thread.
@@ -199,6 +204,7 @@ class flusher {
     std::atomic<std::uint64_t> published_next_{0};
     std::uint32_t unwritten_frames_ = 0;  // frames that this flush writes for the first time
     slot_set destinations_;               // destinations of frames taken since the last table block
+    bool has_work_ = false;
     std::uint64_t flush_begun_ns_ = 0;
     std::uint64_t heeded_floor_ns_ = 0;  // frames submitted before this time are not written
     log::send_log::placement placed_;

@@ -359,6 +359,7 @@ void node::implementation::fill_engine_statistics(diskhb::statistics& now) const
     now.slot = found.directory().slot_of(options_.node_id);
     now.cluster_name = found.superblock().cluster_name;
     now.memory_bytes += found.memory_bytes();
+    now.is_spare = found.receiver(0)->is_spare();
     now.write_latency_p50 = nanoseconds(writes.percentile_ns(0.5));
     now.write_latency_p99 = nanoseconds(writes.percentile_ns(0.99));
     now.read_latency_p50 = nanoseconds(reads.percentile_ns(0.5));

@@ -57,6 +57,11 @@ void check_receive_from(const node_options& options, const std::string& send_vol
 
 }  // namespace
 
+nanoseconds poll_spare_max(const node_options& options) noexcept {
+    const nanoseconds most = std::min({nanoseconds(1s), options.ttl / 4, options.peer_timeout / 8});
+    return options.read_deadline == 0ns ? most : std::min(most, options.read_deadline / 3);
+}
+
 node_options checked_options(node_options options, const std::string& send_volume) {
     require("realtime_priority", options.realtime_priority, 0, 99);
     require<nanoseconds>("ttl", options.ttl, 1ms, 10s);
@@ -64,6 +69,10 @@ node_options checked_options(node_options options, const std::string& send_volum
     require<nanoseconds>("peer_timeout", options.peer_timeout, options.beat_interval * 3, 60s);
     require<nanoseconds>("poll_idle", options.poll_idle, 100us,
                          std::min<nanoseconds>(1s, options.peer_timeout / 8));
+    if (options.poll_spare > options.poll_idle) {
+        require<nanoseconds>("poll_spare", options.poll_spare, 0ns, poll_spare_max(options));
+    }
+    require<nanoseconds>("work_time", options.work_time, 0ns, 60s);
     require<nanoseconds>("poll_hot", options.poll_hot, 0ns, options.poll_idle);
     require<nanoseconds>("hot_time", options.hot_time, 0ns, 1s);
     require<nanoseconds>("flush_deadline", options.flush_deadline, 1us, options.ttl);

@@ -29,7 +29,8 @@ receiver::peer_entry::peer_entry(const receiver_options& options, const slotted_
                                  log::counters& counts)
     : slot(node.slot),
       reader({options.geometry, options.volume_uuid, options.own.slot, node.slot, options.ttl_ns,
-              options.source, options.peer_timeout_ns, options.beats, node.node_id},
+              options.source, options.peer_timeout_ns, options.beats, node.node_id,
+              options.is_keepalive},
              counts),
       liveness(options.peer_timeout_ns),
       deadline(options.read_deadline_ns) {
@@ -99,12 +100,14 @@ std::uint64_t receiver::step(std::uint64_t now_ns) noexcept {
     if (has_new_peers_.exchange(false, std::memory_order_acquire)) {
         take_new_peers();
     }
-    if (answer_expected_.exchange(false, std::memory_order_relaxed)) {
+    // Set before the check below, and both sequentially consistent, like their counterparts in
+    // expect_answer(): either this step sees the request, or its caller wakes us.
+    sleeps_long_.store(poll_.is_idle());
+    if (answer_expected_.exchange(false)) {
         poll_.on_activity(now_ns);
         next_poll_ns_ = std::min(next_poll_ns_, now_ns);
     }
     if (now_ns < next_poll_ns_) {
-        sleeps_long_.store(poll_.is_idle(), std::memory_order_relaxed);
         return next_poll_ns_;
     }
     sleeps_long_.store(false, std::memory_order_relaxed);
@@ -116,8 +119,8 @@ bool receiver::expect_answer() noexcept {
     if (!has_peers_.load(std::memory_order_relaxed)) {
         return false;
     }
-    answer_expected_.store(true, std::memory_order_relaxed);
-    return sleeps_long_.exchange(false, std::memory_order_relaxed);
+    answer_expected_.store(true);
+    return sleeps_long_.exchange(false);
 }
 
 void receiver::read_table(std::uint64_t now_ns) noexcept {
@@ -126,7 +129,7 @@ void receiver::read_table(std::uint64_t now_ns) noexcept {
     // last read was due, not from when it was issued, so that the idle load matches the settings.
     // Reads missed during a stall are not made up for. While frames are flowing, the receiver
     // always sleeps for the entire short interval, to yield the CPU.
-    const bool is_timely = poll_.is_idle() && now_ns - next_poll_ns_ < options_.poll.idle_ns;
+    const bool is_timely = poll_.is_idle() && now_ns - next_poll_ns_ < poll_.interval_ns();
     poll_due_ns_ = is_timely ? next_poll_ns_ : now_ns;
     phase_ = phase::table_read;
     frames_came_ = false;
@@ -187,6 +190,7 @@ std::optional<volume_loss> receiver::check_identity(std::uint64_t now_ns) noexce
 
 void receiver::on_lost(volume_loss loss, std::uint64_t now_ns) noexcept {
     lost_ = true;
+    is_spare_.store(false, std::memory_order_relaxed);
     loss_ = std::move(loss);
     phase_ = phase::sleeping;
     count_loss(*counts_, loss_);
@@ -250,7 +254,11 @@ void receiver::on_own_block(std::uint64_t now_ns) noexcept {
 
 void receiver::on_peer_block(peer_entry& peer, std::uint64_t now_ns) noexcept {
     using news = log::peer_reader::news;
+    const std::uint64_t incarnation_before = peer.reader.incarnation();
     const news seen = peer.reader.on_table(block_of(peer.slot), times_);
+    if (peer.reader.incarnation() != incarnation_before) {
+        poll_.stay_at_work(now_ns);  // frequent reads narrow the age bound of a new incarnation
+    }
     auto observed = log::observation::nothing_new;
     if (seen == news::beat) {
         observed = log::observation::beat;
@@ -374,11 +382,13 @@ void receiver::finish_cycle(std::uint64_t now_ns) noexcept {
     heed_clock_watch();
     phase_ = phase::sleeping;
     bool unread = false;
+    bool has_work = false;
     bool owes_answer = false;
     for (auto& each : peers_) {
         const std::uint64_t before = each.reader.next_sequence();
         each.reader.on_inline(now_ns, *observer_);
         frames_came_ = frames_came_ || each.reader.next_sequence() != before;
+        has_work = each.reader.take_work() || has_work;
         unread = unread || each.reader.wanted(options_.read_bytes).has_value();
         board_->set(each.slot, {each.reader.incarnation(), each.reader.next_sequence(),
                                 observer_->message_sequence_from(each.slot), each.reader.beat()});
@@ -392,12 +402,15 @@ void receiver::finish_cycle(std::uint64_t now_ns) noexcept {
     if (owes_answer && is_measured) {
         board_->want_by(now_ns + acknowledge_within_ns);
     }
-    if (frames_came_ || ring_reads_used_ > 0) {
+    if (has_work) {
         poll_.on_activity(now_ns);
+    } else if (unread && !frames_came_) {
+        poll_.hurry(now_ns);  // the log had only padding, or the batch is not readable yet
     }
     ring_reads_used_ = 0;
     const std::uint64_t next_ns = poll_.next_ns(poll_due_ns_, now_ns);
     next_poll_ns_ = unread && frames_came_ ? now_ns : next_ns;
+    is_spare_.store(poll_.is_spare(), std::memory_order_relaxed);
 }
 
 void receiver::publish(peer_entry& peer, std::uint64_t now_ns) noexcept {

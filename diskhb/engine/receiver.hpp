@@ -58,6 +58,7 @@ struct receiver_options {
     // Null for a replica, which we never write to. Otherwise, each table read includes the
     // superblock, and so confirms or revokes the permission to write (write_proof.hpp).
     write_proof* proof = nullptr;
+    const keepalive_test* is_keepalive = nullptr;  // see log::is_work()
 };
 
 // Receives notifications from a receiver, on the receiver's thread. With multiple volumes, multiple
@@ -106,7 +107,7 @@ class receiver {
     // be called again; call it earlier if the queue has a completion or the owner is woken.
     std::uint64_t step(std::uint64_t now_ns) noexcept;
 
-    // Call after sending frames, as a reply may arrive soon. Returns true if the receiver is in a
+    // Call after sending work, as a reply may arrive soon. Returns true if the receiver is in a
     // long sleep and should be woken. Callable from any thread.
     bool expect_answer() noexcept;
 
@@ -145,6 +146,8 @@ class receiver {
     std::uint64_t table_seen_ns() const noexcept {
         return table_seen_ns_.load(std::memory_order_relaxed);
     }
+    // Whether the table is read at the spare interval. Callable from any thread.
+    bool is_spare() const noexcept { return is_spare_.load(std::memory_order_relaxed); }
     std::size_t memory_bytes() const noexcept;
 
   private:
@@ -238,6 +241,7 @@ class receiver {
     std::size_t next_peer_ = 0;  // index in peers_ of the peer whose log is read first next time
     std::atomic<bool> answer_expected_{false};
     std::atomic<bool> sleeps_long_{false};
+    std::atomic<bool> is_spare_{false};
     std::atomic<std::uint64_t> table_seen_ns_{0};  // when the table was last read
     device::aligned_buffer table_;
     std::vector<ring_read> ring_reads_;  // one per peer, at most ring_reads_most

@@ -57,6 +57,11 @@ message_options messages_of(const node_options& options, const format::superbloc
     return setup;
 }
 
+poll_options poll_of(const node_options& options) noexcept {
+    return {ns(options.poll_hot), ns(options.hot_time), ns(options.poll_idle),
+            ns(options.poll_spare), ns(options.work_time)};
+}
+
 format::node_statement statement_of(const node_options& options) noexcept {
     const auto us = [](std::chrono::nanoseconds duration) {
         return static_cast<std::uint32_t>(
@@ -66,7 +71,7 @@ format::node_statement statement_of(const node_options& options) noexcept {
     statement.program_version = format::program_version();
     statement.features = format::ring_features();
     statement.write_interval_us = us(options.beat_interval);
-    statement.poll_interval_us = us(options.poll_idle);
+    statement.poll_interval_us = us(std::max(options.poll_idle, options.poll_spare));
     return statement;
 }
 
@@ -85,6 +90,7 @@ flusher_options flusher_of(const ring_resources& context, const format::superblo
     setup.start = context.start;
     setup.statement = statement_of(options);
     setup.watch = &watch;
+    setup.is_keepalive = &options.is_keepalive;
     return setup;
 }
 
@@ -99,11 +105,12 @@ receiver_options receiver_of(const ring_resources& context, const format::superb
     setup.read_bytes = log::longest_batch_bytes(superblock.geometry);
     setup.ttl_ns = ns(options.ttl);
     setup.peer_timeout_ns = ns(options.peer_timeout);
-    setup.poll = {ns(options.poll_hot), ns(options.hot_time), ns(options.poll_idle)};
+    setup.poll = poll_of(options);
     setup.source = source;
     setup.read_deadline_ns = ns(options.read_deadline);
     setup.beats = &beats;
     setup.watch = &watch;
+    setup.is_keepalive = &options.is_keepalive;
     return setup;
 }
 
@@ -119,7 +126,7 @@ receiver_options receiver_of(const ring_resources& context, const format::superb
 // Each read of our superblock permits two flushes: one that is in flight during the next read, and
 // one after that flush.
 proof_limits proof_of(const ring_resources& context, const flusher_options& setup) {
-    return {ns(context.options->poll_idle), 2 * flush_blocks_most(setup)};
+    return {poll_of(*context.options).longest_ns(), 2 * flush_blocks_most(setup)};
 }
 
 }  // namespace
@@ -262,8 +269,7 @@ void ring_engine::on_message_left(format::slot_index destination) noexcept {
 
 void ring_engine::on_written(std::uint64_t end_sequence) noexcept {
     messages_.on_written(end_sequence);
-    if (end_sequence != written_end_) {
-        written_end_ = end_sequence;
+    if (flusher_.take_work()) {
         for_each_receiver([&](std::size_t area, engine::receiver& each) {
             if (each.expect_answer() && context_.wake_receiver) {
                 context_.wake_receiver(area);

@@ -164,7 +164,6 @@ class ring_engine final : private send_observer, private receive_observer {
     // incarnation(): a thread that sees the new incarnation also sees that the messages of the old
     // one were discarded.
     std::atomic<std::uint64_t> incarnation_{0};
-    std::uint64_t written_end_ = 0;
     priority_mutex delivery_lock_;
     bool delivering_ = true;
 };

@@ -202,7 +202,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	peer is _late_ if it takes longer than *read_deadline_ms* of diskhb.toml(5). For a ring between two sites it also shows
 	the receive volumes, and how this node's writes are replicated, with lag and last error. A running ring whose volume has
 	not answered for a second is _silent_; values that are then unknown are shown as _(not known)_. It is _impaired_ if its
-	interface is down, or lacks its address or a route. A terminal that is too
+	interface is down, or lacks its address or a route. It is _spare_ while only pings pass, which is normal while the network
+	works; see *poll_spare_ms* in diskhb.toml(5). A terminal that is too
 	narrow for all columns shows only the more important ones. *--json* adds all counters.
 
 	With *peers* = true, it also shows each address of the other nodes as _network_, _ring_ or _NO REPLY_ (it does not answer

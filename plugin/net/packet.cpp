@@ -24,6 +24,10 @@ constexpr std::uint8_t protocol_icmpv6 = 58;
 constexpr std::uint8_t knet_header_version = 1;
 constexpr std::uint8_t knet_type_ping = 0x81;
 constexpr std::uint8_t knet_type_pmtud_reply = 0x84;
+// KNET_HEADER_PING_SIZE and KNET_HEADER_PMTUD_SIZE in the same file.
+constexpr std::size_t knet_ping_bytes = 26;
+constexpr std::size_t knet_pmtud_reply_bytes = 9;
+constexpr std::size_t cipher_block_bytes = 16;
 
 std::uint8_t byte_at(std::span<const std::byte> bytes, std::size_t offset) noexcept {
     return std::to_integer<std::uint8_t>(bytes[offset]);
@@ -71,6 +75,24 @@ bool is_knet_control(std::span<const std::byte> udp_payload) noexcept {
     }
     const auto type = byte_at(udp_payload, 1);
     return type >= knet_type_ping && type <= knet_type_pmtud_reply;
+}
+
+// The size of a knet packet after encryption: padded to the next block, plus one block of salt,
+// plus the signature (calc_data_outlen() in libknet/onwire.c).
+std::size_t encrypted_bytes(std::size_t plain_bytes, const knet_traits& knet) noexcept {
+    const std::size_t padded_bytes = (plain_bytes / cipher_block_bytes + 2) * cipher_block_bytes;
+    return (knet.has_cipher ? padded_bytes : plain_bytes) + knet.hash_bytes;
+}
+
+bool is_icmp(const ip_packet& packet) noexcept {
+    return packet.protocol ==
+           (packet.source.family == ip_family::v4 ? protocol_icmp : protocol_icmpv6);
+}
+
+// Type and code are from RFC 792 and RFC 4443.
+bool is_port_unreachable(const ip_packet& packet) noexcept {
+    const std::uint16_t type_and_code = packet.source.family == ip_family::v4 ? 0x0303 : 0x0104;
+    return packet.payload.size() >= 2 && big_endian_at(packet.payload, 0) == type_and_code;
 }
 
 }  // namespace
@@ -137,8 +159,7 @@ std::optional<transport_header> parse_transport(std::span<const std::byte> bytes
 }
 
 packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept {
-    const bool v4 = packet.source.family == ip_family::v4;
-    if (packet.protocol == (v4 ? protocol_icmp : protocol_icmpv6)) {
+    if (is_icmp(packet)) {
         return packet_type::control;
     }
     if (packet.protocol != protocol_udp || packet.is_fragment ||
@@ -153,6 +174,26 @@ packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept 
     const bool control =
         !knet.encrypted && is_knet_control(packet.payload.subspan(udp_header_bytes));
     return control ? packet_type::control : packet_type::cluster;
+}
+
+bool is_keepalive(std::span<const std::byte> bytes, const knet_traits& knet) noexcept {
+    const auto packet = parse_ip_packet(bytes);
+    if (!packet) {
+        return false;
+    }
+    if (is_icmp(*packet)) {
+        return is_port_unreachable(*packet);
+    }
+    const auto type = classify(*packet, knet);
+    if (type != packet_type::cluster || !knet.encrypted) {
+        return type == packet_type::control;
+    }
+    // A probe fills the MTU, except for the cipher's padding. So does a fragment of a large
+    // message, but the last fragment and the token are smaller.
+    const std::size_t size = packet->payload.size() - udp_header_bytes;
+    return size == encrypted_bytes(knet_ping_bytes, knet) ||
+           size == encrypted_bytes(knet_pmtud_reply_bytes, knet) ||
+           (bytes.size() <= knet.mtu_bytes && bytes.size() + cipher_block_bytes >= knet.mtu_bytes);
 }
 
 outbound_decision decide_outbound(std::span<const std::byte> bytes, const address_table& addresses,

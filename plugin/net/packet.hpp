@@ -64,15 +64,24 @@ struct transport_header {
 std::optional<transport_header> parse_transport(std::span<const std::byte> bytes,
                                                 const ip_packet& packet) noexcept;
 
-// How knet uses the link: its UDP port, and whether encryption hides the packet types.
+// How knet uses the link.
 struct knet_traits {
-    std::uint16_t port = 0;
-    bool encrypted = false;
+    std::uint16_t port = 0;        // UDP
+    bool encrypted = false;        // a cipher or a hash is in use, so the packet types are hidden
+    bool has_cipher = false;       // AES in CBC mode
+    std::uint32_t hash_bytes = 0;  // size of the signature of each packet
+    std::uint32_t mtu_bytes = 0;   // of the interface
 };
 
 // Control: knet's own pings, pongs and path MTU probes, and ICMP. Cluster: everything else on
 // knet's port; with encryption, that is all knet traffic. Bulk: all other packets.
 packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept;
+
+// Whether the bytes are a packet that also passes while Corosync does not use the link: knet's
+// ping, pong, MTU probe or its reply, or the ICMP error of a node whose Corosync has stopped.
+// Encrypted packets are recognized by their size: a token is always larger than a ping, and smaller
+// than a probe.
+bool is_keepalive(std::span<const std::byte> bytes, const knet_traits& knet) noexcept;
 
 // Why a packet read from the TUN device is not sent.
 enum class outbound_fault {

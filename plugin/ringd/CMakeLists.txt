@@ -4,8 +4,8 @@
 # the files in this directory.
 add_library(diskhb_ringd STATIC
     config/address_conflict.cpp config/config.cpp config/node_list.cpp config/route_config.cpp
-    config/peer_config.cpp config/scheduling_config.cpp config/volume_check.cpp
-    config/volume_roles.cpp
+    config/peer_config.cpp config/scheduling_config.cpp config/tuning_config.cpp
+    config/volume_check.cpp config/volume_roles.cpp
     tunnel/route_table.cpp tunnel/route_tunnel.cpp tunnel/tun_device.cpp tunnel/tun_reader.cpp
     tunnel/peer_table.cpp tunnel/tunnel.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp

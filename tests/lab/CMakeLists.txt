@@ -119,6 +119,9 @@ foreach(volume file tmpfs loop)
     add_lab_test(spin_${volume} 300 ring/test_spin.py ${volume})
 endforeach()
 add_lab_test(spin_control 300 ring/test_spin.py file control)
+add_lab_test(spare 400 ring/test_spare.py 3 encrypted)
+add_lab_test(spare_plain 400 ring/test_spare.py 3 plain)
+add_lab_test(spare_8_nodes 600 ring/test_spare.py 8 encrypted)
 add_lab_test(node_death 300 ring/test_node_death.py)
 add_lab_test(daemon_restart 400 ring/test_daemon_restart.py)
 add_lab_test(node_list 600 ring/test_node_list.py)
@@ -134,7 +137,7 @@ add_lab_test(drill 1200 ring/test_drill.py)
 add_lab_test(drill_timer 300 ring/test_drill_timer.py)
 add_lab_test(report 400 ring/test_report.py)
 add_lab_test(network_users 120 ring/test_network_users.py)
-side_by_side(WAITS cleanup report network_users)
+side_by_side(WAITS cleanup report network_users spare)
 side_by_side(STREAMS drill watch volume_faults node_list daemon_restart cuts_in_a_row without_ring
     node_death ring_stall split drill_timer)
 side_by_side(COMPUTES cuts_3_nodes volume_replaced)
@@ -252,4 +255,4 @@ long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted demo_two_sites quorum_sp
     quorum_split_three quorum_defaults quorum_volume_of_three quorum_daemon_at_once
     quorum_partly_connected lifecycle
     quorum_ring_apart sites sites_5_ms sites_storage routes_priority upgrade upgrade_reference
-    spin_tmpfs spin_loop spin_control)
+    spin_tmpfs spin_loop spin_control spare_plain spare_8_nodes)

@@ -28,6 +28,11 @@ void draw_settings(plan& made, test::sim_random& random) {
     made.options.poll_idle = nanoseconds(std::min(random.between(2, 20) * ms, made.timeout_ns / 8));
     made.options.poll_hot = nanoseconds(random.between(100, 500) * us);
     made.options.hot_time = nanoseconds(random.between(1, 3) * ms);
+    if (random.chance(0.4)) {
+        made.options.poll_spare = poll_spare_max(made.options);
+        made.options.work_time = nanoseconds(random.between(1, 50) * ms);
+        made.options.is_keepalive = [](auto payload) { return payload.size() < 400; };
+    }
     made.options.flush_when_idle = random.chance(0.8);
     made.options.fill_bytes = random.between(1000, 60'000);
     made.options.flush_deadline = nanoseconds(random.between(1, 10) * ms);
@@ -68,7 +73,8 @@ plan draw_plan(test::sim_random& random, bool is_healthy) {
         // Until a receiver has read blocks in quick succession, its estimate of a block's delay can
         // be wrong by one beat interval and one interval between reads. The TTL must be longer than
         // that, or nodes drop frames although nothing fails.
-        const auto poll_ns = static_cast<std::uint64_t>(made.options.poll_idle.count());
+        const auto poll_ns = static_cast<std::uint64_t>(
+            std::max(made.options.poll_idle, made.options.poll_spare).count());
         made.ttl_ns = std::max(made.ttl_ns, made.beat_ns * 11 / 10 + 3 * poll_ns + 20 * ms);
         made.options.ttl = nanoseconds(made.ttl_ns);
     }
@@ -83,10 +89,11 @@ std::uint64_t age_ns_most(const plan& drawn) {
 
 std::string describe(const plan& drawn) {
     return fmt::format(
-        "{} nodes, TTL {} ms, beat {} ms, timeout {} ms, poll {} us, slow {} ms, "
+        "{} nodes, TTL {} ms, beat {} ms, timeout {} ms, poll {} us, spare {} us, slow {} ms, "
         "gathers {} us, sends each {} ms",
         drawn.nodes, drawn.ttl_ns / ms, drawn.beat_ns / ms, drawn.timeout_ns / ms,
-        drawn.options.poll_idle.count() / 1000, drawn.slow_ns / ms,
+        drawn.options.poll_idle.count() / 1000, drawn.options.poll_spare.count() / 1000,
+        drawn.slow_ns / ms,
         drawn.options.flush_when_idle ? 0 : drawn.options.flush_deadline.count() / 1000,
         drawn.send_every_ns / ms);
 }

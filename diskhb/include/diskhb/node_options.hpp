@@ -28,6 +28,10 @@ struct receive_volume {
     std::vector<std::uint32_t> nodes;
 };
 
+// Whether a datagram only tests the ring, so that its delay does not matter. Called for the
+// datagrams of all nodes, on several threads at once; must not block, throw or trust its input.
+using keepalive_test = std::function<bool(std::span<const std::byte> payload)>;
+
 struct node_options {
     // Our node id, not 0. An id above the number of slots needs `diskhb slot add` first.
     std::uint32_t node_id = 0;
@@ -52,6 +56,11 @@ struct node_options {
     std::chrono::nanoseconds read_deadline{0};
     // Interval between reads of the node table when idle. 100 us .. 1 s, at most peer_timeout / 8.
     std::chrono::nanoseconds poll_idle = std::chrono::milliseconds(10);
+    // Replaces poll_idle while the ring is spare: no node has sent anything but keepalives for
+    // work_time. At most 1 s, ttl / 4, peer_timeout / 8 and read_deadline / 3. If it is not longer
+    // than poll_idle, the ring is never spare.
+    std::chrono::nanoseconds poll_spare{0};
+    std::chrono::nanoseconds work_time = std::chrono::seconds(2);  // 0 .. 60 s
     // Minimum interval between reads while data is flowing, and for hot_time after the last frame.
     // If a read takes longer, or if this is 0, the next read starts immediately.
     std::chrono::nanoseconds poll_hot = std::chrono::microseconds(30);
@@ -72,6 +81,7 @@ struct node_options {
     std::size_t receive_bytes = 8 << 20;         // queue for receive(); unused with on_datagram
     std::size_t message_window_bytes = 4 << 20;  // undelivered data per peer; 0: disables messages
 
+    keepalive_test is_keepalive;  // if not set, no datagram is a keepalive
     // If set, called for each datagram, which is then not queued for receive(). Runs on a receiver
     // thread, one call at a time; must not block or throw.
     std::function<void(std::uint32_t from, std::span<const std::byte> payload)> on_datagram;
@@ -80,5 +90,8 @@ struct node_options {
     std::function<void(std::uint32_t from, daemon_topic topic, std::span<const std::byte> payload)>
         on_daemon_message;
 };
+
+// The longest poll_spare that the other options allow.
+std::chrono::nanoseconds poll_spare_max(const node_options& options) noexcept;
 
 }  // namespace diskhb

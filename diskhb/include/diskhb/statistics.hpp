@@ -88,6 +88,7 @@ struct statistics {
     std::optional<std::uint16_t> slot;  // ours, from 0; unset until the volume has been found
     std::uint64_t memory_bytes = 0;     // size of all buffers allocated so far
     bool is_realtime = false;           // the threads run at node_options::realtime_priority
+    bool is_spare = false;              // the send volume is read at node_options::poll_spare
     // Latencies over the last 10 to 20 minutes. I/O that failed or took 2 s or more is excluded,
     // because it means that the volume was lost.
     std::chrono::nanoseconds write_latency_p50{0};

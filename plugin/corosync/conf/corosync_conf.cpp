@@ -265,6 +265,17 @@ bool has_interface_section(const conf_text& text, std::size_t number) {
 
 }  // namespace
 
+std::uint32_t totem_values::hash_bytes() const noexcept {
+    constexpr std::pair<std::string_view, std::uint32_t> sizes[] = {
+        {"md5", 16}, {"sha1", 20}, {"sha256", 32}, {"sha384", 48}, {"sha512", 64}};
+    for (const auto& [name, bytes] : sizes) {
+        if (name == crypto_hash) {
+            return bytes;
+        }
+    }
+    return 0;
+}
+
 std::optional<std::string> corosync_conf::find(std::string_view item_path) const {
     const auto* item = item_finder(items, path).find(item_path);
     return item == nullptr ? std::nullopt : std::optional(item->value);

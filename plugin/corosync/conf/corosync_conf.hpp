@@ -51,6 +51,7 @@ struct totem_values {
     std::uint32_t netmtu_bytes = 0;    // 0: not set
 
     bool encrypted() const noexcept { return crypto_cipher != "none" || crypto_hash != "none"; }
+    std::uint32_t hash_bytes() const noexcept;  // size of a digest of crypto_hash; 0 for "none"
 };
 
 // A knet link with its effective timers.

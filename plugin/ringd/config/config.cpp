@@ -10,36 +10,14 @@
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/toml_section.hpp"
 #include "plugin/ringd/config/scheduling_config.hpp"
+#include "plugin/ringd/config/tuning_config.hpp"
 
 namespace diskhb::ringd {
 
 namespace {
 
-using daemon::to_ms;
-using std::chrono::duration_cast;
 using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
-
-constexpr nanoseconds peer_timeout_max = std::chrono::seconds(60);
-constexpr nanoseconds beat_min = std::chrono::milliseconds(5);
-
-nanoseconds from_ms(double value_ms) {
-    return nanoseconds(static_cast<std::int64_t>(value_ms * 1e6));
-}
-
-// Sets `target` if the key is given. The limits are in milliseconds.
-void take_ms(daemon::toml_section& section, std::string_view key, double minimum_ms,
-             double maximum_ms, nanoseconds& target) {
-    if (const auto value = section.number(key, minimum_ms, maximum_ms); value) {
-        target = from_ms(*value);
-    }
-}
-
-void take_bytes(daemon::toml_section& section, std::string_view key, std::int64_t minimum,
-                std::int64_t maximum, std::size_t& target) {
-    target = static_cast<std::size_t>(
-        section.integer(key, static_cast<std::int64_t>(target), minimum, maximum));
-}
 
 std::string read_interface(daemon::toml_section& section) {
     const auto name = section.text("interface").value_or(interface_default);
@@ -54,64 +32,9 @@ std::string read_interface(daemon::toml_section& section) {
     return name;
 }
 
-io_backend read_io(daemon::toml_section& section) {
-    const auto word = section.text("io").value_or("auto");
-    if (word == "auto") {
-        return io_backend::automatic;
-    }
-    if (word == "uring") {
-        return io_backend::uring;
-    }
-    if (word == "posix") {
-        return io_backend::posix;
-    }
-    section.fail("io", "must be \"auto\", \"uring\" or \"posix\"");
-}
-
 nanoseconds default_ttl(const corosync::knet_link& link) {
     const milliseconds fraction(link.ping_timeout_ms / ttl_fraction_of_ping_timeout);
     return std::clamp(fraction, ttl_default_min, ttl_default_max);
-}
-
-void read_tuning(daemon::toml_section& section, node_options& engine) {
-    engine.backend = read_io(section);
-    take_ms(section, "ttl_ms", 1, 10000, engine.ttl);
-    // A reader knows the age of a peer's first frames only to within about one beat interval, so
-    // this interval should be shorter than the TTL.
-    engine.beat_interval = std::clamp<nanoseconds>(engine.ttl / 2, beat_min, engine.beat_interval);
-    take_ms(section, "beat_interval_ms", to_ms(beat_min), 10000, engine.beat_interval);
-    const bool beat_given = section.has("beat_interval_ms");
-    const auto three_beats = 3 * engine.beat_interval;
-    if (beat_given && !section.has("peer_timeout_ms")) {
-        engine.peer_timeout = std::clamp<nanoseconds>(10 * engine.beat_interval,
-                                                      engine.peer_timeout, peer_timeout_max);
-    }
-    take_ms(section, "peer_timeout_ms", to_ms(three_beats), to_ms(peer_timeout_max),
-            engine.peer_timeout);
-    // With slower polling, this node could miss a peer's beat and consider a live peer silent.
-    const auto slowest_poll =
-        std::min<nanoseconds>(std::chrono::seconds(1), engine.peer_timeout / 8);
-    take_ms(section, "poll_idle_ms", 0.1, to_ms(slowest_poll), engine.poll_idle);
-    engine.poll_idle = std::min(engine.poll_idle, slowest_poll);
-    if (const auto value = section.number("poll_hot_us", 0, 1e6); value) {
-        engine.poll_hot = from_ms(*value / 1000);
-    }
-    if (engine.poll_hot > engine.poll_idle) {
-        section.fail(section.has("poll_hot_us") ? "poll_hot_us" : "poll_idle_ms",
-                     fmt::format("hot polling ({} ms) must not be slower than idle polling ({} ms)",
-                                 to_ms(engine.poll_hot), to_ms(engine.poll_idle)));
-    }
-    take_ms(section, "hot_time_ms", 0, 1000, engine.hot_time);
-    take_ms(section, "read_deadline_ms", 1, 60000, engine.read_deadline);
-    engine.flush_when_idle = section.boolean("flush_when_idle", engine.flush_when_idle);
-    if (const auto value = section.number("flush_deadline_us", 1, to_ms(engine.ttl) * 1000);
-        value) {
-        engine.flush_deadline = from_ms(*value / 1000);
-    }
-    engine.flush_deadline = std::min(engine.flush_deadline, engine.ttl);
-    take_bytes(section, "fill_bytes", 4096, static_cast<std::int64_t>(engine.batch_bytes),
-               engine.fill_bytes);
-    take_bytes(section, "queue_bytes", 1 << 20, 1 << 30, engine.queue_bytes);
 }
 
 const char* backend_name(io_backend backend) {
@@ -240,7 +163,8 @@ ring_config read_ring(daemon::toml_section& section, const corosync::corosync_co
     ring.queue_packets = static_cast<std::uint32_t>(
         section.integer("queue_length", queue_packets_default, 100, 100000));
     check_against_corosync(section, conf, ring);
-    ring.knet = {conf.links[ring.link].port, conf.totem.encrypted()};
+    ring.knet = {conf.links[ring.link].port, conf.totem.encrypted(),
+                 conf.totem.crypto_cipher != "none", conf.totem.hash_bytes(), ring.mtu_bytes};
     ring.engine.node_id = local.node_id;
     ring.engine.cluster_name = conf.totem.cluster_name;
     ring.engine.ttl = default_ttl(conf.links[ring.link]);
@@ -455,22 +379,7 @@ std::string describe(const daemon_config& config) {
         text += fmt::format("  TUN with address {}/{}, mtu {} B, queue {} packets (pfifo)\n",
                             net::to_string(ring.address), ring.address.host_prefix_bits(),
                             ring.mtu_bytes, ring.queue_packets);
-        text += fmt::format(
-            "  packets are dropped after {} ms; a beat every {} ms; a node is silent after {} ms "
-            "without one\n  the volume is read every {} ms, but every {} us while packets arrive "
-            "and for {} ms afterwards\n",
-            to_ms(engine.ttl), to_ms(engine.beat_interval), to_ms(engine.peer_timeout),
-            to_ms(engine.poll_idle), to_ms(engine.poll_hot) * 1000, to_ms(engine.hot_time));
-        text += fmt::format(
-            "  packets are written {}when {} B are waiting or after {} us; queues of {} B\n",
-            engine.flush_when_idle ? "immediately or, if a write is in progress, " : "",
-            engine.fill_bytes, to_ms(engine.flush_deadline) * 1000, engine.queue_bytes);
-        if (engine.read_deadline.count() != 0) {
-            text += fmt::format(
-                "  a warning is logged if a node takes more than {} ms to read this node's "
-                "writes\n",
-                to_ms(engine.read_deadline));
-        }
+        text += tuning_text(engine);
         for (const auto& peer : ring.peers) {
             text += fmt::format("  node {} ({}) at {}, with an unreachable route as fallback\n",
                                 peer.node_id, peer.name.empty() ? "-" : peer.name,

@@ -54,6 +54,34 @@ TEST(poll_policy, is_hot_again_at_the_first_activity) {
     EXPECT_FALSE(poll.is_idle());
 }
 
+// Polls for this long without news, and returns the time of the next poll.
+std::uint64_t idle_for(poll_policy& poll, std::uint64_t at_ns, std::uint64_t duration_ns) {
+    for (const std::uint64_t end_ns = at_ns + duration_ns; at_ns < end_ns;) {
+        at_ns = poll.next_ns(at_ns, at_ns);
+    }
+    return at_ns;
+}
+
+TEST(poll_policy, is_spare_only_when_no_work_has_come_for_the_work_time) {
+    constexpr std::uint64_t ms = 1000 * us;
+    poll_policy poll({20 * us, 2 * ms, 2 * ms, 50 * ms, 2000 * ms});
+    poll.on_activity(ms);
+    std::uint64_t at = idle_for(poll, ms, 1990 * ms);
+    EXPECT_EQ(poll.interval_ns(), 2 * ms);
+    EXPECT_FALSE(poll.is_spare());
+    at = idle_for(poll, at, 200 * ms);
+    EXPECT_EQ(poll.interval_ns(), 50 * ms);
+    EXPECT_TRUE(poll.is_spare());
+
+    poll.hurry(at);
+    EXPECT_EQ(poll.next_ns(at, at), at + 20 * us);
+    at = idle_for(poll, at, 200 * ms);
+    EXPECT_EQ(poll.interval_ns(), 50 * ms);
+
+    poll.stay_at_work(at);
+    EXPECT_EQ(poll.next_ns(at, at), at + 2 * ms);
+}
+
 TEST(poll_policy, never_polls_slower_when_hot_than_when_idle) {
     poll_policy poll({100'000 * us, 2000 * us, 10'000 * us});
     poll.on_activity(1);

@@ -90,6 +90,23 @@ TEST_F(peer_reader_test, skips_frames_for_other_nodes) {
     EXPECT_EQ(reader_.next_sequence(), 2U);
 }
 
+TEST_F(peer_reader_test, notices_work_also_if_it_is_for_another_node) {
+    const keepalive_test is_short = [](auto payload) { return payload.size() <= 4; };
+    reader_options options{volume_.geometry, volume_.volume_uuid, 0, 1, ttl_ns};
+    options.is_keepalive = &is_short;
+    reader_ = peer_reader(options, counts_);
+    meet();
+    log_.write_batch({"ping"});
+    read(log_, log_.publish());
+    EXPECT_THAT(taken(), ElementsAre("ping"));
+    EXPECT_FALSE(reader_.take_work());
+    log_.destination = 3;
+    log_.write_batch({"token", "ping"});
+    read(log_, log_.publish());
+    EXPECT_TRUE(reader_.take_work());
+    EXPECT_FALSE(reader_.take_work());
+}
+
 TEST_F(peer_reader_test, follows_a_new_incarnation_from_its_second_block_on) {
     meet();
     auto reborn = life(200);

@@ -66,6 +66,42 @@ packet_type type_of(const bytes& packet, const knet_traits& knet = plain) {
     return classify(*parse_ip_packet(packet), knet);
 }
 
+// A packet between knet's ports with this many bytes of unknown content.
+bytes sealed(std::size_t size) {
+    auto payload = udp(knet_port, knet_port, {});
+    payload.resize(payload.size() + size);
+    return ip("10.9.1.1", "10.9.1.2", 17, payload);
+}
+
+TEST(keepalive, is_recognized_by_its_size_if_knet_encrypts) {
+    constexpr knet_traits aes_sha256{knet_port, true, true, 32, 16000};
+    for (const std::size_t size : {64U, 80U, 15968U}) {  // reply, ping, probe
+        EXPECT_TRUE(is_keepalive(sealed(size), aes_sha256)) << size;
+    }
+    for (const std::size_t size : {0U, 96U, 128U, 1472U, 15952U, 15984U}) {  // 128: a token
+        EXPECT_FALSE(is_keepalive(sealed(size), aes_sha256)) << size;
+    }
+    constexpr knet_traits only_sha1{knet_port, true, false, 20, 1500};
+    EXPECT_TRUE(is_keepalive(sealed(46), only_sha1));
+    EXPECT_TRUE(is_keepalive(sealed(1472), only_sha1));
+    EXPECT_FALSE(is_keepalive(sealed(80), only_sha1));
+}
+
+TEST(keepalive, is_recognized_by_its_type_otherwise) {
+    const auto is_one = [](std::uint8_t protocol, const bytes& payload) {
+        return is_keepalive(ip("10.9.1.1", "10.9.1.2", protocol, payload), plain);
+    };
+    EXPECT_TRUE(is_one(17, udp(knet_port, knet_port, {1, 0x81})));
+    EXPECT_FALSE(is_one(17, udp(knet_port, knet_port, {1, 0})));
+    EXPECT_FALSE(is_one(17, udp(7, 7, {1, 0x81})));
+    EXPECT_FALSE(is_keepalive(sealed(26), plain));
+    EXPECT_TRUE(is_one(1, {std::byte{3}, std::byte{3}}));   // port unreachable
+    EXPECT_FALSE(is_one(1, {std::byte{8}, std::byte{0}}));  // echo request
+    EXPECT_FALSE(is_one(1, {}));
+    EXPECT_TRUE(is_keepalive(ip("fd00::1", "fd00::2", 58, {std::byte{1}, std::byte{4}}), plain));
+    EXPECT_FALSE(is_keepalive({}, plain));
+}
+
 TEST(address_table, finds_nodes_by_address_and_addresses_by_node) {
     const auto table = table_v4();
     EXPECT_EQ(table.node_of(address("10.9.1.2")), 2U);

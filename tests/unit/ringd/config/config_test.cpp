@@ -110,6 +110,22 @@ TEST(config, fills_in_everything_from_corosync_conf) {
     EXPECT_EQ(ring.engine.backend, io_backend::automatic);
 }
 
+TEST(ring_polling, is_slow_on_a_spare_ring_within_the_limits_of_the_other_timers) {
+    const auto intervals_ms = [](const std::string& lines) {
+        const auto engine = parse(smallest + lines).rings.at(0).engine;
+        return std::pair(engine.poll_idle / milliseconds(1), engine.poll_spare / milliseconds(1));
+    };
+    using testing::Pair;
+    EXPECT_THAT(intervals_ms("ttl_ms = 500\n"), Pair(2, 50));
+    EXPECT_THAT(intervals_ms("ttl_ms = 100\n"), Pair(2, 25));
+    EXPECT_THAT(intervals_ms("ttl_ms = 500\npeer_timeout_ms = 320\n"), Pair(2, 40));
+    EXPECT_THAT(intervals_ms("read_deadline_ms = 30\n"), Pair(2, 10));
+    EXPECT_THAT(intervals_ms("ttl_ms = 500\npoll_hot_us = 5000\n"), Pair(5, 50));
+    EXPECT_THAT(intervals_ms("poll_idle_ms = 10\n"), Pair(10, 0));
+    EXPECT_THAT(intervals_ms("poll_idle_ms = 10\npoll_spare_ms = 30\n"), Pair(10, 30));
+    EXPECT_THROW(intervals_ms("ttl_ms = 100\npoll_spare_ms = 26\n"), setup_error);
+}
+
 TEST(config, derives_the_ttl_from_knets_ping_timeout_within_limits) {
     EXPECT_EQ(parse(smallest).rings[0].engine.ttl, milliseconds(500));
     const auto with = [](const char* timeout) {

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The keys of a [[ring]] that set the engine's timers, polling and buffers (diskhb.toml(5)).
+#pragma once
+
+#include <string>
+
+#include "diskhb/node_options.hpp"
+#include "plugin/daemon/toml_section.hpp"
+
+namespace diskhb::ringd {
+
+// `engine` must already have its receive volumes and its default TTL. Throws
+// setup_error(exit_config).
+void read_tuning(daemon::toml_section& section, node_options& engine);
+
+// Indented lines that describe these settings, for `diskhbd --check`.
+std::string tuning_text(const node_options& engine);
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""While the network works, the ring is spare and reads its volume 20 times a second. It is at work
+while it carries the cluster, also if the cluster is idle.
+
+test_spare.py NODES encrypted|plain
+"""
+import sys
+import time
+
+from sandbox import wait_until
+from scenario import SOAK, run, wait_link
+
+SECONDS = 60 if SOAK else 6
+TABLE_READS_PER_S = 20
+# For the fast polls after the end of a log.
+MARGIN = 1.25
+
+
+def states(nodes, seconds):
+    """The values of `spare` that the nodes show during this time."""
+    seen, end = [], time.monotonic() + seconds
+    while time.monotonic() < end:
+        seen += [node.ring_status()["spare"] for node in nodes]
+        time.sleep(0.3)
+    return seen
+
+
+def check_spare(report, nodes, what):
+    wait_until(lambda: all(node.ring_status()["spare"] for node in nodes), 30, "the ring to be spare", 0.2)
+    began, before = time.monotonic(), nodes[0].ring_counters()
+    seen = states(nodes, SECONDS)
+    after, took = nodes[0].ring_counters(), time.monotonic() - began
+    rates = [(after[name] - before[name]) / took for name in ("table_reads", "ring_reads", "identity_reads")]
+    report.measured(f"{what}: reads/s of table, logs, superblock", ", ".join(f"{rate:.1f}" for rate in rates))
+    report.measured(f"{what}: samples at work", f"{seen.count(False)} of {len(seen)}")
+    report.check(rates[0] <= MARGIN * TABLE_READS_PER_S, f"{what}: {rates[0]:.0f} reads of the table a second")
+    expired = after["dropped_expired_receive"] - before["dropped_expired_receive"]
+    report.check(expired == 0, f"{what}: {expired} packets expired")
+
+
+def spare(lab, report):
+    check_spare(report, lab.nodes, "network up")
+    lab.cut("all")
+    wait_link(lab, 0, False, 30)
+    wait_until(lambda: not any(node.ring_status()["spare"] for node in lab.nodes), 10, "the ring to be at work", 0.1)
+    seen = states(lab.nodes, SECONDS)
+    report.measured("network cut: samples spare", f"{seen.count(True)} of {len(seen)}")
+    report.check(not any(seen), "the ring is spare while it carries the cluster")
+    lab.heal()
+    wait_link(lab, 0, True, 30)
+    lab.nodes[-1].end_process("corosync")
+    check_spare(report, lab.nodes, "one Corosync stopped")
+
+
+NODES, SECRECY = sys.argv[1:]
+run(f"spare_{NODES}_{SECRECY}", spare, nodes=int(NODES), slots=max(8, int(NODES)), encrypted=SECRECY == "encrypted",
+    timers={} if SOAK else {"knet_pmtud_interval": 4}, ring_options="peers = true\n")
