@@ -4,7 +4,8 @@
 # control sends requests to a running daemon.
 add_library(diskhb STATIC
     base/clock.cpp base/realtime_thread.cpp
-    format/batch.cpp format/envelope.cpp format/error.cpp format/extension.cpp format/features.cpp
+    format/batch.cpp format/datagram_set.cpp format/envelope.cpp format/error.cpp
+    format/extension.cpp format/features.cpp
     format/frame.cpp format/geometry.cpp format/node_statement.cpp format/quorum_block.cpp
     format/slot_map.cpp format/superblock.cpp format/table_block.cpp
     device/io_error.cpp device/path_device.cpp device/posix_queue.cpp device/same_place.cpp

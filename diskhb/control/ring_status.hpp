@@ -107,8 +107,8 @@ struct ring_status {
     int io_errno = 0;
     std::string incarnation;
     std::uint64_t memory_bytes = 0;
-    std::optional<bool> realtime;  // the ring's threads have real-time priority
-    std::optional<bool> spare;     // the ring carries only pings, and the volume is read less often
+    std::optional<bool> realtime;      // the ring's threads have real-time priority
+    std::optional<bool> slow_polling;  // the ring carries only pings: poll_spare_ms applies
     double ttl_ms = 0;
     double write_latency_us_p50 = 0;
     double write_latency_us_p99 = 0;
@@ -131,8 +131,8 @@ struct ring_status {
 };
 BOOST_DESCRIBE_STRUCT(ring_status, (),
                       (interface, link, address, interface_up, interface_error, qdisc, mtu, volume,
-                       state, error, io_errno, incarnation, memory_bytes, realtime, spare, ttl_ms,
-                       write_latency_us_p50, write_latency_us_p99, read_latency_us_p50,
+                       state, error, io_errno, incarnation, memory_bytes, realtime, slow_polling,
+                       ttl_ms, write_latency_us_p50, write_latency_us_p99, read_latency_us_p50,
                        read_latency_us_p99, io_pending_ms, program_version, features,
                        features_in_use, features_waiting, read_deadline_ms, receive, copy, peers,
                        counters, packets, route_interface, routed))

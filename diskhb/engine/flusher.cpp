@@ -241,8 +241,11 @@ void flusher::flush_batch(std::uint64_t now_ns) noexcept {
     std::copy_n(inline_area_.begin(), inline_bytes_, area.begin());
     std::size_t bytes = inline_bytes_;
     const std::uint32_t taken = drain(area, bytes, now_ns);
-    if (taken == 0) {
-        write_table(now_ns);  // all queued frames had expired
+    if (bytes <= inline_area_.size()) {  // frames have expired, or were combined into sets
+        std::copy_n(area.begin(), bytes, inline_area_.begin());
+        inline_bytes_ = bytes;
+        inline_count_ += taken;
+        write_table(now_ns);
         return;
     }
     batch_frames_ = inline_count_ + taken;
@@ -264,16 +267,17 @@ void flusher::flush_batch(std::uint64_t now_ns) noexcept {
 
 std::uint32_t flusher::drain(std::span<std::byte> area, std::size_t& offset,
                              std::uint64_t now_ns) noexcept {
-    std::uint32_t taken = 0;
     const auto left = [this](const format::frame& one) {
         if (one.kind == format::frame_kind::message) {
             observer_->on_message_left(one.destination);
         }
     };
-    outgoing_->drain(
+    outgoing_->allow_sets(
+        (observer_->usable_features() & format::bit_of(format::node_feature::set_datagrams)) != 0);
+    const std::uint32_t taken = outgoing_->drain(
         area, offset, std::max(now_ns - std::min(now_ns, options_.ttl_ns), heeded_floor_ns_),
         [&](const format::frame& one) {
-            ++taken;
+            ++unwritten_frames_;
             has_work_ = has_work_ || log::is_work(one, options_.is_keepalive);
             if (one.destination == format::every_slot) {
                 destinations_.set();
@@ -287,7 +291,6 @@ std::uint32_t flusher::drain(std::span<std::byte> area, std::size_t& offset,
             left(one);
         });
     next_sequence_ += taken;
-    unwritten_frames_ += taken;
     return taken;
 }
 

@@ -14,7 +14,6 @@
 
 #include <array>
 #include <atomic>
-#include <bitset>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -38,9 +37,6 @@
 #include "log/work.hpp"
 
 namespace diskhb::engine {
-
-// Destination slots of frames; all bits are set for a frame to every node.
-using slot_set = std::bitset<format::slots_max>;
 
 // Receives notifications about outgoing frames, on the flusher's thread.
 class send_observer {

@@ -5,6 +5,7 @@
 
 #include "base/bytes.hpp"
 #include "format/batch.hpp"
+#include "format/datagram_set.hpp"
 #include "format/features.hpp"
 #include "format/program_version.hpp"
 
@@ -255,7 +256,7 @@ void ring_engine::close_delivery() noexcept {
 
 std::size_t ring_engine::memory_bytes() const noexcept {
     std::size_t bytes = flusher_.memory_bytes() + receiver_.memory_bytes() +
-                        messages_.memory_bytes() + beats_.memory_bytes();
+                        messages_.memory_bytes() + beats_.memory_bytes() + rebuilt_.size();
     for (const copy& each : copies_) {
         const engine::receiver* const found = each.ready.load(std::memory_order_acquire);
         bytes += found == nullptr ? 0 : found->memory_bytes();
@@ -288,7 +289,8 @@ void ring_engine::on_announced(std::uint64_t end_sequence, std::uint64_t begun_n
 void ring_engine::on_frame(format::slot_index from, const format::frame& received) noexcept {
     switch (received.kind) {
         case format::frame_kind::datagram:
-            on_datagram(from, received.payload);
+        case format::frame_kind::set_datagram:
+            on_datagram(from, received);
             break;
         case format::frame_kind::message:
             on_message(from, received.payload);
@@ -300,17 +302,20 @@ void ring_engine::on_frame(format::slot_index from, const format::frame& receive
         case format::frame_kind::daemon_message:
             on_daemon_message(from, received.payload);
             break;
-        case format::frame_kind::set_datagram:
         case format::frame_kind::test:
-            break;  // peer_reader skips `set_datagram`; `test` needs no action
+            break;
     }
 }
 
-void ring_engine::on_datagram(format::slot_index from,
-                              std::span<const std::byte> payload) noexcept {
+void ring_engine::on_datagram(format::slot_index from, const format::frame& received) noexcept {
     const std::lock_guard guard(delivery_lock_);
     if (!delivering_) {
         return;
+    }
+    auto payload = received.payload;
+    if (received.kind == format::frame_kind::set_datagram) {
+        const auto set = *format::datagram_set::decode(payload);
+        payload = set.datagram(*set.index_of(slot_), rebuilt_);
     }
     const std::uint32_t sender = directory_.node_of(from);
     if (context_.options->on_datagram) {

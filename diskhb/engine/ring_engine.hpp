@@ -137,7 +137,7 @@ class ring_engine final : private send_observer, private receive_observer {
     // The node features that every live node supports.
     std::uint64_t usable_features() const noexcept override;
 
-    void on_datagram(format::slot_index from, std::span<const std::byte> payload) noexcept;
+    void on_datagram(format::slot_index from, const format::frame& received) noexcept;
     void on_daemon_message(format::slot_index from, std::span<const std::byte> payload) noexcept;
     void on_message(format::slot_index from, std::span<const std::byte> piece) noexcept;
     void on_echo(format::slot_index from, const format::frame& received) noexcept;
@@ -166,6 +166,8 @@ class ring_engine final : private send_observer, private receive_observer {
     std::atomic<std::uint64_t> incarnation_{0};
     priority_mutex delivery_lock_;
     bool delivering_ = true;
+    // Our datagram of a set; guarded by delivery_lock_.
+    std::vector<std::byte> rebuilt_ = std::vector<std::byte>(format::max_payload_bytes);
 };
 
 }  // namespace diskhb::engine

@@ -2,6 +2,9 @@
 #include "engine/send_queue.hpp"
 
 #include <algorithm>
+#include <utility>
+
+#include "format/datagram_set.hpp"
 
 namespace diskhb::engine {
 
@@ -9,8 +12,7 @@ send_queue::send_queue(std::size_t capacity_bytes, std::size_t fill_bytes,
                        const routed_share& routed)
     : fill_bytes_(fill_bytes), routed_flush_bytes_(routed.flush_bytes) {
     for (auto& each : lanes_) {
-        const bool is_routed = &each == &lanes_[static_cast<std::size_t>(packet_type::routed)];
-        each.capacity_bytes = is_routed ? routed.queue_bytes : capacity_bytes;
+        each.capacity_bytes = is_routed(each) ? routed.queue_bytes : capacity_bytes;
         for (auto& buffer : each.buffers) {
             buffer = std::make_unique<std::byte[]>(each.capacity_bytes);
         }
@@ -37,6 +39,9 @@ boost::system::error_code send_queue::submit(packet_type type,
             return errc::full;
         }
         queued_bytes_ += to.filled_bytes - before;
+        if (content.destination < format::slots_max) {
+            to.filling_destinations.set(content.destination);
+        }
         const bool wanted = wake_when_ == wake_when::any_frame ||
                             (wake_when_ == wake_when::filled && queued_bytes_ >= fill_bytes_);
         if (wanted) {
@@ -81,9 +86,74 @@ bool send_queue::swap_if_drained(lane& which) noexcept {
     which.filling = 1 - which.filling;
     which.drain_begin = 0;
     which.drain_end = which.filled_bytes;
+    which.draining_destinations = std::exchange(which.filling_destinations, {});
     queued_bytes_ -= which.filled_bytes;
     which.filled_bytes = 0;
     return which.drain_end != 0;
+}
+
+std::optional<format::frame> send_queue::front(lane& from) noexcept {
+    while (from.drain_begin != from.drain_end || swap_if_drained(from)) {
+        const format::frame first = *format::frame_reader(draining(from)).next();
+        if (!from.moved_early.test(0)) {
+            return first;
+        }
+        pop(from, first);
+    }
+    return std::nullopt;
+}
+
+void send_queue::pop(lane& from, const format::frame& first) noexcept {
+    from.drain_begin += format::frame_bytes(first.payload.size());
+    from.moved_early >>= 1;
+}
+
+std::span<const format::frame> send_queue::move_front(lane& from, std::span<std::byte> area,
+                                                      std::size_t& offset) noexcept {
+    moved_[0] = *format::frame_reader(draining(from)).next();
+    // The window of routed traffic counts frames, so each of its packets must remain one. Control
+    // frames are few, and readers would take a set of pings for work.
+    const bool is_control = &from == &lanes_[static_cast<std::size_t>(packet_type::control)];
+    const bool may_combine = are_sets_allowed_ && !is_routed(from) && !is_control;
+    const auto members =
+        std::span(moved_).first(may_combine ? gather_set(from, area.size() - offset) : 1);
+    if (members.size() > 1) {
+        format::append_datagram_set(area, offset, members);
+        return members;
+    }
+    const auto encoded = draining(from).first(format::frame_bytes(moved_[0].payload.size()));
+    return members.first(format::append_encoded(area, offset, encoded) ? 1 : 0);
+}
+
+// Adds to moved_[0] the next frame of each other node, if the two can be combined. Returns the
+// number of members.
+std::size_t send_queue::gather_set(lane& from, std::size_t room_bytes) noexcept {
+    const format::frame& first = moved_[0];
+    std::size_t members = 1;
+    slot_set undecided = from.draining_destinations;
+    format::frame_reader frames(draining(from));
+    for (std::size_t index = 0; index < search_frames && undecided.any() && !frames.at_end();
+         ++index) {
+        const format::frame next = *frames.next();
+        if (next.destination >= format::slots_max) {
+            break;  // no frame may overtake one for all nodes
+        }
+        if (from.moved_early.test(index) || !undecided.test(next.destination)) {
+            continue;
+        }
+        undecided.reset(next.destination);
+        const std::size_t bytes = format::set_payload_bytes_max(members + 1, first.payload.size());
+        if (bytes > format::max_payload_bytes || format::frame_bytes(bytes) > room_bytes) {
+            break;
+        }
+        // The set has the time of its first member, which must not make another one look younger.
+        if (index != 0 && next.submitted_ns >= first.submitted_ns &&
+            format::are_combinable(first, next)) {
+            from.moved_early.set(index);
+            moved_[members++] = next;
+        }
+    }
+    return members;
 }
 
 std::uint64_t send_queue::submitted_ns(std::span<const std::byte> encoded) noexcept {

@@ -9,8 +9,11 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <bitset>
+#include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -20,6 +23,9 @@
 #include "format/frame.hpp"
 
 namespace diskhb::engine {
+
+// Destination slots of frames; all bits are set for a frame to every node.
+using slot_set = std::bitset<format::slots_max>;
 
 // Wakes a waiting thread: via its device queue, or via a condition variable if it has none.
 class waker {
@@ -57,35 +63,57 @@ class send_queue {
     // later frame goes unnoticed.
     level arm(wake_when when, std::shared_ptr<waker> target) noexcept;
 
+    // Whether drain() may combine datagrams for different nodes into one frame of kind
+    // set_datagram. It does so only if the order of the frames for each node stays the same.
+    void allow_sets(bool is_allowed) noexcept { are_sets_allowed_ = is_allowed; }
+
     // Moves complete frames to `area`, starting at `offset`, until one does not fit or the queue is
     // empty: control first, then cluster, bulk, and routed up to its share; oldest first within a
     // type. Drops frames submitted before `oldest_ns`. Calls on_moved(frame) for each frame moved
-    // and on_expired(frame) for each frame dropped.
+    // and on_expired(frame) for each frame dropped. Returns the number of frames added to `area`,
+    // where a set counts once.
     template <class Moved, class Expired>
-    void drain(std::span<std::byte> area, std::size_t& offset, std::uint64_t oldest_ns,
-               Moved&& on_moved, Expired&& on_expired) {
+    std::uint32_t drain(std::span<std::byte> area, std::size_t& offset, std::uint64_t oldest_ns,
+                        Moved&& on_moved, Expired&& on_expired) {
+        std::uint32_t added = 0;
         for (auto& each : lanes_) {
-            const bool is_routed = &each == &lanes_[static_cast<std::size_t>(packet_type::routed)];
             const std::size_t room =
-                is_routed ? std::min(area.size(), offset + routed_flush_bytes_) : area.size();
-            if (!drain_lane(each, area.first(room), offset, oldest_ns, on_moved, on_expired)) {
-                return;
+                is_routed(each) ? std::min(area.size(), offset + routed_flush_bytes_) : area.size();
+            while (const auto next = front(each)) {
+                if (next->submitted_ns < oldest_ns) {
+                    on_expired(*next);
+                } else if (const auto moved = move_front(each, area.first(room), offset);
+                           !moved.empty()) {
+                    std::ranges::for_each(moved, std::ref(on_moved));
+                    ++added;
+                } else {
+                    return added;
+                }
+                pop(each, *next);
             }
         }
+        return added;
     }
 
     std::size_t memory_bytes() const noexcept;
 
   private:
+    // How many frames are searched for the members of a set. knet sends the up to 47 fragments of a
+    // message to one node after the other.
+    static constexpr std::size_t search_frames = 256;
+
     struct lane {
         std::size_t capacity_bytes = 0;
         std::array<std::unique_ptr<std::byte[]>, 2> buffers;
-        std::size_t filling = 0;       // index of the buffer that clients append to
-        std::size_t filled_bytes = 0;  // bytes used in buffer number `filling`; guarded by lock_
+        std::size_t filling = 0;        // index of the buffer that clients append to
+        std::size_t filled_bytes = 0;   // bytes used in buffer number `filling`; guarded by lock_
+        slot_set filling_destinations;  // of the frames for single nodes; guarded by lock_
         // The frames left in the buffer that the flusher is draining. Used only on the flusher's
         // thread.
         std::size_t drain_begin = 0;
         std::size_t drain_end = 0;
+        std::bitset<search_frames> moved_early;  // in a set; bit 0 is the frame at drain_begin
+        slot_set draining_destinations;
     };
     bool swap_if_drained(lane& which) noexcept;
     std::span<const std::byte> draining(const lane& which) const noexcept {
@@ -95,25 +123,20 @@ class send_queue {
     static std::uint64_t submitted_ns(std::span<const std::byte> encoded) noexcept;
     level level_locked() const noexcept;
 
-    template <class Moved, class Expired>
-    bool drain_lane(lane& from, std::span<std::byte> area, std::size_t& offset,
-                    std::uint64_t oldest_ns, Moved& on_moved, Expired& on_expired) {
-        while (from.drain_begin != from.drain_end || swap_if_drained(from)) {
-            const std::span<const std::byte> left = draining(from);
-            const format::frame next = *format::frame_reader(left).next();
-            const auto encoded = left.first(format::frame_bytes(next.payload.size()));
-            if (next.submitted_ns < oldest_ns) {
-                on_expired(next);
-            } else if (format::append_encoded(area, offset, encoded)) {
-                on_moved(next);
-            } else {
-                return false;
-            }
-            from.drain_begin += encoded.size();
-        }
-        return true;
+    bool is_routed(const lane& which) const noexcept {
+        return &which == &lanes_[static_cast<std::size_t>(packet_type::routed)];
     }
+    // The oldest frame that has not been moved yet.
+    std::optional<format::frame> front(lane& from) noexcept;
+    static void pop(lane& from, const format::frame& first) noexcept;
+    // Appends the frame that front() has returned, alone or in a set. Returns the frames that were
+    // moved; none if there is no room.
+    std::span<const format::frame> move_front(lane& from, std::span<std::byte> area,
+                                              std::size_t& offset) noexcept;
+    std::size_t gather_set(lane& from, std::size_t room_bytes) noexcept;
 
+    bool are_sets_allowed_ = false;
+    std::array<format::frame, format::slots_max> moved_{};  // result of move_front()
     std::size_t fill_bytes_;
     std::size_t routed_flush_bytes_;
     mutable priority_mutex lock_;  // guards the buffers being filled, and the members below

@@ -24,7 +24,8 @@ bool has_test_feature() noexcept {
 }
 
 std::uint64_t ring_features() noexcept {
-    return bit_of(node_feature::daemon_messages) | quorum_features();
+    return bit_of(node_feature::set_datagrams) | bit_of(node_feature::daemon_messages) |
+           quorum_features();
 }
 
 std::uint64_t quorum_features() noexcept {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "format/frame.hpp"
 
+#include "base/assert.hpp"
 #include "base/bytes.hpp"
 #include "format/features.hpp"
 
@@ -23,12 +24,11 @@ bool is_known(frame_kind kind) noexcept {
         case frame_kind::message:
         case frame_kind::echo_request:
         case frame_kind::echo_reply:
+        case frame_kind::set_datagram:
         case frame_kind::daemon_message:
             return true;
         case frame_kind::test:
             return has_test_feature();
-        case frame_kind::set_datagram:
-            break;
     }
     return false;
 }
@@ -39,16 +39,24 @@ bool append_frame(std::span<std::byte> area, std::size_t& offset, const frame& c
         area.size() - offset < frame_bytes(size)) {
         return false;
     }
-    const auto target = area.subspan(offset, frame_bytes(size));
-    store(target, length_at, static_cast<std::uint32_t>(size));
+    store_bytes(append_frame_header(area, offset, content, size), 0, content.payload);
+    return true;
+}
+
+std::span<std::byte> append_frame_header(std::span<std::byte> area, std::size_t& offset,
+                                         const frame& content, std::size_t payload_bytes) noexcept {
+    DISKHB_ASSERT(payload_bytes <= max_payload_bytes &&
+                  offset + frame_bytes(payload_bytes) <= area.size());
+    const auto target = area.subspan(offset, frame_bytes(payload_bytes));
+    store(target, length_at, static_cast<std::uint32_t>(payload_bytes));
     store(target, destination_at, content.destination);
     store(target, kind_at, static_cast<std::uint8_t>(content.kind));
     store(target, extension_at, std::uint8_t{0});
     store(target, submitted_at, content.submitted_ns);
-    store_bytes(target, frame_header_bytes, content.payload);
-    store_zeros(target, frame_header_bytes + size, target.size() - frame_header_bytes - size);
+    const std::size_t end = frame_header_bytes + payload_bytes;
+    store_zeros(target, end, target.size() - end);
     offset += target.size();
-    return true;
+    return target.subspan(frame_header_bytes, payload_bytes);
 }
 
 bool append_encoded(std::span<std::byte> area, std::size_t& offset,

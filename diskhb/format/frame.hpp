@@ -46,6 +46,10 @@ constexpr std::size_t frame_bytes(std::size_t payload_bytes) noexcept {
 // Appends a frame at `offset` and advances `offset` past it. Returns false and writes nothing if
 // the frame does not fit.
 bool append_frame(std::span<std::byte> area, std::size_t& offset, const frame& content) noexcept;
+// Appends a frame with the header fields of `content`, and returns its payload for the caller to
+// fill. REQUIRES: the frame fits.
+std::span<std::byte> append_frame_header(std::span<std::byte> area, std::size_t& offset,
+                                         const frame& content, std::size_t payload_bytes) noexcept;
 // Like append_frame(), but for a frame that is already encoded.
 bool append_encoded(std::span<std::byte> area, std::size_t& offset,
                     std::span<const std::byte> encoded) noexcept;

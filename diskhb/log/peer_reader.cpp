@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "format/datagram_set.hpp"
 #include "format/slot_map.hpp"
 #include "log/sequence.hpp"
 #include "log/step_limit.hpp"
@@ -311,10 +312,13 @@ void peer_reader::take_frames(std::span<const std::byte> area, std::uint64_t fir
             counts_->add(counter::skipped_unknown_frames);
             continue;
         }
+        if (found->kind == format::frame_kind::set_datagram && !is_member(found->payload)) {
+            continue;
+        }
         ++frames_read_;
         // Every start of either node loses such frames, as it loses those of the first block. They
         // have not expired, and must not raise an alarm.
-        if (found->submitted_ns <= met_ns_) {
+        if (met_ns_ && *met_ns_ - found->submitted_ns <= options_.ttl_ns) {
             continue;
         }
         if (!is_deliverable(*found, now_ns)) {
@@ -323,6 +327,15 @@ void peer_reader::take_frames(std::span<const std::byte> area, std::uint64_t fir
         }
         sink.on_frame(options_.peer_slot, *found);
     }
+}
+
+// Whether the payload is an intact set of datagrams, and has one for us.
+bool peer_reader::is_member(std::span<const std::byte> payload) noexcept {
+    const auto set = format::datagram_set::decode(payload);
+    if (!set) {
+        counts_->add_rejected(errc::malformed);
+    }
+    return set && set->index_of(options_.own_slot);
 }
 
 bool peer_reader::is_deliverable(const format::frame& one, std::uint64_t now_ns) const noexcept {

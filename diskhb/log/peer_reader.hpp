@@ -32,7 +32,8 @@
 
 namespace diskhb::log {
 
-// Receives the frames from a peer, in order. The payload is valid only during the call.
+// Receives the frames from a peer, in order. The payload is valid only during the call. The
+// payload of a set_datagram has been checked, and has a datagram for us.
 class frame_sink {
   public:
     virtual ~frame_sink() = default;
@@ -129,6 +130,7 @@ class peer_reader {
     bool is_proven_newer(const format::table_view& seen) const noexcept;
     newcomer newcomer_of(const format::table_view& seen, const read_times& when) const noexcept;
     void follow(const newcomer& first, const format::table_view& seen) noexcept;
+    bool is_member(std::span<const std::byte> payload) noexcept;
     bool is_deliverable(const format::frame& one, std::uint64_t now_ns) const noexcept;
     bool is_known(const format::block_stamp& stamp) const noexcept;
     void look_again_at_inline(std::span<const std::byte> block) noexcept;

@@ -167,6 +167,9 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	the host has not rebooted since, and accurate to one beat for nodes that are alive. It is not possible for other nodes:
 	their timestamps start at 1970 with the boot of the node.
 
+	Equal packets for several nodes can be one frame on the volume. They all have the timestamp of the first one, and are captured
+	together, even if that exceeds *--count*. *dump* shows such a frame as _set_datagram_ to _all_.
+
 	Needs as much memory as the logs hold. Exit code 1 means that the file is written but packets are missing.
 
 	*-w*, *--write* _FILE_
@@ -176,8 +179,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Only packets that this node (id, or name in corosync.conf) has sent. May be repeated.
 
 	*--live*
-		Captures new packets until Ctrl-C, *--duration* or *--count*. Reads the volume 100 times a second, as an idle
-		node does; the nodes are not affected.
+		Captures new packets until Ctrl-C, *--duration* or *--count*. Reads the volume 100 times a second; the nodes
+		are not affected.
 
 	*-c*, *--count* _N_
 		Only the last _N_ frames of all nodes; with *--live*, stops after _N_ packets.
@@ -202,8 +205,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	peer is _late_ if it takes longer than *read_deadline_ms* of diskhb.toml(5). For a ring between two sites it also shows
 	the receive volumes, and how this node's writes are replicated, with lag and last error. A running ring whose volume has
 	not answered for a second is _silent_; values that are then unknown are shown as _(not known)_. It is _impaired_ if its
-	interface is down, or lacks its address or a route. It is _spare_ while only pings pass, which is normal while the network
-	works; see *poll_spare_ms* in diskhb.toml(5). A terminal that is too
+	interface is down, or lacks its address or a route. While the network works, a ring carries only pings,
+	and a line says that its volume is read less often; see *poll_spare_ms* in diskhb.toml(5). A terminal that is too
 	narrow for all columns shows only the more important ones. *--json* adds all counters.
 
 	With *peers* = true, it also shows each address of the other nodes as _network_, _ring_ or _NO REPLY_ (it does not answer

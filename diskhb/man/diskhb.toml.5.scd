@@ -186,13 +186,13 @@ volume, and the matching timers of Corosync.
 
 *poll_idle_ms* = _0.1..1000_
 	Interval between two reads of the volume while no packets arrive, unless the ring is spare; at most an eighth of
-	*peer_timeout_ms*. Default: 2, or 10 for a ring with receive volumes.
+	*peer_timeout_ms*. Default: 2 if *poll_spare_ms* is above 10, otherwise 10.
 
 *poll_spare_ms* = _0..1000_
-	Interval between two reads while the ring is spare: only knet's pings have passed for 2 s. The first other packet waits
-	for at most this time. At most a quarter of *ttl_ms*, an eighth of *peer_timeout_ms* and a third of *read_deadline_ms*.
-	If it is not greater than *poll_idle_ms*, the ring is never spare. Default: 50, or the maximum if that is less; 0 if
-	*poll_idle_ms* is set or the ring has receive volumes.
+	Interval between two reads while the ring is spare: nothing but knet's pings has passed for 2 s. The first other packet
+	waits for at most this time. diskhbd lowers the value to a quarter of *ttl_ms*, an eighth of *peer_timeout_ms* and a third of
+	*read_deadline_ms*; *diskhbd --check* shows the result. A value that is not greater than *poll_idle_ms* has no effect.
+	Default: 50; but 0 if *poll_idle_ms* or *read_deadline_ms* is set, or if the ring has receive volumes.
 
 *poll_hot_us* = _0..1000000_
 	Minimum interval between two reads while packets arrive. A slower volume is read without a
@@ -355,8 +355,7 @@ volume = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
 interface = "dhb1"
 link = 2
 volume = "/dev/disk/by-id/wwn-0x5000c500d5e6f7a8"
-poll_idle_ms = 10
-poll_spare_ms = 40
+poll_idle_ms = 50
 ```
 
 Two sites; this is the file of nodes 1 and 2 (/dev/mapper/remote leads to the other site's array):

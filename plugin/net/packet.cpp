@@ -188,12 +188,12 @@ bool is_keepalive(std::span<const std::byte> bytes, const knet_traits& knet) noe
     if (type != packet_type::cluster || !knet.encrypted) {
         return type == packet_type::control;
     }
-    // A probe fills the MTU, except for the cipher's padding. So does a fragment of a large
-    // message, but the last fragment and the token are smaller.
+    // knet often finds the MTU by bisection from above, so its probes are larger than half of it.
+    // Large messages look the same, but the token that follows them does not.
     const std::size_t size = packet->payload.size() - udp_header_bytes;
     return size == encrypted_bytes(knet_ping_bytes, knet) ||
            size == encrypted_bytes(knet_pmtud_reply_bytes, knet) ||
-           (bytes.size() <= knet.mtu_bytes && bytes.size() + cipher_block_bytes >= knet.mtu_bytes);
+           bytes.size() > knet.mtu_bytes / 2;
 }
 
 outbound_decision decide_outbound(std::span<const std::byte> bytes, const address_table& addresses,

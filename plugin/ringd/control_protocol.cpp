@@ -103,7 +103,7 @@ control::ring_status status_of(const ring_snapshot& ring) {
     status.incarnation = incarnation_text(engine.incarnation);
     status.memory_bytes = engine.memory_bytes;
     status.realtime = engine.is_realtime;
-    status.spare = engine.is_spare;
+    status.slow_polling = engine.is_spare;
     status.ttl_ms = to_ms(config.engine.ttl);
     status.write_latency_us_p50 = to_us(engine.write_latency_p50);
     status.write_latency_us_p99 = to_us(engine.write_latency_p99);

@@ -10,7 +10,8 @@
 namespace diskhb::sim {
 namespace {
 
-// The header of every test payload. All bytes after it have the same value, derived from `number`.
+// The header of every test payload. All bytes after it have the same value, derived from `number`
+// or letter::content.
 struct head {
     std::uint64_t hash = 0;  // of all bytes after this field
     std::uint64_t incarnation = 0;
@@ -86,7 +87,8 @@ std::span<const std::byte> oracle::write(const letter& to_send, std::uint64_t nu
                  static_cast<std::uint32_t>(draft_.size()),
                  static_cast<std::uint16_t>(to_send.type),
                  is_message};
-    std::memset(draft_.data() + sizeof content, static_cast<int>(test::mix(number) & 0xff),
+    std::memset(draft_.data() + sizeof content,
+                static_cast<int>(test::mix(to_send.content.value_or(number)) & 0xff),
                 draft_.size() - sizeof content);
     std::memcpy(draft_.data(), &content, sizeof content);
     content.hash = hash_of(std::span(draft_).subspan(sizeof content.hash));

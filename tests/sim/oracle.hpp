@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <unordered_map>
@@ -23,6 +24,8 @@ struct letter {
     std::uint32_t destination = every_node;
     std::uint64_t incarnation = 0;  // of the sender
     packet_type type = packet_type::cluster;
+    // Letters with the same content and size differ only in their header.
+    std::optional<std::uint64_t> content = std::nullopt;
 };
 
 // Number of frames that were too old when they were delivered, while no block had yet shown the

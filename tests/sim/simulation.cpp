@@ -255,6 +255,16 @@ void simulation::send_something(virtual_node& from) {
         from.send_datagram(to, static_cast<packet_type>(random_.below(packet_type_count)),
                            draw_size());
     }
+    if (random_.chance(0.05)) {
+        // As knet does for a message to all: the same fragments for one node after the other.
+        const std::size_t size = draw_size();
+        const std::uint64_t fragments = random_.between(1, 3);
+        for (std::uint32_t to = 1; to <= plan_.nodes; ++to) {
+            for (std::uint64_t each = 0; each < fragments && to != from.id(); ++each) {
+                from.send_datagram(to, packet_type::cluster, size, random_.chance(0.9) ? each : 0);
+            }
+        }
+    }
     if (random_.chance(0.5)) {
         from.send_message(draw_other(), random_.chance(0.05) ? random_.between(48, 80'000)
                                                              : random_.between(48, 1000));

@@ -28,11 +28,6 @@ void draw_settings(plan& made, test::sim_random& random) {
     made.options.poll_idle = nanoseconds(std::min(random.between(2, 20) * ms, made.timeout_ns / 8));
     made.options.poll_hot = nanoseconds(random.between(100, 500) * us);
     made.options.hot_time = nanoseconds(random.between(1, 3) * ms);
-    if (random.chance(0.4)) {
-        made.options.poll_spare = poll_spare_max(made.options);
-        made.options.work_time = nanoseconds(random.between(1, 50) * ms);
-        made.options.is_keepalive = [](auto payload) { return payload.size() < 400; };
-    }
     made.options.flush_when_idle = random.chance(0.8);
     made.options.fill_bytes = random.between(1000, 60'000);
     made.options.flush_deadline = nanoseconds(random.between(1, 10) * ms);
@@ -61,12 +56,21 @@ void draw_faults(plan& made, test::sim_random& random) {
     made.numbers_wrap = random.chance(0.3);
 }
 
+void draw_spare_polling(plan& made, test::sim_random& random) {
+    if (random.chance(0.4)) {
+        made.options.poll_spare = poll_spare_max(made.options);
+        made.options.work_time = nanoseconds(random.between(1, 50) * ms);
+        made.options.is_keepalive = [](auto payload) { return payload.size() < 400; };
+    }
+}
+
 }  // namespace
 
 plan draw_plan(test::sim_random& random, bool is_healthy) {
     plan made;
     draw_settings(made, random);
     draw_faults(made, random);
+    draw_spare_polling(made, random);
     if (is_healthy) {
         made.io_rates = {};
         made.troubles.clear();

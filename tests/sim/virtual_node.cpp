@@ -376,11 +376,12 @@ bool virtual_node::may_send() const {
            process_->engine.incarnation() != 0 && !process_->flusher.loop->is_lost();
 }
 
-bool virtual_node::send_datagram(std::uint32_t to, packet_type type, std::size_t size) {
+bool virtual_node::send_datagram(std::uint32_t to, packet_type type, std::size_t size,
+                                 std::optional<std::uint64_t> content) {
     if (!may_send()) {
         return false;
     }
-    const letter to_send{id(), to, process_->engine.incarnation(), type};
+    const letter to_send{id(), to, process_->engine.incarnation(), type, content};
     const auto payload = judge_->write_datagram(to_send, size, ring_->now_ns());
     const format::frame frame{.destination = to == every_node
                                                  ? format::every_slot

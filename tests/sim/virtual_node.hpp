@@ -106,7 +106,8 @@ class virtual_node {
     void step();
 
     // These functions return false if the node does not accept the payload.
-    bool send_datagram(std::uint32_t to, packet_type type, std::size_t size);
+    bool send_datagram(std::uint32_t to, packet_type type, std::size_t size,
+                       std::optional<std::uint64_t> content = std::nullopt);  // see letter
     bool send_message(std::uint32_t to, std::size_t size);
     void take_messages();
 

@@ -18,6 +18,7 @@ set(single_threaded
     copy/slot_copier_test.cpp
     corosync/conf/corosync_conf_test.cpp corosync/conf/timer_advice_test.cpp
     drill/drill_test.cpp drill/group_message_test.cpp
+    engine/datagram_set_test.cpp
     engine/echo_deadline_test.cpp engine/engine_doc_test.cpp engine/flush_policy_test.cpp
     engine/flusher_proof_test.cpp engine/flusher_test.cpp engine/loop_test.cpp
     engine/message_service_test.cpp engine/message_window_test.cpp engine/poll_policy_test.cpp

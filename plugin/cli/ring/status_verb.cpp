@@ -139,8 +139,8 @@ std::string ring_lines(const control::ring_status& ring) {
         text += fmt::format("  {}\n", in_colour(colour::bad, *ring.interface_error));
     }
     text += fmt::format("  volume {}\n", ring.volume);
-    if (ring.spare == true && state == "running") {
-        text += "  spare: only pings pass, so the volume is read less often\n";
+    if (ring.slow_polling == true && state == "running") {
+        text += "  no traffic needs this ring now, so its volume is read less often\n";
     }
     text +=
         fmt::format("  write latency {:.0f} us (p99 {:.0f}), read latency {:.0f} us (p99 {:.0f})",

@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "diskhb/error.hpp"
+#include "format/datagram_set.hpp"
 #include "plugin/cli/common/file.hpp"
 #include "plugin/cli/common/text.hpp"
 #include "plugin/cli/volume/pcapng.hpp"
@@ -30,9 +31,9 @@ bool is_ip(std::span<const std::byte> packet) {
     return (version == 4 && packet.size() >= 20) || (version == 6 && packet.size() >= 40);
 }
 
-std::vector<std::string> comments_on(const captured_frame& frame) {
+std::vector<std::string> comments_on(const captured_frame& frame, bool is_first_packet) {
     std::vector<std::string> comments;
-    if (frame.missing_before > 0) {
+    if (frame.missing_before > 0 && is_first_packet) {
         comments.push_back(
             fmt::format("diskhb: {} frames before this one are missing", frame.missing_before));
     }
@@ -109,6 +110,16 @@ void capture_file::add(std::size_t number, const captured_frame& frame) {
     if (frame.missing_before > 0 && on.gaps.size() < gaps_listed) {
         on.gaps.emplace_back(frame.sequence - frame.missing_before, frame.missing_before);
     }
+    if (frame.kind == format::frame_kind::set_datagram) {
+        if (const auto set = format::datagram_set::decode(frame.payload)) {
+            std::vector<std::byte> buffer(format::max_payload_bytes);
+            for (std::size_t index = 0; index < set->size(); ++index) {
+                add_packet(number, frame.submitted_ns, set->datagram(index, buffer),
+                           comments_on(frame, index == 0));
+            }
+            return;
+        }
+    }
     if (frame.kind != format::frame_kind::datagram) {
         const bool is_echo = frame.kind == format::frame_kind::echo_request ||
                              frame.kind == format::frame_kind::echo_reply;
@@ -117,17 +128,23 @@ void capture_file::add(std::size_t number, const captured_frame& frame) {
                                                      : on.others);
         return;
     }
-    if (!is_ip(frame.payload)) {
+    add_packet(number, frame.submitted_ns, frame.payload, comments_on(frame, true));
+}
+
+void capture_file::add_packet(std::size_t number, std::uint64_t submitted_ns,
+                              std::span<const std::byte> packet,
+                              const std::vector<std::string>& comments) {
+    auto& on = interfaces_[number];
+    if (!is_ip(packet)) {
         ++on.not_ip;
         return;
     }
-    const auto time_ns = frame.submitted_ns + static_cast<std::uint64_t>(on.facts.clock.offset_ns);
+    const auto time_ns = submitted_ns + static_cast<std::uint64_t>(on.facts.clock.offset_ns);
     on.first_ns = on.packets == 0 ? time_ns : on.first_ns;
     on.last_ns = time_ns;
     ++on.packets;
     ++packets_;
-    write(pcapng::packet(static_cast<std::uint32_t>(number), time_ns, frame.payload,
-                         comments_on(frame)));
+    write(pcapng::packet(static_cast<std::uint32_t>(number), time_ns, packet, comments));
 }
 
 void capture_file::note_missing(std::size_t number, std::uint64_t frames) {

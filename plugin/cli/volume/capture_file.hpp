@@ -50,6 +50,9 @@ class capture_file {
     std::string text() const;  // the content of output() as text, one line per interface
 
   private:
+    void add_packet(std::size_t number, std::uint64_t submitted_ns,
+                    std::span<const std::byte> packet, const std::vector<std::string>& comments);
+
     struct interface {
         interface_facts facts;
         std::uint64_t packets = 0;

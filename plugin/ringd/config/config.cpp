@@ -170,6 +170,9 @@ ring_config read_ring(daemon::toml_section& section, const corosync::corosync_co
     ring.engine.ttl = default_ttl(conf.links[ring.link]);
     ring.engine.receive_bytes = 0;         // no buffer: packets go straight to the TUN
     ring.engine.message_window_bytes = 0;  // no message service: IP packets do not need it
+    // An idle Corosync holds the token; the ring must stay at work meanwhile.
+    ring.engine.work_time = std::clamp<nanoseconds>(
+        2 * milliseconds(conf.totem.hold_ms), ring.engine.work_time, std::chrono::seconds(60));
     ring.ttl_given = section.has("ttl_ms");
     read_tuning(section, ring.engine);
     take_peer_keys(section);

@@ -55,19 +55,23 @@ void read_polling(daemon::toml_section& section, node_options& engine) {
     if (const auto value = section.number("poll_hot_us", 0, 1e6); value) {
         engine.poll_hot = from_ms(*value / 1000);
     }
-    // The age of a packet from a replica includes the polls of both nodes, so slower polls could
-    // exceed a TTL that has sufficed so far.
-    if (!section.has("poll_idle_ms") && engine.receive_from.empty()) {
+    // The lag of a peer includes the polls of both nodes. So slower polls could exceed a deadline,
+    // or the TTL of packets from a replica, that has sufficed so far.
+    if (!section.has("poll_idle_ms") && engine.receive_from.empty() &&
+        engine.read_deadline.count() == 0) {
+        engine.poll_spare = poll_spare_default;
+    }
+    // No error above the maximum: it depends on the TTL, and so on corosync.conf.
+    take_ms(section, "poll_spare_ms", 0, 1000, engine.poll_spare);
+    engine.poll_spare = std::min(engine.poll_spare, poll_spare_max(engine));
+    if (engine.poll_spare > engine.poll_idle) {
         engine.poll_idle = std::clamp(engine.poll_hot, poll_work_default, engine.poll_idle);
-        engine.poll_spare = std::min(poll_spare_default, poll_spare_max(engine));
     }
     // With slower polling, this node could miss a peer's beat and consider a live peer silent.
     const auto slowest_poll =
         std::min<nanoseconds>(std::chrono::seconds(1), engine.peer_timeout / 8);
     take_ms(section, "poll_idle_ms", 0.1, to_ms(slowest_poll), engine.poll_idle);
     engine.poll_idle = std::min(engine.poll_idle, slowest_poll);
-    take_ms(section, "poll_spare_ms", 0, to_ms(poll_spare_max(engine)), engine.poll_spare);
-    engine.poll_spare = std::min(engine.poll_spare, poll_spare_max(engine));  // after rounding
     if (engine.poll_hot > engine.poll_idle) {
         section.fail(section.has("poll_hot_us") ? "poll_hot_us" : "poll_idle_ms",
                      fmt::format("hot polling ({} ms) must not be slower than idle polling ({} ms)",

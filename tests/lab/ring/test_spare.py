@@ -17,16 +17,16 @@ MARGIN = 1.25
 
 
 def states(nodes, seconds):
-    """The values of `spare` that the nodes show during this time."""
+    """The values of `slow_polling` that the nodes show during this time."""
     seen, end = [], time.monotonic() + seconds
     while time.monotonic() < end:
-        seen += [node.ring_status()["spare"] for node in nodes]
+        seen += [node.ring_status()["slow_polling"] for node in nodes]
         time.sleep(0.3)
     return seen
 
 
 def check_spare(report, nodes, what):
-    wait_until(lambda: all(node.ring_status()["spare"] for node in nodes), 30, "the ring to be spare", 0.2)
+    wait_until(lambda: all(node.ring_status()["slow_polling"] for node in nodes), 30, "the ring to be spare", 0.2)
     began, before = time.monotonic(), nodes[0].ring_counters()
     seen = states(nodes, SECONDS)
     after, took = nodes[0].ring_counters(), time.monotonic() - began
@@ -42,7 +42,7 @@ def spare(lab, report):
     check_spare(report, lab.nodes, "network up")
     lab.cut("all")
     wait_link(lab, 0, False, 30)
-    wait_until(lambda: not any(node.ring_status()["spare"] for node in lab.nodes), 10, "the ring to be at work", 0.1)
+    wait_until(lambda: not any(node.ring_status()["slow_polling"] for node in lab.nodes), 10, "the ring to be at work", 0.1)
     seen = states(lab.nodes, SECONDS)
     report.measured("network cut: samples spare", f"{seen.count(True)} of {len(seen)}")
     report.check(not any(seen), "the ring is spare while it carries the cluster")

@@ -25,7 +25,7 @@ from scenario import SOAK, wait_link
 from stream import Stream
 
 FEATURE = "test"
-MESSAGES = "daemon_messages"
+RING = ["set_datagrams", "daemon_messages"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 CUT_S = 3
 # Time until every node has read and acknowledged the first block of a restarted node.
@@ -189,10 +189,10 @@ def reference():
 
 which = sys.argv[1] if len(sys.argv) > 1 else "feature"
 if which == "feature":
-    parts = "", os.path.join(build_dir(), "test_feature"), (([MESSAGES], []),
-                                                            ([MESSAGES, FEATURE], [FEATURE]))
+    parts = "", os.path.join(build_dir(), "test_feature"), ((RING, []),
+                                                            ([*RING, FEATURE], [FEATURE]))
 else:
-    parts = reference(), build_dir(), (([], []), ([MESSAGES], []))
+    parts = reference(), build_dir(), (([], []), (RING, []))
     if parts[0] is None:
         print("the programs of the reference commit are not in the cache: skipped")
         sys.exit(77)

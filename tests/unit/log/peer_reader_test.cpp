@@ -30,8 +30,8 @@ TEST_F(peer_reader_test, skips_and_counts_frames_of_unknown_kinds) {
     meet();
     log_.kind = static_cast<format::frame_kind>(77);
     log_.write_batch({"from the future", "and more of it"});
-    log_.kind = format::frame_kind::set_datagram;
-    log_.write_batch({"for several"});
+    log_.kind = static_cast<format::frame_kind>(7);
+    log_.write_batch({"of the next kind"});
     log_.kind = format::frame_kind::datagram;
     log_.write_batch({"a"});
     EXPECT_EQ(read(log_, log_.publish({"b"})), news::beat);
@@ -40,6 +40,16 @@ TEST_F(peer_reader_test, skips_and_counts_frames_of_unknown_kinds) {
     EXPECT_EQ(count(counter::rejected_malformed), 0U);
     EXPECT_EQ(reader_.frames_lost(), 0U);
     EXPECT_EQ(reader_.frames_read(), 2U);
+}
+
+TEST_F(peer_reader_test, rejects_a_malformed_set_and_continues) {
+    meet();
+    log_.kind = format::frame_kind::set_datagram;
+    log_.write_batch({"not a set"});
+    log_.kind = format::frame_kind::datagram;
+    read(log_, log_.publish({"a"}));
+    EXPECT_THAT(taken(), ElementsAre("a"));
+    EXPECT_EQ(count(counter::rejected_malformed), 1U);
 }
 
 TEST_F(peer_reader_test, skips_and_counts_records_of_unknown_types) {

@@ -75,10 +75,10 @@ bytes sealed(std::size_t size) {
 
 TEST(keepalive, is_recognized_by_its_size_if_knet_encrypts) {
     constexpr knet_traits aes_sha256{knet_port, true, true, 32, 16000};
-    for (const std::size_t size : {64U, 80U, 15968U}) {  // reply, ping, probe
+    for (const std::size_t size : {64U, 80U, 8256U, 15968U}) {  // reply, ping, probes
         EXPECT_TRUE(is_keepalive(sealed(size), aes_sha256)) << size;
     }
-    for (const std::size_t size : {0U, 96U, 128U, 1472U, 15952U, 15984U}) {  // 128: a token
+    for (const std::size_t size : {0U, 96U, 128U, 1472U, 7968U}) {  // 128: a token
         EXPECT_FALSE(is_keepalive(sealed(size), aes_sha256)) << size;
     }
     constexpr knet_traits only_sha1{knet_port, true, false, 20, 1500};

@@ -119,11 +119,12 @@ TEST(ring_polling, is_slow_on_a_spare_ring_within_the_limits_of_the_other_timers
     EXPECT_THAT(intervals_ms("ttl_ms = 500\n"), Pair(2, 50));
     EXPECT_THAT(intervals_ms("ttl_ms = 100\n"), Pair(2, 25));
     EXPECT_THAT(intervals_ms("ttl_ms = 500\npeer_timeout_ms = 320\n"), Pair(2, 40));
-    EXPECT_THAT(intervals_ms("read_deadline_ms = 30\n"), Pair(2, 10));
+    EXPECT_THAT(intervals_ms("read_deadline_ms = 90\n"), Pair(10, 0));
+    EXPECT_THAT(intervals_ms("read_deadline_ms = 90\npoll_spare_ms = 50\n"), Pair(2, 30));
+    EXPECT_THAT(intervals_ms("poll_spare_ms = 0\n"), Pair(10, 0));
     EXPECT_THAT(intervals_ms("ttl_ms = 500\npoll_hot_us = 5000\n"), Pair(5, 50));
     EXPECT_THAT(intervals_ms("poll_idle_ms = 10\n"), Pair(10, 0));
     EXPECT_THAT(intervals_ms("poll_idle_ms = 10\npoll_spare_ms = 30\n"), Pair(10, 30));
-    EXPECT_THROW(intervals_ms("ttl_ms = 100\npoll_spare_ms = 26\n"), setup_error);
 }
 
 TEST(config, derives_the_ttl_from_knets_ping_timeout_within_limits) {
