@@ -61,12 +61,13 @@ struct firewall_table {
     bool tracks_by_interface = false;
 
     void add_rule(const words& line, const peer_interfaces& names) {
-        const bool is_for_ring = !is_drop(line) && names_interface(line, names.ring);
-        drops_ring = drops_ring || (is_drop(line) && names_interface(line, names.ring) &&
-                                    !has_word(line, {"!", "!="}));
+        const bool is_dropping = is_drop(line);
+        const bool has_ring = names_interface(line, names.ring);
+        const bool is_for_ring = has_ring && !is_dropping;
+        drops_ring = drops_ring || (has_ring && is_dropping && !has_word(line, {"!", "!="}));
         names_ring = names_ring || is_for_ring;
         chain_names_ring = chain_names_ring || is_for_ring;
-        drops = drops || is_drop(line);
+        drops = drops || is_dropping;
         const bool is_unused = (!names.families.contains(net::ip_family::v6) &&
                                 (name.starts_with("ip6 ") || has_word(line, {"ipv6"}))) ||
                                (!names.families.contains(net::ip_family::v4) &&
