@@ -16,7 +16,8 @@ volumes = ["%(volume)s"]
 mode = "last-man-standing"
 """
 # Emulated iSCSI is so slow that polling at the default rates takes most of the processor of each guest.
-SLOW_POLLING = "poll_idle_ms = 100\npoll_hot_us = 25000\nbeat_interval_ms = 250\n"
+# The TTL must then exceed a beat and three polls, or a healthy ring drops packets.
+SLOW_POLLING = "poll_idle_ms = 100\npoll_hot_us = 25000\nbeat_interval_ms = 250\nttl_ms = 1000\n"
 VOLUME = "/dev/disk/by-partlabel/diskhb-ring"
 DAEMONS = ("diskhbd", "diskhb-quorumd")
 STORAGE = (1, 2)  # the networks between nodes and array

@@ -8,6 +8,8 @@ from storage_checks import lose_each_path
 
 FORMAT = "diskhb format --cluster tide --slots 2 --ring-size 1M"
 SUBSYSTEM = "nqn.2014-08.org.example:diskhb"
+# The guests have one processor, which the kernel's worker would occupy for seconds (paths.md).
+NVME_WORKER_NICE = "/sys/devices/virtual/workqueue/nvme_tcp_wq/nice"
 NVME_TARGET = f"""set -e
 modprobe -a nvmet-tcp && modprobe brd rd_nr=1 rd_size=65536
 cd /sys/kernel/config/nvmet && mkdir -p subsystems/{SUBSYSTEM}/namespaces/1
@@ -90,6 +92,8 @@ def nvme(lab):
     lab.on_nodes(f"""set -e
         systemctl stop {' '.join(DAEMONS)}
         iscsiadm -m node --logout
+        modprobe nvme-tcp wq_unbound=1
+        [ ! -e {NVME_WORKER_NICE} ] || echo 0 >{NVME_WORKER_NICE}
         cat /proc/sys/kernel/random/uuid >/etc/nvme/hostid
         echo nqn.2014-08.org.example:$(hostname) >/etc/nvme/hostnqn
         sed 's/address in .*;/address in {' '.join(PORTALS)};/' {EXAMPLES}/nvme-connect.sh | sh

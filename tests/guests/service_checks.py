@@ -41,10 +41,10 @@ def clock(node):
 
 
 def longest_stall(node, name, since):
-    """The longest write since then, in s, including one that has not ended."""
+    """The longest write since then, including one that has not ended: its duration, and when it ended after `since`, in s."""
     now = clock(node)
     writes = [[float(word) for word in line.split()] for line in node.run(f"cat /run/{name}.writes").splitlines()]
-    return max(now - writes[-1][0], *(took for end, took in writes if end > since), 0)
+    return max((took, end - since) for end, took in [*writes, (now, now - writes[-1][0])] if end > since)
 
 
 def mount_gfs2(lab, protocol):
@@ -115,12 +115,12 @@ def services(lab):
         moved = expect(90, "the resource has moved", lambda: last(target)["dummy"])
         lab.n1.run("lvcreate --activate n --zero n --size 8M --name made shared", timeout=90)
         lab.n2.run("lvchange --activate ey shared/made", timeout=90)
-    stalls = [longest_stall(node, "gfs2", clocks[node]) for node in lab.nodes]
-    drbd = longest_stall(lab.n1, "drbd", clocks[lab.n1])
+    stalls = [longest_stall(node, "gfs2", clocks[node])[0] for node in lab.nodes]
+    drbd, drbd_end = longest_stall(lab.n1, "drbd", clocks[lab.n1])
     state = " ".join(lab.n1.run("drbdadm cstate r0; drbdadm dstate r0").split())
     losses = lab.n1.run("dmesg | grep -c 'conn( Connected ->' || :").strip()
-    figure = (f"GFS2 stalled for {stalls[0]:.1f} s and {stalls[1]:.1f} s, DRBD for {drbd:.1f} s with {losses} disconnects, "
-              f"then {state}; resource moved in {moved:.0f} s; shared LV made and activated")
+    figure = (f"GFS2 stalled for {stalls[0]:.1f} s and {stalls[1]:.1f} s, DRBD for {drbd:.1f} s (until {drbd_end:.0f} s into the cut) "
+              f"with {losses} disconnects, then {state}; resource moved in {moved:.0f} s; shared LV made and activated")
     if max(*stalls, drbd) > STALL_S or state != "Connected UpToDate/UpToDate" or losses != "0":
         raise Failed(figure)
     check_gfs2(lab)
@@ -131,7 +131,7 @@ def gfs2_stalls(lab, protocol):
     mount_gfs2(lab, protocol)
     with cut(lab) as clocks:
         pace.sleep(CUT_S)
-        return max(longest_stall(node, "gfs2", clocks[node]) for node in lab.nodes)
+        return max(longest_stall(node, "gfs2", clocks[node])[0] for node in lab.nodes)
 
 
 def unserved(lab):

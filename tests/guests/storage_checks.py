@@ -164,9 +164,15 @@ def outages(lab):
     return "; ".join(figures)
 
 
+def keep_logging_in(lab):
+    """By default, iscsid gives up its first login after two minutes. An emulated boot can take longer."""
+    lab.on_nodes("iscsiadm -m node -o update -n node.session.initial_login_retry_max -v 100")
+
+
 def late(lab):
     """A node boots while the array is unreachable: Corosync starts without it; ring and vote recover when it is back"""
     node = lab.n2
+    keep_logging_in(lab)
     node.run("sync")
     node.power_off()
     began = pace.now()
@@ -192,6 +198,7 @@ def late(lab):
 
 def blackout(lab):
     """All machines lose power, and the array boots 60 s after the nodes: the cluster starts without it; ring and vote recover"""
+    keep_logging_in(lab)
     for guest in lab.guests:
         guest.run("sync")
     for guest in lab.guests:
