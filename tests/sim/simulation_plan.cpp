@@ -64,6 +64,21 @@ void draw_spare_polling(plan& made, test::sim_random& random) {
     }
 }
 
+// The timers that diskhbd derives from the TTL, and packets as rare as knet's pings.
+void draw_spare_ring(plan& made, test::sim_random& random) {
+    made.ttl_ns = random.between(50, 250) * ms;
+    made.beat_ns = std::min(made.ttl_ns / 2, 100 * ms);
+    made.timeout_ns = second;
+    made.send_every_ns = random.between(100, 400) * ms;
+    made.options.ttl = nanoseconds(made.ttl_ns);
+    made.options.beat_interval = nanoseconds(made.beat_ns);
+    made.options.peer_timeout = nanoseconds(made.timeout_ns);
+    made.options.poll_idle = nanoseconds(2 * ms);
+    made.options.poll_spare = poll_spare_max(made.options);
+    made.options.work_time = nanoseconds(2 * second);
+    made.options.flush_when_idle = true;
+}
+
 }  // namespace
 
 plan draw_plan(test::sim_random& random, bool is_healthy) {
@@ -81,6 +96,9 @@ plan draw_plan(test::sim_random& random, bool is_healthy) {
             std::max(made.options.poll_idle, made.options.poll_spare).count());
         made.ttl_ns = std::max(made.ttl_ns, made.beat_ns * 11 / 10 + 3 * poll_ns + 20 * ms);
         made.options.ttl = nanoseconds(made.ttl_ns);
+        if (made.options.is_keepalive && random.chance(0.5)) {
+            draw_spare_ring(made, random);
+        }
     }
     return made;
 }
