@@ -123,6 +123,9 @@ add_lab_test(spare 400 ring/test_spare.py 3 encrypted)
 add_lab_test(spare_plain 400 ring/test_spare.py 5 plain)
 add_lab_test(spare_8_nodes 600 ring/test_spare.py 8 encrypted)
 add_lab_test(one_copy 300 ring/test_one_copy.py 4)
+add_lab_test(ipv6_one_copy 300 --ipv6 ring/test_one_copy.py 4)
+add_lab_test(ipv6_spare 400 --ipv6 ring/test_spare.py 3 encrypted)
+add_lab_test(ipv6_cuts 900 --ipv6 ring/test_cuts.py 3 1000)
 add_lab_test(node_death 300 ring/test_node_death.py)
 add_lab_test(daemon_restart 400 ring/test_daemon_restart.py)
 add_lab_test(node_list 600 ring/test_node_list.py)
@@ -256,4 +259,4 @@ long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted demo_two_sites quorum_sp
     quorum_split_three quorum_defaults quorum_volume_of_three quorum_daemon_at_once
     quorum_partly_connected lifecycle
     quorum_ring_apart sites sites_5_ms sites_storage routes_priority upgrade upgrade_reference
-    spin_tmpfs spin_loop spin_control spare_plain spare_8_nodes)
+    spin_tmpfs spin_loop spin_control spare_plain spare_8_nodes ipv6_spare ipv6_cuts)

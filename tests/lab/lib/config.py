@@ -22,6 +22,7 @@ CLUSTER = "lab"
 IDS = [int(word) for word in os.environ.get("DISKHB_LAB_IDS", "").split(",") if word]
 # Corosync accepts higher ids only without knet, and so without a ring.
 IS_KNET = max(IDS, default=0) <= 65535
+RING_IS_IPV6 = "DISKHB_LAB_IPV6" in os.environ  # see `tests/lab/run --ipv6`
 
 
 def id_of(number):
@@ -41,7 +42,7 @@ def network_address(node_id):
 
 def ring_address(node_id):
     """A node's address on the disk link."""
-    return f"10.77.1.{number_of(node_id)}"
+    return f"{'fd77:1::' if RING_IS_IPV6 else '10.77.1.'}{number_of(node_id)}"
 
 
 def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=(), realtime=False):

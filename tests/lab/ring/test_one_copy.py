@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Packets for several nodes that differ only in their headers are written once. Each node must
-still receive the bytes that were sent to it, in their order. Then the same for a flood of Corosync.
+still receive the bytes that were sent to it, in their order, and `diskhb capture` must show them.
+Then the same for a flood of Corosync.
 
 test_one_copy.py NODES
 """
 import json
+import os
 import signal
 import subprocess
 import sys
@@ -22,27 +24,36 @@ tap = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM)
 tap.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 64 << 20)
 tap.bind(("dhb0", ETH_P_ALL))
 tap.settimeout(30)
-sink = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+sink = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)  # of both families
 sink.bind(("", 9))
 print("ready", flush=True)
 seen = []
 while len(seen) < int(sys.argv[1]):
     packet = tap.recv(65536)
-    if packet[9] == socket.IPPROTO_UDP and packet[22:24] == bytes([0, 9]):
-        seen.append((socket.inet_ntoa(packet[16:20]), hashlib.sha256(packet).hexdigest()))
+    family, protocol, destination, udp = ((socket.AF_INET6, packet[6], packet[24:40], packet[40:]) if packet[0] >> 4 == 6
+                                          else (socket.AF_INET, packet[9], packet[16:20], packet[20:]))
+    if protocol == socket.IPPROTO_UDP and udp[2:4] == bytes([0, 9]):
+        seen.append((socket.inet_ntop(family, destination), hashlib.md5(packet).hexdigest()))
 print(json.dumps(seen))
 """
-# TTL, TOS and the use of a checksum differ from node to node.
+# TTL, TOS and the use of a checksum differ from node to node. So does the flow label, which Linux chooses.
 SEND = """
 import os, socket, sys
-SO_NO_CHECK = 11
-out = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+SO_NO_CHECK, UDP_NO_CHECK6_TX = 11, 101
+if ":" in sys.argv[3]:
+    out = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+    ttl, tos = (socket.IPPROTO_IPV6, socket.IPV6_UNICAST_HOPS), (socket.IPPROTO_IPV6, socket.IPV6_TCLASS)
+    no_checksum = (socket.IPPROTO_UDP, UDP_NO_CHECK6_TX)
+else:
+    out = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    ttl, tos = (socket.IPPROTO_IP, socket.IP_TTL), (socket.IPPROTO_IP, socket.IP_TOS)
+    no_checksum = (socket.SOL_SOCKET, SO_NO_CHECK)
 for _ in range(int(sys.argv[1])):
     content = os.urandom(int(sys.argv[2]))
     for number, address in enumerate(sys.argv[3:]):
-        out.setsockopt(socket.IPPROTO_IP, socket.IP_TTL, 10 + number)
-        out.setsockopt(socket.IPPROTO_IP, socket.IP_TOS, 4 * number)
-        out.setsockopt(socket.SOL_SOCKET, SO_NO_CHECK, number % 2)
+        out.setsockopt(*ttl, 10 + number)
+        out.setsockopt(*tos, 4 * number)
+        out.setsockopt(*no_checksum, number % 2)
         out.sendto(content, (address, 9))
 """
 
@@ -51,6 +62,15 @@ def capture(node, packets):
     child = node.popen([sys.executable, "-c", CAPTURE, str(packets)], stdout=subprocess.PIPE, text=True)
     child.stdout.readline()
     return child
+
+
+def hashes_on_volume(node):
+    """The hashes of the packets to the discard port, as tshark reads them from `diskhb capture`."""
+    path = os.path.join(node.lab.dir, "burst.pcapng")
+    subprocess.run([node.lab.binary("bin/diskhb"), "capture", node.lab.volume.device, "--node", str(node.id), "-w", path],
+                   check=True, capture_output=True)
+    return subprocess.run(["tshark", "-r", path, "-n", "-Y", "udp.dstport == 9", "-o", "frame.generate_md5_hash:TRUE",
+                           "-T", "fields", "-e", "frame.md5_hash"], check=True, capture_output=True, text=True).stdout.split()
 
 
 def written(node):
@@ -69,7 +89,10 @@ def burst(lab, report):
     for address, seen in zip(addresses, received):
         report.check(len(seen) == MESSAGES and seen == [each for each in sent if each[0] == address],
                      f"{address} has not received what was sent to it")
-    report.measured("burst: bytes written per byte of a message", f"{(written(sender) - before) / MESSAGES / SIZE:.2f}")
+    ratio = (written(sender) - before) / MESSAGES / SIZE
+    report.measured("burst: bytes written per byte of a message", f"{ratio:.2f}")
+    report.check(ratio < len(receivers), "burst: each node has got a copy of its own")
+    report.check(sorted(hashes_on_volume(sender)) == sorted(each[1] for each in sent), "diskhb capture does not show what was sent")
 
 
 def flood(lab, report):
@@ -91,4 +114,4 @@ def one_copy(lab, report):
 
 
 NODES = int(sys.argv[1])
-run(f"one_copy_{NODES}", one_copy, nodes=NODES, slots=max(8, NODES))
+run(f"one_copy_{NODES}{'_ipv6' if config.RING_IS_IPV6 else ''}", one_copy, nodes=NODES, slots=max(8, NODES))
