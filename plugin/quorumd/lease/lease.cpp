@@ -224,10 +224,15 @@ void lease::watch() {
     if (majority.reached(is_known) == 0 || !safety_.volumes().may_write()) {
         return;
     }
+    const auto is_quiet_for = [&](std::uint64_t duration_ns) {
+        return majority.reached(quiet_ns) >= own.sighted_ns() + duration_ns;
+    };
     if (own.has_left() && majority.reached(is_newest) != 0) {
-        take_part(true);
-    } else if (safety_.may_go_on() ||
-               majority.reached(quiet_ns) >= own.sighted_ns() + safety_.times().drop_ns) {
+        // For `margin`, stale data may hide an incarnation that has voted since.
+        if (is_quiet_for(safety_.times().margin_ns)) {
+            take_part(true);
+        }
+    } else if (safety_.may_go_on() || is_quiet_for(safety_.times().drop_ns)) {
         take_part(false);
     }
 }

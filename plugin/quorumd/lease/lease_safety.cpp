@@ -122,6 +122,11 @@ void lease_safety::raise_times(const timings& times) {
 void lease_safety::begin(bool was_clean) {
     takes_part_ = true;
     state_ = was_clean ? quorum_state::running : quorum_state::starting;
+    if (was_clean) {
+        // Corosync accepts no client while it waits for votes. So we must be able to join a ballot
+        // before we know our membership, or the whole cluster waits for us.
+        standing_end_ns_ = 0;
+    }
     if (const format::quorum_block* const former = neighbours_[options_.slot].newest()) {
         std::copy_n(former->echoes.begin(), published_echoes_.size(), published_echoes_.begin());
     }

@@ -57,6 +57,11 @@ class small_cluster {
             notify_ring(index, ring, members, false);
         }
     }
+    // Starts a daemon that Corosync does not accept yet, because it is synchronizing.
+    void start_unconnected(unsigned index) {
+        nodes_[index].ring = {};
+        start(index);
+    }
     void kill(unsigned index) { nodes_[index].decides.reset(); }
     // The grant that the daemon has kept for its next incarnation.
     std::optional<kept_grant>& kept(unsigned index) { return nodes_[index].kept; }

@@ -175,6 +175,40 @@ TEST_P(lease_times, transfer_the_vote_of_a_stopped_node) {
     EXPECT_LE(*took, sum({times.settle, decision(), times.interval}));
 }
 
+TEST_P(lease_times, do_not_wait_for_a_daemon_that_starts_after_a_clean_stop) {
+    const timings& times = cluster_->times();
+    const unsigned back = all_.back();
+    const auto others = without(all_, back);
+    cluster_->stop(back);
+    cluster_->run(times.drop);
+    cluster_->start_unconnected(back);
+    cluster_->run(2 * times.margin);
+    ASSERT_NE(cluster_->at(back).block().sequence, 0U);
+    cluster_->form_ring(others, true);
+    const auto took =
+        cluster_->run_until(times.sync_timeout, [&] { return cluster_->votes(others.front()); });
+    ASSERT_TRUE(took);
+    EXPECT_LE(*took, sum({times.settle, decision(), times.interval}));
+}
+
+TEST_P(lease_times, do_not_trust_a_stale_farewell) {
+    const timings& times = cluster_->times();
+    const unsigned index = all_.back();
+    cluster_->stop(index);
+    cluster_->run(times.drop);
+    const auto farewell = cluster_->slot_bytes(index);
+    cluster_->start(index);
+    ASSERT_TRUE(cluster_->run_until(times.take, [&] { return cluster_->votes(index); }));
+    cluster_->kill(index);
+    const auto newest = cluster_->slot_bytes(index);
+    cluster_->overwrite(index, farewell);
+    cluster_->start(index);
+    cluster_->run(times.margin);
+    cluster_->overwrite(index, newest);
+    cluster_->run(2 * times.drop);
+    EXPECT_EQ(cluster_->at(index).block().state, format::quorum_state::starting);
+}
+
 TEST_P(lease_times, get_the_vote_back_when_the_volume_is_back) {
     const timings& times = cluster_->times();
     for (const unsigned index : all_) {
