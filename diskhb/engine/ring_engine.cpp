@@ -72,7 +72,7 @@ format::node_statement statement_of(const node_options& options) noexcept {
     statement.program_version = format::program_version();
     statement.features = format::ring_features();
     statement.write_interval_us = us(options.beat_interval);
-    statement.poll_interval_us = us(std::max(options.poll_idle, options.poll_spare));
+    statement.poll_interval_us = us(std::chrono::nanoseconds(poll_of(options).longest_ns()));
     return statement;
 }
 

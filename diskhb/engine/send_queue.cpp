@@ -17,6 +17,11 @@ send_queue::send_queue(std::size_t capacity_bytes, std::size_t fill_bytes,
             buffer = std::make_unique<std::byte[]>(each.capacity_bytes);
         }
     }
+    // The window of routed traffic counts frames, so each of its packets must remain one. Control
+    // frames are few, and readers would take a set of pings for work.
+    for (const packet_type type : {packet_type::cluster, packet_type::bulk}) {
+        lanes_[static_cast<std::size_t>(type)].may_combine = true;
+    }
 }
 
 std::size_t send_queue::memory_bytes() const noexcept {
@@ -108,20 +113,18 @@ void send_queue::pop(lane& from, const format::frame& first) noexcept {
     from.moved_early >>= 1;
 }
 
-std::span<const format::frame> send_queue::move_front(lane& from, std::span<std::byte> area,
+std::span<const format::frame> send_queue::move_front(lane& from, const format::frame& first,
+                                                      std::span<std::byte> area,
                                                       std::size_t& offset) noexcept {
-    moved_[0] = *format::frame_reader(draining(from)).next();
-    // The window of routed traffic counts frames, so each of its packets must remain one. Control
-    // frames are few, and readers would take a set of pings for work.
-    const bool is_control = &from == &lanes_[static_cast<std::size_t>(packet_type::control)];
-    const bool may_combine = are_sets_allowed_ && !is_routed(from) && !is_control;
+    moved_[0] = first;
+    const bool may_combine = are_sets_allowed_ && from.may_combine;
     const auto members =
         std::span(moved_).first(may_combine ? gather_set(from, area.size() - offset) : 1);
     if (members.size() > 1) {
         format::append_datagram_set(area, offset, members);
         return members;
     }
-    const auto encoded = draining(from).first(format::frame_bytes(moved_[0].payload.size()));
+    const auto encoded = draining(from).first(format::frame_bytes(first.payload.size()));
     return members.first(format::append_encoded(area, offset, encoded) ? 1 : 0);
 }
 

@@ -82,7 +82,7 @@ class send_queue {
             while (const auto next = front(each)) {
                 if (next->submitted_ns < oldest_ns) {
                     on_expired(*next);
-                } else if (const auto moved = move_front(each, area.first(room), offset);
+                } else if (const auto moved = move_front(each, *next, area.first(room), offset);
                            !moved.empty()) {
                     std::ranges::for_each(moved, std::ref(on_moved));
                     ++added;
@@ -104,6 +104,7 @@ class send_queue {
 
     struct lane {
         std::size_t capacity_bytes = 0;
+        bool may_combine = false;  // into sets
         std::array<std::unique_ptr<std::byte[]>, 2> buffers;
         std::size_t filling = 0;        // index of the buffer that clients append to
         std::size_t filled_bytes = 0;   // bytes used in buffer number `filling`; guarded by lock_
@@ -129,9 +130,10 @@ class send_queue {
     // The oldest frame that has not been moved yet.
     std::optional<format::frame> front(lane& from) noexcept;
     static void pop(lane& from, const format::frame& first) noexcept;
-    // Appends the frame that front() has returned, alone or in a set. Returns the frames that were
+    // Appends `first`, which front() has returned, alone or in a set. Returns the frames that were
     // moved; none if there is no room.
-    std::span<const format::frame> move_front(lane& from, std::span<std::byte> area,
+    std::span<const format::frame> move_front(lane& from, const format::frame& first,
+                                              std::span<std::byte> area,
                                               std::size_t& offset) noexcept;
     std::size_t gather_set(lane& from, std::size_t room_bytes) noexcept;
 
