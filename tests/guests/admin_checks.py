@@ -17,7 +17,8 @@ def plain(lab):
 
 def start_pcsd(lab):
     # Emulated, pcsd needs more than the default of 60 s to enable a service, also on a node that does not run diskhb.
-    lab.on_nodes("echo default_request_timeout = 600 >>/usr/lib/python3/dist-packages/pcs/settings.py")
+    # The ten workers that it starts by default would keep the guest's only processor busy for minutes.
+    lab.on_nodes("(echo default_request_timeout = 600; echo pcsd_worker_count = 1) >>/usr/lib/python3/dist-packages/pcs/settings.py")
     for unit in ("pcsd", "pcsd-ruby"):  # and more than systemd's 90 s to start
         lab.write(f"/etc/systemd/system/{unit}.service.d/slow.conf", "[Service]\nTimeoutStartSec=600\n")
     lab.on_nodes("apt-get install -y /share/diskhb-qdevice-shim_*.deb && systemctl daemon-reload && "

@@ -123,7 +123,8 @@ class Lab:
         """Replaces the guests by new ones, which boot or resume from the folder `saved`; waits until they take commands."""
         self.close()
         self.array = Guest("array", self.folder, self.image, 384, saved, second="1G")
-        self.n1, self.n2 = (Guest(name, self.folder, self.image, 768, saved) for name in ("n1", "n2"))
+        # With 768 MiB, a node of Debian 13 thrashes when pcsd runs beside Pacemaker.
+        self.n1, self.n2 = (Guest(name, self.folder, self.image, 1536, saved) for name in ("n1", "n2"))
         self.nodes = (self.n1, self.n2)
         self.guests = (self.array, self.n1, self.n2)
         for guest in self.guests:
