@@ -175,7 +175,7 @@ volume, and the matching timers of Corosync.
 	link's knet_ping_timeout, but at least 50 and at most 500. The age of a packet from a replica includes the
 	replication lag of both directions: set a higher value for slow replication, such as by a command.
 	If you raise *beat_interval_ms* or *poll_idle_ms*, keep this value above one beat plus three polls; otherwise a healthy
-	ring can drop packets.
+	ring can drop packets, and diskhbd warns.
 
 *beat_interval_ms* = _5..10000_
 	Maximum interval between two signs of life of a node; every packet counts as one. Default:

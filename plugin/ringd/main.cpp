@@ -10,6 +10,7 @@
 #include "plugin/daemon/program.hpp"
 #include "plugin/ringd/config/address_conflict.hpp"
 #include "plugin/ringd/config/config.hpp"
+#include "plugin/ringd/config/tuning_config.hpp"
 #include "plugin/ringd/config/volume_check.hpp"
 #include "plugin/ringd/daemon.hpp"
 
@@ -32,6 +33,9 @@ int run(const program_options& chosen) {
             if (const auto warning = shared_network_warning(ring, present); !warning.empty()) {
                 fmt::print("warning: {}\n", warning);
             }
+            if (const auto warning = ttl_warning(ring.interface, ring.engine); !warning.empty()) {
+                fmt::print("warning: {}\n", warning);
+            }
         }
         std::set<net::ip_address> sources;
         for (const auto& path : config.peers.paths) {
@@ -49,6 +53,11 @@ int run(const program_options& chosen) {
         startup_of("diskhbd", chosen.config, &daemon_config::control_socket), read, *log);
     if (!config) {
         return exit_ok;
+    }
+    for (const auto& ring : config->rings) {
+        if (const auto warning = ttl_warning(ring.interface, ring.engine); !warning.empty()) {
+            log->warn("{}", warning);
+        }
     }
     lock_memory(*log);
     avoid_oom_killer(*log);

@@ -110,6 +110,18 @@ void read_tuning(daemon::toml_section& section, node_options& engine) {
     take_bytes(section, "queue_bytes", 1 << 20, 1 << 30, engine.queue_bytes);
 }
 
+std::string ttl_warning(const std::string& interface, const node_options& engine) {
+    // What a reader may add to the age of a fresh packet (engine.md, "Ages and the TTL").
+    const auto needed = engine.beat_interval + 3 * engine.poll_idle;
+    if (engine.ttl >= needed) {
+        return {};
+    }
+    return fmt::format(
+        "ring {}: ttl_ms is {}, so a healthy ring can drop packets; set it to at least {} "
+        "(beat_interval_ms + 3 * poll_idle_ms)",
+        interface, to_ms(engine.ttl), std::chrono::ceil<std::chrono::milliseconds>(needed).count());
+}
+
 std::string tuning_text(const node_options& engine) {
     auto text = fmt::format(
         "  packets are dropped after {} ms; a beat every {} ms; a node is silent after {} ms "

@@ -13,6 +13,9 @@ namespace diskhb::ringd {
 // setup_error(exit_config).
 void read_tuning(daemon::toml_section& section, node_options& engine);
 
+// A warning if the TTL is so short that a healthy ring can drop packets; otherwise empty.
+std::string ttl_warning(const std::string& interface, const node_options& engine);
+
 // Indented lines that describe these settings, for `diskhbd --check`.
 std::string tuning_text(const node_options& engine);
 

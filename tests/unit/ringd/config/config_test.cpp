@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "plugin/ringd/config/tuning_config.hpp"
 #include "support/config_error.hpp"
 
 namespace diskhb::ringd {
@@ -125,6 +126,17 @@ TEST(ring_polling, is_slow_on_a_spare_ring_within_the_limits_of_the_other_timers
     EXPECT_THAT(intervals_ms("ttl_ms = 500\npoll_hot_us = 5000\n"), Pair(5, 50));
     EXPECT_THAT(intervals_ms("poll_idle_ms = 10\n"), Pair(10, 0));
     EXPECT_THAT(intervals_ms("poll_idle_ms = 10\npoll_spare_ms = 30\n"), Pair(10, 30));
+}
+
+TEST(ring_polling, warns_of_a_ttl_below_a_beat_and_three_polls) {
+    const auto warning = [](const std::string& lines) {
+        return ttl_warning("dhb0", parse(smallest + lines).rings.at(0).engine);
+    };
+    const std::string slow = "beat_interval_ms = 250\npoll_idle_ms = 100\n";
+    EXPECT_THAT(warning(slow), HasSubstr("ttl_ms is 500"));
+    EXPECT_THAT(warning(slow + "ttl_ms = 549\n"), HasSubstr("at least 550 "));
+    EXPECT_EQ(warning(slow + "ttl_ms = 550\n"), "");
+    EXPECT_EQ(warning("ttl_ms = 50\n"), "");
 }
 
 TEST(config, derives_the_ttl_from_knets_ping_timeout_within_limits) {
