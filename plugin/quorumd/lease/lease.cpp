@@ -209,6 +209,7 @@ void lease::watch() {
     std::array<std::uint64_t, volumes_max> quiet_ns{};
     std::array<std::uint64_t, volumes_max> is_known{};
     std::array<std::uint64_t, volumes_max> is_newest{};
+    std::array<std::uint64_t, volumes_max> newest_ns{};
     for (unsigned volume = 0; volume < volumes_.size(); ++volume) {
         const sighting& shown = own.shown(volume);
         is_known[volume] = own.was_shown(volume) ? 1 : 0;
@@ -219,20 +220,19 @@ void lease::watch() {
                 ? 1
                 : 0;
         quiet_ns[volume] = own.unchanged_ns(volume);
+        newest_ns[volume] = is_newest[volume] != 0 ? quiet_ns[volume] : 0;
     }
     const volume_majority& majority = safety_.majority();
     if (majority.reached(is_known) == 0 || !safety_.volumes().may_write()) {
         return;
     }
-    const auto is_quiet_for = [&](std::uint64_t duration_ns) {
-        return majority.reached(quiet_ns) >= own.sighted_ns() + duration_ns;
-    };
     if (own.has_left() && majority.reached(is_newest) != 0) {
         // For `margin`, stale data may hide an incarnation that has voted since.
-        if (is_quiet_for(safety_.times().margin_ns)) {
+        if (majority.reached(newest_ns) >= safety_.started_ns() + safety_.times().margin_ns) {
             take_part(true);
         }
-    } else if (safety_.may_go_on() || is_quiet_for(safety_.times().drop_ns)) {
+    } else if (safety_.may_go_on() ||
+               majority.reached(quiet_ns) >= own.sighted_ns() + safety_.times().drop_ns) {
         take_part(false);
     }
 }

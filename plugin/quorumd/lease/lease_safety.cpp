@@ -123,8 +123,8 @@ void lease_safety::begin(bool was_clean) {
     takes_part_ = true;
     state_ = was_clean ? quorum_state::running : quorum_state::starting;
     if (was_clean) {
-        // Corosync accepts no client while it waits for votes. So we must be able to join a ballot
-        // before we know our membership, or the whole cluster waits for us.
+        // leave() writes the farewell only when no vote stands. Corosync accepts no client while it
+        // waits for votes, so we must be able to join a ballot before we know our membership.
         standing_end_ns_ = 0;
     }
     if (const format::quorum_block* const former = neighbours_[options_.slot].newest()) {
@@ -290,8 +290,8 @@ void lease_safety::change_ring(const ring_has_changed& change) {
     }
     // Our vote in the previous membership has ended: votequorum rejects polls for that membership
     // from now on, and counts no earlier vote until the sync phase is over. If this is the first
-    // membership that we see, a vote of our previous incarnation may still count, because we do not
-    // know its membership.
+    // membership that we see after a crash, a vote of our previous incarnation may still count,
+    // because we do not know its membership.
     if (ring_.known()) {
         standing_end_ns_ = 0;
     }

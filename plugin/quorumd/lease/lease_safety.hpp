@@ -56,6 +56,7 @@ class lease_safety {
     volume_mask volumes_in_use() const noexcept { return majority_.volumes() | prepared_; }
     const slot_set& change_waits_for() const noexcept { return change_waits_for_; }
     std::uint64_t now_ns() const noexcept { return now_ns_; }
+    std::uint64_t started_ns() const noexcept { return started_ns_; }
     format::quorum_state state() const noexcept { return state_; }
     const neighbour& seen(slot_index slot) const noexcept { return neighbours_[slot]; }
     const format::quorum_block& block() const noexcept { return block_; }
