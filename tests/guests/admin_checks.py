@@ -7,6 +7,9 @@ from lab import corosync_conf
 from pace import pace
 from storage_checks import to_multipath
 
+# Emulated, one command of pcs can take three minutes on Debian 13.
+SETUP_S = 1800
+
 
 def plain(lab):
     """A cluster with one link, as pcs and crmsh make it, with Pacemaker and without diskhb."""
@@ -29,8 +32,8 @@ def start_pcsd(lab):
 def set_up(lab, shell, volume):
     """`diskhb setup` on both nodes; returns how long it took."""
     began = pace.now()
-    lab.n1.run(f"diskhb setup --{shell} --volume {volume} --quorum --seconds 1 --apply", timeout=900)
-    lab.n2.run(f"diskhb setup --{shell} --volume {volume} --quorum --seconds 1 --apply --link 1", timeout=900)
+    lab.n1.run(f"diskhb setup --{shell} --volume {volume} --quorum --seconds 1 --apply", timeout=SETUP_S)
+    lab.n2.run(f"diskhb setup --{shell} --volume {volume} --quorum --seconds 1 --apply --link 1", timeout=SETUP_S)
     took = pace.now() - began
     whole(lab)
     for node in lab.nodes:
