@@ -7,9 +7,9 @@
 
 namespace diskhb::sim {
 
-simulation::simulation(std::uint64_t seed, bool is_healthy)
+simulation::simulation(std::uint64_t seed, fault_choice faults)
     : random_(test::mix(seed)),
-      plan_(draw_plan(random_, is_healthy)),
+      plan_(draw_plan(random_, faults)),
       ring_(test::small_superblock(
           "sim", 256 * 1024,
           static_cast<std::uint16_t>(std::max<std::uint64_t>(plan_.nodes, random_.between(2, 8))))),
@@ -18,7 +18,7 @@ simulation::simulation(std::uint64_t seed, bool is_healthy)
       restarts_ns_(plan_.nodes, test::sim_never_ns),
       heals_ns_(plan_.nodes, test::sim_never_ns),
       foreign_(ring_, judge_, random_.next()),
-      is_healthy_(is_healthy) {
+      is_healthy_(faults != fault_choice::all) {
     for (std::uint32_t id = 1; id <= plan_.nodes; ++id) {
         nodes_.push_back(std::make_unique<virtual_node>(plan_of(id), ring_, judge_));
         restarts_ns_[id - 1] = ring_.now_ns() + random_.below(500 * ms);
@@ -400,12 +400,14 @@ void simulation::check_rules() {
     }
 }
 
-outcome simulate(std::uint64_t seed) { return simulation(seed, false).run(); }
+outcome simulate(std::uint64_t seed) { return simulation(seed, fault_choice::all).run(); }
 
-outcome simulate_health(std::uint64_t seed) { return simulation(seed, true).run_healthy(); }
+outcome simulate_health(std::uint64_t seed) {
+    return simulation(seed, fault_choice::none).run_healthy();
+}
 
 outcome simulate_standstills(std::uint64_t seed) {
-    return simulation(seed, true).run_standstills();
+    return simulation(seed, fault_choice::standstills).run_standstills();
 }
 
 }  // namespace diskhb::sim

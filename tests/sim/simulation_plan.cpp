@@ -81,12 +81,12 @@ void draw_spare_ring(plan& made, test::sim_random& random) {
 
 }  // namespace
 
-plan draw_plan(test::sim_random& random, bool is_healthy) {
+plan draw_plan(test::sim_random& random, fault_choice faults) {
     plan made;
     draw_settings(made, random);
     draw_faults(made, random);
     draw_spare_polling(made, random);
-    if (is_healthy) {
+    if (faults != fault_choice::all) {
         made.io_rates = {};
         made.troubles.clear();
         // Until a receiver has read blocks in quick succession, its estimate of a block's delay can
@@ -96,7 +96,7 @@ plan draw_plan(test::sim_random& random, bool is_healthy) {
             std::max(made.options.poll_idle, made.options.poll_spare).count());
         made.ttl_ns = std::max(made.ttl_ns, made.beat_ns * 11 / 10 + 3 * poll_ns + 20 * ms);
         made.options.ttl = nanoseconds(made.ttl_ns);
-        if (made.options.is_keepalive && random.chance(0.5)) {
+        if (faults == fault_choice::none && made.options.is_keepalive && random.chance(0.5)) {
             draw_spare_ring(made, random);
         }
     }

@@ -28,7 +28,9 @@ struct plan {
     node_options options;
 };
 
-plan draw_plan(test::sim_random& random, bool is_healthy);
+enum class fault_choice { all, standstills, none };
+
+plan draw_plan(test::sim_random& random, fault_choice faults);
 
 // Maximum age at which a datagram may be delivered. It exceeds the TTL, because the computed age
 // bound can be too low (log/age_bound.hpp), for two reasons. If a device becomes slow and stays

@@ -14,7 +14,7 @@ namespace diskhb::sim {
 
 class simulation {
   public:
-    simulation(std::uint64_t seed, bool is_healthy);
+    simulation(std::uint64_t seed, fault_choice faults);
     outcome run();
     outcome run_healthy();
     outcome run_standstills();
