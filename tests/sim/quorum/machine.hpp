@@ -133,6 +133,7 @@ class machine {
     // The volumes that the other nodes have changed to, according to the last daemon when it had to
     // end; empty if it ended for another reason.
     const format::volume_set& changed_to() const noexcept { return changed_to_; }
+    void forget_changed_to() noexcept { changed_to_ = {}; }
     bool has_live_device() const noexcept { return corosync_.is_device_alive(); }
     // Sets the members of the node's ring whose quorum device is alive, as Corosync now reports
     // them.

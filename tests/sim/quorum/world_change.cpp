@@ -56,6 +56,15 @@ void world::format_new_volumes(volume_mask volumes) {
     }
 }
 
+// Stops all daemons first, as doc/design/quorum.md requires; start_daemons() starts them again.
+void world::format_volumes_in_force() {
+    for (const auto& each : machines_) {
+        each->kill_daemon(clock_.now_ns());
+        each->forget_changed_to();
+    }
+    format_new_volumes(in_force_);
+}
+
 void world::administer() {
     event next;
     next.kind = event_kind::administer;
@@ -201,7 +210,7 @@ void world::follow_blocks() {
         change_ = {};
         trace(0, "the volumes are", in_force_);
     } else if (stated == 0 && have_all_ended) {
-        format_new_volumes(in_force_);
+        format_volumes_in_force();
     }
 }
 
@@ -212,7 +221,7 @@ void world::end_contradiction(volume_mask other) {
     left_ = 0;
     if (std::exchange(had_both_sets_, true)) {
         trace(0, "the volumes are formatted", in_force_);
-        format_new_volumes(in_force_);
+        format_volumes_in_force();
         change_ = {};
         return;
     }
