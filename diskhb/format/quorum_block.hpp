@@ -17,7 +17,7 @@ namespace diskhb::format {
 
 // On-disk format: do not change the values of these enumerations.
 enum class quorum_state : std::uint16_t {
-    starting = 1,  // joins no ballots until its previous incarnation has timed out
+    starting = 1,  // starts no ballot until its previous incarnation has timed out
     running = 2,
     stopped = 3,  // shut down cleanly: has no vote and no grant
 };

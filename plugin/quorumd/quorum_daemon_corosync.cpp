@@ -24,6 +24,9 @@ std::unique_ptr<vote_thread> quorum_daemon::make_vote_thread() {
                               bool is_waiting) {
         boost::asio::post(loop_, [=, this] { handle_ring(ring, members, is_waiting); });
     };
+    listener.on_early_ring = [this](const membership_id& ring) {
+        boost::asio::post(loop_, [=, this] { step(early_ring_was_seen{ring}); });
+    };
     listener.on_quorum = [this](const quorum_news& news) {
         boost::asio::post(loop_, [=, this] { handle_quorum(news); });
     };

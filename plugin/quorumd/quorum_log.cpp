@@ -151,13 +151,12 @@ log_line describe(lease_event event, const lease& state, std::uint64_t now_ns) {
     const vote_order& order = state.vote();
     switch (event) {
         case lease_event::joined_table:
-            return {
-                false,
-                fmt::format(
-                    "no other daemon is writing to this node's slot: joining after {}",
-                    state.state() == format::quorum_state::starting
-                        ? "an unclean stop: no ballot until this node's previous vote has expired"
-                        : "a clean stop")};
+            return {false,
+                    fmt::format("no other daemon is writing to this node's slot: joining after {}",
+                                state.state() == format::quorum_state::starting
+                                    ? "an unclean stop: this node waits for take_ms before it "
+                                      "requests the grant"
+                                    : "a clean stop")};
         case lease_event::ballot_started:
             return {false, fmt::format("requesting the grant for {}", ring_words(order.ring))};
         case lease_event::ballot_lost:

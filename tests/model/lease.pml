@@ -53,7 +53,8 @@
  * begun), -DTRUSTS_OK (an accepted `no` counts as in force), -DTAKE=DROP+TIMEOUT+MARGIN with LATE,
  * -DNO_WITNESS (blocks that other nodes wrote during a pause do not end a vote), -DOBEYS_NO_GRANT
  * (neither such blocks nor a later grant end a vote), -DCOUNTS_GAPS (a node counts a silence
- * although its own blocks had a gap).
+ * although its own blocks had a gap), -DFORGETS_GRANT (a restarted daemon joins a ballot that is
+ * lower than a grant of its previous incarnation).
  */
 #ifndef NODES
 #define NODES 3
@@ -142,6 +143,12 @@ byte back[NODES * VOLUMES];        /* age of the newest block read back from the
 #if RESTARTS > 0
 byte restarts;
 byte quarantine[NODES];
+byte accepted[NODES]; /* its last granted ballot, if a lower one can be open; survives a restart */
+#ifdef FORGETS_GRANT
+#define MAY_JOIN(n, b) true
+#else
+#define MAY_JOIN(n, b) (RESTED(n) || b > accepted[n])
+#endif
 bit unborn[NODES];   /* no block of this incarnation has landed yet */
 bit old_life[NODES]; /* the first one landed in this tick: a stale read shows the previous one */
 #ifdef KEEPS
@@ -163,6 +170,7 @@ byte news[NODES];        /* blocks of others since its restart. 1: landed; 2: se
 #define UNBORN(n) unborn[n]
 #define IS_NEW(n) (fresh[n] || old_life[n])
 #else
+#define MAY_JOIN(n, b) true
 #define RESTED(n) true
 #define UNBORN(n) false
 #define IS_NEW(n) fresh[n]
@@ -540,6 +548,9 @@ inline grant(n) {
     printf("node %d: grant %d, exempt %d\n", n, joined[n], exempt[n]);
     forget_claim(n);
     granting[n] = GRANTED;
+#if RESTARTS > 0
+    accepted[n] = (joined[n] > 2 -> joined[n] : 0);
+#endif
 #ifdef KEEPS
     kept[n] = 1; news[n] = 0;
 #endif
@@ -610,6 +621,7 @@ inline tick() {
         :: else
         fi;
 #if RESTARTS > 0
+        accepted[k] = (quarantine[k] == 1 && accepted[k] > joined[k] -> 0 : accepted[k]);
         quarantine[k] = (quarantine[k] > 0 -> quarantine[k] - 1 : 0);
 #endif
         if
@@ -759,7 +771,7 @@ inline observe(n, v) {
 #define BALLOT(n, b) \
     :: d_step { SEES(n) && ring_of[b] == NO_RING && b > joined[n] && CHAIN(n) <= DROP && RESTED(n) && \
         !UNBORN(n) -> claim(n, b); sort_volumes() } \
-    :: d_step { CLAIMS(b) && b > joined[n] && RESTED(n) && !UNBORN(n) && SEES(n) && \
+    :: d_step { CLAIMS(b) && b > joined[n] && MAY_JOIN(n, b) && !UNBORN(n) && SEES(n) && \
         (NO_VOTE_ELSEWHERE(n, b)) -> \
         join(n, b); sort_volumes() }
 #define OPEN_ELSEWHERE(n, b) (CLAIMS(b) && b > joined[n] && ring_of[b] != ring[n])

@@ -206,33 +206,34 @@ void lease::handle(const stop_was_asked&) {
 // Checks before our first write whether another daemon is writing to our slot.
 void lease::watch() {
     const neighbour& own = safety_.seen(safety_.options().slot);
-    std::array<std::uint64_t, volumes_max> quiet_ns{};
-    std::array<std::uint64_t, volumes_max> is_known{};
-    std::array<std::uint64_t, volumes_max> is_newest{};
-    std::array<std::uint64_t, volumes_max> newest_ns{};
-    for (unsigned volume = 0; volume < volumes_.size(); ++volume) {
+    const auto on_majority = [this](const auto& value_of) {
+        std::array<std::uint64_t, volumes_max> values{};
+        for (unsigned volume = 0; volume < volumes_max; ++volume) {
+            values[volume] = value_of(volume);
+        }
+        return safety_.majority().reached(values);
+    };
+    const auto is_known = [&](unsigned volume) { return own.was_shown(volume); };
+    const auto is_newest = [&](unsigned volume) {
         const sighting& shown = own.shown(volume);
-        is_known[volume] = own.was_shown(volume) ? 1 : 0;
-        is_newest[volume] =
-            own.was_shown(volume) &&
-                    (own.newest() == nullptr || (shown.what == sighting::kind::intact &&
-                                                 shown.stamp.sequence == own.newest()->sequence))
-                ? 1
-                : 0;
-        quiet_ns[volume] = own.unchanged_ns(volume);
-        newest_ns[volume] = is_newest[volume] != 0 ? quiet_ns[volume] : 0;
-    }
-    const volume_majority& majority = safety_.majority();
-    if (majority.reached(is_known) == 0 || !safety_.volumes().may_write()) {
+        return is_known(volume) &&
+               (own.newest() == nullptr || (shown.what == sighting::kind::intact &&
+                                            shown.stamp.sequence == own.newest()->sequence));
+    };
+    const auto quiet_ns = [&](unsigned volume) { return own.unchanged_ns(volume); };
+    const auto newest_ns = [&](unsigned volume) {
+        return is_newest(volume) ? quiet_ns(volume) : 0;
+    };
+    if (on_majority(is_known) == 0 || !safety_.volumes().may_write()) {
         return;
     }
-    if (own.has_left() && majority.reached(is_newest) != 0) {
+    if (own.has_left() && on_majority(is_newest) != 0) {
         // For `margin`, stale data may hide an incarnation that has voted since.
-        if (majority.reached(newest_ns) >= safety_.started_ns() + safety_.times().margin_ns) {
+        if (on_majority(newest_ns) >= safety_.started_ns() + safety_.times().margin_ns) {
             take_part(true);
         }
     } else if (safety_.may_go_on() ||
-               majority.reached(quiet_ns) >= own.sighted_ns() + safety_.times().drop_ns) {
+               on_majority(quiet_ns) >= own.sighted_ns() + safety_.times().drop_ns) {
         take_part(false);
     }
 }

@@ -70,6 +70,7 @@ class lease {
     void handle(const volume_was_read& done);
     void handle(const volume_was_written& done);
     void handle(const ring_has_changed& change) { safety_.change_ring(change); }
+    void handle(const early_ring_was_seen& seen) { safety_.see_early_ring(seen.ring); }
     void handle(const poll_was_accepted& answer) { safety_.poll_was_accepted(answer.generation); }
     void handle(const withdrawal_took_effect& proof) { safety_.withdrawal_took_effect(proof); }
     void handle(const devices_were_counted& devices) { safety_.count_devices(devices); }

@@ -70,11 +70,14 @@ void lease_safety::yield_to(const quorum_block& block) {
     }
 }
 
+std::uint64_t lease_safety::last_number() const noexcept {
+    return std::max({highest_number_, joined_.number, accepted_});
+}
+
 bool lease_safety::may_ballot() const noexcept {
     // The highest ballot number seen may come from a faulty block, and may be so high that no
     // higher one is left for our ballot.
-    const bool has_number =
-        std::max(highest_number_, joined_.number) < format::ballot_number_max - format::slots_max;
+    const bool has_number = last_number() < format::ballot_number_max - format::slots_max;
     return takes_part_ && state_ == quorum_state::running && ring_.known() && is_ready() &&
            has_number && agreement_.may_vote();
 }
@@ -86,8 +89,7 @@ void lease_safety::start_ballot() {
     const bool votes_as_promised = vote_.vote == vote_state::yes && now_ns_ < vote_end_ns_ &&
                                    joined_.number == vote_epoch_ && joined_ring_ == ring_;
     exempting_epoch_ = votes_as_promised ? vote_epoch_ : 0;
-    const std::uint64_t number =
-        format::next_ballot(std::max(highest_number_, joined_.number), options_.slot);
+    const std::uint64_t number = format::next_ballot(last_number(), options_.slot);
     highest_number_ = number;
     promise({number, options_.incarnation}, ring_);
     granting_ = grant_state::claimed;
@@ -181,7 +183,10 @@ bool lease_safety::has_joined(slot_index slot) const noexcept {
 }
 
 bool lease_safety::is_gone(slot_index slot) const noexcept {
-    return neighbours_[slot].has_left() && unchanged_since_ballot_ns(slot) != 0;
+    // Other nodes may still vote under a later grant of the node, although they have joined us.
+    const quorum_block* const block = neighbours_[slot].newest();
+    return neighbours_[slot].has_left() && unchanged_since_ballot_ns(slot) != 0 &&
+           (block == nullptr || block->accepted < value_.epoch);
 }
 
 // Silence counts only while our own blocks are being confirmed: a node whose clock was stopped must
@@ -196,15 +201,15 @@ bool lease_safety::is_silent(slot_index slot) const noexcept {
 // we take over as holder for the same membership. While our vote is being renewed under the last
 // grant that we joined, no grant for another membership can have come into force, because it would
 // have needed our consent. A new grant for the same membership therefore needs no consent. We still
-// wait for nodes that can respond.
+// wait for live nodes, except for those that have just restarted and may be unable to join.
 bool lease_safety::needs_no_leave_of(slot_index slot) const noexcept {
     if (exempting_epoch_ == 0 || vote_epoch_ != exempting_epoch_ || now_ns_ >= vote_end_ns_) {
         return false;
     }
     const neighbour& other = neighbours_[slot];
-    const bool cannot_be_asked =
+    const bool is_starting =
         other.newest() != nullptr && other.newest()->state == quorum_state::starting;
-    return cannot_be_asked || now_ns_ >= other.sighted_ns() + times_.drop_ns / 2;
+    return is_starting || now_ns_ >= other.sighted_ns() + times_.drop_ns / 2;
 }
 
 // Returns the latest time at which a majority of the volumes still had nothing new in `slot`; 0 if
@@ -237,9 +242,11 @@ bool lease_safety::may_join(slot_index slot) const noexcept {
     const bool is_open = block != nullptr && (block->granting == grant_state::claimed ||
                                               block->granting == grant_state::accepted ||
                                               block->granting == grant_state::granted);
-    if (slot == options_.slot || !is_open || block->value.epoch <= joined_.number ||
-        state_ == quorum_state::starting) {
+    if (slot == options_.slot || !is_open || block->value.epoch <= joined_.number) {
         return false;
+    }
+    if (block->value.epoch < accepted_) {
+        return false;  // other nodes may still vote under that grant of our previous incarnation
     }
     if (granting_ == grant_state::granted) {
         // Another node in our membership may take over as holder. A ballot for another membership

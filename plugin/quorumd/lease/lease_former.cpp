@@ -48,6 +48,20 @@ bool lease_safety::may_go_on() const noexcept {
            majority_.reached(former_shown_) != 0;
 }
 
+// Other nodes may still vote under a grant of our previous incarnation. The block with its
+// acceptance was on a majority of the volumes, so we have read its number unless our slot is torn.
+void lease_safety::recall_acceptance() {
+    const neighbour& own = neighbours_[options_.slot];
+    std::array<std::uint64_t, volumes_max> is_readable{};
+    for (unsigned volume = 0; volume < volumes_max; ++volume) {
+        is_readable[volume] =
+            own.was_shown(volume) && own.shown(volume).what != sighting::kind::unreadable ? 1 : 0;
+    }
+    if (majority_.reached(is_readable) == 0) {
+        accepted_ = format::ballot_number_max;
+    }
+}
+
 // Continues the grant as if all nodes had joined a ballot for it: the grant comes into force once
 // our first block that contains it is confirmed. The reads that confirm this block also show
 // whether other nodes have written since the crash.

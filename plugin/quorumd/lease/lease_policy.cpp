@@ -207,8 +207,7 @@ lease_concession lease_policy::concede(const lease_safety& safety) {
     if (safety.may_join(*challenger)) {
         conceded.joins = challenger;
         waiting_since_ns_ = 0;
-    } else if (safety.state() != quorum_state::starting &&
-               safety.granting() != grant_state::granted) {
+    } else if (safety.granting() != grant_state::granted) {
         conceded.withdraws_vote_for = check_concession_timeout(safety, *challenger);
     }
     return conceded;

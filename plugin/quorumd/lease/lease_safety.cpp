@@ -121,15 +121,15 @@ void lease_safety::raise_times(const timings& times) {
 
 void lease_safety::begin(bool was_clean) {
     takes_part_ = true;
-    state_ = was_clean ? quorum_state::running : quorum_state::starting;
     if (was_clean) {
-        // leave() writes the farewell only when no vote stands. Corosync accepts no client while it
-        // waits for votes, so we must be able to join a ballot before we know our membership.
+        // leave() writes the farewell only when no vote stands.
         standing_end_ns_ = 0;
+        state_ = quorum_state::running;
     }
     if (const format::quorum_block* const former = neighbours_[options_.slot].newest()) {
         std::copy_n(former->echoes.begin(), published_echoes_.size(), published_echoes_.begin());
     }
+    recall_acceptance();
     if (!was_clean && may_go_on()) {
         go_on();
     } else {
@@ -140,7 +140,13 @@ void lease_safety::begin(bool was_clean) {
 }
 
 void lease_safety::end_quarantine() {
-    if (state_ == quorum_state::starting && now_ns_ >= quarantine_end_ns_) {
+    if (now_ns_ < quarantine_end_ns_) {
+        return;
+    }
+    if (accepted_ > joined_.number) {
+        accepted_ = 0;  // it was that of a previous incarnation
+    }
+    if (state_ == quorum_state::starting) {
         state_ = quorum_state::running;
         has_news_ = true;
     }
@@ -163,6 +169,9 @@ bool lease_safety::show(const volume_was_read& done) {
         }
         const format::quorum_block& block = *neighbours_[slot].newest();
         highest_number_ = std::max({highest_number_, block.joined.number, block.value.epoch});
+        if (block.accepted != format::ballot_number_max) {
+            highest_number_ = std::max(highest_number_, block.accepted);
+        }
         if (slot == options_.slot) {
             continue;
         }
@@ -240,6 +249,9 @@ void lease_safety::look_at_own_slot(const volume_was_read& done) {
     } else {
         torn_since_ns = 0;
     }
+    if (shown.what == sighting::kind::intact && block_.sequence == 0) {
+        accepted_ = std::max(accepted_, shown.block->accepted);
+    }
     // A sequence number higher than any we have used comes from a copy of this process, e.g. in a
     // cloned virtual machine.
     const bool is_ours = shown.what == sighting::kind::intact &&
@@ -288,13 +300,8 @@ void lease_safety::change_ring(const ring_has_changed& change) {
         }
         return;
     }
-    // Our vote in the previous membership has ended: votequorum rejects polls for that membership
-    // from now on, and counts no earlier vote until the sync phase is over. If this is the first
-    // membership that we see after a crash, a vote of our previous incarnation may still count,
-    // because we do not know its membership.
-    if (ring_.known()) {
-        standing_end_ns_ = 0;
-    }
+    confine_vote_to(ring);
+
     last_ring_ = ring_;
     ring_ = ring;
     ring_members_ = is_ours ? change.members : slot_set{};
@@ -318,6 +325,23 @@ void lease_safety::change_ring(const ring_has_changed& change) {
         end_grant(grant_state::none, lease_event::ballot_lost);
     }
     has_news_ = true;
+}
+
+// An early report may be out of date, so it must not end a vote of this incarnation.
+void lease_safety::see_early_ring(const membership_id& ring) {
+    if (!ring_.known()) {
+        confine_vote_to(ring);
+    }
+}
+
+// votequorum rejects polls for an earlier membership, and counts no earlier vote until the sync
+// phase is over. In the first membership that we see after a crash, a vote of our previous
+// incarnation may still count.
+void lease_safety::confine_vote_to(const membership_id& ring) {
+    if (standing_ring_.known() && standing_ring_ != ring) {
+        standing_end_ns_ = 0;
+    }
+    standing_ring_ = ring;
 }
 
 void lease_safety::poll_was_accepted(std::uint64_t generation) {

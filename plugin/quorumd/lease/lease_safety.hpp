@@ -102,13 +102,12 @@ class lease_safety {
     void pass_time(std::uint64_t now_ns);
     // Call when it is certain that no other daemon is writing to our slot. From then on, this node
     // creates blocks. was_clean: the last block of the previous incarnation has the state
-    // `stopped`. Otherwise, that incarnation may have made promises that we do not know about, and
-    // its vote may still count.
+    // `stopped`. Otherwise, the vote of that incarnation may still count.
     void begin(bool was_clean);
     // Replaces the timeouts with longer ones, and publishes them in the next block.
     void raise_times(const timings& times);
-    // Leaves the state `starting` once `take` has passed since startup: after that time, no vote or
-    // promise of a previous incarnation can still count.
+    // Leaves the state `starting` once `take` has passed since startup: after that time, no ballot
+    // or grant of a previous incarnation can still count, and we may start a ballot.
     void end_quarantine();
     // Processes the table that a read of a volume has returned. Returns false if the volume is not
     // one of ours; the caller must then ignore the data.
@@ -118,6 +117,8 @@ class lease_safety {
     // vote and grant if they differ.
     void judge_volumes();
     void change_ring(const ring_has_changed& change);
+    void see_early_ring(const membership_id& ring);
+
     void poll_was_accepted(std::uint64_t generation);
     void withdrawal_took_effect(const quorumd::withdrawal_took_effect& proof);
     // lease_change.cpp: changing from one set of volumes to another. begin_change() returns the
@@ -173,6 +174,7 @@ class lease_safety {
     void defer(std::uint64_t missed_ns);
     std::uint64_t hear_clock(slot_index slot);
     void look_at_own_slot(const volume_was_read& done);
+    void confine_vote_to(const membership_id& ring);
     void confirm();
     void start_over();
     void add_event(lease_event event) { events_.push_back(event); }
@@ -188,6 +190,7 @@ class lease_safety {
     bool is_opposed() const noexcept;
 
     // lease_former.cpp: the grant of our previous incarnation.
+    void recall_acceptance();
     void go_on();
     void give_up_former();
     void compare_with_former(const volume_was_read& done);
@@ -197,6 +200,7 @@ class lease_safety {
 
     // lease_ballot.cpp
     void lapse();
+    std::uint64_t last_number() const noexcept;
     void promise(const format::ballot& ballot, const membership_id& ring);
     void end_grant(format::grant_state left, lease_event why);
     void yield_to_later_grants(std::span<const sighting> table);
@@ -278,6 +282,8 @@ class lease_safety {
     // The ballot and the grant.
     format::ballot joined_;
     membership_id joined_ring_;
+    // Our last ballot that was accepted. Until quarantine_end_ns_, it may be that of a previous
+    // incarnation, or ballot_number_max if that one is unknown.
     std::uint64_t accepted_ = 0;
     std::uint64_t highest_number_ = 0;  // the highest ballot number seen
     format::grant_state granting_ = format::grant_state::none;

@@ -69,6 +69,12 @@ struct ring_has_changed {
     slot_set members;
     bool is_waiting = false;  // Corosync's sync phase is waiting for our poll
 };
+// Corosync has been in this membership since the daemon started. Reported before the device is
+// registered, because Corosync may be waiting for a ballot that needs this node. The report may
+// arrive after a later ring_has_changed.
+struct early_ring_was_seen {
+    membership_id ring;
+};
 // votequorum has accepted the latest poll for the vote_order with this generation. There is no such
 // event for a poll that votequorum rejected because it named an old membership. An accepted "no"
 // does not end the vote yet: votequorum recounts the votes only after its message has gone around
@@ -126,9 +132,9 @@ struct stop_was_asked {};
 struct time_has_passed {};
 using lease_input =
     std::variant<time_has_passed, volume_was_read, volume_was_written, ring_has_changed,
-                 poll_was_accepted, withdrawal_took_effect, devices_were_counted, change_was_begun,
-                 change_was_finished, change_was_taken_back, score_has_changed, times_were_raised,
-                 slots_have_changed, stop_was_asked>;
+                 early_ring_was_seen, poll_was_accepted, withdrawal_took_effect,
+                 devices_were_counted, change_was_begun, change_was_finished, change_was_taken_back,
+                 score_has_changed, times_were_raised, slots_have_changed, stop_was_asked>;
 
 // What to report to votequorum until the next order. yes: poll with the vote until valid_until_ns,
 // and without the vote after that, even if the lease gives no further order. no: poll without the

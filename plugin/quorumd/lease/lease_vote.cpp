@@ -86,7 +86,6 @@ void lease_safety::order_vote(bool waits) {
     }
     if (wanted == vote_state::yes) {
         agreement_.note_vote();
-        standing_ring_ = ring_;
         standing_end_ns_ = std::max(standing_end_ns_, vote_end_ns_ + times_.poll_ns);
     }
     if (wanted != vote_.vote || ring_ != vote_.ring) {

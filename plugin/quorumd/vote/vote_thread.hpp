@@ -60,7 +60,7 @@ struct quorum_news {
     std::vector<std::uint32_t> with_device;
 };
 
-// All functions are called on the vote thread, and never after stop() has returned. They must only
+// The functions are called on the vote thread, and never after stop() has returned. They must only
 // forward the event and return. All of them must be set.
 struct vote_listener {
     // A new membership, which always includes this node. is_waiting: Corosync's sync phase is
@@ -68,6 +68,9 @@ struct vote_listener {
     std::function<void(const membership_id&, const std::vector<std::uint32_t>& members,
                        bool is_waiting)>
         on_ring;
+    // A membership of Corosync while the device is not registered yet. Called on a second thread,
+    // and possibly once more after on_ring.
+    std::function<void(const membership_id&)> on_early_ring;
     // The votes were recounted, or a poll was accepted.
     std::function<void(const quorum_news&)> on_quorum;
     // votequorum has accepted the latest poll for the order `generation`. Not called for polls that

@@ -95,6 +95,10 @@ vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const c
 
 void vote_thread::worker::start() {
     has_ended_ = false;
+    is_watching_ = true;
+    start_with_stack(stack_bytes, [self = shared_from_this()] {
+        self->watch_early_rings();
+    }).detach();
     thread_ = start_with_stack(stack_bytes, [self = shared_from_this()] { self->run(); });
 }
 
@@ -116,7 +120,10 @@ bool vote_thread::worker::stop() {
             return has_ended_;
         }
         boost::asio::post(loop_, [this] { finish(); });
-        has_ended = ended_.wait_for(lock, options_.stop_timeout, [this] { return has_ended_; });
+        early_loop_.stop();
+        ended_.wait_for(lock, options_.stop_timeout,
+                        [this] { return has_ended_ && !is_watching_; });
+        has_ended = has_ended_;
     }
     {
         const std::lock_guard lock(listener_mutex_);
@@ -126,6 +133,31 @@ bool vote_thread::worker::stop() {
         has_ended ? thread_.join() : thread_.detach();
     }
     return has_ended;
+}
+
+// Reports Corosync's memberships until the device is registered. This needs a thread of its own:
+// requests to cmap and the registration can block for a whole sync phase, and that phase can be
+// waiting for this node to join a ballot.
+void vote_thread::worker::watch_early_rings() {
+    {
+        bool is_tracking = false;
+        corosync::votequorum::handlers call;
+        call.on_nodelist = [this](const corosync::membership_id& ring, auto) {
+            call_listener([&] { listener_.on_early_ring({ring.node_id, ring.sequence}); });
+        };
+        call.on_lost = [&](const error_code&) { is_tracking = false; };
+        corosync::votequorum connection(early_loop_, std::move(call));
+        const auto work = boost::asio::make_work_guard(early_loop_);
+        while (!early_loop_.stopped()) {
+            is_tracking = is_tracking || (!connection.connect() && !connection.track());
+            early_loop_.run_for(connect_interval);
+        }
+    }
+    {
+        const std::lock_guard lock(mutex_);
+        is_watching_ = false;
+    }
+    ended_.notify_all();
 }
 
 // --- Called on the vote thread.
@@ -148,6 +180,7 @@ void vote_thread::worker::connect() {
         connect_later(*failure);
         return;
     }
+    early_loop_.stop();
     counters_.is_connected = true;
     counters_.is_registered = true;
     check_settings();

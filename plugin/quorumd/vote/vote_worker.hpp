@@ -32,6 +32,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
 
   private:
     void run();
+    void watch_early_rings();
     void connect();
     void connect_later(const session_failure& failure);
     void handle_nodelist(const membership_id& ring, std::span<const std::uint32_t> node_ids);
@@ -59,7 +60,8 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     call_meter meter_;        // readable from any thread
     vote_counters counters_;  // readable from any thread
 
-    boost::asio::io_context loop_;  // any thread may post
+    boost::asio::io_context early_loop_;  // run by watch_early_rings(); any thread may stop it
+    boost::asio::io_context loop_;        // any thread may post
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     boost::asio::steady_timer timer_;
     boost::asio::steady_timer settings_timer_;
@@ -81,7 +83,9 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     vote_order order_;
     bool is_order_new_ = false;  // drive() has been posted for order_
     bool is_stopping_ = false;
-    bool has_ended_ = true;      // the thread has exited, or has not been started
+    bool has_ended_ = true;     // the thread has exited, or has not been started
+    bool is_watching_ = false;  // the thread of watch_early_rings() is running
+
     std::mutex listener_mutex_;  // held while the listener is called
     bool is_silenced_ = false;
 };

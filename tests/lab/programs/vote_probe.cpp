@@ -74,6 +74,9 @@ class probe {
                         {{"ring", ring_text(ring)}, {"members", members}, {"waiting", is_waiting}});
                 });
             },
+            [=, this](const membership_id& ring) {
+                hand_over([=, this] { print("early_ring", {{"ring", ring_text(ring)}}); });
+            },
             [=, this](const quorum_news& news) {
                 hand_over([=, this] {
                     print("votes", {{"quorate", news.is_quorate},

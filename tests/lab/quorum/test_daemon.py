@@ -88,8 +88,8 @@ def at_once(case):
         if is_killed:
             hold(RESTART_S)
             start_daemon(one, number)
-        # A restarted daemon first watches its slot for `drop`. It then takes no part in ballots for
-        # `take`, so the other node has to wait that long for the grant.
+        # A restarted daemon first watches its slot for `drop`. The other node may have to wait
+        # that much longer for the grant.
         extra_ms = (1000 * RESTART_S + case.lab.quorum.timing("drop")) if is_killed else 0
         case.wait_winner([other], since_ns, extra_ms)
         # A running daemon votes "no" when the other partition has the vote. For a frozen daemon,

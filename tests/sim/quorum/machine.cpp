@@ -109,6 +109,7 @@ void machine::step(const quorumd::lease_input& input, std::uint64_t local_ns) {
         }
         if (event == quorumd::lease_event::joined_table && corosync_.ring().known()) {
             // The daemon registers with Corosync, which reports the ring.
+            daemon_->inbox.push_back(quorumd::early_ring_was_seen{corosync_.ring()});
             daemon_->news = quorumd::ring_has_changed{corosync_.ring(), members_, false};
             daemon_->news_ns = local_ns + 1'000'000;
         }

@@ -57,10 +57,14 @@ class small_cluster {
             notify_ring(index, ring, members, false);
         }
     }
-    // Starts a daemon that Corosync does not accept yet, because it is synchronizing.
+    // Starts a daemon that cannot register its device yet, and so gets no report of its membership.
     void start_unconnected(unsigned index) {
         nodes_[index].ring = {};
         start(index);
+    }
+    // Tells a daemon that cannot register its device which membership its Corosync is in.
+    void report_early_ring(unsigned index, const membership_id& ring) {
+        step(index, early_ring_was_seen{ring});
     }
     void kill(unsigned index) { nodes_[index].decides.reset(); }
     // The grant that the daemon has kept for its next incarnation.

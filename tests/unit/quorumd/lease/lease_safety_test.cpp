@@ -36,10 +36,11 @@ class lease_safety_test : public testing::Test {
         options.slot = own;
         options.node_id = options.slot + 1U;
         options.slots = slots;
-        options.incarnation = 1000;
+        options.incarnation = 1000 + starts_++;
         options.times = times_;
         lease_.emplace(options);
         pass(milliseconds(0));
+        read();
         lease_->change_ring({own_ring, only(own), false});
         lease_->begin(was_clean);
     }
@@ -61,6 +62,9 @@ class lease_safety_test : public testing::Test {
                 table[slot] = {
                     sighting::kind::intact, {block->incarnation, block->sequence}, &*block};
             }
+        }
+        if (is_own_slot_torn_) {
+            table[own] = {sighting::kind::unreadable, {}, nullptr};
         }
         lease_->show({0, issued_ns, table, {}});
     }
@@ -110,6 +114,8 @@ class lease_safety_test : public testing::Test {
 
     const timings times_ = complete(timings{});
     std::optional<lease_safety> lease_;
+    unsigned starts_ = 0;
+    bool is_own_slot_torn_ = false;
     std::array<std::optional<quorum_block>, slots> blocks_;
 
   private:
@@ -139,6 +145,65 @@ TEST_F(lease_safety_test, assumes_a_vote_of_the_previous_incarnation_stands) {
     EXPECT_FALSE(lease_->leave());
     live(times_.device_timeout + times_.detection + times_.margin);
     EXPECT_TRUE(lease_->leave());
+}
+
+TEST_F(lease_safety_test, assumes_the_previous_incarnation_has_voted_in_the_first_membership) {
+    start(false);
+    write_other(grant_state::claimed);
+    read();
+    EXPECT_FALSE(lease_->may_join(other));
+    lease_->change_ring({{1, 11}, only(own), true});
+    EXPECT_TRUE(lease_->may_join(other));
+}
+
+TEST_F(lease_safety_test, keeps_its_vote_standing_after_an_outdated_early_ring) {
+    obtain_vote();
+    lease_->see_early_ring({1, 9});
+    EXPECT_TRUE(lease_->may_have_vote_outside(other_ring));
+}
+
+// The other node has not read the grant, and a third node may have just voted under it.
+TEST_F(lease_safety_test, joins_no_ballot_below_the_grant_of_a_previous_incarnation) {
+    obtain_vote();
+    lease_->start_ballot();
+    live(2 * times_.margin + milliseconds(500));
+    start(true);
+    write();
+    start(true);  // the block of the incarnation in between has to pass the number on
+    write_other(grant_state::claimed);
+    read();
+    EXPECT_FALSE(lease_->may_join(other));
+    live(times_.take);
+    lease_->end_quarantine();
+    EXPECT_TRUE(lease_->may_join(other));
+}
+
+TEST_F(lease_safety_test, takes_no_part_in_ballots_for_take_if_its_slot_was_torn) {
+    is_own_slot_torn_ = true;
+    start(false);
+    is_own_slot_torn_ = false;
+    lease_->change_ring({{1, 11}, only(own), true});
+    write_other(grant_state::claimed);
+    live(times_.take - milliseconds(100));
+    lease_->end_quarantine();
+    EXPECT_FALSE(lease_->may_join(other));
+    live(milliseconds(200));
+    lease_->end_quarantine();
+    EXPECT_TRUE(lease_->may_join(other));
+    EXPECT_TRUE(lease_->may_ballot());
+}
+
+TEST_F(lease_safety_test, waits_for_the_silence_of_a_stopped_node_that_had_a_later_grant) {
+    start(true);
+    live(milliseconds(100));
+    lease_->start_ballot();
+    quorum_block& farewell = write_other(grant_state::none);
+    farewell.state = quorum_state::stopped;
+    farewell.accepted = format::next_ballot(lease_->joined_number(), other);
+    live(times_.take - milliseconds(100));
+    EXPECT_EQ(lease_->granting(), grant_state::claimed);
+    live(milliseconds(1000));
+    EXPECT_EQ(lease_->granting(), grant_state::granted);
 }
 
 TEST_F(lease_safety_test, joins_no_ballot_of_another_membership_while_its_vote_stands) {
@@ -176,7 +241,7 @@ TEST_F(lease_safety_test, loses_its_grant_when_its_blocks_do_not_arrive) {
     EXPECT_EQ(lease_->order().vote, vote_state::no);
 }
 
-TEST_F(lease_safety_test, takes_no_part_in_ballots_before_take_has_passed) {
+TEST_F(lease_safety_test, starts_no_ballot_before_take_has_passed) {
     start(false);
     live(times_.take - milliseconds(100));
     lease_->end_quarantine();

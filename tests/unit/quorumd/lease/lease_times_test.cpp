@@ -191,6 +191,38 @@ TEST_P(lease_times, do_not_wait_for_a_daemon_that_starts_after_a_clean_stop) {
     EXPECT_LE(*took, sum({times.settle, decision(), times.interval}));
 }
 
+TEST_P(lease_times, do_not_wait_for_a_rebooted_node_that_cannot_register) {
+    const timings& times = cluster_->times();
+    for (const unsigned back : {holder(), without(all_, holder()).front()}) {
+        const unsigned other = without(all_, back).front();
+        cluster_->kill(back);
+        cluster_->form_ring(all_, true);
+        cluster_->start_unconnected(back);
+        cluster_->run(times.drop + times.interval);
+        ASSERT_FALSE(cluster_->votes(other)) << "the vote before the reboot may still count";
+        cluster_->report_early_ring(back, cluster_->at(other).vote().ring);
+        const auto took =
+            cluster_->run_until(times.sync_timeout, [&] { return cluster_->votes(other); });
+        ASSERT_TRUE(took);
+        EXPECT_LE(*took, sum({times.settle, decision(), 2 * times.interval})) << back;
+        cluster_->repeat_ring(all_);
+        cluster_->run(times.take);
+    }
+}
+
+TEST_P(lease_times, do_not_wait_for_a_crashed_daemon_when_the_membership_changes) {
+    const timings& times = cluster_->times();
+    const unsigned back = without(all_, holder()).front();
+    cluster_->kill(back);
+    cluster_->restart(back);
+    ASSERT_TRUE(cluster_->run_until(times.take, [&] { return cluster_->votes(back); }));
+    cluster_->form_ring(all_, true);
+    const auto took =
+        cluster_->run_until(times.sync_timeout, [&] { return cluster_->votes(back); });
+    ASSERT_TRUE(took);
+    EXPECT_LE(*took, sum({times.settle, decision(), times.interval}));
+}
+
 TEST_P(lease_times, do_not_trust_a_stale_farewell) {
     const timings& times = cluster_->times();
     const unsigned index = all_.back();
