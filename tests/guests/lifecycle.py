@@ -58,8 +58,9 @@ def lifecycle(lab):
     stream, began = Stream(lab), pace.now()
     for node in lab.nodes:
         node.run(f"diskhb setup --crm --volume {VOLUME} --quorum --seconds 0 --no-agents --apply", timeout=900)
-    # The ring's timeout is doubled, as in all guests. The restart forgets the latencies under the load of crmsh.
-    lab.on_nodes("sed -i 's/knet_ping_timeout: 4000/knet_ping_timeout: 8000/' /etc/corosync/corosync.conf && systemctl restart diskhbd")
+    # The links' timeouts are doubled, as in all guests. The restart forgets the latencies under the load of crmsh.
+    lab.on_nodes("sed -i 's/knet_ping_timeout: 4000/knet_ping_timeout: 8000/; s/knet_ping_timeout: 1200/knet_ping_timeout: 2400/' "
+                 "/etc/corosync/corosync.conf && grep -q 'timeout: 2400' /etc/corosync/corosync.conf && systemctl restart diskhbd")
     lab.n1.run("corosync-cfgtool -R")
     whole(lab)
     start_watch(lab)
