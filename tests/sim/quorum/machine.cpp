@@ -308,6 +308,8 @@ std::string machine::describe() const {
         static_cast<int>(block.granting), block.value.epoch, static_cast<int>(daemon_->order.vote),
         block.accepted, volumes().in_force, volumes().to_come,
         static_cast<int>(block.volumes.phase), block.volumes.generation);
+    text +=
+        fmt::format(" objection {}", static_cast<int>(daemon_->logic.volumes().objection().why));
     for (format::slot_index slot = 0; slot < own_.slots; ++slot) {
         const quorumd::neighbour& other = daemon_->logic.seen(slot);
         if (slot != index_ && other.newest() != nullptr) {
@@ -428,7 +430,6 @@ void machine::start_daemon(std::uint64_t now_ns) {
     had_to_end_ = false;
     daemon_->wake_ns = local_ns;
     daemon_->next_poll_ns = never_ns;
-    took_volume_ns_ = 0;
     seen_since_.clear();
     trace("daemon starts", options.incarnation);
 }

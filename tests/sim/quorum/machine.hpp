@@ -96,8 +96,8 @@ class machine {
     bool is_frozen() const noexcept { return is_frozen_; }
     bool is_paused() const noexcept { return clock_.is_stopped(); }
     bool has_daemon() const noexcept { return daemon_ != nullptr; }
-    // When the node's daemon last accepted a volume. The daemon refuses any volume that later takes
-    // the place of an accepted one.
+    // When a daemon of this node last accepted a volume; its vote may outlive it. A daemon refuses
+    // any volume that later takes the place of an accepted one.
     std::uint64_t took_volume_ns() const noexcept { return took_volume_ns_; }
     void crash(std::uint64_t now_ns);
     void boot(std::uint64_t now_ns, bool with_daemon = true);

@@ -193,7 +193,7 @@ class world {
     quorumd::volume_mask volumes_in_use() const;
     void plan_change();
     void format_new_volumes(quorumd::volume_mask volumes);
-    void format_volumes_in_force();
+    void end_all_daemons();
     void administer();
     void begin_change();
     void end_change();

@@ -56,13 +56,12 @@ void world::format_new_volumes(volume_mask volumes) {
     }
 }
 
-// Stops all daemons first, as doc/design/quorum.md requires; start_daemons() starts them again.
-void world::format_volumes_in_force() {
+// start_daemons() starts them again.
+void world::end_all_daemons() {
     for (const auto& each : machines_) {
         each->kill_daemon(clock_.now_ns());
         each->forget_changed_to();
     }
-    format_new_volumes(in_force_);
 }
 
 void world::administer() {
@@ -194,6 +193,7 @@ void world::follow_blocks() {
     for (const auto& each : machines_) {
         if (each->takes_part() && each->has_vote() && each->volumes().to_come == 0) {
             stated = each->volumes().in_force;
+            have_all_ended = false;
             break;
         }
         if (each->takes_part()) {
@@ -203,14 +203,16 @@ void world::follow_blocks() {
         have_all_ended = have_all_ended && each->changed_to().count != 0;
         stated = stated != 0 ? stated : stated_by(*each);
     }
-    if (stated != 0 && stated == left_) {
+    if ((stated != 0 && stated == left_) ||
+        (had_both_sets_ && have_all_ended && stated == in_force_)) {
         end_contradiction(stated);
     } else if (stated != 0 && stated != in_force_) {
         left_ = std::exchange(in_force_, stated);
         change_ = {};
         trace(0, "the volumes are", in_force_);
     } else if (stated == 0 && have_all_ended) {
-        format_volumes_in_force();
+        end_all_daemons();
+        format_new_volumes(in_force_);
     }
 }
 
@@ -219,9 +221,10 @@ void world::follow_blocks() {
 // both sets. If this does not help, formats the volumes of `in_force_`.
 void world::end_contradiction(volume_mask other) {
     left_ = 0;
+    end_all_daemons();
     if (std::exchange(had_both_sets_, true)) {
         trace(0, "the volumes are formatted", in_force_);
-        format_volumes_in_force();
+        format_new_volumes(in_force_);
         change_ = {};
         return;
     }
