@@ -94,6 +94,8 @@ void lease::decide() {
     }
     if (conceded.withdraws_vote_for) {
         safety_.withdraw_vote(*conceded.withdraws_vote_for);
+    } else {
+        safety_.resume_vote();
     }
     safety_.advance_ballot();
     const lease_decision decision = policy_.choose(safety_);

@@ -148,8 +148,11 @@ class lease_safety {
     // unknown.
     void revoke(const membership_id& successor);
     void name_successor(const membership_id& successor);
-    // Ends our vote. From then on, we do not vote under an epoch below `below_epoch`.
+    // Ends our vote. Until resume_vote(), we do not vote under an epoch below `below_epoch`. This
+    // is not a promise: no block shows it, so no holder would know that it has to outbid that
+    // epoch.
     void withdraw_vote(std::uint64_t below_epoch);
+    void resume_vote() noexcept { withheld_below_ = 0; }
     // Sets the vote to report to votequorum: `yes` while we may vote, `undecided` while the answer
     // can wait, otherwise `no`. `waits`: whether lease_policy wants Corosync's sync phase to wait.
     void order_vote(bool waits);
@@ -304,8 +307,9 @@ class lease_safety {
     // The vote.
     vote_order vote_;
     std::uint64_t vote_epoch_ = 0;
-    std::uint64_t vote_end_ns_ = 0;    // we may vote in ring_ until this time
-    std::uint64_t refused_below_ = 0;  // we must not vote under an epoch below this
+    std::uint64_t vote_end_ns_ = 0;     // we may vote in ring_ until this time
+    std::uint64_t refused_below_ = 0;   // we must not vote under an epoch below this
+    std::uint64_t withheld_below_ = 0;  // see withdraw_vote()
     membership_id
         standing_ring_;  // the membership in which our vote may still count; any, if unknown
     // Our vote may count in standing_ring_ until this time; 0: no vote.

@@ -48,7 +48,7 @@ void lease_safety::extend_vote() {
         const std::uint64_t epoch =
             is_ours ? value_.epoch : neighbours_[slot].newest()->value.epoch;
         const bool is_promised_away = epoch < joined_.number && joined_ring_ != ring_;
-        if (is_promised_away || epoch < refused_below_) {
+        if (is_promised_away || epoch < refused_below_ || epoch < withheld_below_) {
             continue;
         }
         if (epoch > joined_.number) {
@@ -63,7 +63,7 @@ void lease_safety::extend_vote() {
 }
 
 void lease_safety::withdraw_vote(std::uint64_t below_epoch) {
-    refused_below_ = std::max(refused_below_, below_epoch);
+    withheld_below_ = below_epoch;
     vote_end_ns_ = 0;
 }
 

@@ -156,6 +156,16 @@ TEST_F(lease_safety_test, assumes_the_previous_incarnation_has_voted_in_the_firs
     EXPECT_TRUE(lease_->may_join(other));
 }
 
+TEST_F(lease_safety_test, votes_again_if_it_has_withdrawn_for_a_ballot_that_it_never_joined) {
+    obtain_vote();
+    lease_->withdraw_vote(lease_->joined_number() + 1);
+    live(milliseconds(500));
+    EXPECT_EQ(lease_->order().vote, vote_state::no);
+    lease_->resume_vote();
+    live(milliseconds(100));
+    EXPECT_EQ(lease_->order().vote, vote_state::yes);
+}
+
 TEST_F(lease_safety_test, keeps_its_vote_standing_after_an_outdated_early_ring) {
     obtain_vote();
     lease_->see_early_ring({1, 9});
