@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/corosync/votequorum.hpp"
 
+#include <mutex>
 #include <utility>
 
 namespace diskhb::corosync {
 namespace {
+
+// The library has one table of handles for all threads, and libqb does not lock it (lib/hdb.c).
+std::mutex votequorum_table_mutex;
 
 // Returns the context that connect() passed to the library.
 const votequorum::handlers* votequorum_handlers(votequorum_handle_t handle) noexcept {
@@ -41,6 +45,7 @@ error_code votequorum::connect() {
     callbacks.votequorum_nodelist_notify_fn = on_nodelist;
     callbacks.votequorum_quorum_notify_fn = on_quorum;
     votequorum_handle_t handle = 0;
+    const std::lock_guard lock(votequorum_table_mutex);
     if (const cs_error_t error = ::votequorum_initialize(&handle, &callbacks); error != CS_OK) {
         return to_error(error);
     }
@@ -70,6 +75,7 @@ error_code votequorum::track() {
 void votequorum::close() {
     dispatcher_.release();
     if (handle_) {
+        const std::lock_guard lock(votequorum_table_mutex);
         ::votequorum_finalize(*std::exchange(handle_, std::nullopt));
     }
 }

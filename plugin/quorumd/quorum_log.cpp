@@ -86,6 +86,21 @@ std::string stated_by(const lease& state, slot_index slot) {
     return block == nullptr ? std::string("nothing") : volume_words(block->volumes);
 }
 
+log_line describe_start(const lease& state) {
+    const bool is_damaged = state.block().accepted == format::ballot_number_max;
+    const char* after = "a clean stop";
+    if (is_damaged) {
+        after =
+            "a crash that damaged this node's block: a membership change may have to wait until "
+            "take_ms has passed";
+    } else if (state.state() == format::quorum_state::starting) {
+        after =
+            "an unclean stop: this node can vote, but requests no grant until take_ms has passed";
+    }
+    return {is_damaged,
+            fmt::format("no other daemon is writing to this node's slot: joining after {}", after)};
+}
+
 }  // namespace
 
 std::string describe(const volume_objection& objection, const lease& state) {
@@ -151,12 +166,7 @@ log_line describe(lease_event event, const lease& state, std::uint64_t now_ns) {
     const vote_order& order = state.vote();
     switch (event) {
         case lease_event::joined_table:
-            return {false,
-                    fmt::format("no other daemon is writing to this node's slot: joining after {}",
-                                state.state() == format::quorum_state::starting
-                                    ? "an unclean stop: this node waits for take_ms before it "
-                                      "requests the grant"
-                                    : "a clean stop")};
+            return describe_start(state);
         case lease_event::ballot_started:
             return {false, fmt::format("requesting the grant for {}", ring_words(order.ring))};
         case lease_event::ballot_lost:

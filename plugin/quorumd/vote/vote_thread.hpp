@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The quorum device for Corosync's votequorum: registration, polls, withdrawal. All calls to
-// libvotequorum are made on a dedicated thread, because none of them has a timeout: if Corosync is
-// suspended, only this thread blocks. poll_plan decides which vote to poll with, so a vote expires
+// libvotequorum are made on dedicated threads, because none of them has a timeout: if Corosync is
+// suspended, only these threads block. poll_plan decides which vote to poll with, so a vote expires
 // on time even if the thread that ordered it hangs.
 //
 // Sequence (corosync-qdevice's qdevice-votequorum.c, exec/votequorum.c): connect, compare the
