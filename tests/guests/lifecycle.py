@@ -64,13 +64,17 @@ def lifecycle(lab):
     lab.n1.run("corosync-cfgtool -R")
     whole(lab)
     start_watch(lab)
+    # The drill gives nft 3 s. Emulated, its first run takes longer, because it loads kernel modules.
+    lab.n1.run("nft 'add table inet t; add chain inet t in { type filter hook input priority 0; }; delete table inet t'")
     lab.n1.run("diskhb drill --rate 10 --size 256", timeout=300)
     move(lab)
     maintain(lab)
+    # `--remove` keeps timers that an administrator has changed since the set-up.
+    lab.on_nodes("sed -i 's/knet_ping_timeout: 2400/knet_ping_timeout: 1200/' /etc/corosync/corosync.conf")
     for node in lab.nodes:
         node.run("diskhb setup --remove --crm --apply", timeout=900)
-        if node.run("cat /etc/corosync/corosync.conf") != corosync_conf():
-            raise Failed(f"{node.name} does not have its former corosync.conf")
+        if (conf := node.run("cat /etc/corosync/corosync.conf")) != corosync_conf():
+            raise Failed(f"{node.name} does not have its former corosync.conf, but: {conf}")
     figure = stream.end()
     steady(lab, began)
     return figure
