@@ -16,18 +16,19 @@ from stream import Stream
 
 RELAY = {1: "10.78.0.1", 2: "10.78.0.2"}  # node id: address of its interface relay0
 CPG_SIZES = (64, 1024, 16384, 262144)
+CPG_GOALS = {"tmpfs": 1.0, "file": 0.8}
 
 
-def _lab(options, name, nodes, kind):
+def lab_of(options, name, nodes, kind, **more):
     timers = {}
     for each in options.timer:
         key, _, value = each.partition("=")
         timers[key] = int(value)
     return Lab(f"bench_{name}", nodes=nodes, volume=kind, timers=timers,
-               ring_options="".join(line + "\n" for line in options.ring_option))
+               ring_options="".join(line + "\n" for line in options.ring_option), **more)
 
 
-def _cpu_s(pid):
+def cpu_s(pid):
     """User and system time of a process in seconds (proc(5))."""
     with open(f"/proc/{pid}/stat", encoding="ascii") as file:
         fields = file.read().rsplit(")", 1)[1].split()
@@ -37,17 +38,17 @@ def _cpu_s(pid):
 def daemon(options, raw):
     """CPU time of idle daemons."""
     for kind in options.volume:
-        with _lab(options, "daemon", 2, kind) as lab:
+        with lab_of(options, "daemon", 2, kind) as lab:
             for node in lab.nodes:
                 node.end_process("corosync")
             time.sleep(2)
             # Each child starts as nsenter, which then executes diskhbd under the same pid.
             pids = [node.pids["diskhbd"] for node in lab.nodes]
-            before = [_cpu_s(pid) for pid in pids]
+            before = [cpu_s(pid) for pid in pids]
             began = time.monotonic()
             time.sleep(5 if options.quick else 15)
             took = time.monotonic() - began
-            shares = [(_cpu_s(pid) - cpu) / took for pid, cpu in zip(pids, before)]
+            shares = [(cpu_s(pid) - cpu) / took for pid, cpu in zip(pids, before)]
         raw[kind] = shares
         yield report.row("processor time of an idle diskhbd", kind, f"{max(shares):.2%}",
                          "of a core", [], "<= 1 %", max(shares) <= 0.01)
@@ -91,11 +92,11 @@ def _iperf(lab, address, seconds):
 
 
 def tcp(options, raw):
-    """Compares TCP over the ring with raw I/O on the volume, and with TUN without a disk."""
+    """Compares TCP over the ring with the ring's own datagrams, and with TUN without a disk."""
     turns, seconds = (3, 2) if options.quick else (5, 4)
     for kind in options.volume:
         found = raw[kind] = []
-        with _lab(options, "tcp", 2, kind) as lab, volume_of(kind) as volume, \
+        with lab_of(options, "tcp", 2, kind) as lab, volume_of(kind) as volume, \
                 _relay(options, lab) as mtu:
             for node in lab.nodes:
                 node.end_process("corosync")
@@ -103,19 +104,14 @@ def tcp(options, raw):
                 found.append({
                     "ring": _iperf(lab, config.ring_address(2), seconds),
                     "relay": _iperf(lab, RELAY[2], seconds),
-                    "raw": bench(options, "raw", volume, "--rounds", 1)["rounds"][0]})
-        rate = {what: median(each[what]["mib_per_s"] for each in found)
-                for what in ("ring", "relay", "raw")}
-        ratios = {what: [each["ring"]["mib_per_s"] / each[what]["mib_per_s"] for each in found]
-                  for what in ("relay", "raw")}
-        retransmits = sum(each["ring"]["retransmits"] or 0 for each in found)
-        yield report.row("TCP, against raw 64 KiB blocks", kind, f"{rate['ring']:.0f} MiB/s",
-                         f"{rate['raw']:.0f} MiB/s", ratios["raw"], ">= 0.6",
-                         lambda ratio: ratio >= 0.6, f"MTU {mtu}, {retransmits} retransmits"
-                         + ("; TUN alone does not reach the goal here"
-                            if rate["relay"] < 0.6 * rate["raw"] else ""))
-        yield report.row("TCP, against TUN without a disk", kind, f"{rate['ring']:.0f} MiB/s",
-                         f"{rate['relay']:.0f} MiB/s", ratios["relay"], "", None)
+                    "datagrams": bench(options, "throughput", volume, "--rounds", 1)["rounds"][-1]["ring"]})
+        note = f"MTU {mtu}, {sum(each['ring']['retransmits'] or 0 for each in found)} retransmits"
+        for key, what, goal in (("datagrams", "TCP, against 64 KiB datagrams", 0.8 if kind == "loop" else None),
+                                ("relay", "TCP, against TUN without a disk", 0.9 if kind == "tmpfs" else None)):
+            ours, base = ([each[side]["mib_per_s"] for each in found] for side in ("ring", key))
+            ratios = [one / other for one, other in zip(ours, base)]
+            yield report.row(what, kind, f"{median(ours):.0f} MiB/s", f"{median(base):.0f} MiB/s", ratios,
+                             f">= {goal}" if goal else "", goal and median(ratios) >= goal, note)
 
 
 class _Meter:
@@ -137,42 +133,63 @@ class _Meter:
         return (last - first) / (last_t - first_t)
 
 
-def _flood(lab, size, seconds):
+def _flood(lab, size, seconds, spin):
     meter = _Meter()
-    stream = Stream(lab, size=size, flood=True, group=f"bench{size}", on_line=meter.on_line)
+    stream = Stream(lab, size=size, flood=True, spin=spin, nodes=lab.nodes[:1] if spin else None,
+                    group=f"bench{size}", on_line=meter.on_line)
     stream.start()
     stream.run_for(seconds)
     rate = meter.rate()
-    verdict = stream.stop()
-    return {"messages_per_s": rate, "lost": verdict["lost"],
-            "membership_changes": verdict["membership_changes"],
-            "latency_us_p50": verdict["latency_us_p50"]}
+    return {"messages_per_s": rate, **stream.stop()}
+
+
+def on_both_links(lab, turns, measure):
+    """Calls measure() over the network and then over the ring; returns both results of each turn."""
+    found = []
+    for turn in range(turns):
+        if turn:
+            lab.heal()
+            wait_link(lab, 0, True, 30)
+        network = measure()
+        time.sleep(BACKOFF_S)
+        lab.cut("all")
+        wait_link(lab, 0, False, 20)
+        found.append({"network": network, "ring": measure()})
+    return found
+
+
+def _floods(options, raw, spin):
+    turns, seconds = (1, 4.2) if options.quick else (3, 6.2)
+    for kind in options.volume if options.only else ["tmpfs"]:
+        with lab_of(options, "cpg", 3, kind, realtime=spin) as lab:
+            found = raw[kind] = on_both_links(
+                lab, turns, lambda lab=lab: {str(size): _flood(lab, size, seconds, spin) for size in CPG_SIZES})
+        goal = CPG_GOALS.get(kind)
+        for size in map(str, CPG_SIZES):
+            ring, network = ([each[link][size] for each in found] for link in ("ring", "network"))
+            what = f"CPG flood, {'spinning' if spin else 'polite'}, {size} B"
+            shaken = sum(each["membership_changes"] for each in ring + network)
+            ours, base = ([each["messages_per_s"] for each in side] for side in (ring, network))
+            ratios = [one / other for one, other in zip(ours, base)]
+            yield report.row(what, kind, f"{median(ours):.0f}/s", f"{median(base):.0f}/s", ratios,
+                             f">= {goal}" if goal else "", goal and median(ratios) >= goal,
+                             f"{shaken} membership changes" if shaken else "")
+            yield round_trip_row("  round trip, p50", kind, ring, network, 4 if goal else None)
+
+
+def round_trip_row(what, kind, ring, network, goal):
+    """Compares the latencies in two lists of verdicts."""
+    ours, base = ([each["latency_us_p50"] for each in side] for side in (ring, network))
+    ratios = [one / other for one, other in zip(ours, base)]
+    return report.row(what, kind, f"{median(ours) / 1000:.1f} ms", f"{median(base) / 1000:.1f} ms", ratios,
+                      f"<= {goal}" if goal else "", goal and median(ratios) <= goal)
 
 
 def cpg(options, raw):
-    """Compares CPG over the ring with CPG over the network link, on three nodes."""
-    turns, seconds = (1, 4.2) if options.quick else (3, 6.2)
-    for kind in options.volume if options.only else ["tmpfs"]:
-        found = raw[kind] = {str(size): [] for size in CPG_SIZES}
-        with _lab(options, "cpg", 3, kind) as lab:
-            for _ in range(turns):
-                network = {size: _flood(lab, size, seconds) for size in CPG_SIZES}
-                time.sleep(BACKOFF_S)
-                lab.cut("all")
-                wait_link(lab, 0, False, 20)
-                for size in CPG_SIZES:
-                    found[str(size)].append({"network": network[size],
-                                             "ring": _flood(lab, size, seconds)})
-                lab.heal()
-                wait_link(lab, 0, True, 30)
-        for size, turns_found in found.items():
-            rates = {link: median(each[link]["messages_per_s"] for each in turns_found)
-                     for link in ("network", "ring")}
-            shaken = sum(each[link]["membership_changes"] for each in turns_found for link in rates)
-            yield report.row(
-                f"CPG flood, 3 nodes, {size} B", kind, f"{rates['ring']:.0f}/s",
-                f"{rates['network']:.0f}/s",
-                [each["ring"]["messages_per_s"] / each["network"]["messages_per_s"]
-                 for each in turns_found],
-                ">= 0.5" if kind == "tmpfs" else "", (lambda ratio: ratio >= 0.5) if kind == "tmpfs"
-                else None, f"{shaken} membership changes" if shaken else "")
+    """Each of three nodes floods CPG, and waits 1 ms when a message is refused."""
+    return _floods(options, raw, spin=False)
+
+
+def cpg_spinning(options, raw):
+    """One of three nodes floods CPG, and repeats a refused message at once. Corosync has real-time priority."""
+    return _floods(options, raw, spin=True)

@@ -221,9 +221,7 @@ nlohmann::json measure_copy(const ring_options& ring, const std::string& target,
     writer.start();
     bare_device source(ring.volume, spare_slot);
     bare_device remote(target, spare_slot);
-    auto found = nlohmann::json::array();
-    for (unsigned turn = 0; turn < rounds.rounds; ++turn) {
-        const steal_watch watch;
+    const auto found = run_rounds(rounds.rounds, [&] {
         nlohmann::json row;
         {
             copy::copy_job job(job_options(ring, target));
@@ -236,9 +234,8 @@ nlohmann::json measure_copy(const ring_options& ring, const std::string& target,
         row["lag"] = lag_stretch(writer, ring, target, rounds);
         row["read"] = times_of(50, [&] { source.read(4096); });
         row["write"] = times_of(50, [&] { remote.write(4096); });
-        row["steal"] = watch.share();
-        found.push_back(std::move(row));
-    }
+        return row;
+    });
     return {{"block_bytes", block_bytes}, {"rounds", found}};
 }
 

@@ -101,7 +101,8 @@ def copy(options, raw):
                              lambda ratio: ratio >= 0.7, note)
         yield report.row("copy against nbdcopy, 16 x 256 KiB", where, f"{median(ours):.0f} MiB/s",
                          f"{median(rates):.0f} MiB/s", [one / median(rates) for one in ours],
-                         "", None, "nbdcopy goes past the mount, which lets fewer through at once")
+                         ">= 0.9" if delay_ms else "", (lambda ratio: ratio >= 0.9) if delay_ms else None,
+                         "nbdcopy goes past the mount, which lets fewer through at once")
         lags = [each["lag"]["p50_us"] for each in kept]
         waits = [each["read"]["p50_us"] + each["write"]["p50_us"] for each in kept]
         yield report.row("lag of a copy, p50", where, f"{median(lags) / 1000:.1f} ms",

@@ -9,7 +9,8 @@ import subprocess
 import report
 
 VOLUME_BYTES = 128 << 20
-STEAL_MOST = 0.05  # rounds with more steal time are rejected
+KINDS = ("tmpfs", "file", "loop")
+THROUGHPUT_GOALS = {"tmpfs": 0.5, "file": 0.6, "loop": 0.9}
 TMPFS_ALLOWANCE_US = 60  # on tmpfs, waking two threads takes longer than the I/O
 NAIVE_HZ = (10, 100, 1000)
 
@@ -26,7 +27,7 @@ def volume_of(kind, size_bytes=VOLUME_BYTES):
     try:
         with open(path, "xb") as file:
             os.posix_fallocate(file.fileno(), 0, size_bytes)
-        if kind == "tmpfs":
+        if kind != "loop":
             yield path
         else:
             with _loop_over(path) as device:
@@ -69,12 +70,15 @@ def rounds(options, most=10):
 
 
 def undisturbed(found):
-    """Returns the rounds without much steal time, and a text with the number of rejected rounds."""
-    kept = [each for each in found["rounds"] if each["steal"] <= STEAL_MOST]
+    """Returns the rounds without a stall, or all if there is none, and a text about the stalls."""
+    stalled = [each for each in found["rounds"] if each["stalled"]]
+    kept = [each for each in found["rounds"] if not each["stalled"]]
+    if not stalled:
+        return kept, ""
+    longest = f"up to {max(each['longest_gap_us'] for each in stalled) / 1000:.0f} ms"
     if not kept:
-        raise BenchError("the hypervisor took more than 5 % of the time in every round")
-    gone = len(found["rounds"]) - len(kept)
-    return kept, f"{gone} rounds rejected for steal" if gone else ""
+        return stalled, f"UNRELIABLE: a processor stalled in every round, for {longest}"
+    return kept, f"{len(stalled)} of {len(found['rounds'])} rounds left out for stalls of {longest}"
 
 
 def median(values):
@@ -96,13 +100,24 @@ def latency(options, raw):
         for share, goal in (("p50_us", 1.5), ("p99_us", None)):
             ours = median(each["ring"][share] for each in kept)
             base = median(each["device"][share] for each in kept)
-            fits = [each["ring"][share] <= 1.5 * each["device"][share] + allowance_us
-                    for each in kept]
+            fits = median((each["ring"][share] - allowance_us) / each["device"][share] for each in kept) <= 1.5
             yield report.row(
                 f"one way, 256 B, hot, {share[:3]}", kind, f"{ours:.0f} us", f"{base:.0f} us",
                 [each["ring"][share] / each["device"][share] for each in kept],
                 ("<= 1.5" + (f", + {allowance_us} us" if allowance_us else "")) if goal else "",
-                sum(fits) * 2 >= len(fits) if goal else None, note if goal else "")
+                fits if goal else None, note if goal else "")
+
+
+def large_latency(options, raw):
+    """One-way latency of datagrams of 64 KiB."""
+    if "loop" not in options.volume:
+        return
+    with volume_of("loop") as volume:
+        found = raw["loop"] = bench(options, "latency", volume, "--payload-bytes", 65536, *rounds(options, 5))
+    kept, note = undisturbed(found)
+    ours, base = ([each[side]["p50_us"] for each in kept] for side in ("ring", "device"))
+    yield report.row("one way, 64 KiB, hot, p50", "loop", f"{median(ours):.0f} us", f"{median(base):.0f} us",
+                     [one / other for one, other in zip(ours, base)], "<= 1.3", lambda ratio: ratio <= 1.3, note)
 
 
 def idle_latency(options, raw):
@@ -122,20 +137,22 @@ def idle_latency(options, raw):
 
 
 def throughput(options, raw):
-    """Compares the throughput of 64 KiB datagrams with that of raw blocks of the same size."""
+    """Compares the throughput of 64 KiB datagrams with that of raw blocks as large as the ring's writes."""
     for kind in options.volume:
         with volume_of(kind) as volume:
             found = raw[kind] = bench(options, "throughput", volume, *rounds(options))
         kept, note = undisturbed(found)
         written = sum(each["ring"]["frames_written"] for each in kept)
         lapped = sum(each["ring"]["lost_lapped"] for each in kept)
-        note = "; ".join(filter(None, [f"{lapped / max(1, written):.1%} lapped", note]))
+        note = "; ".join(filter(None, [f"blocks of {median(each['device']['block_bytes'] for each in kept) / 1024:.0f} KiB",
+                                       f"{lapped / max(1, written):.1%} lapped", note]))
+        goal = THROUGHPUT_GOALS[kind]
         yield report.row(
             "64 KiB datagrams, delivered", kind,
             f"{median(each['ring']['mib_per_s'] for each in kept):.0f} MiB/s",
             f"{median(each['device']['mib_per_s'] for each in kept):.0f} MiB/s",
             [each["ring"]["mib_per_s"] / each["device"]["mib_per_s"] for each in kept],
-            ">= 0.8", lambda ratio: ratio >= 0.8, note)
+            f">= {goal}", lambda ratio, goal=goal: ratio >= goal, note)
 
 
 def small(options, raw):

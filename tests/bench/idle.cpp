@@ -95,7 +95,6 @@ nlohmann::json measure_idle(const ring_options& ring, std::uint16_t nodes, unsig
                                                    ring.volume, nodes));
     }
     std::this_thread::sleep_for(1s);  // by then, all nodes poll at their idle interval
-    const steal_watch watch;
     const auto before = all[0]->statistics();
     const auto kernel_before = kernel_counts(ring.volume);
     const double cpu_before_s = cpu_s();
@@ -115,8 +114,7 @@ nlohmann::json measure_idle(const ring_options& ring, std::uint16_t nodes, unsig
                             {"writes_per_s", rate(counter::table_writes, counter::ring_writes)},
                             {"expected_reads_per_s", expected_reads},
                             {"expected_writes_per_s", expected_writes},
-                            {"cpu_share_per_node", (cpu_s() - cpu_before_s) / time_s / nodes},
-                            {"steal", watch.share()}};
+                            {"cpu_share_per_node", (cpu_s() - cpu_before_s) / time_s / nodes}};
     if (kernel_before && kernel_after) {
         const auto per_s = [&](std::uint64_t count) { return static_cast<double>(count) / time_s; };
         const double slow = static_cast<double>((nodes - 2) * (1s / slow_poll));

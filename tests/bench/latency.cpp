@@ -81,6 +81,9 @@ nlohmann::json device_stretch(bare_device& device, const round_options& rounds,
         const std::uint64_t before_ns = now_ns();
         device.write(bytes);
         const std::uint64_t between_ns = now_ns();
+        if (bytes > 4096) {
+            device.read(4096);  // a reader finds large datagrams through the table
+        }
         device.read(bytes);
         const std::uint64_t after_ns = now_ns();
         write_ns.push_back(between_ns - before_ns);
@@ -104,14 +107,11 @@ nlohmann::json measure_latency(const ring_options& ring, const round_options& ro
     bare_device device(ring.volume, 2);
     ring_pair pair(ring, [&](std::span<const std::byte> got) { arrived.on_datagram(got); });
     totals all;
-    auto found = nlohmann::json::array();
-    for (unsigned turn = 0; turn < rounds.rounds; ++turn) {
-        const steal_watch watch;
+    const auto found = run_rounds(rounds.rounds, [&] {
         nlohmann::json row = {{"ring", ring_stretch(pair, arrived, rounds, settings, all)},
                               {"device", device_stretch(device, rounds, settings, all)}};
-        row["steal"] = watch.share();
-        found.push_back(std::move(row));
-    }
+        return row;
+    });
     return {{"payload_bytes", settings.payload_bytes},
             {"interval_us", settings.interval_us},
             {"rounds", found},

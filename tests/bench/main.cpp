@@ -52,9 +52,6 @@ int main(int argc, char** argv) {
     auto* const goodput = app.add_subcommand("throughput", "Goodput of datagrams");
     goodput->add_option("--payload-bytes", payload_bytes)->capture_default_str();
     goodput->callback([&] { found = bench::measure_throughput(ring, rounds, payload_bytes); });
-    auto* const raw = app.add_subcommand("raw", "A writing and a reading thread, without nodes");
-    raw->add_option("--payload-bytes", payload_bytes)->capture_default_str();
-    raw->callback([&] { found = bench::measure_raw(ring.volume, rounds, payload_bytes); });
     auto* const naive = app.add_subcommand("naive", "One block, polled at a fixed rate");
     naive->add_option("--rate-hz", rate_hz)->capture_default_str();
     naive->callback([&] { found = bench::measure_naive(ring.volume, rate_hz, seconds); });
@@ -72,10 +69,10 @@ int main(int argc, char** argv) {
     for (auto* const each : {naive, idle}) {
         each->add_option("--seconds", seconds)->capture_default_str();
     }
-    for (auto* const each : {one_way, goodput, raw, naive, idle, copy}) {
+    for (auto* const each : {one_way, goodput, naive, idle, copy}) {
         add_ring_options(*each, ring);
     }
-    for (auto* const each : {one_way, goodput, raw, copy}) {
+    for (auto* const each : {one_way, goodput, copy}) {
         add_round_options(*each, rounds);
     }
     try {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The measurements of diskhb_bench. All except run_relay return their results as JSON. Each round
-// measures the ring, and directly afterwards the baseline to compare it with. A round also reports
-// the share of CPU time that the hypervisor gave to other guests (steal). tests/bench/run rejects
-// rounds with too much steal time.
+// measures the ring, and directly afterwards the baseline to compare it with. Rounds in which a
+// processor stalled are marked and repeated (run_rounds).
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -22,18 +21,14 @@ struct latency_options {
 };
 
 // One-way latency of a datagram from node 1 to node 2. Baseline: one write to the device and one
-// read from it.
+// read from it; for more than 4 KiB, also a read of 4 KiB.
 nlohmann::json measure_latency(const ring_options& ring, const round_options& rounds,
                                const latency_options& settings);
 
 // Goodput of datagrams sent as fast as they are accepted. Baseline: one thread that writes and one
-// that reads blocks of the same size at the same time.
+// that reads at the same time, in blocks of the mean size of the ring's writes.
 nlohmann::json measure_throughput(const ring_options& ring, const round_options& rounds,
                                   std::size_t payload_bytes);
-
-// Measures only the baseline of measure_throughput, on a volume that no node uses.
-nlohmann::json measure_raw(const std::string& volume, const round_options& rounds,
-                           std::size_t payload_bytes);
 
 // One-way latency of the simplest ring over a shared block: the owner writes the newest datagram
 // into the block at a fixed rate, and the other side reads it at the same rate.

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "measuring.hpp"
 
+#include <pthread.h>
+#include <sched.h>
 #include <sys/prctl.h>
 #include <time.h>
 
 #include <algorithm>
-#include <fstream>
-#include <string>
+#include <atomic>
+#include <thread>
+
+#include "diskhb/error.hpp"
 
 namespace diskhb::bench {
 namespace {
@@ -15,6 +19,50 @@ double at_share_us(const std::vector<std::uint64_t>& sorted_ns, double share) {
     const auto last = static_cast<double>(sorted_ns.size() - 1);
     return static_cast<double>(sorted_ns[static_cast<std::size_t>(share * last + 0.5)]) / 1000;
 }
+
+constexpr std::uint64_t stall_ns = 1'000'000;
+
+// A real-time thread on each processor sleeps for stall_ns at a time, and records how late it
+// wakes.
+class stall_watch {
+  public:
+    stall_watch() {
+        cpu_set_t allowed{};
+        ::sched_getaffinity(0, sizeof allowed, &allowed);
+        for (unsigned processor = 0; processor < CPU_SETSIZE; ++processor) {
+            if (CPU_ISSET(processor, &allowed)) {
+                start(processor);
+            }
+        }
+    }
+    // The longest delay since the last call.
+    std::uint64_t take_longest_ns() noexcept { return longest_ns_.exchange(0); }
+
+  private:
+    void start(unsigned processor) {
+        auto& thread = threads_.emplace_back([this](std::stop_token stop) { watch(stop); });
+        cpu_set_t only{};
+        CPU_SET(processor, &only);
+        const sched_param highest{::sched_get_priority_max(SCHED_FIFO)};
+        if (::pthread_setaffinity_np(thread.native_handle(), sizeof only, &only) != 0 ||
+            ::pthread_setschedparam(thread.native_handle(), SCHED_FIFO, &highest) != 0) {
+            throw setup_error(exit_failed, "cannot start a real-time thread: run as root");
+        }
+    }
+    void watch(const std::stop_token& stop) {
+        while (!stop.stop_requested()) {
+            const std::uint64_t due_ns = now_ns() + stall_ns;
+            std::this_thread::sleep_for(std::chrono::nanoseconds(stall_ns));
+            const std::uint64_t late_ns = now_ns() - due_ns;
+            for (auto known_ns = longest_ns_.load();
+                 known_ns < late_ns && !longest_ns_.compare_exchange_weak(known_ns, late_ns);) {
+            }
+        }
+    }
+
+    std::atomic<std::uint64_t> longest_ns_ = 0;
+    std::vector<std::jthread> threads_;
+};
 
 }  // namespace
 
@@ -62,26 +110,17 @@ nlohmann::json curve_us(std::vector<std::uint64_t> times_ns) {
     return points;
 }
 
-steal_watch::steal_watch() : start_(read()) {}
-
-double steal_watch::share() const {
-    const ticks now = read();
-    return now.all == start_.all ? 0
-                                 : static_cast<double>(now.stolen - start_.stolen) /
-                                       static_cast<double>(now.all - start_.all);
-}
-
-steal_watch::ticks steal_watch::read() {
-    std::ifstream file("/proc/stat");
-    std::string label;
-    file >> label;
-    ticks found;
-    // proc(5): user nice system idle iowait irq softirq steal; user includes guest time.
-    for (int field = 0; field < 8; ++field) {
-        std::uint64_t value = 0;
-        file >> value;
-        found.all += value;
-        found.stolen = value;
+nlohmann::json run_rounds(unsigned wanted, const std::function<nlohmann::json()>& measure) {
+    auto found = nlohmann::json::array();
+    stall_watch watch;
+    for (unsigned calm = 0; calm < wanted && found.size() < 2 * std::size_t{wanted};) {
+        watch.take_longest_ns();
+        nlohmann::json round = measure();
+        const std::uint64_t gap_ns = watch.take_longest_ns();
+        round["longest_gap_us"] = gap_ns / 1000;
+        round["stalled"] = gap_ns > stall_ns;
+        calm += gap_ns > stall_ns ? 0 : 1;
+        found.push_back(std::move(round));
     }
     return found;
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Shared by all measurements: exact waiting, statistics of times, and steal time. All times are
+// Shared by all measurements: exact waiting, statistics of times, and rounds. All times are
 // CLOCK_MONOTONIC, which all processes of a machine share. All functions may be called from any
 // thread.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <random>
 #include <vector>
@@ -39,19 +40,10 @@ nlohmann::json summary(std::vector<std::uint64_t> times_ns);
 // The times at 201 evenly spaced quantiles, in us: a curve to plot.
 nlohmann::json curve_us(std::vector<std::uint64_t> times_ns);
 
-// The share of CPU time that the hypervisor has given to other guests since construction.
-class steal_watch {
-  public:
-    steal_watch();
-    double share() const;
-
-  private:
-    struct ticks {
-        std::uint64_t all = 0;
-        std::uint64_t stolen = 0;
-    };
-    static ticks read();
-    ticks start_;
-};
+// Calls `measure` until `wanted` rounds had no stall, at most twice that often, and returns all
+// rounds. A stall is a time of more than 1 ms in which a processor did not run a real-time thread;
+// /proc/stat's steal time misses these. Adds "stalled" and "longest_gap_us" to each round. Throws
+// setup_error without the permission for real-time scheduling.
+nlohmann::json run_rounds(unsigned wanted, const std::function<nlohmann::json()>& measure);
 
 }  // namespace diskhb::bench

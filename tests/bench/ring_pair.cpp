@@ -16,8 +16,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t transfer_bytes_max = 1 << 20;
-
 [[noreturn]] void fail(const std::string& path, const boost::system::error_code& error) {
     throw setup_error(exit_volume, fmt::format("{}: {}", path, error.message()));
 }
@@ -113,7 +111,8 @@ void bare_device::read(std::size_t bytes) {
 }
 
 off_t bare_device::next_offset(std::size_t bytes) noexcept {
-    const auto offset = static_cast<off_t>(room_offset_ + position_ % room_bytes_);
+    position_ = position_ + bytes <= room_bytes_ ? position_ : 0;
+    const auto offset = static_cast<off_t>(room_offset_ + position_);
     position_ += bytes;
     return offset;
 }

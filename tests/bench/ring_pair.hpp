@@ -51,6 +51,8 @@ class ring_pair {
 // Not thread-safe.
 class bare_device {
   public:
+    static constexpr std::size_t transfer_bytes_max = 1 << 20;
+
     // Uses the log of the slot with this index, 2 or 3. Throws setup_error.
     bare_device(const std::string& volume, std::uint16_t slot);
     ~bare_device();

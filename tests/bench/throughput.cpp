@@ -2,6 +2,7 @@
 // The ring and the baseline each use one thread that writes to the device and one that reads from
 // it. The slower thread determines the result. The ring also has a thread that submits the
 // datagrams.
+#include <algorithm>
 #include <atomic>
 #include <thread>
 
@@ -61,6 +62,13 @@ nlohmann::json ring_stretch(ring_pair& pair, const std::atomic<std::uint64_t>& d
             {"bytes_read", got(counter::bytes_read)}};
 }
 
+// The mean size of the writes in a result of ring_stretch, in whole blocks.
+std::size_t write_bytes_of(const nlohmann::json& stretch) {
+    const auto writes = std::max<std::size_t>(stretch["ring_writes"].get<std::size_t>(), 1);
+    const std::size_t mean = stretch["bytes_written"].get<std::size_t>() / writes;
+    return std::clamp<std::size_t>(mean / 4096 * 4096, 4096, bare_device::transfer_bytes_max);
+}
+
 // Calls `transfer` repeatedly for rounds.stretch_ms and returns the throughput in MiB/s.
 template <class Transfer>
 double rate_of(const round_options& rounds, std::size_t bytes, Transfer transfer) {
@@ -78,8 +86,7 @@ double rate_of(const round_options& rounds, std::size_t bytes, Transfer transfer
 }
 
 nlohmann::json device_stretch(bare_device& written, bare_device& read, const round_options& rounds,
-                              std::size_t payload_bytes) {
-    const std::size_t bytes = (payload_bytes + 4095) / 4096 * 4096;
+                              std::size_t bytes) {
     double write_rate = 0;
     double read_rate = 0;
     {
@@ -89,6 +96,7 @@ nlohmann::json device_stretch(bare_device& written, bare_device& read, const rou
         read_rate = rate_of(rounds, bytes, [&](std::size_t size) { read.read(size); });
     }
     return {{"mib_per_s", std::min(write_rate, read_rate)},
+            {"block_bytes", bytes},
             {"write_mib_per_s", write_rate},
             {"read_mib_per_s", read_rate}};
 }
@@ -102,26 +110,11 @@ nlohmann::json measure_throughput(const ring_options& ring, const round_options&
     bare_device written(ring.volume, 2);
     bare_device read(ring.volume, 2);
     ring_pair pair(ring, [&](std::span<const std::byte> got) { delivered_bytes += got.size(); });
-    auto found = nlohmann::json::array();
-    for (unsigned turn = 0; turn < rounds.rounds; ++turn) {
-        const steal_watch watch;
-        nlohmann::json row = {{"ring", ring_stretch(pair, delivered_bytes, rounds, payload_bytes)},
-                              {"device", device_stretch(written, read, rounds, payload_bytes)}};
-        row["steal"] = watch.share();
-        found.push_back(std::move(row));
-    }
-    return {{"payload_bytes", payload_bytes}, {"rounds", found}};
-}
-
-nlohmann::json measure_raw(const std::string& volume, const round_options& rounds,
-                           std::size_t payload_bytes) {
-    make_volume(volume, 4, log_bytes);
-    bare_device written(volume, 2);
-    bare_device read(volume, 2);
-    auto found = nlohmann::json::array();
-    for (unsigned turn = 0; turn < rounds.rounds; ++turn) {
-        found.push_back(device_stretch(written, read, rounds, payload_bytes));
-    }
+    const auto found = run_rounds(rounds.rounds, [&] {
+        nlohmann::json row = {{"ring", ring_stretch(pair, delivered_bytes, rounds, payload_bytes)}};
+        row["device"] = device_stretch(written, read, rounds, write_bytes_of(row["ring"]));
+        return row;
+    });
     return {{"payload_bytes", payload_bytes}, {"rounds", found}};
 }
 
