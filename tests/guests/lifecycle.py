@@ -20,6 +20,21 @@ def expect_closed(lab, volume):
         raise Failed(f"{volume} is still open: {held}")
 
 
+def set_ping_timeout(lab, old_ms, new_ms):
+    conf = "/etc/corosync/corosync.conf"
+    lab.on_nodes(f"grep -q 'ping_timeout: {old_ms}$' {conf} && sed -i 's/ping_timeout: {old_ms}$/ping_timeout: {new_ms}/' {conf}")
+    lab.n1.run("corosync-cfgtool -R")
+
+
+def drill(lab):
+    # The drill gives nft 3 s. Emulated, its first run takes longer, because it loads kernel modules.
+    lab.n1.run("nft 'add table inet t; add chain inet t in { type filter hook input priority 0; }; delete table inet t'")
+    set_ping_timeout(lab, 1200, 2400)
+    lab.n1.run("diskhb drill --rate 10 --size 256", timeout=300)
+    # The set-up in `move` would take a changed timeout for the administrator's own, and `--remove` would keep it.
+    set_ping_timeout(lab, 2400, 1200)
+
+
 def move(lab):
     lab.n1.run(f"diskhb format {NEW} --cluster tide --slots 2")  # a small node table is cheaper to poll
     for _, nodes, commands in move_steps(lab.nodes, NEW):
@@ -58,19 +73,13 @@ def lifecycle(lab):
     stream, began = Stream(lab), pace.now()
     for node in lab.nodes:
         node.run(f"diskhb setup --crm --volume {VOLUME} --quorum --seconds 0 --no-agents --apply", timeout=900)
-    # The links' timeouts are doubled, as in all guests. The restart forgets the latencies under the load of crmsh.
-    lab.on_nodes("sed -i 's/knet_ping_timeout: 4000/knet_ping_timeout: 8000/; s/knet_ping_timeout: 1200/knet_ping_timeout: 2400/' "
-                 "/etc/corosync/corosync.conf && grep -q 'timeout: 2400' /etc/corosync/corosync.conf && systemctl restart diskhbd")
-    lab.n1.run("corosync-cfgtool -R")
+    set_ping_timeout(lab, 4000, 8000)  # the ring's timeout is doubled, as in all guests
+    lab.on_nodes("systemctl restart diskhbd")  # forgets the latencies under the load of crmsh
     whole(lab)
     start_watch(lab)
-    # The drill gives nft 3 s. Emulated, its first run takes longer, because it loads kernel modules.
-    lab.n1.run("nft 'add table inet t; add chain inet t in { type filter hook input priority 0; }; delete table inet t'")
-    lab.n1.run("diskhb drill --rate 10 --size 256", timeout=300)
+    drill(lab)
     move(lab)
     maintain(lab)
-    # `--remove` keeps timers that an administrator has changed since the set-up.
-    lab.on_nodes("sed -i 's/knet_ping_timeout: 2400/knet_ping_timeout: 1200/' /etc/corosync/corosync.conf")
     for node in lab.nodes:
         node.run("diskhb setup --remove --crm --apply", timeout=900)
         if (conf := node.run("cat /etc/corosync/corosync.conf")) != corosync_conf():
