@@ -20,8 +20,6 @@ def install(lab, folder):
 
 def go_back(lab):
     """Installs the packages of the reference commit."""
-    # Their udev rule skips partitions.
-    lab.write("/etc/udev/rules.d/99-ring.rules", 'ENV{ID_PART_ENTRY_NAME}=="diskhb-ring", GROUP="diskhb", MODE="0660"\n')
     install(lab, "/share/reference")
 
 
