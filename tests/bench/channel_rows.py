@@ -5,7 +5,7 @@ import os
 import subprocess
 
 import report
-from device_rows import BenchError, median
+from device_rows import BenchError
 
 
 def channel(options, raw):
@@ -21,6 +21,4 @@ def channel(options, raw):
             ("channel echo, 64 B, as scheduled", "free_echo_per_s", "/s"),
             ("channel stream, 64 KiB, against TCP", "bulk_mib_per_s", " MiB/s")):
         ours, plain = ([one[f"{side}_{key}"] for one in rounds] for side in ("channel", "tcp"))
-        yield report.row(what, "-", f"{median(ours):.0f}{unit}", f"{median(plain):.0f}{unit}",
-                         [one / other for one, other in zip(ours, plain)], ">= 0.8",
-                         lambda ratio: ratio >= 0.8)
+        yield report.compared(what, "-", ours, plain, "{:.0f}" + unit, least=0.8)

@@ -8,7 +8,7 @@ import time
 
 import config
 import report
-from device_rows import bench, median, volume_of
+from device_rows import bench, volume_of
 from lab import Lab
 from sandbox import LabError, spawn, wait_until
 from scenario import BACKOFF_S, wait_link
@@ -109,9 +109,7 @@ def tcp(options, raw):
         for key, what, goal in (("datagrams", "TCP, against 64 KiB datagrams", 0.8 if kind == "loop" else None),
                                 ("relay", "TCP, against TUN without a disk", 0.9 if kind == "tmpfs" else None)):
             ours, base = ([each[side]["mib_per_s"] for each in found] for side in ("ring", key))
-            ratios = [one / other for one, other in zip(ours, base)]
-            yield report.row(what, kind, f"{median(ours):.0f} MiB/s", f"{median(base):.0f} MiB/s", ratios,
-                             f">= {goal}" if goal else "", goal and median(ratios) >= goal, note)
+            yield report.compared(what, kind, ours, base, "{:.0f} MiB/s", least=goal, note=note)
 
 
 class _Meter:
@@ -170,19 +168,15 @@ def _floods(options, raw, spin):
             what = f"CPG flood, {'spinning' if spin else 'polite'}, {size} B"
             shaken = sum(each["membership_changes"] for each in ring + network)
             ours, base = ([each["messages_per_s"] for each in side] for side in (ring, network))
-            ratios = [one / other for one, other in zip(ours, base)]
-            yield report.row(what, kind, f"{median(ours):.0f}/s", f"{median(base):.0f}/s", ratios,
-                             f">= {goal}" if goal else "", goal and median(ratios) >= goal,
-                             f"{shaken} membership changes" if shaken else "")
+            yield report.compared(what, kind, ours, base, "{:.0f}/s", least=goal,
+                                  note=f"{shaken} membership changes" if shaken else "")
             yield round_trip_row("  round trip, p50", kind, ring, network, 4 if goal else None)
 
 
 def round_trip_row(what, kind, ring, network, goal):
     """Compares the latencies in two lists of verdicts."""
-    ours, base = ([each["latency_us_p50"] for each in side] for side in (ring, network))
-    ratios = [one / other for one, other in zip(ours, base)]
-    return report.row(what, kind, f"{median(ours) / 1000:.1f} ms", f"{median(base) / 1000:.1f} ms", ratios,
-                      f"<= {goal}" if goal else "", goal and median(ratios) <= goal)
+    ours, base = ([each["latency_us_p50"] / 1000 for each in side] for side in (ring, network))
+    return report.compared(what, kind, ours, base, "{:.1f} ms", most=goal)
 
 
 def cpg(options, raw):

@@ -94,21 +94,10 @@ def copy(options, raw):
         note = "; ".join(filter(None, [note, f"{laps} laps" if laps else ""]))
         for name, key in (("copy against dd, 256 KiB", "dd"),
                           ("copy against 16 writes of 256 KiB", "wide")):
-            by_hand = [each[key]["mib_per_s"] for each in kept]
-            yield report.row(name, where, f"{median(ours):.0f} MiB/s",
-                             f"{median(by_hand):.0f} MiB/s",
-                             [one / other for one, other in zip(ours, by_hand)], ">= 0.7",
-                             lambda ratio: ratio >= 0.7, note)
-        yield report.row("copy against nbdcopy, 16 x 256 KiB", where, f"{median(ours):.0f} MiB/s",
-                         f"{median(rates):.0f} MiB/s", [one / median(rates) for one in ours],
-                         ">= 0.9" if delay_ms else "", (lambda ratio: ratio >= 0.9) if delay_ms else None,
-                         "nbdcopy goes past the mount, which lets fewer through at once")
-        lags = [each["lag"]["p50_us"] for each in kept]
-        waits = [each["read"]["p50_us"] + each["write"]["p50_us"] for each in kept]
-        yield report.row("lag of a copy, p50", where, f"{median(lags) / 1000:.1f} ms",
-                         f"{median(waits) / 1000:.1f} ms",
-                         [one / other for one, other in zip(lags, waits)],
-                         "<= 1.5" if delay_ms else "",
-                         (lambda ratio: ratio <= 1.5) if delay_ms else None,
-                         "against one read there and one write here; the write has the way there "
-                         "and back in it")
+            yield report.compared(name, where, ours, [each[key]["mib_per_s"] for each in kept], "{:.0f} MiB/s", least=0.7, note=note)
+        yield report.compared("copy against nbdcopy, 16 x 256 KiB", where, ours, [median(rates)] * len(ours), "{:.0f} MiB/s",
+                              least=0.9 if delay_ms else None, note="nbdcopy goes past the mount, which lets fewer through at once")
+        lags = [each["lag"]["p50_us"] / 1000 for each in kept]
+        waits = [(each["read"]["p50_us"] + each["write"]["p50_us"]) / 1000 for each in kept]
+        yield report.compared("lag of a copy, p50", where, lags, waits, "{:.1f} ms", most=1.5 if delay_ms else None,
+                              note="against one read there and one write here; the write has the way there and back in it")

@@ -116,8 +116,7 @@ def large_latency(options, raw):
         found = raw["loop"] = bench(options, "latency", volume, "--payload-bytes", 65536, *rounds(options, 5))
     kept, note = undisturbed(found)
     ours, base = ([each[side]["p50_us"] for each in kept] for side in ("ring", "device"))
-    yield report.row("one way, 64 KiB, hot, p50", "loop", f"{median(ours):.0f} us", f"{median(base):.0f} us",
-                     [one / other for one, other in zip(ours, base)], "<= 1.3", lambda ratio: ratio <= 1.3, note)
+    yield report.compared("one way, 64 KiB, hot, p50", "loop", ours, base, "{:.0f} us", most=1.3, note=note)
 
 
 def idle_latency(options, raw):
@@ -146,13 +145,9 @@ def throughput(options, raw):
         lapped = sum(each["ring"]["lost_lapped"] for each in kept)
         note = "; ".join(filter(None, [f"blocks of {median(each['device']['block_bytes'] for each in kept) / 1024:.0f} KiB",
                                        f"{lapped / max(1, written):.1%} lapped", note]))
-        goal = THROUGHPUT_GOALS[kind]
-        yield report.row(
-            "64 KiB datagrams, delivered", kind,
-            f"{median(each['ring']['mib_per_s'] for each in kept):.0f} MiB/s",
-            f"{median(each['device']['mib_per_s'] for each in kept):.0f} MiB/s",
-            [each["ring"]["mib_per_s"] / each["device"]["mib_per_s"] for each in kept],
-            f">= {goal}", lambda ratio, goal=goal: ratio >= goal, note)
+        ours, base = ([each[side]["mib_per_s"] for each in kept] for side in ("ring", "device"))
+        yield report.compared("64 KiB datagrams, delivered", kind, ours, base, "{:.0f} MiB/s", least=THROUGHPUT_GOALS[kind],
+                              note=note)
 
 
 def small(options, raw):

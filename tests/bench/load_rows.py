@@ -13,17 +13,20 @@ SIZES = (2, 4, 8, 16, 32)
 MESSAGE_BYTES = 1024
 READS = ("table_reads", "ring_reads", "identity_reads")
 WRITES = ("table_writes", "ring_writes")
+# Corosync passes the token round 30 times after each message (seqno_unchanged_const in corosync.conf(5)). Each pass is a write.
+TOKENS = "stats.srp.orf_token_rx"
 
 
 def _totals(node):
     counters = node.ring_counters()
     return {"at": time.monotonic(), "cpu": cpu_s(node.pids["diskhbd"]),
             "reads": sum(counters[name] for name in READS), "writes": sum(counters[name] for name in WRITES),
-            "bytes_read": counters["bytes_read"], "bytes_written": counters["bytes_written"]}
+            "bytes_read": counters["bytes_read"], "bytes_written": counters["bytes_written"],
+            "tokens": node.cmap(TOKENS, "stats")[TOKENS]}
 
 
 def _cost(lab, wait):
-    """Mean rates of a node during wait(): reads, writes, their bytes, and processor time, each per second."""
+    """Mean rates of a node during wait(): reads, writes, their bytes, tokens, and processor time, each per second."""
     before = [_totals(node) for node in lab.nodes]
     wait()
     after = [_totals(node) for node in lab.nodes]
@@ -39,8 +42,7 @@ def _streaming(lab, rate, seconds, senders=None):
 
 
 def _count_row(what, kind, value, unit, most, note=""):
-    return report.row(what, kind, f"{value:.1f}{unit}", "", [], f"<= {most}{unit}" if most else "",
-                      most and value <= most, note)
+    return report.row(what, kind, f"{value:.1f}{unit}", "", [], f"<= {most}{unit}", value <= most, note)
 
 
 def light(options, raw):
@@ -52,8 +54,8 @@ def light(options, raw):
                 lab, turns, lambda lab=lab: {str(rate): _streaming(lab, rate, seconds, lab.nodes[:1]) for rate in (10, 100)})
         ring, network = ([each[link]["10"] for each in found] for link in ("ring", "network"))
         yield round_trip_row("CPG round trip, 10 messages/s, p50", kind, ring, network, 1.5)
-        yield _count_row("reads of a node, 100 messages/s", kind,
-                         median(each["ring"]["100"]["cost"]["reads"] for each in found), "/s", 600)
+        reads, tokens = (median(each["ring"]["100"]["cost"][name] for each in found) for name in ("reads", "tokens"))
+        yield _count_row("reads of a node, 100 messages/s", kind, reads, "/s", 600, f"the token came {tokens:.0f} times a second")
 
 
 def _idle_rows(count, idle):
@@ -69,8 +71,8 @@ def _loaded_row(count, rate, loaded):
     sent = loaded["sent"] / count / loaded["seconds"]
     return _count_row(f"{count} nodes, {rate}/s each: written/sent", "file", cost["bytes_written"] / (sent * MESSAGE_BYTES), " x",
                       {100: 6.5, 2000: 5}[rate],
-                      f"a node sent {sent:.0f}/s, with {cost['reads']:.0f} reads/s, {cost['writes']:.0f} writes/s and "
-                      f"{cost['cpu']:.0%} of a processor; p50 {loaded['latency_us_p50'] / 1000:.1f} ms; "
+                      f"a node sent {sent:.0f} messages/s and {cost['tokens']:.0f} tokens/s, with {cost['reads']:.0f} reads/s, "
+                      f"{cost['writes']:.0f} writes/s and {cost['cpu']:.0%} of a processor; p50 {loaded['latency_us_p50'] / 1000:.1f} ms; "
                       f"{loaded['membership_changes']} membership changes")
 
 

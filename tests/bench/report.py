@@ -13,13 +13,24 @@ import time
 
 
 def row(what, volume, ours, baseline, ratios, goal, met, note=""):
-    """Returns one row of the table. `met` may be a function that judges the median ratio."""
+    """Returns one row of the table."""
     ratios = [round(ratio, 4) for ratio in ratios]
-    if callable(met):
-        met = met(statistics.median(ratios)) if ratios else None
     return {"what": what, "volume": volume, "ours": ours, "baseline": baseline, "ratio": ratios,
             "median_ratio": statistics.median(ratios) if ratios else None, "goal": goal,
             "met": met, "note": note}
+
+
+def compared(what, volume, ours, baseline, shown, least=None, most=None, note=""):
+    """Returns the row for two lists with one value per round. `shown` is the format of a value.
+    `least` or `most` is the goal for the median of the ratios."""
+    ratios = [one / other for one, other in zip(ours, baseline)]
+    goal, met = "", None
+    if least:
+        goal, met = f">= {least}", statistics.median(ratios) >= least
+    elif most:
+        goal, met = f"<= {most}", statistics.median(ratios) <= most
+    return row(what, volume, shown.format(statistics.median(ours)), shown.format(statistics.median(baseline)),
+               ratios, goal, met, note)
 
 
 def _output(argv, **options):
