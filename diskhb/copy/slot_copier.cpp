@@ -297,13 +297,13 @@ bool slot_copier::is_held(const table_copy& wanted) const noexcept {
            !before(pieces_.held_to(), wanted.header.head);
 }
 
-// Pieces may be written to the target up to this position: everything that the next table block
-// (goal_) refers to, and beyond that only pieces that do not overwrite data that the target's
-// current table block refers to.
+// Pieces may be written up to one lap beyond the tail of goal_ or of the target's table block,
+// whichever is later. The writer keeps a part of the log free, so this lies beyond the goal's head,
+// and writes continue while the goal is being announced.
 std::uint64_t slot_copier::write_limit() const noexcept {
     std::uint64_t limit = pieces_.held_to();
     if (goal_.exists()) {
-        limit = goal_.header.head;
+        limit = goal_.header.tail + options_.geometry.log_bytes;
     }
     if (announced_.stamp.incarnation == latest_.header.incarnation) {
         const std::uint64_t lap_end = announced_.tail + options_.geometry.log_bytes;

@@ -339,9 +339,10 @@ class copy_bench {
     bool is_copier_paused = false;
     std::uint64_t check_every = 7;
     std::uint64_t checks = 0;
-    std::uint64_t lies = 0;       // table blocks on the target without all their log data
-    std::uint64_t strangers = 0;  // copied table blocks that the writer never wrote
-    std::uint64_t strays = 0;     // writes outside the slot
+    std::uint64_t bytes_submitted = 0;  // in writes to the target
+    std::uint64_t lies = 0;             // table blocks on the target without all their log data
+    std::uint64_t strangers = 0;        // copied table blocks that the writer never wrote
+    std::uint64_t strays = 0;           // writes outside the slot
 
   private:
     void set_process_ends(bool ends) {
@@ -364,6 +365,7 @@ class copy_bench {
     }
 
     void note_write(const device::request& what) {
+        bytes_submitted += what.buffer.size();
         if (what.offset < options.geometry.logs_offset()) {
             strangers += writer.has_written_table(what.buffer) ? 0 : 1;
             written_.push_back({format::peek_stamp(what.buffer), {}});

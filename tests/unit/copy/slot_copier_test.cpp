@@ -96,16 +96,14 @@ void expect_few_writes_after(const replacement& by, bool flood, std::uint64_t pa
         bench.run_for(pause_ns);
         bench.is_copier_paused = false;
     }
-    const auto before = bench.copier->counters();
+    const auto bytes = bench.bytes_submitted;
     const auto writes = bench.to->writes;
     bench.restarts_copier = false;
     bench.run_for(1500 * ms);
-    const auto& after = bench.copier->counters();
     EXPECT_EQ(bench.copier->state(), copier_state::failed) << by.name;
     EXPECT_TRUE(bench.copier->has_lost_target()) << by.name;
-    const auto bytes = after.ring_bytes_written - before.ring_bytes_written +
-                       (after.blocks_announced - before.blocks_announced) * 4096;
-    EXPECT_LE(bytes, pause_ns == 0 ? bench.options.proof.bytes : 0) << by.name;
+    EXPECT_LE(bench.bytes_submitted - bytes, pause_ns == 0 ? bench.options.proof.bytes : 0)
+        << by.name;
     EXPECT_LE(bench.to->writes - writes, pause_ns == 0 ? 64U : 0U) << by.name;
 }
 
@@ -257,6 +255,34 @@ TEST(slot_copier, writes_log_chunks_in_parallel) {
     // in this time.
     EXPECT_GT(bench.copier->counters().ring_bytes_written, 3'500'000U);
     EXPECT_LT(bench.copier->last_lag_ns(), 100 * ms);
+    settle(bench);
+    EXPECT_TRUE(bench.is_in_step());
+    expect_clean(bench);
+}
+
+TEST(slot_copier, writes_later_data_while_a_table_block_is_in_flight) {
+    copy_bench bench(8);
+    bench.options.writes_most = 4;
+    bench.start_copier();
+    test::sim_latency far;
+    far.write_ns_min = far.write_ns_max = 20 * ms;
+    bench.target_port->set_latency(far);
+    bench.writer.ring_share = 1;
+    bench.check_every = 31;
+    const auto& counts = bench.copier->counters();
+    constexpr std::uint64_t round_trips = 50;
+    for (std::uint64_t step = 0; step < round_trips * 20; ++step) {
+        // The writer stays half a log ahead of the copy.
+        if (const auto seen = bench.source.table(bench.slot)) {
+            bench.writer.is_stopped =
+                seen->head > counts.ring_bytes_written + bench.options.geometry.log_bytes / 2;
+        }
+        bench.run_for(ms);
+    }
+    const std::uint64_t most = round_trips * bench.options.writes_most * bench.options.piece_bytes;
+    // A copier that pauses for each table block reaches about half of that.
+    EXPECT_GT(counts.ring_bytes_written, most * 62 / 100);
+    EXPECT_EQ(counts.laps, 0U);
     settle(bench);
     EXPECT_TRUE(bench.is_in_step());
     expect_clean(bench);
