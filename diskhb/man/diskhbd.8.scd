@@ -137,11 +137,12 @@ each change, which routes are carried and which nodes are ready. A report is val
 # PEERS
 
 With *peers* = true in diskhb.toml(5), diskhbd probes each address of the other nodes every 200 ms, on UDP port 5404.
-While an address does not answer reliably, table 217001 has a route to it by *dhb0r*, with the smaller of the MTUs of network and
+It also asks Corosync for its link states every 2 s. While an address does not answer reliably, or Corosync keeps reaching its node
+only over a ring, table 217001 has a route to it by *dhb0r*, with the smaller of the MTUs of network and
 ring. While this table has a route, there are rules with the priorities 21 to 25. They lead this host's own TCP, UDP and
 ICMP packets to the table, except those to the UDP ports of knet and of the probes.
 
-The route is set only if the other node answers over the ring. Unless Corosync reports the network as down, that probe and
+The route is set only if the other node answers over the ring. Unless Corosync and the probes both report the network as down, that probe and
 its reply must also pass the firewall: each node injects them into its *dhb0r*, from UDP port 65535 to the port of the probes.
 
 Routes and rules have the protocol number 217. After a crash, the routes are gone at once; the rules have no effect, and

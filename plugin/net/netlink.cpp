@@ -5,6 +5,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/if_addr.h>
 #include <linux/if_link.h>
+#include <linux/netconf.h>
 #include <linux/pkt_sched.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -162,12 +163,24 @@ int netlink::disable_address_generation(int index) {
 }
 
 int netlink::loosen_reverse_path_filter(int index) {
+    constexpr std::uint32_t loose = 2;
+    // Writing even the same value announces a change of the link to all programs.
+    request query(RTM_GETNETCONF, 0);
+    query.fixed<netconfmsg>().ncm_family = AF_INET;
+    query.put(NETCONFA_IFINDEX, static_cast<std::uint32_t>(index));
+    std::uint32_t present = 0;
+    (void)talk(query.header(), [&](const nlmsghdr& answer) {
+        present = attribute_table::of<netconfmsg>(answer).number(NETCONFA_RP_FILTER);
+    });
+    if (present == loose) {
+        return 0;
+    }
     request message(RTM_NEWLINK, 0);
     fill_link(message, index);
     auto* outer = mnl_attr_nest_start(&message.header(), IFLA_AF_SPEC);
     auto* family = mnl_attr_nest_start(&message.header(), AF_INET);
     auto* settings = mnl_attr_nest_start(&message.header(), IFLA_INET_CONF);
-    message.put(setting_rp_filter, std::uint32_t{2});
+    message.put(setting_rp_filter, loose);
     mnl_attr_nest_end(&message.header(), settings);
     mnl_attr_nest_end(&message.header(), family);
     mnl_attr_nest_end(&message.header(), outer);

@@ -132,6 +132,8 @@ void ring_daemon::run() {
 // time.
 void ring_daemon::reload(bool was_asked) {
     if (std::exchange(is_reloading_, true)) {
+        // The running reload may have read the files before they were changed.
+        is_reload_waiting_ = is_reload_waiting_ || was_asked;
         return;
     }
     asio::post(ping_threads_, [this, was_asked] {
@@ -149,6 +151,9 @@ void ring_daemon::reload(bool was_asked) {
             } else if (was_asked) {
                 reload_error_ = error;
                 log_.error("nothing was reloaded, and a restart of diskhbd would fail: {}", error);
+            }
+            if (std::exchange(is_reload_waiting_, false)) {
+                reload(true);
             }
         });
     });
@@ -209,7 +214,7 @@ void ring_daemon::take_nodes(node_list_change change) {
     std::swap(config_.unresolved, change.config.unresolved);
     std::swap(config_.peers.paths, change.config.peers.paths);
     std::swap(config_.peers.network_ports, change.config.peers.network_ports);
-    config_.peers.ping_timeouts_ms = change.config.peers.ping_timeouts_ms;
+    config_.peers.knet_delay = change.config.peers.knet_delay;
     for (std::size_t index = 0; index < rings_.size(); ++index) {
         set_nodes(config_.rings[index], change.config.rings[index]);
         rings_[index]->set_cluster_addresses(config_.cluster_addresses);

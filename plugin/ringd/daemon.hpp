@@ -78,6 +78,7 @@ class ring_daemon {
     std::string nodes_text_;    // the last text that was logged about the node list
     std::string reload_error_;  // error from the last reload; empty if it succeeded
     bool is_reloading_ = false;
+    bool is_reload_waiting_ = false;  // the administrator asked for one meanwhile
     net::netlink kernel_;
     std::unique_ptr<daemon::control_server> control_;
     std::vector<std::unique_ptr<running_ring>> rings_;

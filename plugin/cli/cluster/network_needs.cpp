@@ -49,6 +49,14 @@ network_need dlm_need(const network_users& users) {
         services.emplace_back("lvmlockd");
     }
     const auto name = fmt::format("{}", fmt::join(services, ", "));
+    if (users.has_peers && users.has_several_rings) {
+        return {name,
+                {diagnostic::severity::advice,
+                 name + ": DLM uses TCP, which only the ring with peers = true carries; DLM hangs "
+                        "if that ring and the network fail while another ring works; set "
+                        "protocol=sctp in /etc/dlm/dlm.conf (see /usr/share/doc/diskhb/peers.md)"},
+                true};
+    }
     if (users.has_peers) {
         return {
             name,
@@ -82,10 +90,13 @@ network_need drbd_need(const network_users& users) {
         !users.has_peers
             ? std::string(
                   "make peers = true work on all nodes (see /usr/share/doc/diskhb/peers.md)")
-        : uncovered.empty() ? std::string(
-                                  "check that its addresses are in the nodelist or in "
-                                  "peer_addresses")
-                            : fmt::format("add {} to peer_addresses", fmt::join(uncovered, ", "));
+        : uncovered.empty()
+            ? std::string(
+                  "check that its addresses are in the nodelist or in "
+                  "peer_addresses")
+            : fmt::format(
+                  "add {} to peer_addresses on all nodes, reload diskhbd, and check diskhb status",
+                  fmt::join(uncovered, ", "));
     return {
         name,
         {diagnostic::severity::advice,

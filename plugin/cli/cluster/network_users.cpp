@@ -187,17 +187,31 @@ std::set<net::ip_address> drbd_addresses() {
     return addresses;
 }
 
-void sort_drbd_addresses(const corosync::corosync_conf& conf,
-                         const std::vector<configured_ring>& rings, network_users& users) {
+bool works(const control::peer_path_status& path) {
+    return path.network_answers || path.way == "ring";
+}
+
+// A node that is down says nothing about `peers`.
+bool is_alive(const control::ring_daemon_status& status, std::uint32_t node_id) {
+    return std::ranges::any_of(status.rings, [&](const auto& ring) {
+        const auto node = std::ranges::find(ring.peers, node_id, &control::ring_peer_status::node);
+        return node != ring.peers.end() && node->state == "alive";
+    });
+}
+
+// Judges by what diskhbd carries now, which may differ from its configuration file.
+void sort_drbd_addresses(const control::ring_daemon_status& status, network_users& users) {
     std::set<std::optional<net::ip_address>> covered;
-    for (const auto& ring : rings) {
-        for (const auto& text : ring.peer_addresses) {
-            covered.insert(net::parse_ip_address(text));
+    for (const auto& path : status.peers->paths) {
+        if (works(path) || !is_alive(status, path.node)) {
+            covered.insert(
+                {net::parse_ip_address(path.source), net::parse_ip_address(path.address)});
         }
     }
-    for (const auto& node : conf.nodes) {
-        for (const auto& text : node.ring_address) {
-            covered.insert(text.empty() ? std::nullopt : net::resolve(text, conf.totem.ip_version));
+    for (const auto& ring : status.rings) {
+        covered.insert(net::parse_ip_address(ring.address));
+        for (const auto& node : ring.peers) {
+            covered.insert(net::parse_ip_address(node.address));
         }
     }
     for (const auto& address : drbd_addresses()) {
@@ -212,10 +226,10 @@ bool do_peers_work(const control::ring_daemon_status& status) {
     }
     for (const auto& ring : status.rings) {
         for (const auto& node : ring.peers) {
-            const auto works = [&](const control::peer_path_status& path) {
-                return path.node == node.node && (path.network_answers || path.way == "ring");
+            const auto leads_there = [&](const control::peer_path_status& path) {
+                return path.node == node.node && works(path);
             };
-            if (node.state == "alive" && std::ranges::none_of(status.peers->paths, works)) {
+            if (node.state == "alive" && std::ranges::none_of(status.peers->paths, leads_there)) {
                 return false;
             }
         }
@@ -259,8 +273,9 @@ network_users find_network_users(const corosync::corosync_conf& conf,
     found.has_peers =
         std::ranges::any_of(rings, &configured_ring::has_peers) && status && do_peers_work(*status);
     if (found.has_peers && !found.drbd_devices.empty()) {
-        sort_drbd_addresses(conf, rings, found);
+        sort_drbd_addresses(*status, found);
     }
+    found.has_several_rings = rings.size() > 1;
     const auto cib = stored_cib();
     found.is_cib_closed = cib.empty() && access(cib_path(), R_OK) != 0 && errno == EACCES;
     found.fence_devices = fence_devices_in(cib);

@@ -16,18 +16,6 @@ std::vector<std::string> receive_volumes_in(const toml::table& ring) {
     return volumes;
 }
 
-std::vector<std::string> peer_addresses_in(const toml::table& ring) {
-    std::vector<std::string> addresses;
-    if (const auto* const lists = ring.get_as<toml::table>("peer_addresses")) {
-        for (const auto& [node_id, list] : *lists) {
-            for (std::size_t index = 0; (*lists)[node_id][index]; ++index) {
-                addresses.push_back((*lists)[node_id][index].value_or(std::string()));
-            }
-        }
-    }
-    return addresses;
-}
-
 }  // namespace
 
 std::vector<configured_ring> configured_rings(const std::string& path) {
@@ -41,7 +29,6 @@ std::vector<configured_ring> configured_rings(const std::string& path) {
                 ring.link = (*table)["link"].value_or(1U);
                 ring.received = receive_volumes_in(*table);
                 ring.has_peers = (*table)["peers"].value_or(false);
-                ring.peer_addresses = peer_addresses_in(*table);
                 for (const char* const key : {"volume", "send_volume", "copy_target"}) {
                     if (const auto volume = (*table)[key].value<std::string>()) {
                         ring.written.push_back(*volume);

@@ -16,7 +16,6 @@ struct configured_ring {
     std::vector<std::string> written;   // the volumes that this node writes to
     std::vector<std::string> received;  // the receive volumes, which this node only reads
     bool has_peers = false;
-    std::vector<std::string> peer_addresses{};  // of all nodes
 };
 
 // Returns the rings in file order; empty if the file has no [[ring]]. Throws setup_error:

@@ -23,7 +23,9 @@ std::string peer_path_lines(const control::peers_status& peers) {
         text += fmt::format("  node {} at {}: {}", node_text(path.node, path.name), path.address,
                             peer_way_text(path));
         if (path.way != "ring" && !path.network_answers) {
-            text += fmt::format(" to probes on UDP port {}; not using the ring", peers.port);
+            // An error names the cause, which need not be the probes.
+            text += path.error.empty() ? fmt::format(" to probes on UDP port {}", peers.port) : "";
+            text += "; not using the ring";
         } else if (path.changes != 0) {
             text += fmt::format(" for {}, {} changes", duration_text(path.since_ms / 1000),
                                 path.changes);

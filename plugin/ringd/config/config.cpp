@@ -5,6 +5,7 @@
 #include <net/if.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "plugin/daemon/control_reply.hpp"
@@ -350,7 +351,16 @@ bool has_copies(const daemon_config& config) noexcept {
 
 daemon_config parse_config(std::string_view text, const std::string& path,
                            const daemon::host_questions& host) {
-    return build(daemon::parse_toml(text, path), path, host);
+    // Each name is looked up once: if the name service is lost, each attempt waits for a timeout.
+    std::map<std::string, std::optional<net::ip_address>> addresses;
+    auto remembering = host;
+    remembering.resolve = [&](const std::string& name, net::ip_preference preference) {
+        if (!addresses.contains(name)) {
+            addresses[name] = host.resolve(name, preference);
+        }
+        return addresses[name];
+    };
+    return build(daemon::parse_toml(text, path), path, remembering);
 }
 
 daemon_config read_config(const std::string& path, const daemon::host_questions& host) {

@@ -136,6 +136,13 @@ void read_ports(daemon::toml_section& section, const corosync::corosync_conf& co
     }
 }
 
+// A link is up again after pong_count + 1 pongs (received_pong in libknet).
+std::chrono::milliseconds delay_of(const corosync::knet_link& link) {
+    const auto return_ms = (std::int64_t{link.pong_count} + 1) * link.ping_interval_ms;
+    return std::chrono::milliseconds(
+        link.configured ? std::max<std::int64_t>(link.ping_timeout_ms, return_ms) : 0);
+}
+
 }  // namespace
 
 void take_peer_keys(daemon::toml_section& ring) {
@@ -163,7 +170,7 @@ void read_peers(const toml::table& ring, const std::string& path, const std::str
     peers.ring = interface;
     read_ports(section, facts.conf, peers);
     for (unsigned link = 0; link < corosync::link_count_max; ++link) {
-        peers.ping_timeouts_ms[link] = facts.conf.links[link].ping_timeout_ms;
+        peers.knet_delay = std::max(peers.knet_delay, delay_of(facts.conf.links[link]));
         if (!facts.ring_links.contains(link)) {
             add_link_paths(facts, link, peers);
         }

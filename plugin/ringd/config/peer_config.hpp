@@ -4,7 +4,7 @@
 // (doc/admin/peers.md). Errors are thrown as setup_error(exit_config), with a one-line message.
 #pragma once
 
-#include <array>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -36,7 +36,8 @@ struct peer_config {
     std::vector<peer_path> paths;
     // UDP packets to these ports never use the ring: knet's, and `port`.
     std::set<std::uint16_t> network_ports;
-    std::array<std::uint32_t, corosync::link_count_max> ping_timeouts_ms{};  // by link
+    // The longest time that knet needs to notice the loss or the return of a link.
+    std::chrono::milliseconds knet_delay{0};
 };
 
 // Marks the keys as known, so that read_peers() can run after all rings have been read.

@@ -32,6 +32,7 @@ class link_monitor::worker {
                 lock.lock();
                 answer_.links = std::move(found.links);
                 answer_.ports.merge(found.ports);
+                answer_.is_refused = found.is_refused;
                 answered_at_ = std::chrono::steady_clock::now();
             }
         }
@@ -53,11 +54,11 @@ class link_monitor::worker {
 
   private:
     answer query() {
-        is_connected_ = is_connected_ || (!map_.connect() && !links_.connect());
+        const auto error = connect();
         const auto report = corosync::read_link_states(links_, map_);
         if (!report) {
             disconnect();
-            return {};
+            return {{}, {}, is_refusal(error)};
         }
         answer found{*report, {}};
         for (unsigned link = 0; link < corosync::link_count_max; ++link) {
@@ -67,6 +68,22 @@ class link_monitor::worker {
             }
         }
         return found;
+    }
+
+    corosync::error_code connect() {
+        if (is_connected_) {
+            return {};
+        }
+        auto error = map_.connect();
+        error = error ? error : links_.connect();
+        is_connected_ = !error;
+        return error;
+    }
+
+    static bool is_refusal(const corosync::error_code& error) {
+        using corosync::to_error;
+        return error == to_error(CS_ERR_ACCESS) || error == to_error(CS_ERR_SECURITY) ||
+               error == to_error(CS_ERR_NO_SPACE);
     }
 
     void disconnect() {

@@ -20,6 +20,7 @@ class link_monitor {
     struct answer {
         corosync::link_report links;
         std::set<std::uint16_t> ports;  // all that Corosync has reported so far
+        bool is_refused = false;        // for lack of permission, or of space in /dev/shm
     };
 
     link_monitor();

@@ -17,10 +17,11 @@ peer_actions peer_policy::step(const peer_input& input, time now) {
         switch_to_ring(now);
     }
     const bool is_suspect = due != nullptr && (is_lost || missed_ >= suspect_after);
-    actions.ask_corosync = is_suspect && (due->is_on_ring || actions.use_ring);
+    actions.ask_corosync = misled_since_ || (is_suspect && (due->is_on_ring || actions.use_ring));
     actions.probe_ring = is_suspect && due->is_on_ring && !is_overruled();
-    actions.probe_firewalls = actions.probe_ring && link_ != link_view::down;
-    if (ping_timeout_ && are_probes_proven_ != were_proven) {
+    actions.probe_firewalls =
+        actions.probe_ring && (link_ != link_view::down || are_probes_misleading());
+    if (is_in_nodelist_ && are_probes_proven_ != were_proven) {
         actions.are_probes_blocked = were_proven;
     }
     if (due != nullptr) {
@@ -47,11 +48,26 @@ void peer_policy::take(const probe_is_due& due, time now) {
             return_to_network(now);
         }
     }
-    if (missed_ == 0 || link_ != link_view::up || !ping_timeout_) {
+    compare_with_knet(due, now);
+}
+
+// knet notices a loss, and a return, later than the probes do. So it overrules them only if the two
+// have disagreed for longer than that.
+void peer_policy::compare_with_knet(const probe_is_due& due, time now) {
+    is_in_nodelist_ = due.knet_delay.has_value();
+    if (!due.knet_delay) {
+        return;
+    }
+    const auto patience = std::max(*due.knet_delay, knet_backoff_time) + report_time;
+    if (missed_ == 0 || link_ != link_view::up) {
         agreed_at_ = now;
-    } else if (now - agreed_at_ >= std::max(*ping_timeout_, knet_backoff_time) + report_time) {
+    } else if (now - agreed_at_ >= patience) {
         are_probes_proven_ = false;
     }
+    const bool is_misled = due.depends_on_ring && missed_ < lost_after;
+    misled_since_ = is_misled ? std::optional(misled_since_.value_or(now)) : std::nullopt;
+    is_vetoed_by_knet_ = (is_vetoed_by_knet_ && due.depends_on_ring) ||
+                         (is_misled && now - *misled_since_ >= patience);
 }
 
 // A loss that moves no traffic does not count as flapping.
@@ -72,7 +88,7 @@ void peer_policy::take(const network_has_answered& reply, time now) {
     is_blocked_ = false;
     count_losses(reply.skipped);
     if (phase_ != phase::switched || now >= ring_until_ ||
-        (++answers_ >= answers_needed_ && !is_lossy_)) {
+        (++answers_ >= answers_needed_ && !is_unfit())) {
         return_to_network(now);
     }
 }
@@ -81,8 +97,8 @@ void peer_policy::return_to_network(time now) {
     if (phase_ == phase::switched) {
         back_at_ = now;
     }
-    phase_ = is_lossy_ ? phase::lost : phase::network;
-    if (!is_lossy_) {
+    phase_ = is_unfit() ? phase::lost : phase::network;
+    if (!is_unfit()) {
         ring_until_ = {};
     }
 }
@@ -95,7 +111,7 @@ void peer_policy::count_losses(unsigned skipped) {
 
 void peer_policy::take(const ring_has_answered& reply, time now) {
     ring_missed_ = 0;
-    if (phase_ == phase::switched || !reply.is_overtaken) {
+    if (phase_ == phase::switched || !reply.is_overtaken || is_vetoed_by_knet_) {
         ring_until_ = now + ring_timeout;
     }
 }

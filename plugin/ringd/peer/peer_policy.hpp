@@ -12,6 +12,9 @@
 // over the network therefore ends the suspicion, and cancels the confirmation. That does not apply
 // to a network that keeps losing more than a third of the probes: TCP makes almost no progress on
 // it.
+// Probes can also pass a network that fails for other connections, as a bond with one faulty member
+// does. The network therefore counts as lost, too, if knet keeps reaching the node only over a
+// ring.
 #pragma once
 
 #include <chrono>
@@ -33,6 +36,9 @@ enum class link_view {
 struct probe_is_due {
     bool is_on_ring = false;  // the node reads our writes
     link_view link = link_view::unknown;
+    // peer_config::knet_delay; unset if the address is not in the nodelist.
+    std::optional<std::chrono::milliseconds> knet_delay{};
+    bool depends_on_ring = false;  // Corosync reaches the node, but over no network
 };
 struct network_has_answered {
     bool is_late = false;  // at least lost_after probes were sent after the one it answers
@@ -78,12 +84,8 @@ class peer_policy {
     // For this long after a start or a loss of the link, knet multiplies the ping timeout
     // (_adjust_pong_timeouts in libknet/threads_heartbeat.c).
     static constexpr std::chrono::milliseconds knet_backoff_time{10'000};
-    // What knet's thread and our query of Corosync add to the ping timeout.
+    // What knet's thread and our query of Corosync add to knet's delay.
     static constexpr std::chrono::seconds report_time{1};
-
-    // `ping_timeout`: of the address's link; unset if the address is not in the nodelist.
-    explicit peer_policy(std::optional<std::chrono::milliseconds> ping_timeout)
-        : ping_timeout_(ping_timeout) {}
 
     peer_actions step(const peer_input& input, std::chrono::nanoseconds now);
 
@@ -91,12 +93,16 @@ class peer_policy {
     bool network_answers() const noexcept { return phase_ == phase::network && trusts_probes(); }
     // Whether the traffic stays on the network because only unproven probes speak against it.
     bool is_overruled() const noexcept { return link_ != link_view::down && !trusts_probes(); }
+    // Whether the network counts as lost although probes pass it.
+    bool are_probes_misleading() const noexcept {
+        return is_vetoed_by_knet_ && missed_ < lost_after;
+    }
 
   private:
     using time = std::chrono::nanoseconds;
     enum class phase {
         network,
-        lost,      // the probes get no reply, or too few
+        lost,      // the probes get no reply or too few, or they mislead
         switched,  // and the ring was chosen during this loss
     };
     void take(const probe_is_due& due, time now);
@@ -104,11 +110,13 @@ class peer_policy {
     void take(const ring_has_answered& reply, time now);
     void take(const probes_are_blocked& news, time) { is_blocked_ = news.is_so && missed_ != 0; }
     bool trusts_probes() const noexcept { return are_probes_proven_ && !is_blocked_; }
+    bool is_unfit() const noexcept { return is_lossy_ || is_vetoed_by_knet_; }
+    void compare_with_knet(const probe_is_due& due, time now);
     void switch_to_ring(time now);
     void return_to_network(time now);
     void count_losses(unsigned skipped);
 
-    std::optional<std::chrono::milliseconds> ping_timeout_;
+    bool is_in_nodelist_ = false;
     bool is_answered_ = true;  // the last probe
     unsigned missed_ = 0;
     unsigned answers_ = 0;
@@ -120,7 +128,9 @@ class peer_policy {
     bool are_probes_proven_ = false;
     bool is_blocked_ = false;  // according to another address of the node
     link_view link_ = link_view::unknown;
-    time agreed_at_{0};  // when the probes last did not contradict knet
+    time agreed_at_{0};                 // when probes were last answered, or knet's link was not up
+    std::optional<time> misled_since_;  // probes pass, but Corosync depends on a ring
+    bool is_vetoed_by_knet_ = false;  // that has lasted too long; ends when Corosync has a network
     std::optional<time> back_at_;
     time ring_until_{0};
 };

@@ -20,8 +20,15 @@ namespace diskhb::ringd {
 namespace {
 
 constexpr unsigned upkeep_ticks = 5;
+// Corosync is asked this often even if all probes are answered. It logs each refused connection.
+constexpr unsigned ask_ticks = 10;
+constexpr unsigned ask_ticks_if_refused = 3000;
 // Enough for a probe and a reply for each address of 128 nodes with four networks.
 constexpr unsigned peer_messages_most = 1024;
+
+constexpr const char* misleading_text =
+    "answers probes, but Corosync has lost the network to it (check bonds, and the firewall for "
+    "Corosync's ports)";
 
 std::string peer_text(const peer_path& path) {
     return fmt::format("node {} ({}) at {}", path.node_id, path.name.empty() ? "-" : path.name,
@@ -43,13 +50,8 @@ std::string route_error_text(const peer_path& path, int error) {
 
 }  // namespace
 
-peer_service::path_state::path_state(const peer_path& chosen, const peer_config& peers)
-    : path(chosen),
-      policy(chosen.link
-                 ? std::optional(std::chrono::milliseconds(peers.ping_timeouts_ms[*chosen.link]))
-                 : std::nullopt),
-      token(random_incarnation() % (firewall_test_bit / 2)),
-      answered_token(token) {}
+peer_service::path_state::path_state(const peer_path& chosen)
+    : path(chosen), token(random_incarnation() % (firewall_test_bit / 2)), answered_token(token) {}
 
 peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& config,
                            running_ring& ring, net::netlink& kernel, spdlog::logger& log)
@@ -72,7 +74,7 @@ void peer_service::take_paths() {
     std::erase_if(
         paths_, [&](const auto& each) { return std::ranges::count(paths, each.second.path) == 0; });
     for (const auto& path : paths) {
-        paths_.try_emplace(path.address, path, config_.peers);
+        paths_.try_emplace(path.address, path);
     }
     keep_sockets();
     keep_routes();
@@ -80,15 +82,23 @@ void peer_service::take_paths() {
 
 void peer_service::tick() {
     const auto on_ring = nodes_on_ring();
-    const auto links = corosync_.latest().links;
+    const auto answer = corosync_.latest();
+    const auto& links = answer.links;
     for (auto& [address, state] : paths_) {
         ++state.token;
-        step(state, probe_is_due{on_ring.contains(state.path.node_id), view_of(state.path, links)});
-        state.is_unroutable = sockets_.at(state.path.source)
-                                  ->send({false, state.path.source, address, state.token}) ==
-                              boost::asio::error::network_unreachable;
+        const peer_path& path = state.path;
+        probe_is_due due{on_ring.contains(path.node_id), view_of(path.node_id, path.link, links)};
+        if (path.link) {
+            due.knet_delay = config_.peers.knet_delay;
+        }
+        due.depends_on_ring = view_of(path.node_id, std::nullopt, links) == link_view::down;
+        step(state, due);
+        state.is_unroutable =
+            sockets_.at(path.source)->send({false, path.source, address, state.token}) ==
+            boost::asio::error::network_unreachable;
     }
-    if (std::exchange(is_asking_, false)) {
+    if (std::exchange(is_asking_, false) ||
+        ticks_ % (answer.is_refused ? ask_ticks_if_refused : ask_ticks) == 0) {
         corosync_.ask();
     }
     if (++ticks_ % upkeep_ticks == 0) {
@@ -118,15 +128,17 @@ std::set<std::uint32_t> peer_service::nodes_on_ring() const {
     return nodes;
 }
 
-link_view peer_service::view_of(const peer_path& path, const corosync::link_report& links) const {
-    const auto node = std::ranges::find(links.others, path.node_id, &corosync::node_links::node_id);
+// `wanted`: a link; if unset, all links other than rings together.
+link_view peer_service::view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
+                                const corosync::link_report& links) const {
+    const auto node = std::ranges::find(links.others, node_id, &corosync::node_links::node_id);
     auto view = link_view::unknown;
     for (unsigned link = 0; node != links.others.end() && link < node->links.size(); ++link) {
         if (!node->links[link].connected) {
             continue;
         }
         const bool is_ring = std::ranges::count(config_.rings, link, &ring_config::link) != 0;
-        if (!is_ring && path.link.value_or(link) == link) {
+        if (!is_ring && wanted.value_or(link) == link) {
             return link_view::up;
         }
         view = link_view::down;
@@ -276,36 +288,34 @@ void peer_service::keep_routes() {
 
 void peer_service::log_change(const path_state& state) {
     const auto who = peer_text(state.path);
+    const char* const loss = state.policy.are_probes_misleading()
+                                 ? misleading_text
+                                 : "does not answer reliably over the network";
     if (state.is_on_ring) {
-        daemon::log_event(
-            log_, spdlog::level::warn,
-            fmt::format("peers: {} does not answer reliably over the network; traffic to it "
-                        "goes over ring {}",
-                        who, config_.peers.ring),
-            daemon::message_id::peer_by_ring);
+        daemon::log_event(log_, spdlog::level::warn,
+                          fmt::format("peers: {} {}; traffic to it goes over ring {}", who, loss,
+                                      config_.peers.ring),
+                          daemon::message_id::peer_by_ring);
     } else if (state.policy.network_answers()) {
         daemon::log_event(
             log_, spdlog::level::info,
             fmt::format("peers: {} answers again; traffic to it goes over the network", who),
             daemon::message_id::peer_by_network);
     } else {
-        const auto why =
-            state.route_error != 0 ? route_error_text(state.path, state.route_error)
-            : state.policy.is_overruled()
-                ? fmt::format(
-                      "Corosync reports no loss of that network; if this lasts, check "
-                      "the firewall for UDP port {}",
-                      config_.peers.port)
-                : fmt::format(
-                      "it does not answer over the ring either; if diskhbd runs there, check "
-                      "that both firewalls accept UDP port {} on {}",
-                      config_.peers.port, ring_.config().route_interface);
-        daemon::log_event(
-            log_, spdlog::level::err,
-            fmt::format("peers: {} does not answer reliably over the network, but traffic to "
-                        "it does not use the ring: {}",
-                        who, why),
-            daemon::message_id::peer_unanswered);
+        const auto why = state.route_error != 0 ? route_error_text(state.path, state.route_error)
+                         : state.policy.is_overruled()
+                             ? fmt::format(
+                                   "Corosync reports no loss of that network; if this lasts, check "
+                                   "the firewall for UDP port {}",
+                                   config_.peers.port)
+                             : fmt::format(
+                                   "it does not answer over the ring; if diskhbd runs there, check "
+                                   "that both firewalls accept UDP port {} on {}",
+                                   config_.peers.port, ring_.config().route_interface);
+        daemon::log_event(log_, spdlog::level::err,
+                          fmt::format("peers: {} {}, but traffic to it does not use the ring: {}",
+                                      who, loss, why),
+                          daemon::message_id::peer_unanswered);
     }
 }
 
@@ -339,6 +349,8 @@ control::peers_status peer_service::report() const {
         } else if (const auto found = socket_errors_.find(path.source);
                    found != socket_errors_.end()) {
             one.error = found->second;
+        } else if (state.policy.are_probes_misleading()) {
+            one.error = fmt::format("{} {}", peer_text(path), misleading_text);
         }
     }
     return status;

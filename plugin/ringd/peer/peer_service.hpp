@@ -44,7 +44,7 @@ class peer_service {
   private:
     using nanoseconds = std::chrono::nanoseconds;
     struct path_state {
-        path_state(const peer_path& chosen, const peer_config& peers);
+        explicit path_state(const peer_path& chosen);
 
         peer_path path;
         peer_policy policy;
@@ -63,7 +63,8 @@ class peer_service {
 
     void tick();
     std::set<std::uint32_t> nodes_on_ring() const;
-    link_view view_of(const peer_path& path, const corosync::link_report& links) const;
+    link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
+                      const corosync::link_report& links) const;
     void step(path_state& state, const peer_input& input);
     path_state* find(const peer_probe& probe);
     void on_network_probe(const peer_probe& probe);

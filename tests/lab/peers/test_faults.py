@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""peers = true under faults: a slow node, a lossy network, firewalls, foreign rules, a small MTU, a flood,
+"""peers = true under faults: a slow node, a lossy network, firewalls, reloads, foreign rules, a small MTU, a flood,
 a deleted interface, deleted rules, kill -9. And the drill, which must notice whether TCP survives.
 
     test_faults.py faults | drill
@@ -7,8 +7,10 @@ a deleted interface, deleted rules, kill -9. And the drill, which must notice wh
 With DISKHB_SOAK=1: 50 kills, and a flood of 60 s.
 """
 import json
+import os
 import random
 import signal
+import subprocess
 import sys
 import time
 
@@ -82,6 +84,36 @@ def lossy_network(lab, report):
     wait_until(lambda: peers.paths(one)[0]["way"] == "ring", 20, "the traffic to move to the ring")
     one.run(["nft", "delete table inet site"])
     peers.wait_way(lab, "network")
+
+
+def lost_knet(lab, report):
+    report.step("the network passes the probes, but not knet's packets")
+    one = lab.nodes[0]
+    monitor = one.popen("timeout 3 ip monitor link".split(), stdout=subprocess.PIPE)
+    one.run(["nft", CHAIN + "iifname eth0 udp dport 5405 drop"])
+    events = monitor.communicate()[0]
+    report.check(not events, f"diskhbd changes an interface without a reason: {events}")
+    wait_until(lambda: [path["way"] for node in lab.nodes for path in peers.paths(node)] == ["ring", "network"] * 2, 45,
+               "the traffic of Corosync's network to move to the ring")
+    report.check("answers probes, but Corosync has lost" in one.log_text("/var/log/diskhbd.log"), "the log does not say why")
+    one.run(["nft", "delete table inet site"])
+    peers.wait_way(lab, "network")
+
+
+def slow_reload(lab, report):
+    report.step("a reload is requested while another one hangs")
+    one = lab.nodes[0]
+    path = f"/proc/{one.pids['diskhbd']}/root/etc/diskhb/diskhb.toml"
+    os.rename(path, path + ".real")
+    os.mkfifo(path)
+    one.send_signal("diskhbd", signal.SIGHUP)
+    with open(path, "wb") as pipe:  # opens when diskhbd reads
+        os.rename(path + ".real", path)
+        one.send_signal("diskhbd", signal.SIGHUP)
+        peers.paths(one)  # diskhbd takes the signal before it answers
+        with open(path, "rb") as real:
+            pipe.write(real.read())
+    wait_until(lambda: one.log_text("/var/log/diskhbd.log").count("have not changed") == 2, 10, "both reloads")
 
 
 def foreign_rule(lab, report):
@@ -193,6 +225,8 @@ def faults(lab, report):
     blocked_ring(lab, report)
     lost_route(lab, report)
     lossy_network(lab, report)
+    slow_reload(lab, report)
+    lost_knet(lab, report)
     blocked_probes(lab, report)
     peers.wait_flowing(streams)
     small_mtu(lab, report)

@@ -7,6 +7,8 @@ and a /proc with the files that iSCSI, NVMe, NFS, DLM, GFS2 and DRBD would have 
 import json
 import shlex
 
+import config
+import peers
 from sandbox import wait_until
 from scenario import run
 
@@ -68,11 +70,16 @@ def drbd(*addresses):
     return {"/sys/block/drbd0/size": "8", "/etc/drbd.d/r0.res": f"resource r0 {{\n{hosts}}}"}
 
 
+DRBD_IPV6 = drbd("ipv6 [fd77::1]", "ipv6 [fd77::2]")
 # The files of the host, and what setup --check says.
 WITH_PEERS = [
     (DLM, "note    DLM, GFS2 at /srv, lvmlockd: DLM uses TCP; with peers = true"),
     (drbd("10.77.0.1", "ipv4 10.77.0.2"), "note    DRBD (drbd0) replicates over the ring"),
-    (drbd("ipv6 [fd00::1]", "ipv6 [fd00::2]"), "note    DRBD (drbd0) replicates over the ring"),
+    (drbd(config.ring_address(1), config.ring_address(2)), "note    DRBD (drbd0) replicates over the ring"),
+    (DRBD_IPV6, "note    DRBD (drbd0) replicates over the ring"),
+    (drbd("ipv6 [fd00::1]", "ipv6 [fd00::2]"), "add fd00::1, fd00::2 to peer_addresses"),  # in the file, but not in diskhbd
+    ({**DLM, "/run/other.toml": PEERS["/run/other.toml"] + "\n[[ring]]\ninterface = 'dhb1'\nlink = 2\nvolume = '/run/w'"},
+     "DLM hangs if that ring and the network fail"),
     (drbd("10.8.0.1", "10.8.0.2"), "add 10.8.0.1, 10.8.0.2 to peer_addresses"),
     ({PROTOCOL: "0", "/etc/dlm/dlm.conf": "protocol=sctp"}, "has protocol=sctp, but the running DLM uses TCP"),
 ]
@@ -115,6 +122,9 @@ def network_users(lab, report):
         if name:
             text = on_host_with(lab, volume, files, "setup", "--check")
             report.check(f"{severity:8}{name.removeprefix('perhaps ')}" in text, f"no {severity} for {name}: {text}")
+    text = on_host_with(lab, FILE, {**PEERS, **DRBD_IPV6}, "setup", "--check")
+    report.check("add fd77::1, fd77::2 to peer_addresses" in text, f"addresses without a reply count as covered: {text}")
+    peers.add_ipv6(lab)
     for files, finding in WITH_PEERS:
         text = on_host_with(lab, FILE, {**PEERS, **files}, "setup", "--check")
         report.check(finding in text, f"no '{finding}': {text}")
@@ -125,4 +135,4 @@ def network_users(lab, report):
 
 
 if __name__ == "__main__":
-    run("network_users", network_users, nodes=2, ring_options="peers = true\n")
+    run("network_users", network_users, nodes=2, ring_options=peers.peers_toml(2))

@@ -12,13 +12,16 @@ namespace {
 
 class peer_policy_test : public testing::Test {
   protected:
+    probe_is_due due(bool is_on_ring) const {
+        return {is_on_ring, link_, knet_delay_, depends_on_ring_};
+    }
     // One interval: a probe, and the replies that the surroundings give. Returns use_ring.
     bool tick() {
         now_ += peer_policy::probe_interval;
-        auto actions = policy_.step(probe_is_due{is_on_ring_, link_}, now_);
+        auto actions = policy_.step(due(is_on_ring_), now_);
         cut_off_reports_ += actions.is_cut_off ? 1 : 0;
         if (actions.probe_ring && ring_answers_ && !(actions.probe_firewalls && is_ring_blocked_)) {
-            actions = policy_.step(ring_has_answered{}, now_);
+            actions = policy_.step(ring_has_answered{.is_overtaken = is_ring_slower_}, now_);
         }
         if (!network_answers_) {
             ++skipped_;
@@ -45,12 +48,15 @@ class peer_policy_test : public testing::Test {
         return ticks_until(false);
     }
 
-    peer_policy policy_{std::chrono::milliseconds(1200)};
+    peer_policy policy_;
+    std::optional<std::chrono::milliseconds> knet_delay_{1200};
+    bool depends_on_ring_ = false;
     std::chrono::nanoseconds now_{std::chrono::hours(1)};
     bool network_answers_ = true;
     unsigned skipped_ = 0;
     bool is_on_ring_ = true;
     bool ring_answers_ = true;
+    bool is_ring_slower_ = false;
     bool is_ring_blocked_ = false;  // by a firewall
     link_view link_ = link_view::up;
     unsigned cut_off_reports_ = 0;
@@ -64,7 +70,7 @@ TEST_F(peer_policy_test, leaves_within_a_second_before_knet_notices_and_returns_
 
 TEST_F(peer_policy_test, asks_neither_the_ring_nor_corosync_while_the_network_answers) {
     tick();
-    const auto actions = policy_.step(probe_is_due{true, link_}, now_);
+    const auto actions = policy_.step(due(true), now_);
     EXPECT_FALSE(actions.probe_ring || actions.ask_corosync);
 }
 
@@ -96,7 +102,7 @@ TEST_F(peer_policy_test, reports_once_per_outage_that_neither_network_nor_ring_a
 }
 
 TEST_F(peer_policy_test, uses_a_ring_behind_a_firewall_only_if_corosync_confirms_the_loss) {
-    policy_ = peer_policy(std::nullopt);
+    knet_delay_.reset();
     tick();
     is_ring_blocked_ = true;
     EXPECT_EQ(cut(), 0U);
@@ -124,8 +130,52 @@ TEST_F(peer_policy_test, stops_trusting_probes_that_knet_keeps_contradicting) {
     EXPECT_EQ(ticks_until(true), 0U);
 }
 
+TEST_F(peer_policy_test, waits_for_knet_as_long_as_its_present_timers_need) {
+    tick();
+    knet_delay_ = std::chrono::seconds(30);
+    cut();
+    EXPECT_EQ(ticks_until(false), 151U);
+}
+
+TEST_F(peer_policy_test, leaves_a_network_that_only_the_probes_pass) {
+    is_ring_slower_ = true;
+    tick();
+    link_ = link_view::down;
+    EXPECT_EQ(ticks_until(true), 0U) << "Corosync has another network";
+    depends_on_ring_ = true;
+    EXPECT_EQ(ticks_until(true), 57U);
+    EXPECT_EQ(ticks_until(false), 0U);
+    link_ = link_view::up;
+    depends_on_ring_ = false;
+    EXPECT_EQ(ticks_until(false), 1U);
+    EXPECT_EQ(ticks_until(true), 0U);
+}
+
+TEST_F(peer_policy_test, stays_on_a_network_that_probes_pass_if_a_firewall_blocks_the_ring) {
+    link_ = link_view::down;
+    depends_on_ring_ = is_ring_blocked_ = true;
+    EXPECT_EQ(ticks_until(true), 0U);
+    EXPECT_EQ(cut_off_reports_, 1U);
+    EXPECT_EQ(cut(), 5U);
+}
+
+TEST_F(peer_policy_test, returns_from_a_long_outage_before_knet_does) {
+    link_ = link_view::down;
+    depends_on_ring_ = true;
+    cut();
+    ticks_until(false);
+    EXPECT_EQ(heal(), 2U);
+}
+
+TEST_F(peer_policy_test, does_not_move_a_network_that_knet_does_not_use_while_probes_pass_it) {
+    knet_delay_.reset();
+    link_ = link_view::down;
+    depends_on_ring_ = true;
+    EXPECT_EQ(ticks_until(true), 0U);
+}
+
 TEST_F(peer_policy_test, trusts_the_probes_of_a_network_that_knet_does_not_use) {
-    policy_ = peer_policy(std::nullopt);
+    knet_delay_.reset();
     tick();
     cut();
     EXPECT_EQ(ticks_until(false), 0U);
@@ -183,7 +233,7 @@ TEST_F(peer_policy_test, does_not_wait_for_a_node_that_has_left_the_ring_if_the_
     cut();
     is_on_ring_ = false;
     EXPECT_TRUE(tick());
-    EXPECT_TRUE(policy_.step(probe_is_due{false, link_}, now_).ask_corosync);
+    EXPECT_TRUE(policy_.step(due(false), now_).ask_corosync);
     link_ = link_view::up;
     EXPECT_FALSE(tick());
     network_answers_ = true;
@@ -196,7 +246,7 @@ TEST_F(peer_policy_test, ends_the_damping_if_the_node_leaves_the_ring) {
     cut();
     network_answers_ = true;
     ASSERT_TRUE(tick());
-    EXPECT_FALSE(policy_.step(probe_is_due{false, link_}, now_).use_ring);
+    EXPECT_FALSE(policy_.step(due(false), now_).use_ring);
     EXPECT_TRUE(policy_.network_answers());
 }
 

@@ -17,7 +17,9 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-daemon_config parse(const std::string& keys, const std::string& totem = "") {
+// `lookups` receives each name that is resolved.
+daemon_config parse(const std::string& keys, const std::string& totem = "",
+                    std::vector<std::string>* lookups = nullptr) {
     std::string conf = "totem {\ncluster_name: tide\n" + totem + "}\nnodelist {\n";
     for (const std::string id : {"1", "2", "3"}) {
         conf += "node {\nname: n" + id + "\nnodeid: " + id + "\nring0_addr: 192.0.2." + id +
@@ -28,7 +30,12 @@ daemon_config parse(const std::string& keys, const std::string& totem = "") {
         [] {
             return corosync::host_identity{"n1", {}};
         },
-        [](const std::string& text, net::ip_preference) { return net::parse_ip_address(text); }};
+        [&](const std::string& text, net::ip_preference) {
+            if (lookups != nullptr) {
+                lookups->push_back(text);
+            }
+            return net::parse_ip_address(text);
+        }};
     return parse_config("[[ring]]\nlink = 1\nvolume = '/dev/x'\n" + keys, "d.toml", host);
 }
 
@@ -64,6 +71,24 @@ TEST(peer_config_test, refuses_what_would_lead_packets_astray) {
     EXPECT_THAT(error_of("peer_port = 5412"), HasSubstr("Corosync uses or may use"));
     EXPECT_THAT(error_of("[[ring]]\ninterface = 'dhb1'\nlink = 2\nvolume = '/dev/y'\npeers = true"),
                 HasSubstr("only one ring"));
+}
+
+TEST(peer_config_test, knows_the_longest_delay_of_knet_on_any_link) {
+    const auto delay_with = [](const std::string& keys) {
+        return parse("peers = true", "interface {\n" + keys + "\n}\n").peers.knet_delay.count();
+    };
+    EXPECT_EQ(delay_with("linknumber: 1\nknet_ping_interval: 500\nknet_ping_timeout: 30000"),
+              30'000);
+    EXPECT_EQ(
+        delay_with(
+            "linknumber: 0\nknet_ping_interval: 900\nknet_ping_timeout: 2000\nknet_pong_count: 19"),
+        18'000);
+}
+
+TEST(peer_config_test, resolves_each_name_once) {
+    std::vector<std::string> lookups;
+    parse("peers = true", "", &lookups);
+    EXPECT_EQ(lookups.size(), 9U);
 }
 
 TEST(peer_config_test, a_reload_applies_addresses_but_does_not_turn_it_on) {
