@@ -77,26 +77,38 @@ network_need dlm_need(const network_users& users) {
                  name, fmt::join(users.dlm_lockspaces, ", "), is_used ? "" : "none yet")}};
 }
 
+// Empty if `peers` covers DRBD.
+std::string drbd_remedy(const network_users& users) {
+    if (!users.has_peers) {
+        return "make peers = true work on all nodes (see /usr/share/doc/diskhb/peers.md)";
+    }
+    if (!users.drbd_addresses_uncovered.empty()) {
+        return fmt::format(
+            "add {} to peer_addresses on all nodes, reload diskhbd, and check diskhb status",
+            fmt::join(users.drbd_addresses_uncovered, ", "));
+    }
+    if (!users.drbd_addresses_silent.empty()) {
+        return fmt::format(
+            "probes to {} get no reply: check that all nodes have the same peer_addresses, and "
+            "that the firewalls accept the port that diskhb status names",
+            fmt::join(users.drbd_addresses_silent, ", "));
+    }
+    return users.drbd_addresses_covered.empty()
+               ? "check that its addresses are in the nodelist or in peer_addresses"
+               : "";
+}
+
 network_need drbd_need(const network_users& users) {
     const auto name = fmt::format("DRBD ({})", fmt::join(users.drbd_devices, ", "));
-    const auto& uncovered = users.drbd_addresses_uncovered;
-    if (uncovered.empty() && !users.drbd_addresses_covered.empty()) {
-        return {name,
-                {diagnostic::severity::note,
-                 name + " replicates over the ring while the network is lost, at the ring's speed"},
-                true};
+    const auto remedy = drbd_remedy(users);
+    if (remedy.empty()) {
+        return {
+            name,
+            {diagnostic::severity::note,
+             name + " replicates over the ring while the network is lost, at the ring's speed" +
+                 (users.has_several_rings ? "; only the ring with peers = true carries it" : "")},
+            true};
     }
-    const auto remedy =
-        !users.has_peers
-            ? std::string(
-                  "make peers = true work on all nodes (see /usr/share/doc/diskhb/peers.md)")
-        : uncovered.empty()
-            ? std::string(
-                  "check that its addresses are in the nodelist or in "
-                  "peer_addresses")
-            : fmt::format(
-                  "add {} to peer_addresses on all nodes, reload diskhbd, and check diskhb status",
-                  fmt::join(uncovered, ", "));
     return {
         name,
         {diagnostic::severity::advice,

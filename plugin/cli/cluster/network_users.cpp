@@ -202,11 +202,11 @@ bool is_alive(const control::ring_daemon_status& status, std::uint32_t node_id) 
 // Judges by what diskhbd carries now, which may differ from its configuration file.
 void sort_drbd_addresses(const control::ring_daemon_status& status, network_users& users) {
     std::set<std::optional<net::ip_address>> covered;
+    std::set<std::optional<net::ip_address>> silent;
     for (const auto& path : status.peers->paths) {
-        if (works(path) || !is_alive(status, path.node)) {
-            covered.insert(
-                {net::parse_ip_address(path.source), net::parse_ip_address(path.address)});
-        }
+        covered.insert(net::parse_ip_address(path.source));
+        (works(path) || !is_alive(status, path.node) ? covered : silent)
+            .insert(net::parse_ip_address(path.address));
     }
     for (const auto& ring : status.rings) {
         covered.insert(net::parse_ip_address(ring.address));
@@ -215,8 +215,10 @@ void sort_drbd_addresses(const control::ring_daemon_status& status, network_user
         }
     }
     for (const auto& address : drbd_addresses()) {
-        (covered.contains(address) ? users.drbd_addresses_covered : users.drbd_addresses_uncovered)
-            .push_back(net::to_string(address));
+        auto& list = silent.contains(address)    ? users.drbd_addresses_silent
+                     : covered.contains(address) ? users.drbd_addresses_covered
+                                                 : users.drbd_addresses_uncovered;
+        list.push_back(net::to_string(address));
     }
 }
 

@@ -40,7 +40,8 @@ struct network_users {
     // Those in DRBD's configuration. Covered: `peers` leads the address over the ring.
     std::vector<std::string> drbd_addresses_covered;
     std::vector<std::string> drbd_addresses_uncovered;
-    bool has_remote_nodes = false;  // Pacemaker Remote
+    std::vector<std::string> drbd_addresses_silent;  // known to `peers`, but probes get no reply
+    bool has_remote_nodes = false;                   // Pacemaker Remote
 };
 
 // Pacemaker's configuration as stored on this host. As with Pacemaker's tools, $CIB_file overrides

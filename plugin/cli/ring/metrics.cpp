@@ -190,8 +190,9 @@ void add_peer_path(exposition& out, const control::peer_path_status& path) {
     out.gauge("diskhb_peers_on_ring", "Whether traffic to the address goes over the ring.", names,
               one_if(path.way == "ring"));
     out.gauge("diskhb_peers_network_answers",
-              "Whether the network to the address counts as working.", names,
-              one_if(path.network_answers));
+              "Whether the address answers probes reliably, unless Corosync keeps reaching its "
+              "node only over a ring.",
+              names, one_if(path.network_answers));
     const auto count = [&](const char* name, const char* help, std::uint64_t value) {
         out.counter(fmt::format("diskhb_peers_{}_total", name), help, names, value);
     };

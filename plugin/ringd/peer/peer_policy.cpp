@@ -58,16 +58,20 @@ void peer_policy::compare_with_knet(const probe_is_due& due, time now) {
     if (!due.knet_delay) {
         return;
     }
-    const auto patience = std::max(*due.knet_delay, knet_backoff_time) + report_time;
+    const auto timeout = std::max(*due.knet_delay, knet_backoff_time) + report_time;
     if (missed_ == 0 || link_ != link_view::up) {
         agreed_at_ = now;
-    } else if (now - agreed_at_ >= patience) {
+    } else if (now - agreed_at_ >= timeout) {
         are_probes_proven_ = false;
     }
     const bool is_misled = due.depends_on_ring && missed_ < lost_after;
     misled_since_ = is_misled ? std::optional(misled_since_.value_or(now)) : std::nullopt;
-    is_vetoed_by_knet_ = (is_vetoed_by_knet_ && due.depends_on_ring) ||
-                         (is_misled && now - *misled_since_ >= patience);
+    // One failed query of Corosync, or a link that is up for a moment, must not restart the wait.
+    if ((due.depends_on_ring && now < veto_until_) ||
+        (is_misled && now - *misled_since_ >= timeout)) {
+        veto_until_ = now + stable_time;
+    }
+    is_vetoed_by_knet_ = now < veto_until_ && link_ != link_view::up;
 }
 
 // A loss that moves no traffic does not count as flapping.

@@ -95,7 +95,7 @@ class peer_policy {
     bool is_overruled() const noexcept { return link_ != link_view::down && !trusts_probes(); }
     // Whether the network counts as lost although probes pass it.
     bool are_probes_misleading() const noexcept {
-        return is_vetoed_by_knet_ && missed_ < lost_after;
+        return is_vetoed_by_knet_ && missed_ < lost_after && !is_lossy_;
     }
 
   private:
@@ -130,7 +130,8 @@ class peer_policy {
     link_view link_ = link_view::unknown;
     time agreed_at_{0};                 // when probes were last answered, or knet's link was not up
     std::optional<time> misled_since_;  // probes pass, but Corosync depends on a ring
-    bool is_vetoed_by_knet_ = false;  // that has lasted too long; ends when Corosync has a network
+    time veto_until_{0};                // set when that has lasted too long
+    bool is_vetoed_by_knet_ = false;
     std::optional<time> back_at_;
     time ring_until_{0};
 };

@@ -20,15 +20,16 @@ namespace diskhb::ringd {
 namespace {
 
 constexpr unsigned upkeep_ticks = 5;
-// Corosync is asked this often even if all probes are answered. It logs each refused connection.
+// Corosync is asked this often even if all probes are answered.
 constexpr unsigned ask_ticks = 10;
-constexpr unsigned ask_ticks_if_refused = 3000;
+// Corosync logs each connection that it refuses, so the intervals are then this many times longer.
+constexpr unsigned refusal_factor = 30;
 // Enough for a probe and a reply for each address of 128 nodes with four networks.
 constexpr unsigned peer_messages_most = 1024;
 
 constexpr const char* misleading_text =
-    "answers probes, but Corosync has lost the network to it (check bonds, and the firewall for "
-    "Corosync's ports)";
+    "answers probes, but Corosync reaches it only over a ring (check the members of the bond, and "
+    "that the firewalls accept Corosync's ports)";
 
 std::string peer_text(const peer_path& path) {
     return fmt::format("node {} ({}) at {}", path.node_id, path.name.empty() ? "-" : path.name,
@@ -97,10 +98,7 @@ void peer_service::tick() {
             sockets_.at(path.source)->send({false, path.source, address, state.token}) ==
             boost::asio::error::network_unreachable;
     }
-    if (std::exchange(is_asking_, false) ||
-        ticks_ % (answer.is_refused ? ask_ticks_if_refused : ask_ticks) == 0) {
-        corosync_.ask();
-    }
+    ask_corosync(answer.is_refused);
     if (++ticks_ % upkeep_ticks == 0) {
         ring_.check_route_interface();
         keep_sockets();
@@ -108,6 +106,19 @@ void peer_service::tick() {
     }
     if (has_to_route_) {
         keep_routes();
+    }
+}
+
+void peer_service::ask_corosync(bool is_refused) {
+    if (!std::exchange(is_refused_, is_refused) && is_refused) {
+        log_.warn(
+            "peers: Corosync refuses the connection, so only probes can detect a network failure; "
+            "check /etc/corosync/uidgid.d/diskhb and the free space in /dev/shm, then run "
+            "corosync-cfgtool -R");
+    }
+    const unsigned interval = std::exchange(is_asking_, false) ? 1 : ask_ticks;
+    if (ticks_ % (is_refused ? interval * refusal_factor : interval) == 0) {
+        corosync_.ask();
     }
 }
 
@@ -286,6 +297,22 @@ void peer_service::keep_routes() {
     }
 }
 
+std::string peer_service::why_off_ring(const path_state& state) const {
+    if (state.route_error != 0) {
+        return route_error_text(state.path, state.route_error);
+    }
+    if (state.policy.is_overruled()) {
+        return fmt::format(
+            "Corosync reports no loss of that network; if this lasts, check the firewall for UDP "
+            "port {}",
+            config_.peers.port);
+    }
+    return fmt::format(
+        "it does not answer over the ring; if diskhbd runs there, check that both firewalls accept "
+        "UDP port {} on {}",
+        config_.peers.port, ring_.config().route_interface);
+}
+
 void peer_service::log_change(const path_state& state) {
     const auto who = peer_text(state.path);
     const char* const loss = state.policy.are_probes_misleading()
@@ -297,24 +324,13 @@ void peer_service::log_change(const path_state& state) {
                                       config_.peers.ring),
                           daemon::message_id::peer_by_ring);
     } else if (state.policy.network_answers()) {
-        daemon::log_event(
-            log_, spdlog::level::info,
-            fmt::format("peers: {} answers again; traffic to it goes over the network", who),
-            daemon::message_id::peer_by_network);
+        daemon::log_event(log_, spdlog::level::info,
+                          fmt::format("peers: traffic to {} uses the network again", who),
+                          daemon::message_id::peer_by_network);
     } else {
-        const auto why = state.route_error != 0 ? route_error_text(state.path, state.route_error)
-                         : state.policy.is_overruled()
-                             ? fmt::format(
-                                   "Corosync reports no loss of that network; if this lasts, check "
-                                   "the firewall for UDP port {}",
-                                   config_.peers.port)
-                             : fmt::format(
-                                   "it does not answer over the ring; if diskhbd runs there, check "
-                                   "that both firewalls accept UDP port {} on {}",
-                                   config_.peers.port, ring_.config().route_interface);
         daemon::log_event(log_, spdlog::level::err,
-                          fmt::format("peers: {} {}, but traffic to it does not use the ring: {}",
-                                      who, loss, why),
+                          fmt::format("peers: {} {}; traffic to it does not use the ring: {}", who,
+                                      loss, why_off_ring(state)),
                           daemon::message_id::peer_unanswered);
     }
 }
@@ -350,7 +366,8 @@ control::peers_status peer_service::report() const {
                    found != socket_errors_.end()) {
             one.error = found->second;
         } else if (state.policy.are_probes_misleading()) {
-            one.error = fmt::format("{} {}", peer_text(path), misleading_text);
+            one.error = fmt::format("{} {}{}", peer_text(path), misleading_text,
+                                    state.is_on_ring ? "" : "; " + why_off_ring(state));
         }
     }
     return status;

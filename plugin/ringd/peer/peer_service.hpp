@@ -62,6 +62,7 @@ class peer_service {
     };
 
     void tick();
+    void ask_corosync(bool is_refused);
     std::set<std::uint32_t> nodes_on_ring() const;
     link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
                       const corosync::link_report& links) const;
@@ -73,6 +74,7 @@ class peer_service {
     void send_over_ring(std::uint32_t node_id, const peer_probe& probe);
     void keep_sockets();
     void keep_routes();
+    std::string why_off_ring(const path_state& state) const;
     void log_change(const path_state& state);
 
     boost::asio::io_context& loop_;
@@ -85,7 +87,8 @@ class peer_service {
     std::map<net::ip_address, path_state> paths_;                       // by the peer's address
     std::map<net::ip_address, std::shared_ptr<probe_socket>> sockets_;  // by our address
     std::map<net::ip_address, std::string> socket_errors_;
-    bool is_asking_ = false;  // a policy has asked for Corosync's link states since the last tick
+    bool is_asking_ = false;   // a policy has asked for Corosync's link states since the last tick
+    bool is_refused_ = false;  // by Corosync, at the last tick
     bool has_to_route_ = false;
     unsigned ticks_ = 0;
     net::datagram_inbox inbox_;

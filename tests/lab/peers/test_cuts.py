@@ -26,7 +26,7 @@ def one_cut(lab, report, streams, what):
     report.step(f"cut {what}")
     cut_off = None if what == "all" else lab.node(what.partition(":")[0])
     one, other = cut_off or lab.nodes[0], lab.nodes[2] if cut_off is not lab.nodes[2] else lab.nodes[0]
-    logged = switches(one, "goes over ring"), switches(one, "answers again")
+    logged = switches(one, "goes over ring"), switches(one, "uses the network again")
     cut_at = time.monotonic()
     lab.cut(what)
     wait_until(lambda: switches(one, "goes over ring") == logged[0] + 4, 20, "the switch to the ring", 0.02)
@@ -45,7 +45,7 @@ def one_cut(lab, report, streams, what):
         node.run(["ip", "neighbour", "flush", "dev", "eth0"])
     healed_at = time.monotonic()
     lab.heal(what)
-    wait_until(lambda: switches(one, "answers again") == logged[1] + 4, 45, "the return to the network", 0.02)
+    wait_until(lambda: switches(one, "uses the network again") == logged[1] + 4, 45, "the return to the network", 0.02)
     report.expect_within("  on the network after", (time.monotonic() - healed_at) * 1000, 1000)
     peers.wait_way(lab, "network")
     wait_link(lab, 0, True, 30)

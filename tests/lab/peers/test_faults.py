@@ -95,7 +95,7 @@ def lost_knet(lab, report):
     report.check(not events, f"diskhbd changes an interface without a reason: {events}")
     wait_until(lambda: [path["way"] for node in lab.nodes for path in peers.paths(node)] == ["ring", "network"] * 2, 45,
                "the traffic of Corosync's network to move to the ring")
-    report.check("answers probes, but Corosync has lost" in one.log_text("/var/log/diskhbd.log"), "the log does not say why")
+    report.check("answers probes, but Corosync reaches it only" in one.log_text("/var/log/diskhbd.log"), "the log does not say why")
     one.run(["nft", "delete table inet site"])
     peers.wait_way(lab, "network")
 

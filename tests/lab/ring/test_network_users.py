@@ -123,7 +123,7 @@ def network_users(lab, report):
             text = on_host_with(lab, volume, files, "setup", "--check")
             report.check(f"{severity:8}{name.removeprefix('perhaps ')}" in text, f"no {severity} for {name}: {text}")
     text = on_host_with(lab, FILE, {**PEERS, **DRBD_IPV6}, "setup", "--check")
-    report.check("add fd77::1, fd77::2 to peer_addresses" in text, f"addresses without a reply count as covered: {text}")
+    report.check("probes to fd77::2 get no reply" in text, f"addresses without a reply count as covered: {text}")
     peers.add_ipv6(lab)
     for files, finding in WITH_PEERS:
         text = on_host_with(lab, FILE, {**PEERS, **files}, "setup", "--check")

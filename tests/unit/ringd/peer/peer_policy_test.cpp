@@ -151,6 +151,33 @@ TEST_F(peer_policy_test, leaves_a_network_that_only_the_probes_pass) {
     EXPECT_EQ(ticks_until(true), 0U);
 }
 
+TEST_F(peer_policy_test, does_not_wait_for_knet_again_after_a_short_gap_in_its_reports) {
+    const auto report = [&](link_view link) {
+        link_ = link;
+        depends_on_ring_ = link == link_view::down;
+    };
+    report(link_view::down);
+    ticks_until(true);
+    report(link_view::unknown);
+    EXPECT_TRUE(tick());
+    report(link_view::up);
+    EXPECT_FALSE(tick());
+    report(link_view::down);
+    EXPECT_EQ(ticks_until(true), 2U);
+    report(link_view::unknown);
+    EXPECT_EQ(ticks_until(false), 50U) << "Corosync has stopped";
+}
+
+TEST_F(peer_policy_test, stays_off_a_lossy_network_that_knet_has_lost_despite_a_firewall) {
+    link_ = link_view::down;
+    depends_on_ring_ = is_ring_blocked_ = true;
+    cut();
+    for (int turn = 0; turn < 200; ++turn) {
+        network_answers_ = !network_answers_;
+        ASSERT_TRUE(tick()) << turn;
+    }
+}
+
 TEST_F(peer_policy_test, stays_on_a_network_that_probes_pass_if_a_firewall_blocks_the_ring) {
     link_ = link_view::down;
     depends_on_ring_ = is_ring_blocked_ = true;
