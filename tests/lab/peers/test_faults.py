@@ -179,6 +179,7 @@ def kills(lab, report, streams):
     one = lab.nodes[0]
     count = 50 if SOAK else 3
     report.step(f"kill -9 at a random moment, {count} times")
+    before = peers.kernel_state(one)
     for number in range(count):
         one.end_process("diskhbd", signal.SIGKILL)
         report.check("table 217001" not in one.run(["ip", "route", "show", "table", "all"]).stdout, "a route has survived")
@@ -187,6 +188,8 @@ def kills(lab, report, streams):
         if number % 2:
             peers.wait_way(lab, "ring")
             peers.wait_flowing(streams)
+            after = peers.kernel_state(one)
+            report.check(after == before, f"before the kills:\n{before}after kill {number + 1}:\n{after}")
         time.sleep(random.uniform(0, 2.5))
     peers.wait_way(lab, "ring")
     peers.wait_flowing(streams)
