@@ -245,9 +245,7 @@ TEST(slot_copier, writes_log_chunks_in_parallel) {
     copy_bench bench(8);
     bench.options.writes_most = 16;
     bench.start_copier();
-    test::sim_latency far;
-    far.write_ns_min = far.write_ns_max = 20 * ms;
-    bench.target_port->set_latency(far);
+    bench.target_port->set_latency({.write_ns_min = 20 * ms, .write_ns_max = 20 * ms});
     bench.writer.ring_share = 1;
     bench.writer.pause_ns_max = 12 * ms;
     bench.run_for(2000 * ms);
@@ -264,9 +262,7 @@ TEST(slot_copier, writes_later_data_while_a_table_block_is_in_flight) {
     copy_bench bench(8);
     bench.options.writes_most = 4;
     bench.start_copier();
-    test::sim_latency far;
-    far.write_ns_min = far.write_ns_max = 20 * ms;
-    bench.target_port->set_latency(far);
+    bench.target_port->set_latency({.write_ns_min = 20 * ms, .write_ns_max = 20 * ms});
     bench.writer.ring_share = 1;
     bench.check_every = 31;
     const auto& counts = bench.copier->counters();
@@ -290,9 +286,7 @@ TEST(slot_copier, writes_later_data_while_a_table_block_is_in_flight) {
 
 TEST(slot_copier, measures_its_lag_by_the_writers_clock) {
     copy_bench bench(9);
-    test::sim_latency far;
-    far.write_ns_min = far.write_ns_max = 20 * ms;
-    bench.target_port->set_latency(far);
+    bench.target_port->set_latency({.write_ns_min = 20 * ms, .write_ns_max = 20 * ms});
     bench.writer.ring_share = 0;
     bench.writer.pause_ns_max = 200 * ms;
     bench.run_for(1000 * ms);
