@@ -203,11 +203,13 @@ def now(node):
 class Stream:
     """Numbered CPG messages between the nodes, checked by each receiver (tests/lab/programs/cpg_stream.cpp)."""
 
-    def __init__(self, lab, rate=20):
+    RATE = 20
+
+    def __init__(self, lab):
         self.nodes = lab.nodes
         for node in self.nodes:
             node.run("rm -f /run/stream; systemd-run --quiet --collect --unit stream -p StandardOutput=file:/run/stream "
-                     f"/usr/local/bin/cpg_stream --members 2 --size 512 --rate {rate} --drain-seconds 60")
+                     f"/usr/local/bin/cpg_stream --members 2 --size 512 --rate {self.RATE} --drain-seconds 60")
         for node in self.nodes:
             expect(60, f"{node.name} sends messages", lambda node=node: node.call("grep -q streaming /run/stream")[0] == 0)
 
@@ -233,14 +235,6 @@ class Stream:
             raise Failed(f"the CPG stream was disturbed: {wrong}")
         sent = sum(end["sent"] for end in ends.values())
         return f"{sent} messages, none lost, longest gap {max(end['longest_gap_ms'] for end in ends.values()) / 1000:.1f} s"
-
-
-def light_stream(lab):
-    """A stream for checks that install or set up. After each message, Corosync passes the token round 30 times (corosync.conf(5)).
-    Emulated, it then never rests, and its real-time priority makes the start of a unit time out."""
-    lab.on_nodes("sed -i '/^totem {/a\\    seqno_unchanged_const: 3' /etc/corosync/corosync.conf")
-    lab.n1.run("corosync-cfgtool -R")
-    return Stream(lab, rate=2)
 
 
 @contextlib.contextmanager

@@ -3,7 +3,7 @@
 
 import runpy
 
-from cluster import (DAEMONS, SLOW_POLLING, STORAGE, TOML, VOLUME, Failed, expect, last, light_stream, members, now, start_pacemaker,
+from cluster import (DAEMONS, SLOW_POLLING, STORAGE, TOML, VOLUME, Failed, Stream, expect, last, members, now, start_pacemaker,
                      steady, votes, whole, without)
 from lab import HERE, corosync_conf
 from pace import pace
@@ -70,8 +70,7 @@ def lifecycle(lab):
     lab.n1.run(f"diskhb format {VOLUME} --cluster tide --slots 2 --force")
     start_pacemaker(lab)  # crmsh takes the list of nodes from it
     expect(120, "both nodes are quorate", lambda: members(lab) and all(last(node)["quorate"] for node in lab.nodes))
-    stream, began = light_stream(lab), pace.now()
-    former = lab.n1.run("cat /etc/corosync/corosync.conf")
+    stream, began = Stream(lab), pace.now()
     for node in lab.nodes:
         node.run(f"diskhb setup --crm --volume {VOLUME} --quorum --seconds 0 --no-agents --apply", timeout=900)
     set_ping_timeout(lab, 4000, 8000)  # the ring's timeout is doubled, as in all guests
@@ -83,7 +82,7 @@ def lifecycle(lab):
     maintain(lab)
     for node in lab.nodes:
         node.run("diskhb setup --remove --crm --apply", timeout=900)
-        if (conf := node.run("cat /etc/corosync/corosync.conf")) != former:
+        if (conf := node.run("cat /etc/corosync/corosync.conf")) != corosync_conf():
             raise Failed(f"{node.name} does not have its former corosync.conf, but: {conf}")
     figure = stream.end()
     steady(lab, began)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Upgrade, downgrade and removal of the packages, as packages.md and emergency.md describe them."""
 
-from cluster import Failed, alone, expect, light_stream, links, start_pacemaker, steady, whole, without
+from cluster import Failed, Stream, alone, expect, links, start_pacemaker, steady, whole, without
 from pace import pace
 
 
@@ -25,7 +25,7 @@ def go_back(lab):
 
 def upgrade(lab):
     """Back to the packages of the reference commit, forward again, and reinstalled, node by node: no message is lost"""
-    stream, began = light_stream(lab), pace.now()
+    stream, began = Stream(lab), pace.now()
     go_back(lab)
     for _ in ("upgrade", "reinstall"):
         install(lab, "/share")
