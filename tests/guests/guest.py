@@ -203,7 +203,7 @@ class Guest:
 
     def call(self, command, timeout=120):
         """Runs a shell command in the guest; returns exit code and output, that of errors included."""
-        end = pace.now() + timeout
+        began = pace.now()
         started = self.agent.ask("guest-exec", {
             "path": "/bin/sh", "arg": ["-c", f"exec 2>&1; {command}"], "capture-output": True,
             "env": ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8", "DEBIAN_FRONTEND=noninteractive", "HOME=/root",
@@ -214,10 +214,12 @@ class Guest:
             if answer["exited"]:
                 output = base64.b64decode(answer.get("out-data", "")).decode(errors="replace")
                 return answer.get("exitcode", -1), output
-            if pace.now() > end:
+            took = pace.now() - began
+            if took > timeout:
                 raise Unreachable(f"{self.name}: not done in {timeout} s: {command}")
             time.sleep(pause)
-            pause = min(0.3, pause * 1.5)
+            # The guest logs each query, which slows down the command.
+            pause = min(0.3 if took < 20 else 3, pause * 1.5)
 
     def run(self, command, timeout=120):
         """Runs a command that must succeed; returns its output."""
