@@ -111,6 +111,14 @@ class Pacemaker:
                   and each.get("pending") == "false"]
         return len(online) == len(self.lab.nodes)
 
+    def wait_idle(self):
+        """Waits for the end of the current transition. An action takes effect before Pacemaker has its result."""
+        def is_idle():
+            state = self.state()
+            dc = None if state is None else state.find("summary/current_dc[@present='true']")
+            return dc is not None and "S_IDLE" in self.any_node().run(["crmadmin", "--status", dc.get("name")], check=False).stdout
+        wait_until(is_idle, 60, "Pacemaker to finish its actions", 0.3)
+
     def configure(self, *lines):
         """Applies configuration lines with crmsh in one step."""
         node = self.any_node()

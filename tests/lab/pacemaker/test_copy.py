@@ -109,7 +109,23 @@ class Cluster:
         return wait_until(shown, limit_s, f"{operation} on {node} to be shown with {code}", 0.5)[0]
 
     def pids(self):
+        """The process ids of the copies, once Pacemaker has finished its actions."""
+        self.pacemaker.wait_idle()
         return {node.name: self.lab.copyd(node) for node in self.lab.nodes}
+
+    def check_same_copies(self, before, what, apart_from=None):
+        """`before`: a result of pids()."""
+        changed = {name: (before[name], pid) for name, pid in self.pids().items() if pid != before[name] and name != apart_from}
+        self.report.check(not changed, f"{what}: process ids have changed: {changed}; failures: {self.pacemaker.failures()}")
+
+    def kill_copy(self, node):
+        """Kills the copy of a node; returns when Pacemaker has replaced it."""
+        pid = self.lab.copyd(node)
+        os.kill(pid, signal.SIGKILL)
+        wait_until(lambda: self.lab.copyd(node) not in (None, pid), 30, f"another copy on {node.name}", 0.1)
+        self.pacemaker.wait_idle()
+        self.wait_ready(self.names, "1", 30)
+        self.lab.wait_far_link(True, 60)
 
     def check_calm(self, what):
         for node in self.lab.nodes:
@@ -127,7 +143,7 @@ def maintained(cluster):
     before = cluster.pids(), pacemaker.alerts().count(("copy-lost", "n2"))
     turn([node], "on")
     wait_state("maintenance")
-    cluster.report.check(cluster.pids() == before[0], "a copy was started again")
+    cluster.check_same_copies(before[0], "maintenance")
     cluster.take_away(node)
     cluster.give_back()
     wait_state("maintenance")
@@ -150,12 +166,8 @@ def placed(cluster):
     wait_until(lambda: pacemaker.where("copy-of-n1") == ["n1"], 40, "it to run on n1", 0.5)
     cluster.wait_ready(cluster.names, "1", 60)
     lab.wait_far_link(True, 60)
-    report.check({**cluster.pids(), "n1": 0} == {**before, "n1": 0}, "other copies were touched")
-    first = lab.copyd(n1)
-    os.kill(first, signal.SIGKILL)
-    wait_until(lambda: lab.copyd(n1) not in (None, first), 30, "another copy on n1", 0.1)
-    cluster.wait_ready(cluster.names, "1", 60)
-    lab.wait_far_link(True, 60)
+    cluster.check_same_copies(before, "placed", apart_from="n1")
+    cluster.kill_copy(n1)
     report.check(pacemaker.where("copy-of-n1") == ["n1"], "it is not where it was placed")
     cluster.check_calm("placed")
 
@@ -169,12 +181,12 @@ def quorum_lost(cluster):
     lab.cut_far()
     wait_until(lambda: not any(node.is_quorate() for node in lab.nodes), 60, "the loss of quorum", 0.5)
     wait_until(lambda: not pacemaker.where("plain"), 40, "Pacemaker to stop what needs quorum", 0.5)
-    report.check(cluster.pids() == before, "the loss of quorum has ended a copy")
+    cluster.check_same_copies(before, "quorum lost")
     report.step("the copies alone bring the cluster back")
     lab.heal_far()
     wait_until(lambda: all(node.is_quorate() for node in lab.nodes), 120, "quorum over the ring", 0.5)
     wait_until(lambda: len(pacemaker.where("plain")) == 1, 60, "Pacemaker to go on", 0.5)
-    report.check(cluster.pids() == before, "a copy was started again")
+    cluster.check_same_copies(before, "quorum regained")
 
 
 def body(lab, report):
@@ -197,19 +209,17 @@ def body(lab, report):
     wait_link(lab, 0, False, 15)
     time.sleep(2 * INTERVAL_S)
     cluster.check_calm("cut")
-    report.check(cluster.pids() == before, f"copies were started again: {before} {cluster.pids()}")
+    cluster.check_same_copies(before, "cut")
     lab.heal("all")
     wait_link(lab, 0, True, 30)
     settle(lab)
 
     report.step("the copy of n1 is killed")
     starts = pacemaker.starts("diskhb-copy")
-    os.kill(before["n1"], signal.SIGKILL)
-    wait_until(lambda: lab.copyd(n1) not in (None, before["n1"]), 30, "another copy on n1", 0.1)
-    cluster.wait_ready(cluster.names, "1", 30)
-    lab.wait_far_link(True, 60)
-    report.check(pacemaker.starts("diskhb-copy") == starts + 1, "more was started than that copy")
-    report.check({**cluster.pids(), "n1": 0} == {**before, "n1": 0}, "other copies were touched")
+    cluster.kill_copy(n1)
+    starts = pacemaker.starts("diskhb-copy") - starts
+    report.check(starts == 1, f"{starts} copies were started instead of one")
+    cluster.check_same_copies(before, "copy killed", apart_from="n1")
     cluster.check_calm("copy killed")
 
     report.step("n1 has no copy: the other site reads it too late")
@@ -229,7 +239,7 @@ def body(lab, report):
     cluster.wait_ready(cluster.names, "0")
     report.measured("the monitor says", cluster.wait_failure("n1", DEGRADED))
     cluster.wait_alerts(*(("copy-lost", name) for name in cluster.names))
-    report.check(cluster.pids() == before, "a copy was started again")
+    cluster.check_same_copies(before, "hanging target")
 
     report.step("the copy of n1 is stopped meanwhile")
     cluster.take_away(n1)
