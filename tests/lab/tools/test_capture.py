@@ -155,7 +155,8 @@ def scenario(lab, report):
         node.start_diskhbd()
     wait_until(lambda: first.run(["ping", "-c1", "-W1", config.ring_address(2)],
                                  check=False).returncode == 0, 20, "the ring")
-    sent = [send(first, second, 400, 1200), send(second, first, 150, 40)]
+    # Few enough that they do not overwrite all of the earlier packets.
+    sent = [send(first, second, 100, 1200), send(second, first, 150, 40)]
     time.sleep(0.3)  # until the next beat, which makes the last packets visible
     for node in lab.nodes:
         node.end_process("diskhbd", signal.SIGKILL)
@@ -190,7 +191,7 @@ def scenario(lab, report):
     numbers = [each[1] for each in packets if each[0] == "n1"]
     report.measured("damaged: packets left, missing as said", f"{len(numbers)}, {found['missing']}")
     report.check(found["missing"] == expected, f"missing {found['missing']}, not {expected}")
-    report.check(len(numbers) >= 400 - expected and numbers == sorted(set(numbers)),
+    report.check(len(numbers) >= len(sent[0]) - expected and numbers == sorted(set(numbers)),
                  f"{len(numbers)} packets are left")
     report.check(sum("are missing" in each for each in comments) == 2, f"comments: {comments}")
     os.remove(copy)
