@@ -64,6 +64,12 @@ struct peer_actions {
     bool is_cut_off = false;  // no reply over the network or the ring for ring_timeout; set once
 };
 
+// How many probes are sent for each query of Corosync. `is_wanted`: a policy has set ask_corosync.
+// Corosync logs each connection that it refuses, so it is then asked rarely.
+constexpr unsigned probes_per_query(bool is_wanted, bool is_refused) noexcept {
+    return (is_wanted ? 1U : 10U) * (is_refused ? 30U : 1U);
+}
+
 class peer_policy {
   public:
     static constexpr std::chrono::milliseconds probe_interval{200};

@@ -20,16 +20,15 @@ namespace diskhb::ringd {
 namespace {
 
 constexpr unsigned upkeep_ticks = 5;
-// Corosync is asked this often even if all probes are answered.
-constexpr unsigned ask_ticks = 10;
-// Corosync logs each connection that it refuses, so the intervals are then this many times longer.
-constexpr unsigned refusal_factor = 30;
 // Enough for a probe and a reply for each address of 128 nodes with four networks.
 constexpr unsigned peer_messages_most = 1024;
 
+static_assert(probes_per_query(false, false) * peer_policy::probe_interval <
+              link_monitor::answer_lifetime);
+
 constexpr const char* misleading_text =
-    "answers probes, but Corosync reaches it only over a ring (check the members of the bond, and "
-    "that the firewalls accept Corosync's ports)";
+    "answers probes, but Corosync has recently reached it only over a ring (check the members of "
+    "the bond, and that the firewalls accept Corosync's ports)";
 
 std::string peer_text(const peer_path& path) {
     return fmt::format("node {} ({}) at {}", path.node_id, path.name.empty() ? "-" : path.name,
@@ -116,8 +115,7 @@ void peer_service::ask_corosync(bool is_refused) {
             "check /etc/corosync/uidgid.d/diskhb and the free space in /dev/shm, then run "
             "corosync-cfgtool -R");
     }
-    const unsigned interval = std::exchange(is_asking_, false) ? 1 : ask_ticks;
-    if (ticks_ % (is_refused ? interval * refusal_factor : interval) == 0) {
+    if (ticks_ % probes_per_query(std::exchange(is_asking_, false), is_refused) == 0) {
         corosync_.ask();
     }
 }

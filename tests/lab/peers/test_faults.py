@@ -95,7 +95,7 @@ def lost_knet(lab, report):
     report.check(not events, f"diskhbd changes an interface without a reason: {events}")
     wait_until(lambda: [path["way"] for node in lab.nodes for path in peers.paths(node)] == ["ring", "network"] * 2, 45,
                "the traffic of Corosync's network to move to the ring")
-    report.check("answers probes, but Corosync reaches it only" in one.log_text("/var/log/diskhbd.log"), "the log does not say why")
+    report.check("answers probes, but Corosync has recently reached" in one.log_text("/var/log/diskhbd.log"), "the log does not say why")
     one.run(["nft", "delete table inet site"])
     peers.wait_way(lab, "network")
 
@@ -176,23 +176,35 @@ def removed_by_others(lab, report, streams):
 
 
 def kills(lab, report, streams):
+    """Begins and ends with the network cut."""
     one = lab.nodes[0]
-    count = 50 if SOAK else 3
-    report.step(f"kill -9 at a random moment, {count} times")
-    before = peers.kernel_state(one)
-    for number in range(count):
+    count = 50 if SOAK else 2
+    report.step(f"kill -9 at a random moment of a switch, {count} times")
+    changes = (lab.heal, "network"), (lambda: lab.cut("all"), "ring")
+    before = {}
+
+    def state_on(way):
+        peers.wait_way(lab, way)
+        peers.wait_flowing(streams)
+        return peers.kernel_state(one)
+
+    def kill_within(seconds):
+        time.sleep(random.uniform(0, seconds))
         one.end_process("diskhbd", signal.SIGKILL)
         report.check("table 217001" not in one.run(["ip", "route", "show", "table", "all"]).stdout, "a route has survived")
         one.start_diskhbd()
-        # Every other kill hits the start of the daemon. More in a row would only make TCP back off for minutes.
-        if number % 2:
-            peers.wait_way(lab, "ring")
-            peers.wait_flowing(streams)
-            after = peers.kernel_state(one)
-            report.check(after == before, f"before the kills:\n{before}after kill {number + 1}:\n{after}")
-        time.sleep(random.uniform(0, 2.5))
-    peers.wait_way(lab, "ring")
-    peers.wait_flowing(streams)
+
+    for change, way in changes:
+        change()
+        before[way] = state_on(way)
+    for number in range(count):
+        change, way = changes[number % 2]
+        change()
+        kill_within(1.5)
+        if number % 3 == 1:
+            kill_within(1)  # while the daemon starts
+        after = state_on(way)
+        report.check(after == before[way], f"before the kills:\n{before[way]}after kill {number + 1}:\n{after}")
 
 
 def flood(lab, report):
@@ -239,11 +251,11 @@ def faults(lab, report):
     report.check(not errors, f"connections were lost or damaged: {errors}")
     flood(lab, report)
     streams = TcpStreams(lab, peers.addresses_of)
-    kills(lab, report, streams)
     stopped = state_after_stop(one)
     report.check("217" not in stopped.split() and "dhb0r" not in stopped, f"after a stop:\n{stopped}")
     one.start_diskhbd()
     peers.wait_way(lab, "ring")
+    kills(lab, report, streams)
     one.end_process("diskhbd", signal.SIGKILL)
     lab.heal()
     one.start_diskhbd()
