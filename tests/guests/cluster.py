@@ -190,9 +190,18 @@ def setup_errors(node):
     return [line for line in node.call("diskhb setup --check")[1].splitlines() if line.startswith("error")]
 
 
+def journal(node, options):
+    """The messages that journalctl selects. It sometimes skips the active file as "truncated", and is then run again."""
+    for _ in range(5):
+        text = node.run(f"journalctl --quiet --no-pager -o cat {options}")
+        if "is truncated, ignoring file" not in text:
+            return text.splitlines()
+    raise Failed(f"the journal of {node.name} cannot be read: {text}")
+
+
 def first_warning(node, unit, since):
     """The first warning or error that a unit has logged since then (`since`: of now())."""
-    return node.run(f"journalctl --no-pager -o cat -p warning -u {unit} --since={since} | head -n 1").strip()
+    return "".join(journal(node, f"-p warning -u {unit} --since={since}")[:1])
 
 
 def now(node):

@@ -3,8 +3,8 @@
 
 import runpy
 
-from cluster import (DAEMONS, SLOW_POLLING, STORAGE, TOML, VOLUME, Failed, Stream, expect, last, members, now, start_pacemaker,
-                     steady, votes, whole, without)
+from cluster import (DAEMONS, SLOW_POLLING, STORAGE, TOML, VOLUME, Failed, Stream, expect, journal, last, members, now,
+                     start_pacemaker, steady, votes, whole, without)
 from lab import HERE, corosync_conf
 from pace import pace
 from report_checks import start_watch
@@ -57,7 +57,7 @@ def maintain(lab):
     lab.on_nodes("diskhb maintenance off --timeout 200")
     if lab.on_nodes(processes) != before or not all(votes(node) for node in lab.nodes):
         raise Failed(f"a daemon was restarted, or does not vote: {before}, now {lab.on_nodes(processes)}")
-    alarms = lab.n1.run(f"journalctl -q --no-pager -o cat -p warning -u diskhb-watch --since={since}")
+    alarms = journal(lab.n1, f"-p warning -u diskhb-watch --since={since}")
     if alarms:
         raise Failed(f"the watch reports: {alarms}")
 

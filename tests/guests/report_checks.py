@@ -3,7 +3,7 @@
 
 import re
 
-from cluster import DAEMONS, STORAGE, VOLUME, Failed, answer, expect, first_warning, now, setup_errors, steady, whole, without
+from cluster import DAEMONS, STORAGE, VOLUME, Failed, answer, expect, first_warning, journal, now, setup_errors, steady, whole, without
 from lab import within
 from pace import pace
 
@@ -91,8 +91,7 @@ def idle(lab):
     began, marks = pace.now(), {node: now(node) for node in lab.nodes}
     pace.sleep(3600)
     steady(lab, began)
-    most = max((node.run(f"journalctl --no-pager -o cat -u 'diskhb*' --since={since}").splitlines()
-                for node, since in marks.items()), key=len)
+    most = max((journal(node, f"-u 'diskhb*' --since={since}") for node, since in marks.items()), key=len)
     if len(most) > 5:
         raise Failed(f"{len(most)} lines: {most[:10]}")
     return f"{len(most)} lines"
