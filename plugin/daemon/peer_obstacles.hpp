@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "plugin/daemon/firewall.hpp"
 #include "plugin/net/ip_address.hpp"
 
 namespace diskhb::daemon {
@@ -18,11 +19,9 @@ struct peer_interfaces {
     std::set<net::ip_family> families;  // of the addresses
 };
 
-// These return one line with a remedy for each table and direction that treats a network interface
-// specially, but not the ring's, or that has a strict reverse-path filter. They read the output of
-// `nft list ruleset` and of `iptables-save`. Pure functions.
-std::vector<std::string> nft_obstacles(const std::string& ruleset, const peer_interfaces& names);
-std::vector<std::string> iptables_obstacles(const std::string& program, const std::string& saved,
+// One line with a remedy for each table that has rules for a network interface which the ring's
+// lacks, or that has a strict reverse-path filter. A pure function.
+std::vector<std::string> firewall_obstacles(const std::vector<firewall_table>& tables,
                                             const peer_interfaces& names);
 
 // One line with a remedy for each finding: a missing address, a strict rp_filter, firewall rules,

@@ -263,6 +263,13 @@ void describe(Codec& codec, Message& message) {
     });
 }
 
+template <class Codec, class Message>
+requires std::same_as<std::remove_const_t<Message>, dlm_view>
+void describe(Codec& codec, Message& message) {
+    codec.choice(message.protocols.configured, dlm_protocol::sctp);
+    codec.choice(message.protocols.running, dlm_protocol::sctp);
+}
+
 // The kind of a message is its index in the variant.
 template <std::size_t Kind = 0>
 std::optional<group_message> decode_kind(std::uint8_t kind, reader& from) {

@@ -149,8 +149,19 @@ struct drill_tcp_report {
     std::vector<tcp_book> connections;
 };
 
-using group_message = std::variant<view_request, view, drill_begin, drill_phase, drill_data,
-                                   drill_end, drill_report, drill_passed, drill_tcp_report>;
+enum class dlm_protocol : std::uint8_t { unknown = 0, tcp = 1, sctp = 2 };
+struct dlm_protocols {
+    dlm_protocol configured = dlm_protocol::unknown;  // unknown: dlm.conf cannot be read
+    dlm_protocol running = dlm_protocol::unknown;     // unknown: DLM is stopped
+};
+// Sent before each `view`. A message of its own, because older nodes would reject a longer `view`.
+struct dlm_view {
+    dlm_protocols protocols;
+};
+
+using group_message =
+    std::variant<view_request, view, drill_begin, drill_phase, drill_data, drill_end, drill_report,
+                 drill_passed, drill_tcp_report, dlm_view>;
 
 // Lists, texts and payloads that are too long are truncated.
 std::vector<std::byte> encode(const group_message& message);

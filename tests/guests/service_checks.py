@@ -5,6 +5,7 @@ import contextlib
 
 from cluster import DUMMY, Failed, answer, expect, last, links, start_pacemaker, steady, whole, without
 from pace import pace
+from report_checks import start_watch
 
 GFS2, LVM = "/dev/disk/by-partlabel/other", "/dev/disk/by-partlabel/lvm"
 CUT_S, STALL_S = 120, 5
@@ -147,5 +148,7 @@ def sctp(lab):
     stall = gfs2_stalls(lab, "sctp")
     if stall > 30:
         raise Failed(f"GFS2 stalled for {stall:.1f} s")
+    start_watch(lab)
+    expect(120, "setup --check finds SCTP on all nodes", lambda: "SCTP on all nodes" in lab.n1.call("diskhb setup --check")[1])
     check_gfs2(lab)
     return f"GFS2 stalled for {stall:.1f} s; fsck.gfs2 clean"

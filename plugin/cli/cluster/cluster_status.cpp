@@ -57,6 +57,9 @@ class question {
                 take(from, view);
             }
         };
+        call.group.on_dlm_view = [this](const auto& from, const auto& view) {
+            picture_.dlm[from.node_id] = view.protocols;
+        };
         return call;
     }
 

@@ -18,6 +18,7 @@ struct cluster_picture {
     std::uint32_t local_node_id = 0;
     watch::node_names names;                     // from the nodelist
     std::map<std::uint32_t, drill::view> views;  // from nodes that replied, including this one
+    std::map<std::uint32_t, drill::dlm_protocols> dlm;
 };
 
 // Queries all nodes, which takes a few seconds at most. Throws setup_error: exit_no_daemon if the

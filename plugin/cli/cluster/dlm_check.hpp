@@ -1,27 +1,42 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Checks what DLM needs to run over SCTP, which lets it use the rings' addresses: dlm.conf(5), the
-// kernel module and the firewall. All of this only on this host.
+// Checks that DLM has the same protocol on all nodes, and that this host has what SCTP needs: the
+// kernel module and firewall rules. With SCTP, DLM uses the rings' addresses. Not thread-safe.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "plugin/cli/cluster/network_users.hpp"
+#include "plugin/daemon/firewall.hpp"
+#include "plugin/drill/group_message.hpp"
 
 namespace diskhb::cli {
 
+// The protocol in the text of dlm.conf(5). A pure function.
+drill::dlm_protocol dlm_protocol_in(const std::string& conf);
+// Reads dlm.conf and configfs of this host.
+drill::dlm_protocols read_dlm_protocols();
+
 struct dlm_facts {
-    std::string conf;         // the text of dlm.conf
-    bool is_running = false;  // dlm_controld has configured the kernel
-    bool runs_on_sctp = false;
+    drill::dlm_protocols local;
     bool has_sctp = true;  // the module is loaded, or can be loaded
-    std::string ruleset;   // of nft(8); empty if unknown
-    std::vector<std::string> ring_interfaces;
+    daemon::firewall firewall{};
+    std::vector<std::string> ring_interfaces{};
 };
 
-// Runs modprobe(8) and nft(8) if DLM uses SCTP or is configured to.
-dlm_facts find_dlm_facts(const network_users& users, const std::vector<configured_ring>& rings);
+// Runs modprobe(8) and reads the firewall if DLM uses SCTP or is configured to.
+dlm_facts find_dlm_facts(const std::vector<configured_ring>& rings);
 // A pure function.
 std::vector<diagnostic> check_dlm(const dlm_facts& facts);
+
+// `nodes`: all nodes of the cluster, by name. A pure function.
+diagnostic compare_dlm(const std::map<std::string, drill::dlm_protocols>& nodes);
+// Calls ask_cluster() and compare_dlm(); nullopt if this host has no DLM. Not for a process that
+// has already joined the process group, such as a drill.
+std::optional<diagnostic> check_dlm_of_cluster(const network_users& users,
+                                               const std::string& config,
+                                               const std::string& socket);
 
 }  // namespace diskhb::cli

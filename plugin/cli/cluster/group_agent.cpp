@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "plugin/cli/cluster/dlm_check.hpp"
 #include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/verdict.hpp"
@@ -70,6 +71,10 @@ void group_agent::on_message(const corosync::group_member& from, std::span<const
     } else if (const auto* const view = std::get_if<drill::view>(&*message)) {
         if (handlers_.on_view) {
             handlers_.on_view(from, *view);
+        }
+    } else if (const auto* const dlm = std::get_if<drill::dlm_view>(&*message)) {
+        if (handlers_.on_dlm_view) {
+            handlers_.on_dlm_view(from, *dlm);
         }
     } else if (const auto* const report = std::get_if<drill::drill_report>(&*message)) {
         if (handlers_.on_report) {
@@ -144,6 +149,7 @@ void group_agent::measure_and_send(std::shared_ptr<drill::view> seen) {
     const std::shared_ptr<drill::view> complete(
         seen.get(), [this, seen, alive = std::weak_ptr<int>(alive_)](const drill::view*) {
             if (!alive.expired()) {
+                options_.send(drill::encode(drill::dlm_view{read_dlm_protocols()}));
                 options_.send(drill::encode(*seen));
             }
         });

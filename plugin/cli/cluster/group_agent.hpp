@@ -36,6 +36,7 @@ class group_agent {
     // Any handler may be left unset.
     struct handlers {
         std::function<void(const corosync::group_member&, const drill::view&)> on_view;
+        std::function<void(const corosync::group_member&, const drill::dlm_view&)> on_dlm_view;
         std::function<void(const corosync::group_member&, const drill::drill_report&)> on_report;
         std::function<void(const corosync::group_member&, const drill::drill_tcp_report&)>
             on_tcp_report;

@@ -105,7 +105,9 @@ network_need drbd_need(const network_users& users) {
         return {
             name,
             {diagnostic::severity::note,
-             name + " replicates over the ring while the network is lost, at the ring's speed" +
+             name +
+                 " replicates over the ring while the network is lost, at the ring's speed; check "
+                 "that it has ping-timeout 40, or it may disconnect during the switch" +
                  (users.has_several_rings ? "; only the ring with peers = true carries it" : "")},
             true};
     }

@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include "base/content_of.hpp"
+#include "plugin/cli/cluster/dlm_check.hpp"
 #include "plugin/cli/cluster/xml_tags.hpp"
 #include "plugin/cli/volume/path_silence.hpp"
 #include "plugin/net/netlink.hpp"
@@ -222,14 +223,27 @@ void sort_drbd_addresses(const control::ring_daemon_status& status, network_user
     }
 }
 
-bool do_peers_work(const control::ring_daemon_status& status) {
+std::optional<unsigned> first_network_link(const corosync::corosync_conf& conf,
+                                           const control::ring_daemon_status& status) {
+    for (unsigned link = 0; !conf.nodes.empty() && link < corosync::link_count_max; ++link) {
+        if (!conf.nodes.front().ring_address[link].empty() &&
+            std::ranges::count(status.rings, link, &control::ring_status::link) == 0) {
+            return link;
+        }
+    }
+    return std::nullopt;
+}
+
+// Judges by the first network, because DLM over TCP uses no other.
+bool do_peers_work(const corosync::corosync_conf& conf, const control::ring_daemon_status& status) {
+    const auto link = first_network_link(conf, status);
     if (!status.peers) {
         return false;
     }
     for (const auto& ring : status.rings) {
         for (const auto& node : ring.peers) {
             const auto leads_there = [&](const control::peer_path_status& path) {
-                return path.node == node.node && works(path);
+                return path.node == node.node && path.link == link && works(path);
             };
             if (node.state == "alive" && std::ranges::none_of(status.peers->paths, leads_there)) {
                 return false;
@@ -237,6 +251,15 @@ bool do_peers_work(const control::ring_daemon_status& status) {
         }
     }
     return true;
+}
+
+void find_dlm(const std::string& cib, network_users& users) {
+    const auto [configured, running] = read_dlm_protocols();
+    const bool is_running = running != drill::dlm_protocol::unknown;
+    users.dlm_lockspaces = names_in("/sys/kernel/dlm", "");
+    users.has_dlm_resource = cib.find("type=\"controld\"") != std::string::npos;
+    users.has_dlm = is_running || users.has_dlm_resource;
+    users.dlm_uses_sctp = (is_running ? running : configured) == drill::dlm_protocol::sctp;
 }
 
 const char* cib_path() {
@@ -265,21 +288,16 @@ network_users find_network_users(const corosync::corosync_conf& conf,
             found.gfs2_mounts.push_back(each.folder);
         }
     }
-    // The kernel's DLM: a directory for each lockspace, and the protocol in configfs (0: TCP, 1:
-    // SCTP; fs/dlm/config.c).
-    found.dlm_lockspaces = names_in("/sys/kernel/dlm", "");
-    const auto protocol = content_of("/sys/kernel/config/dlm/cluster/protocol");
-    found.has_dlm = !protocol.empty();
-    found.dlm_uses_sctp = protocol.starts_with('1');
     found.drbd_devices = names_in("/sys/block", "drbd");
-    found.has_peers =
-        std::ranges::any_of(rings, &configured_ring::has_peers) && status && do_peers_work(*status);
+    found.has_peers = std::ranges::any_of(rings, &configured_ring::has_peers) && status &&
+                      do_peers_work(conf, *status);
     if (found.has_peers && !found.drbd_devices.empty()) {
         sort_drbd_addresses(*status, found);
     }
     found.has_several_rings = rings.size() > 1;
     const auto cib = stored_cib();
     found.is_cib_closed = cib.empty() && access(cib_path(), R_OK) != 0 && errno == EACCES;
+    find_dlm(cib, found);
     found.fence_devices = fence_devices_in(cib);
     locate_targets(found, addresses_on_network(conf, links_of(rings)));
     found.has_remote_nodes = cib.find("type=\"remote\"") != std::string::npos ||

@@ -30,8 +30,9 @@ struct network_users {
     std::vector<network_device> volumes;
     std::vector<network_device> fence_devices;
     std::vector<std::string> gfs2_mounts;
-    bool has_dlm = false;        // dlm_controld has configured the kernel
-    bool is_cib_closed = false;  // this user may not read Pacemaker's configuration
+    bool has_dlm = false;           // it runs, or has_dlm_resource
+    bool has_dlm_resource = false;  // in Pacemaker's configuration
+    bool is_cib_closed = false;     // this user may not read Pacemaker's configuration
     std::vector<std::string> dlm_lockspaces;
     bool dlm_uses_sctp = false;  // with SCTP, DLM also uses the rings' addresses
     std::vector<std::string> drbd_devices;

@@ -161,8 +161,7 @@ setup_check_facts gather_setup(const setup_places& places) {
     }
     input.users = find_network_users(input.conf, rings, input.status);
     look_at_drill_and_firewall(input);
-    std::ranges::move(check_dlm(find_dlm_facts(input.users, rings)),
-                      std::back_inserter(input.of_host));
+    std::ranges::move(check_dlm(find_dlm_facts(rings)), std::back_inserter(input.of_host));
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
     input.has_shim = has_qdevice_shim();
     input.is_enabled = is_enabled("diskhbd.service");

@@ -47,7 +47,7 @@ struct plan_facts {
     bool has_quorum_config = false;           // diskhb.toml has a [quorum] section
     std::optional<running_corosync> running;  // nullopt if Corosync is not responding
     std::string cib;                          // Pacemaker's configuration; empty if unknown
-    bool has_dlm_on_tcp = false;              // DLM has lockspaces, and uses TCP
+    bool has_dlm_on_tcp = false;              // DLM has lockspaces or a resource, and uses TCP
     bool is_formatted = false;                // the volume is formatted for this cluster
     std::uint16_t slots = 0;                  // number of slots to format the volume with
     bool lacks_slots = false;                 // a node needs `diskhb slot add`

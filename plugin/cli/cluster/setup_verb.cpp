@@ -10,6 +10,7 @@
 #include "diskhb/copy.hpp"
 #include "diskhb/node.hpp"
 #include "plugin/cli/cluster/corosync_answer.hpp"
+#include "plugin/cli/cluster/dlm_check.hpp"
 #include "plugin/cli/cluster/network_users.hpp"
 #include "plugin/cli/cluster/removal.hpp"
 #include "plugin/cli/cluster/setup_apply.hpp"
@@ -246,7 +247,8 @@ setup_plan make_plan(const setup_command& command) {
     input.has_quorum_config = input.has_config && has_quorum_section(command.config);
     input.running = ask_what_runs();
     const auto users = find_network_users(input.conf, {}, {});
-    input.has_dlm_on_tcp = !users.dlm_lockspaces.empty() && !users.dlm_uses_sctp;
+    input.has_dlm_on_tcp =
+        (users.has_dlm_resource || !users.dlm_lockspaces.empty()) && !users.dlm_uses_sctp;
     input.cib = stored_cib();
     input.is_formatted = is_formatted_for(command.volume, input.conf.totem.cluster_name);
     look_at_slots(input);
@@ -265,6 +267,9 @@ int run_check(const setup_command& command) {
         input.links = ask_corosync();
     } catch (const setup_error& problem) {
         input.links_problem = problem.what();
+    }
+    if (const auto found = check_dlm_of_cluster(input.users, command.config, command.socket)) {
+        input.of_host.push_back(*found);
     }
     const auto diagnostics = check_setup(input);
     if (command.json) {

@@ -41,6 +41,7 @@ def fence(address):
 
 
 DLM = {PROTOCOL: "0", "/sys/kernel/dlm/web/id": "1", "/sys/kernel/dlm/lvm_global/id": "2", MOUNTS: "/dev/x /srv gfs2 rw 0 0"}
+STOPPED_DLM = {CIB: '<primitive id="dlm" class="ocf" provider="pacemaker" type="controld"/>'}
 FILE = "/run/an export/volume"
 # The volume, the files of the host, and the severity and name that are reported.
 CASES = [
@@ -58,6 +59,7 @@ CASES = [
     (FILE, fence(SEPARATE), None, None),
     (FILE, DLM, "error", "DLM, GFS2 at /srv, lvmlockd"),
     (FILE, {PROTOCOL: "0"}, "advice", "DLM"),
+    (FILE, STOPPED_DLM, "advice", "DLM"),
     (FILE, {**DLM, PROTOCOL: "1"}, None, None),
     (FILE, {"/sys/block/drbd0/size": "8"}, "advice", "DRBD (drbd0)"),
     (FILE, {CIB: '<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>'}, "advice", "Pacemaker Remote nodes"),
@@ -85,7 +87,7 @@ WITH_PEERS = [
 ]
 
 
-def on_host_with(lab, volume, files, *words):
+def on_host_with(lab, volume, files, *words, output="stdout"):
     """The output of a command of diskhb that sees these files."""
     script = ["mount -t tmpfs none /sys", "mount -t tmpfs none /proc", "mkdir -p /sys/dev/block"]
     for path, text in {CIB: "", "/run/other.toml": f"[[ring]]\nvolume = '{volume}'", **files}.items():
@@ -94,8 +96,36 @@ def on_host_with(lab, volume, files, *words):
         if name == "dev":
             script.append(f"ln -s {folder} {DISK}")
     script.append(f'CIB_file={CIB} exec "$@" --config /run/other.toml')
-    return lab.nodes[0].run(["unshare", "--mount", "sh", "-ec", "\n".join(script), "sh", lab.binary("bin/diskhb"), *words],
-                            check=False).stdout
+    done = lab.nodes[0].run(["unshare", "--mount", "sh", "-ec", "\n".join(script), "sh", lab.binary("bin/diskhb"), *words],
+                            check=False)
+    return getattr(done, output)
+
+
+def dlm_on_all_nodes(lab, report):
+    report.step("dlm.conf of both nodes is compared")
+    one, two = lab.nodes
+
+    def check_said(wanted):
+        text = peers.diskhb(one, "setup", "--check").stdout
+        report.check(wanted in text, f"no '{wanted}': {text}")
+
+    set_sctp = ["sh", "-c", "mkdir -p /etc/dlm && echo protocol=sctp >/etc/dlm/dlm.conf"]
+    one.run(set_sctp)
+    check_said("diskhb-watch on n2 is stopped")
+    two.start_process("watch", [lab.binary("bin/diskhb"), "watch", "--serve"])
+    wait_until(lambda: "no response" not in peers.diskhb(one, "status", "--cluster").stdout, 30, "the watch of n2")
+    check_said("DLM is set to SCTP on n1, but to TCP on n2")
+    two.run(set_sctp)
+    check_said("DLM is set to SCTP on all nodes")
+    for node in lab.nodes:
+        node.run(["rm", "/etc/dlm/dlm.conf"])
+
+
+def dlm_keeps_link_away(lab, report):
+    for files in (DLM, STOPPED_DLM):
+        text = on_host_with(lab, FILE, {**files, "/run/other.toml": f"[[ring]]\nlink = 2\nvolume = '{FILE}'"},
+                            "setup", "--crm", "--volume", FILE, "--link", "2", "--seconds", "0", output="stderr")
+        report.check("no link was added: DLM uses TCP" in text, f"setup says: {text}")
 
 
 def full_shm(lab, report):
@@ -116,6 +146,8 @@ def full_shm(lab, report):
 def network_users(lab, report):
     lab.nodes[0].run(["sh", "-ec", f"""mknod /run/disk b 240 0; ip route add {ROUTED} via 10.77.0.254
         ip link add san0 up type veth peer name san1; ip link set san1 up; ip address add 203.0.113.1/24 dev san0"""])
+    dlm_on_all_nodes(lab, report)
+    dlm_keeps_link_away(lab, report)
     for volume, files, severity, name in CASES:
         named = json.loads(on_host_with(lab, volume, files, "verdict", "--json"))["needs_network"]
         report.check(named == ([name] if name else []), f"the verdict names {named} for {files}")
