@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "plugin/net/ip_address.hpp"
+
 namespace diskhb::daemon {
 
 // A rule, or the policy of a chain.
@@ -21,20 +23,26 @@ struct firewall_rule {
         return has_word({"hook"}) || words[0] == "ACCEPT" || words[0] == "DROP";
     }
     bool is_negated() const { return has_word({"!", "!="}); }
+    bool tests_input_interface() const;
+    bool tests_output_interface() const;
     // The words from the first condition on protocol, port or connection state on, without those
     // that name `interface`. Empty if the rule has no such condition.
     std::vector<std::string> service(const std::string& interface) const;
 };
 
-// The rules of one table for one direction. Chains that only see forwarded packets are left out.
+enum class packet_direction { incoming, outgoing, forwarded };
+
+// The rules of one table that packets of one direction can meet, also in called chains.
 struct firewall_table {
     std::string program;  // that changes the table: "nft", "iptables-legacy"
     std::string name;
-    bool is_outgoing = false;
+    packet_direction direction = packet_direction::incoming;
     std::string base_chain{};  // a filter at the hook input or output; may be empty
     std::vector<firewall_rule> rules{};
-    bool may_drop = false;  // by a rule, or by a chain that both directions may call
 
+    bool is_outgoing() const { return direction == packet_direction::outgoing; }
+    bool is_forwarded() const { return direction == packet_direction::forwarded; }
+    bool sees(net::ip_family family) const;
     bool is_of_firewalld() const { return name.ends_with(" firewalld"); }
     // The command that accepts all packets on an interface, or those of one IP protocol. Empty
     // without a base chain.

@@ -19,13 +19,13 @@ using words = std::vector<std::string>;
 bool checks_reverse_path(const firewall_table& table, const peer_interfaces& names) {
     std::set<std::string> exempt;  // the chains that have accepted the ring so far
     return std::ranges::any_of(table.rules, [&](const firewall_rule& rule) {
-        if (rule.names(names.ring) && !rule.is_drop()) {
+        if (rule.names(names.ring) && !rule.is_drop() && rule.service(names.ring).empty()) {
             exempt.insert(rule.chain);
         }
-        const bool is_unused = (!names.families.contains(net::ip_family::v6) &&
-                                (table.name.starts_with("ip6 ") || rule.has_word({"ipv6"}))) ||
-                               (!names.families.contains(net::ip_family::v4) &&
-                                (table.name.starts_with("ip ") || rule.has_word({"ipv4"})));
+        const bool is_unused =
+            (!names.families.contains(net::ip_family::v6) && rule.has_word({"ipv6"})) ||
+            (!names.families.contains(net::ip_family::v4) && rule.has_word({"ipv4"})) ||
+            (rule.tests_input_interface() && rule.names(names.ring) == rule.is_negated());
         const bool is_strict =
             (rule.has_word({"fib"}) && rule.has_word({"saddr"}) && rule.has_word({"iif"})) ||
             (rule.has_word({"rpfilter"}) && !rule.has_word({"--loose"}));
@@ -72,9 +72,10 @@ std::string remedy_for(const firewall_table& table, const std::string& network,
 std::string unequal_rules_text(const firewall_table& table, const peer_interfaces& names) {
     const interface_rules ring(table, names.ring);
     // The zones of firewalld apply to both directions.
-    if (ring.services.contains({}) || (table.is_outgoing && table.is_of_firewalld())) {
+    if (ring.services.contains({}) || (table.is_outgoing() && table.is_of_firewalld())) {
         return {};
     }
+    const bool may_drop = std::ranges::any_of(table.rules, &firewall_rule::is_drop);
     bool names_network = false;
     for (const auto& name : names.network) {
         const interface_rules network(table, name);
@@ -86,12 +87,12 @@ std::string unequal_rules_text(const firewall_table& table, const peer_interface
                 "rules",
                 table.name, name, names.ring);
         }
-        if (network.exist && table.may_drop &&
+        if (network.exist && may_drop &&
             (ring.services.empty() || !std::ranges::includes(ring.services, network.services))) {
             return fmt::format(
                 "the firewall table {} has rules for packets {} {} but {} for {}, so it may drop "
                 "the traffic on the ring; give both interfaces the same rules{}",
-                table.name, table.is_outgoing ? "that leave through" : "that arrive on", name,
+                table.name, table.is_outgoing() ? "that leave through" : "that arrive on", name,
                 ring.services.empty() ? "none" : "different ones", names.ring,
                 remedy_for(table, name, names.ring));
         }
@@ -118,6 +119,10 @@ bool has_strict_rp_filter(const std::string& interface) {
 words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_interfaces& names) {
     words found;
     for (const auto& table : tables) {
+        const auto is_seen = [&](net::ip_family family) { return table.sees(family); };
+        if (table.is_forwarded() || std::ranges::none_of(names.families, is_seen)) {
+            continue;
+        }
         if (checks_reverse_path(table, names)) {
             found.push_back(fmt::format(
                 "the firewall table {} checks the reverse path, which drops the traffic on the "
@@ -134,7 +139,8 @@ words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_i
     return found;
 }
 
-words peer_obstacles(const std::set<net::ip_address>& sources, const std::string& ring_interface) {
+words peer_obstacles(const std::set<net::ip_address>& sources, const std::string& ring_interface,
+                     const firewall& of_host) {
     if (sources.empty()) {
         return {};
     }
@@ -172,7 +178,7 @@ words peer_obstacles(const std::set<net::ip_address>& sources, const std::string
             "sysctl --system: net/ipv4/conf/{0}/rp_filter = 2",
             interface));
     }
-    const auto [tables, problems] = read_firewall();
+    const auto& [tables, problems] = of_host;
     for (const auto& problem : problems) {
         found.push_back(fmt::format("cannot check whether the firewall accepts traffic on {}: {}",
                                     names.ring, problem));

@@ -25,8 +25,8 @@ std::vector<std::string> firewall_obstacles(const std::vector<firewall_table>& t
                                             const peer_interfaces& names);
 
 // One line with a remedy for each finding: a missing address, a strict rp_filter, firewall rules,
-// or a firewall that cannot be read. `sources`: this node's addresses. Runs nft(8) and iptables.
+// or a firewall that cannot be read. `sources`: this node's addresses.
 std::vector<std::string> peer_obstacles(const std::set<net::ip_address>& sources,
-                                        const std::string& ring_interface);
+                                        const std::string& ring_interface, const firewall& of_host);
 
 }  // namespace diskhb::daemon

@@ -41,7 +41,9 @@ int run(const program_options& chosen) {
         for (const auto& path : config.peers.paths) {
             sources.insert(path.source);
         }
-        for (const auto& each : peer_obstacles(sources, route_interface_of(config.peers.ring))) {
+        const auto rules = sources.empty() ? firewall{} : read_firewall();
+        for (const auto& each :
+             peer_obstacles(sources, route_interface_of(config.peers.ring), rules)) {
             fmt::print("warning: peers: {}\n", each);
         }
         fmt::print("{}", describe(config));

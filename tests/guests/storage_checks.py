@@ -5,7 +5,7 @@ import json
 import re
 
 from cluster import (DAEMONS, DUMMY, EXAMPLES, STORAGE, Failed, Stream, answer, boot_of, expect, expect_restart, first_warning,
-                     members, now, online, ring_losses, ring_runs, start_pacemaker, steady, use_volume, whole, without)
+                     journal, members, now, online, ring_losses, ring_runs, start_pacemaker, steady, use_volume, whole, without)
 from lab import TARGET, together
 from pace import pace
 
@@ -107,7 +107,7 @@ def lose_each_path(lab):
     whole(lab)
     figure = stream.end()
     steady(lab, began)
-    stalls = re.findall(r"again after ([\d.]+) s", lab.n1.run(f"journalctl -o cat -u diskhbd --since={since}"))
+    stalls = re.findall(r"again after ([\d.]+) s", "\n".join(journal(lab.n1, f"-u diskhbd --since={since}")))
     if not stalls:
         raise Failed("diskhbd has logged no stall, although the path in use was cut")
     stall = max(map(float, stalls))
@@ -220,8 +220,7 @@ def stop_times(node):
     also waits for Pacemaker and Corosync, so its time counts from the stop of diskhbd, which follows theirs."""
     stopping, stopped = "de5b426a63be47a7b6ac3eaac82e2f6f", "9d1aaa27d60140bd96365438aad20286"
     began, took = {}, {}
-    lines = node.run(f"journalctl -b -1 -o json --no-pager MESSAGE_ID={stopping} MESSAGE_ID={stopped}")
-    for line in lines.splitlines():
+    for line in journal(node, f"-b -1 -o json MESSAGE_ID={stopping} MESSAGE_ID={stopped}"):
         entry = json.loads(line)
         unit, at = entry.get("UNIT", ""), int(entry["__MONOTONIC_TIMESTAMP"]) / 1e6
         if "diskhb" in unit and entry["MESSAGE_ID"] == stopping:

@@ -45,8 +45,7 @@ bool matches_dlm(const daemon::firewall_rule& rule, const std::string& interface
     if (std::ranges::count(actions, rule.words.front()) != 0) {
         return true;
     }
-    const bool has_interface =
-        rule.has_word({"iif", "iifname", "-i", "oif", "oifname", "-o"}) && !rule.has_word({"fib"});
+    const bool has_interface = rule.tests_input_interface() || rule.tests_output_interface();
     if (has_interface && rule.names(interface) == rule.is_negated()) {
         return false;
     }
@@ -116,14 +115,28 @@ void check_sctp(const dlm_facts& facts, std::vector<diagnostic>& found) {
     }
     for (const auto& interface : facts.ring_interfaces) {
         for (const auto& table : facts.firewall.tables) {
-            if (may_drop_dlm(table, interface)) {
+            if (!table.is_forwarded() && may_drop_dlm(table, interface)) {
                 advise(
                     fmt::format("the firewall table {} probably drops DLM's {} packets on {}; {}",
-                                table.name, table.is_outgoing ? "outgoing" : "incoming", interface,
-                                sctp_remedy(table, interface)));
+                                table.name, table.is_outgoing() ? "outgoing" : "incoming",
+                                interface, sctp_remedy(table, interface)));
             }
         }
     }
+}
+
+// The last value of a key, in lines like "key=value" or "key: value".
+std::string last_value(const std::string& conf, const std::string& wanted, std::string value) {
+    std::istringstream lines(conf);
+    for (std::string line; std::getline(lines, line);) {
+        std::ranges::replace_if(
+            line, [](char c) { return c == '=' || c == ':'; }, ' ');
+        std::istringstream fields(line);
+        if (std::string key; fields >> key && key == wanted) {
+            fields >> value;
+        }
+    }
+    return value;
 }
 
 diagnostic dlm_not_compared(const std::string& why) {
@@ -134,26 +147,23 @@ diagnostic dlm_not_compared(const std::string& why) {
 
 }  // namespace
 
-// The last value counts. The default, "detect", selects TCP unless corosync.conf has the obsolete
-// rrp_mode (detect_protocol in dlm_controld/action.c).
-dlm_protocol dlm_protocol_in(const std::string& conf) {
-    std::string value;
-    std::istringstream lines(conf);
-    for (std::string line; std::getline(lines, line);) {
-        std::ranges::replace(line, '=', ' ');
-        std::istringstream fields(line);
-        if (std::string key; fields >> key && key == "protocol") {
-            fields >> value;
-        }
-    }
-    return strcasecmp(value.c_str(), "sctp") == 0 || value == "1" ? dlm_protocol::sctp
-                                                                  : dlm_protocol::tcp;
+// The default, "detect", selects TCP unless corosync.conf has the obsolete rrp_mode
+// (detect_protocol in dlm_controld/action.c).
+dlm_protocol dlm_protocol_in(const std::string& conf, const std::string& corosync_conf) {
+    const auto value = last_value(conf, "protocol", "detect");
+    const auto is = [&](const char* name, const char* number) {
+        return strcasecmp(value.c_str(), name) == 0 || value == number;
+    };
+    const bool is_sctp = is("detect", "2") ? last_value(corosync_conf, "rrp_mode", "none") != "none"
+                                           : is("sctp", "1");
+    return is_sctp ? dlm_protocol::sctp : dlm_protocol::tcp;
 }
 
 drill::dlm_protocols read_dlm_protocols() {
     drill::dlm_protocols found;
     if (access(dlm_conf_path, R_OK) == 0 || errno == ENOENT) {
-        found.configured = dlm_protocol_in(content_of(dlm_conf_path));
+        found.configured =
+            dlm_protocol_in(content_of(dlm_conf_path), content_of(corosync_path_default));
     }
     // 0: TCP, 1: SCTP (fs/dlm/config.c).
     if (const auto text = content_of("/sys/kernel/config/dlm/cluster/protocol"); !text.empty()) {
@@ -162,7 +172,8 @@ drill::dlm_protocols read_dlm_protocols() {
     return found;
 }
 
-dlm_facts find_dlm_facts(const std::vector<configured_ring>& rings) {
+dlm_facts find_dlm_facts(const std::vector<configured_ring>& rings,
+                         const daemon::firewall& firewall) {
     dlm_facts facts{read_dlm_protocols()};
     if (!involves_sctp(facts.local)) {
         return facts;
@@ -174,7 +185,7 @@ dlm_facts find_dlm_facts(const std::vector<configured_ring>& rings) {
     const bool is_loadable =
         results[0].exit_code == 0 && results[0].output.find("install ") == std::string::npos;
     facts.has_sctp = is_loadable || !content_of("/proc/net/sctp/snmp").empty();
-    facts.firewall = daemon::read_firewall();
+    facts.firewall = firewall;
     for (const auto& ring : rings) {
         facts.ring_interfaces.push_back(ring.interface);
     }

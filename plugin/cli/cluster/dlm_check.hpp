@@ -14,9 +14,9 @@
 
 namespace diskhb::cli {
 
-// The protocol in the text of dlm.conf(5). A pure function.
-drill::dlm_protocol dlm_protocol_in(const std::string& conf);
-// Reads dlm.conf and configfs of this host.
+// The protocol that the texts of dlm.conf(5) and corosync.conf(5) select. A pure function.
+drill::dlm_protocol dlm_protocol_in(const std::string& conf, const std::string& corosync_conf);
+// Reads both files and configfs of this host.
 drill::dlm_protocols read_dlm_protocols();
 
 struct dlm_facts {
@@ -26,8 +26,9 @@ struct dlm_facts {
     std::vector<std::string> ring_interfaces{};
 };
 
-// Runs modprobe(8) and reads the firewall if DLM uses SCTP or is configured to.
-dlm_facts find_dlm_facts(const std::vector<configured_ring>& rings);
+// Runs modprobe(8) if DLM uses SCTP or is configured to.
+dlm_facts find_dlm_facts(const std::vector<configured_ring>& rings,
+                         const daemon::firewall& firewall);
 // A pure function.
 std::vector<diagnostic> check_dlm(const dlm_facts& facts);
 

@@ -15,6 +15,7 @@
 #include "plugin/cli/cluster/dlm_check.hpp"
 #include "plugin/cli/cluster/xml_tags.hpp"
 #include "plugin/cli/volume/path_silence.hpp"
+#include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/net/netlink.hpp"
 
 namespace diskhb::cli {
@@ -223,36 +224,6 @@ void sort_drbd_addresses(const control::ring_daemon_status& status, network_user
     }
 }
 
-std::optional<unsigned> first_network_link(const corosync::corosync_conf& conf,
-                                           const control::ring_daemon_status& status) {
-    for (unsigned link = 0; !conf.nodes.empty() && link < corosync::link_count_max; ++link) {
-        if (!conf.nodes.front().ring_address[link].empty() &&
-            std::ranges::count(status.rings, link, &control::ring_status::link) == 0) {
-            return link;
-        }
-    }
-    return std::nullopt;
-}
-
-// Judges by the first network, because DLM over TCP uses no other.
-bool do_peers_work(const corosync::corosync_conf& conf, const control::ring_daemon_status& status) {
-    const auto link = first_network_link(conf, status);
-    if (!status.peers) {
-        return false;
-    }
-    for (const auto& ring : status.rings) {
-        for (const auto& node : ring.peers) {
-            const auto leads_there = [&](const control::peer_path_status& path) {
-                return path.node == node.node && path.link == link && works(path);
-            };
-            if (node.state == "alive" && std::ranges::none_of(status.peers->paths, leads_there)) {
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
 void find_dlm(const std::string& cib, network_users& users) {
     const auto [configured, running] = read_dlm_protocols();
     const bool is_running = running != drill::dlm_protocol::unknown;
@@ -268,6 +239,27 @@ const char* cib_path() {
 }
 
 }  // namespace
+
+bool do_peers_work(const corosync::corosync_conf& conf, const control::ring_daemon_status& status) {
+    std::vector<unsigned> ring_links;
+    std::ranges::transform(status.rings, std::back_inserter(ring_links),
+                           &control::ring_status::link);
+    const auto networks = corosync::network_links(conf, ring_links);
+    if (!status.peers || networks.empty()) {
+        return false;
+    }
+    for (const auto& ring : status.rings) {
+        for (const auto& node : ring.peers) {
+            const auto leads_there = [&](const control::peer_path_status& path) {
+                return path.node == node.node && path.link == networks.front() && works(path);
+            };
+            if (node.state == "alive" && std::ranges::none_of(status.peers->paths, leads_there)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
 
 std::string stored_cib() { return content_of(cib_path()); }
 

@@ -49,8 +49,12 @@ struct network_users {
 // the path. Empty if it cannot be read.
 std::string stored_cib();
 
+// Whether `peers` works with every node that is alive. Judges by the first network, because DLM
+// over TCP uses no other. A pure function.
+bool do_peers_work(const corosync::corosync_conf& conf, const control::ring_daemon_status& status);
+
 // May block: resolves host names, and follows the paths of the volumes. `peers` counts only if
-// diskhb.toml has it, and `status` shows that it works with every node that is alive.
+// diskhb.toml has it, and do_peers_work().
 network_users find_network_users(const corosync::corosync_conf& conf,
                                  const std::vector<configured_ring>& rings,
                                  const std::optional<control::ring_daemon_status>& status);

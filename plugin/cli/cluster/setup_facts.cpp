@@ -70,7 +70,8 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
     }
 }
 
-void look_at_peers(const control::peers_status& peers, std::vector<diagnostic>& found) {
+void look_at_peers(const control::peers_status& peers, const daemon::firewall& firewall,
+                   std::vector<diagnostic>& found) {
     const auto advise = [&](const std::string& text) {
         const diagnostic finding{diagnostic::severity::advice, "peers: " + text};
         if (std::ranges::count(found, finding) == 0) {
@@ -95,19 +96,19 @@ void look_at_peers(const control::peers_status& peers, std::vector<diagnostic>& 
                             path.node, path.address, peers.port, peers.interface));
         }
     }
-    std::ranges::for_each(daemon::peer_obstacles(sources, peers.interface), advise);
+    std::ranges::for_each(daemon::peer_obstacles(sources, peers.interface, firewall), advise);
 }
 
-void look_at_drill_and_firewall(setup_check_facts& input) {
+void look_at_drill_and_firewall(const daemon::firewall& firewall, setup_check_facts& input) {
     input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
     if (!input.status) {
         return;
     }
     if (input.status->peers) {
-        look_at_peers(*input.status->peers, input.of_host);
+        look_at_peers(*input.status->peers, firewall, input.of_host);
     }
     for (const auto& route : input.status->routes) {
-        if (const auto warning = relay_firewall_warning(route); !warning.empty()) {
+        if (const auto warning = relay_firewall_warning(route, firewall); !warning.empty()) {
             input.of_host.push_back(
                 {diagnostic::severity::advice, fmt::format("route {}: {}", route.name, warning)});
         }
@@ -160,8 +161,10 @@ setup_check_facts gather_setup(const setup_places& places) {
         input.status_problem = problem.what();
     }
     input.users = find_network_users(input.conf, rings, input.status);
-    look_at_drill_and_firewall(input);
-    std::ranges::move(check_dlm(find_dlm_facts(rings)), std::back_inserter(input.of_host));
+    const auto firewall = daemon::read_firewall();
+    look_at_drill_and_firewall(firewall, input);
+    std::ranges::move(check_dlm(find_dlm_facts(rings, firewall)),
+                      std::back_inserter(input.of_host));
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
     input.has_shim = has_qdevice_shim();
     input.is_enabled = is_enabled("diskhbd.service");

@@ -49,7 +49,8 @@ std::string carried_lines(const control::route_status& route) {
         text += fmt::format("  relayed for node {} from {}: {}\n", each.node, each.source,
                             each.now ? "now" : "not now");
     }
-    if (const auto warning = relay_firewall_warning(route); !warning.empty()) {
+    const auto firewall = route.carried_for ? daemon::read_firewall() : daemon::firewall{};
+    if (const auto warning = relay_firewall_warning(route, firewall); !warning.empty()) {
         text += fmt::format("  {}\n", in_colour(colour::bad, warning));
     }
     if (!route.can_carry.value_or(true)) {

@@ -29,11 +29,14 @@ std::string table(const std::string& hook, const std::string& policy, const std:
 
 TEST(dlm_check, reads_the_protocol_as_dlm_controld_does) {
     for (const char* conf : {"protocol=tcp\nprotocol = sctp\n", "protocol=SCTP", "protocol=1"}) {
-        EXPECT_EQ(dlm_protocol_in(conf), sctp) << conf;
+        EXPECT_EQ(dlm_protocol_in(conf, ""), sctp) << conf;
     }
     for (const char* conf : {"", "#protocol=sctp", "protocol=detect"}) {
-        EXPECT_EQ(dlm_protocol_in(conf), tcp) << conf;
+        EXPECT_EQ(dlm_protocol_in(conf, ""), tcp) << conf;
+        EXPECT_EQ(dlm_protocol_in(conf, "totem {\n  rrp_mode: none\n}"), tcp) << conf;
+        EXPECT_EQ(dlm_protocol_in(conf, "totem {\n  rrp_mode: passive\n}"), sctp) << conf;
     }
+    EXPECT_EQ(dlm_protocol_in("protocol=tcp", "rrp_mode: passive"), tcp);
 }
 
 TEST(dlm_check, names_a_missing_module_and_an_unreadable_firewall) {
@@ -64,6 +67,35 @@ TEST(dlm_check, finds_firewalls_that_drop_sctp_on_the_ring) {
     EXPECT_THAT(said_of(daemon::parse_iptables(
                     "iptables", "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -j REJECT\n")),
                 HasSubstr("iptables -I INPUT -i dhb0 -p sctp -j ACCEPT"));
+}
+
+TEST(dlm_check, a_called_chain_has_the_direction_of_its_caller) {
+    const auto calling = [](const char* hook, const char* policy, const std::string& rule) {
+        return said_of(daemon::parse_nft(table(hook, policy, "jump a\n}\nchain a {\n" + rule)));
+    };
+    EXPECT_THAT(calling("output", "accept", "drop"), HasSubstr("outgoing"));
+    EXPECT_EQ(calling("output", "drop", "sctp dport 21064 accept"), "");
+    EXPECT_EQ(calling("output", "accept", "iifname dhb0 drop"), "");
+    EXPECT_EQ(calling("forward", "accept", "drop"), "");
+}
+
+TEST(dlm_check, peers_cover_dlm_only_if_they_work_on_the_first_network) {
+    corosync::corosync_conf conf;
+    conf.links[0].configured = conf.links[1].configured = conf.links[2].configured = true;
+    control::ring_daemon_status status;
+    status.rings.emplace_back().link = 0;
+    auto& node = status.rings[0].peers.emplace_back();
+    node.node = 2;
+    node.state = "alive";
+    auto& path = status.peers.emplace().paths.emplace_back();
+    path.node = 2;
+    path.network_answers = true;
+    path.link = 2;
+    EXPECT_FALSE(do_peers_work(conf, status));
+    path.link = 1;
+    EXPECT_TRUE(do_peers_work(conf, status));
+    path.network_answers = false;
+    EXPECT_FALSE(do_peers_work(conf, status));
 }
 
 TEST(dlm_check, accepts_firewalls_that_pass_sctp_on_the_ring) {

@@ -237,6 +237,8 @@ TEST(peer_obstacles_test, a_rule_for_one_port_does_not_open_the_ring) {
     const auto is_reported = ElementsAre(HasSubstr("different ones for dhb0r"));
     EXPECT_THAT(in_chain("input", probes + "iifname eth0 accept"), is_reported);
     EXPECT_THAT(in_chain("input", probes + dlm), is_reported);
+    EXPECT_THAT(in_chain("prerouting", probes + "fib saddr . iif oif missing drop"),
+                ElementsAre(HasSubstr("reverse path")));
     EXPECT_THAT(in_chain("input", probes + "iifname dhb0r drop"), testing::SizeIs(1));
     EXPECT_THAT(
         in_chain("input", dlm + R"(iifname dhb0r tcp dport 21064 accept comment "for DLM")"),
@@ -264,11 +266,14 @@ TEST(peer_obstacles_test, judges_each_direction_by_itself) {
     EXPECT_THAT(with_output("oifname eth0 counter"), IsEmpty());
     EXPECT_THAT(with_output("oifname eth0 accept\njump last\n}\nchain last {\nreject"),
                 testing::SizeIs(1));
+    EXPECT_THAT(with_output("oifname eth0 accept\n}\nchain unused {\nreject"), IsEmpty());
+    EXPECT_THAT(with_output("oifname eth0 accept\ntcp dport vmap @ports\n}\nchain a {\nreject"),
+                testing::SizeIs(1));
     EXPECT_THAT(with_output("oifname dhb0r reject"),
                 ElementsAre(HasSubstr("drops packets on dhb0r")));
-    EXPECT_THAT(
-        in_iptables(":OUTPUT DROP [0:0]\n-A INPUT -i dhb0r -j ACCEPT\n-A site -o eth0 -j ACCEPT\n"),
-        ElementsAre(HasSubstr("iptables -I OUTPUT -o dhb0r -j ACCEPT")));
+    EXPECT_THAT(in_iptables(":OUTPUT DROP [0:0]\n-A INPUT -i dhb0r -j ACCEPT\n"
+                            "-A OUTPUT -j site\n-A site -o eth0 -j ACCEPT\n"),
+                ElementsAre(HasSubstr("iptables -I OUTPUT -o dhb0r -j ACCEPT")));
 }
 
 }  // namespace
