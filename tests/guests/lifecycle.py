@@ -11,6 +11,9 @@ from report_checks import start_watch
 
 NEW = "/dev/disk/by-partlabel/other"
 UNITS = " ".join(DAEMONS)
+# By default, Corosync passes the token round 30 times after each message. With the stream, that takes nearly all of an emulated
+# processor, at real-time priority: the drill's nft then did not finish in 3 s.
+CONF = corosync_conf().replace("totem {\n", "totem {\n    seqno_unchanged_const: 3\n")
 move_steps = runpy.run_path(f"{HERE}/../lab/lib/procedure.py")["move_steps"]
 
 
@@ -65,7 +68,7 @@ def maintain(lab):
 def lifecycle(lab):
     """Set up, drilled, moved to another volume, in maintenance without the array, removed: no message and no member is lost"""
     lab.on_nodes(f"systemctl disable --now {UNITS} && systemctl stop corosync && ip link delete dhb0 && ip route flush proto 216")
-    lab.write("/etc/corosync/corosync.conf", corosync_conf())
+    lab.write("/etc/corosync/corosync.conf", CONF)
     lab.write("/etc/diskhb/diskhb.toml", TOML.replace("[quorum]", SLOW_POLLING + "[quorum]") % {"volume": VOLUME})
     lab.n1.run(f"diskhb format {VOLUME} --cluster tide --slots 2 --force")
     start_pacemaker(lab)  # crmsh takes the list of nodes from it
@@ -82,7 +85,7 @@ def lifecycle(lab):
     maintain(lab)
     for node in lab.nodes:
         node.run("diskhb setup --remove --crm --apply", timeout=900)
-        if (conf := node.run("cat /etc/corosync/corosync.conf")) != corosync_conf():
+        if (conf := node.run("cat /etc/corosync/corosync.conf")) != CONF:
             raise Failed(f"{node.name} does not have its former corosync.conf, but: {conf}")
     figure = stream.end()
     steady(lab, began)
