@@ -195,7 +195,11 @@ void flusher::on_ring_written(std::uint64_t now_ns) noexcept {
     log_.commit(placed_, batch_length_bytes_, batch_first_sequence_, batch_frames_);
     inline_bytes_ = 0;
     inline_count_ = 0;
-    write_table(now_ns);
+    if (is_making_room_) {
+        phase_ = phase::idle;  // the next step takes the waiting frames, unless they have expired
+    } else {
+        write_table(now_ns);
+    }
 }
 
 void flusher::on_table_written(std::uint64_t now_ns) noexcept {
@@ -222,9 +226,14 @@ void flusher::on_lost(volume_loss loss) noexcept {
 void flusher::flush(std::uint64_t now_ns, std::size_t queued_bytes) noexcept {
     flush_begun_ns_ = now_ns;
     heed_clock_watch();
-    if (inline_bytes_ + queued_bytes <= inline_area_.size()) {
+    // A table block must follow each batch, to publish the tail before the next batch is written.
+    if (std::exchange(is_making_room_, false) ||
+        inline_bytes_ + queued_bytes <= inline_area_.size()) {
         flush_inline(now_ns);
     } else {
+        // Small frames stay out of the batch, so that a reader that is up to date need not read it.
+        // Larger ones would fill the table block, and the next flush would need a batch again.
+        is_making_room_ = queued_bytes <= inline_area_.size() / 3;
         flush_batch(now_ns);
     }
 }
@@ -240,8 +249,9 @@ void flusher::flush_batch(std::uint64_t now_ns) noexcept {
     batch_first_sequence_ = next_sequence_ - inline_count_;
     std::copy_n(inline_area_.begin(), inline_bytes_, area.begin());
     std::size_t bytes = inline_bytes_;
-    const std::uint32_t taken = drain(area, bytes, now_ns);
-    if (bytes <= inline_area_.size()) {  // frames have expired, or were combined into sets
+    const std::uint32_t taken = is_making_room_ ? 0 : drain(area, bytes, now_ns);
+    // The frames fit after all if some have expired, or were combined into sets.
+    if (!is_making_room_ && bytes <= inline_area_.size()) {
         std::copy_n(area.begin(), bytes, inline_area_.begin());
         inline_bytes_ = bytes;
         inline_count_ += taken;

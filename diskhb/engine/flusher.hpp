@@ -201,6 +201,7 @@ class flusher {
     std::uint32_t unwritten_frames_ = 0;  // frames that this flush writes for the first time
     slot_set destinations_;               // destinations of frames taken since the last table block
     bool has_work_ = false;
+    bool is_making_room_ = false;  // the last batch took only frames that were inline
     std::uint64_t flush_begun_ns_ = 0;
     std::uint64_t heeded_floor_ns_ = 0;  // frames submitted before this time are not written
     log::send_log::placement placed_;

@@ -53,6 +53,33 @@ TEST_F(flusher_test, keeps_inline_frames_until_a_batch_takes_them_over) {
     EXPECT_EQ(count(counter::frames_written), 3U);
 }
 
+TEST_F(flusher_test, keeps_a_small_new_frame_out_of_the_batch) {
+    start();
+    submit(3000, 'a');
+    run(5 * ms);
+    submit(1000, 'b');
+    run(5 * ms);
+    const auto block = ring_.table(slot);
+    EXPECT_EQ(block->head, 4096U);
+    EXPECT_EQ(block->head_sequence, 1U);
+    EXPECT_THAT(letters(block->inline_frames), ElementsAre('b'));
+    EXPECT_EQ(count(counter::frames_written), 2U);
+}
+
+TEST_F(flusher_test, writes_a_table_block_between_two_batches) {
+    start();
+    submit(3000);
+    run(5 * ms);
+    more(counter::table_writes);
+    submit(1000);
+    flusher_->step(ring_.now_ns());
+    ASSERT_TRUE(flusher_->busy());
+    submit(5000);
+    run(5 * ms);
+    EXPECT_EQ(count(counter::ring_writes), 2U);
+    EXPECT_EQ(more(counter::table_writes), 2U);
+}
+
 TEST_F(flusher_test, announces_a_batch_only_when_its_write_has_completed) {
     start();
     port_->set_hanging(true);

@@ -81,6 +81,18 @@ TEST_F(peer_reader_test, delivers_inline_frames_once_after_they_move_to_the_log)
     EXPECT_THAT(taken(), ElementsAre("a", "b", "c", "d"));
 }
 
+TEST_F(peer_reader_test, skips_a_batch_only_if_it_has_seen_all_of_its_frames) {
+    meet();
+    read(log_, log_.publish({"a"}));
+    log_.write_batch({"a"});
+    show(log_.publish({"b"}));
+    EXPECT_FALSE(reader_.wanted(65536));
+    reader_.on_inline(now_ns_, sink_);
+    log_.write_batch({"b", "c"});
+    read(log_, log_.publish({"d"}));
+    EXPECT_THAT(taken(), ElementsAre("a", "b", "c", "d"));
+}
+
 TEST_F(peer_reader_test, delivers_nothing_old_at_the_first_sight_of_an_incarnation) {
     log_.write_batch({"old", "older"});
     EXPECT_EQ(read(log_, log_.publish({"inline"})), news::first_sight);
