@@ -152,8 +152,9 @@ the next start removes them. diskhbd restores within a second what another progr
 switched first. Sender and receiver both check the addresses and ports of each packet. The packets have the priority and the
 limits of routed packets.
 
-*--check* warns of other rules with a priority from 1 to 25, of strict reverse-path filters, and of firewall tables that have
-rules for the network's interface but none for *dhb0r* in the same direction.
+*--check* warns of other rules with a priority from 1 to 25, of strict reverse-path filters, and of firewall tables that pass
+a TCP or UDP packet on the network's interface but drop it on *dhb0r*. It judges interfaces, addresses, protocols, destination ports and
+connection states. It can misjudge rules with other conditions, such as marks, MAC addresses, ipsets or concatenations.
 
 # SIGNALS
 

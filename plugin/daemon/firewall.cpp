@@ -4,10 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iomanip>
+#include <cctype>
+#include <cstdlib>
 #include <iterator>
-#include <map>
-#include <set>
 #include <sstream>
 
 #include "base/content_of.hpp"
@@ -18,204 +17,207 @@ namespace diskhb::daemon {
 namespace {
 
 constexpr std::chrono::seconds firewall_timeout{2};
+constexpr int jumps_max = 16;  // NFT_JUMP_STACK_SIZE
+// A larger set is probably a blocklist, and would make each check slow. It counts as unknown.
+constexpr std::size_t set_bytes_max = 8192;
 
-firewall_rule rule_in(std::string line) {
-    std::ranges::replace_if(
-        line, [](char c) { return c == ',' || c == ';' || c == '{' || c == '}'; }, ' ');
-    std::istringstream stream(line);
-    firewall_rule rule;
-    for (std::string word; stream >> std::quoted(word);) {
-        if (word == "comment" || word == "--comment" || word == "packets" || word == "bytes") {
-            stream >> std::quoted(word);
-        } else if (word == "-m" && stream >> word && word == "comment") {
-            continue;
-        } else if (word != "counter") {
-            rule.words.push_back(word);
-        }
+bool is_on_the_way(const std::string& hook, packet_direction direction) {
+    if (direction == packet_direction::forwarded) {
+        return hook == "forward";
     }
-    return rule;
+    return direction == packet_direction::incoming ? hook == "prerouting" || hook == "input"
+                                                   : hook == "output" || hook == "postrouting";
 }
 
-// A word that ends with * (nft) or + (iptables) matches all names that begin with the rest.
-bool matches_interface(const std::string& word, const std::string& interface) {
-    const bool is_pattern = word.size() > 1 && (word.back() == '*' || word.back() == '+');
-    return is_pattern ? interface.starts_with(word.substr(0, word.size() - 1)) : word == interface;
-}
+struct chain_walk {
+    const firewall_table& table;
+    const firewall_packet& packet;
+    bool changes_tracking = false;
 
-// A table as its program lists it.
-struct listed_table {
-    std::string name;
-    std::vector<firewall_rule> rules{};
-    std::map<std::string, packet_direction> hooked_chains{};
-    std::map<packet_direction, std::string> base_chains{};
-
-    void add_hook(const std::string& chain, const firewall_rule& hook, bool is_filter) {
-        using enum packet_direction;
-        const auto direction = hook.has_word({"forward", "FORWARD"}) ? forwarded
-                               : hook.has_word({"output", "postrouting", "OUTPUT", "POSTROUTING"})
-                                   ? outgoing
-                                   : incoming;
-        hooked_chains[chain] = direction;
-        if (is_filter && hook.has_word({"input", "output", "INPUT", "OUTPUT"})) {
-            base_chains[direction] = chain;
+    // Returns accept, drop, or none. Targets of iptables like LOG are not chains.
+    rule_action enter(const std::string& name, int jumps) {
+        using enum rule_action;
+        const auto chain = table.chains.find(name);
+        if (chain == table.chains.end() || jumps > jumps_max) {
+            return none;
         }
+        for (const auto& rule : chain->second.rules) {
+            if (!rule.matches(packet)) {
+                continue;
+            }
+            changes_tracking |= rule.changes_tracking;
+            const auto action = rule.target.empty() ? rule.action : enter(rule.target, jumps + 1);
+            if (action != none || rule.action == go_to) {
+                return action == leave ? none : action;
+            }
+        }
+        return none;
     }
 };
 
-// Incoming packets have no output interface, and outgoing ones have no input interface.
-bool can_match(const firewall_rule& rule, packet_direction direction) {
-    return direction == packet_direction::incoming   ? !rule.tests_output_interface()
-           : direction == packet_direction::outgoing ? !rule.tests_input_interface()
-                                                     : true;
-}
+// nft lists the sets and maps of a table before its chains.
+class nft_parser {
+  public:
+    void add_line(std::vector<std::string> words) {
+        const auto begins = [&](const char* first) {
+            return words.size() >= 3 && words[0] == first;
+        };
+        if (begins("table")) {
+            tables.push_back({"nft", words[1] + " " + words[2]});
+            open_.clear();
+            is_dormant_ = false;
+            sets_.clear();
+        } else if (begins("chain") && !tables.empty()) {
+            open_ = {&tables.back().chains[words[1]]};
+        } else if (!open_.empty()) {
+            add_to_chain(std::move(words));
+        } else if (words.size() == 2 && words[1].starts_with("dormant")) {
+            is_dormant_ = true;
+        } else if (begins("set") || begins("map")) {
+            set_ = "@" + words[1];
+        } else if (begins("elements") && words[2].size() <= set_bytes_max) {
+            sets_[set_] = words[2];
+        }
+    }
 
-// The listing does not show the elements of a named verdict map, so such a map may call any chain.
-std::set<std::string> chains_called_by(const firewall_rule& rule, const listed_table& table) {
-    std::set<std::string> called;
-    for (std::size_t index = 1; index < rule.words.size(); ++index) {
-        const auto& before = rule.words[index - 1];
-        if (before == "jump" || before == "goto" || before == "-j" || before == "-g") {
-            called.insert(rule.words[index]);
-        } else if (before == "vmap" && rule.words[index].starts_with('@')) {
-            std::ranges::transform(table.rules, std::inserter(called, called.end()),
-                                   &firewall_rule::chain);
-        }
-    }
-    std::erase_if(called, [&](const auto& chain) { return table.hooked_chains.contains(chain); });
-    return called;
-}
-
-std::vector<firewall_rule> rules_for(const listed_table& table, packet_direction direction) {
-    std::multimap<std::string, const firewall_rule*> unvisited;
-    for (const auto& rule : table.rules) {
-        if (can_match(rule, direction)) {
-            unvisited.emplace(rule.chain, &rule);
-        }
-    }
-    std::set<std::string> chains;
-    for (const auto& [chain, hooked_for] : table.hooked_chains) {
-        if (hooked_for == direction) {
-            chains.insert(chain);
-        }
-    }
-    std::vector<firewall_rule> reached;
-    while (!chains.empty()) {
-        const auto [first, last] = unvisited.equal_range(chains.extract(chains.begin()).value());
-        for (auto each = first; each != last; each = unvisited.erase(each)) {
-            reached.push_back(*each->second);
-            chains.merge(chains_called_by(reached.back(), table));
-        }
-    }
-    return reached;
-}
-
-std::vector<firewall_table> by_direction(const std::string& program,
-                                         std::vector<listed_table> listed) {
-    using enum packet_direction;
     std::vector<firewall_table> tables;
-    for (auto& table : listed) {
-        for (const auto direction : {incoming, outgoing, forwarded}) {
-            tables.push_back({program, table.name, direction, table.base_chains[direction],
-                              rules_for(table, direction)});
+
+  private:
+    void add_to_chain(std::vector<std::string> words) {
+        auto& chain = *open_.back();
+        if (words.size() == 1 && words[0] == "}") {
+            open_.pop_back();
+            return;
         }
+        if (!words.empty() && words.back() == "{") {  // a jump to a chain without a name
+            words.back() += std::to_string(tables.back().chains.size());
+            open_.push_back(&tables.back().chains[words.back()]);
+        }
+        if (words.size() >= 4 && words[0] == "type" && words[2] == "hook") {
+            chain.hook = is_dormant_ ? "" : words[3];
+            chain.drops_by_default = words.back() == "drop";
+            return;
+        }
+        for (auto& word : words) {
+            if (const auto set = sets_.find(word); set != sets_.end()) {
+                word = set->second;
+            }
+        }
+        std::ranges::move(parse_firewall_rules(words), std::back_inserter(chain.rules));
     }
-    return tables;
+
+    std::vector<firewall_chain*> open_;  // chains whose closing brace has not come yet
+    bool is_dormant_ = false;
+    std::string set_;
+    std::map<std::string, std::string> sets_;
+};
+
+// The listing with the elements of the sets, unless it takes too long.
+std::string with_elements(const std::string& terse) {
+    if (terse.find('@') == std::string::npos) {
+        return terse;
+    }
+    const auto full = run_programs({program_call{{"nft", "list", "ruleset"}}}, firewall_timeout);
+    return full[0].exit_code == 0 ? full[0].output : terse;
 }
 
 }  // namespace
 
-bool firewall_rule::has_word(std::initializer_list<const char*> wanted) const {
-    return std::ranges::find_first_of(words, wanted) != words.end();
+firewall_outcome firewall_table::follow(const firewall_packet& packet) const {
+    const bool is_ipv6 = (program == "nft" ? name : program).starts_with("ip6");
+    if (!name.starts_with("inet ") && is_ipv6 != (packet.family == net::ip_family::v6)) {
+        return {};
+    }
+    chain_walk walk{*this, packet};
+    for (const auto& [chain_name, chain] : chains) {
+        if (!is_on_the_way(chain.hook, packet.direction)) {
+            continue;
+        }
+        const auto action = walk.enter(chain_name, 0);
+        if (action == rule_action::drop ||
+            (action == rule_action::none && chain.drops_by_default)) {
+            return {chain_name, action == rule_action::none, walk.changes_tracking};
+        }
+    }
+    return {"", false, walk.changes_tracking};
 }
 
-bool firewall_rule::names(const std::string& interface) const {
-    return std::ranges::any_of(
-        words, [&](const auto& word) { return matches_interface(word, interface); });
-}
-
-// In a fib expression, "iif" and "oif" are the key and the result of a route lookup.
-bool firewall_rule::tests_input_interface() const {
-    return has_word({"iifname", "-i"}) || (has_word({"iif"}) && !has_word({"fib"}));
-}
-
-bool firewall_rule::tests_output_interface() const {
-    return has_word({"oif", "oifname", "-o"}) && !has_word({"fib"});
-}
-
-std::vector<std::string> firewall_rule::service(const std::string& interface) const {
-    const auto conditions = {"tcp",     "udp",      "sctp",    "icmp", "icmpv6",    "th",   "ct",
-                             "l4proto", "protocol", "nexthdr", "-p",   "conntrack", "state"};
-    std::vector<std::string> found(std::ranges::find_first_of(words, conditions), words.end());
-    std::erase_if(found, [&](const auto& word) { return matches_interface(word, interface); });
+std::set<std::uint16_t> firewall_table::ports() const {
+    std::set<std::uint16_t> found;
+    const auto number = [](const std::string& value) {
+        return static_cast<std::uint16_t>(std::strtoul(value.c_str(), nullptr, 10));
+    };
+    for (const auto& chain : chains) {
+        for (const auto& rule : chain.second.rules) {
+            const auto test =
+                std::ranges::find(rule.conditions, packet_field::port, &firewall_condition::field);
+            if (test != rule.conditions.end()) {
+                std::ranges::transform(test->values, std::inserter(found, found.end()), number);
+            }
+        }
+    }
+    found.erase(0);
     return found;
 }
 
-bool firewall_table::sees(net::ip_family family) const {
-    const bool is_ipv6 = (program == "nft" ? name : program).starts_with("ip6");
-    return name.starts_with("inet ") || is_ipv6 == (family == net::ip_family::v6);
-}
-
-std::string firewall_table::accept_command(const std::string& interface,
+std::string firewall_table::accept_command(const std::string& chain, const firewall_packet& packet,
                                            const std::string& protocol) const {
-    if (base_chain.empty()) {
-        return {};
+    const bool is_outgoing = packet.is_outgoing();
+    if (chains.contains("ufw-user-input") || chains.contains("ufw6-user-input")) {
+        return fmt::format("ufw prepend allow {} on {}", is_outgoing ? "out" : "in",
+                           packet.interface);
     }
-    if (program == "nft") {
-        return fmt::format("nft insert rule {} {} {} {}{} accept", name, base_chain,
-                           is_outgoing() ? "oifname" : "iifname", interface,
+    // Chains in capitals are those of iptables-nft, which cannot read all rules that nft adds.
+    const bool is_of_iptables = name.starts_with("ip") && (chain == "INPUT" || chain == "OUTPUT");
+    if (program == "nft" && !is_of_iptables) {
+        return fmt::format("nft insert rule {} {} {} {}{} accept", name, chain,
+                           is_outgoing ? "oifname" : "iifname", packet.interface,
                            protocol.empty() ? "" : " meta l4proto " + protocol);
     }
-    return fmt::format("{} -I {} {} {}{} -j ACCEPT", program, base_chain,
-                       is_outgoing() ? "-o" : "-i", interface,
-                       protocol.empty() ? "" : " -p " + protocol);
+    const auto table = name.substr(name.find(' ') + 1);
+    return fmt::format("{}{} -I {} {} {}{} -j ACCEPT",
+                       is_of_iptables ? name.substr(0, name.find(' ')) + "tables" : program,
+                       table == "filter" ? "" : " -t " + table, chain, is_outgoing ? "-o" : "-i",
+                       packet.interface, protocol.empty() ? "" : " -p " + protocol);
 }
 
 std::vector<firewall_table> parse_nft(const std::string& ruleset) {
-    std::vector<listed_table> tables;
-    std::string chain;
+    nft_parser parser;
     std::istringstream lines(ruleset);
-    for (std::string text; std::getline(lines, text);) {
-        auto line = rule_in(text);
-        line.chain = chain;
-        if (line.words.size() >= 3 && line.words[0] == "table") {
-            tables.push_back({line.words[1] + " " + line.words[2]});
-            chain.clear();
-        } else if (line.words.size() >= 2 && line.words[0] == "chain") {
-            chain = line.words[1];
-        } else if (!tables.empty() && !chain.empty() && !line.words.empty()) {
-            if (line.words.size() >= 4 && line.words[0] == "type" && line.words[2] == "hook") {
-                tables.back().add_hook(chain, line, line.words[1] == "filter");
-            }
-            tables.back().rules.push_back(std::move(line));
+    for (std::string line; std::getline(lines, line);) {
+        for (std::string more; line.ends_with(',') && std::getline(lines >> std::ws, more);) {
+            line += more;  // the elements of a set
         }
+        parser.add_line(firewall_words(line));
     }
-    std::erase_if(tables, [](const auto& table) {
+    std::erase_if(parser.tables, [](const auto& table) {
         return !table.name.starts_with("inet ") && !table.name.starts_with("ip");
     });
-    return by_direction("nft", std::move(tables));
+    return std::move(parser.tables);
 }
 
 std::vector<firewall_table> parse_iptables(const std::string& program, const std::string& saved) {
-    std::vector<listed_table> tables;
+    std::vector<firewall_table> tables;
     std::istringstream lines(saved);
-    for (std::string text; std::getline(lines, text);) {
-        if (text.starts_with('*')) {
-            tables.push_back({text.substr(1)});
-        }
-        // A policy is ":CHAIN TARGET", a rule "-A CHAIN ...". Only a chain at a hook has a target.
-        const std::size_t start = text.starts_with("-A ") ? 3 : text.starts_with(':') ? 1 : 0;
-        auto line = rule_in(text.substr(start));
-        if (tables.empty() || start == 0 || line.words.size() < 2 || line.words[1] == "-") {
+    for (std::string line; std::getline(lines, line);) {
+        const auto words = firewall_words(line);
+        if (line.starts_with('*')) {
+            tables.push_back({program, line.substr(1)});
+        } else if (tables.empty() || words.size() < 2) {
             continue;
+        } else if (words[0] == "-A") {
+            std::ranges::move(parse_firewall_rules({words.begin() + 2, words.end()}),
+                              std::back_inserter(tables.back().chains[words[1]].rules));
+        } else if (line.starts_with(':')) {  // ":CHAIN POLICY"; the policy is "-" without a hook
+            auto& chain = tables.back().chains[words[0].substr(1)];
+            chain.drops_by_default = words[1] == "DROP";
+            chain.hook = words[1] == "-" ? "" : words[0].substr(1);
+            std::ranges::transform(chain.hook, chain.hook.begin(), [](unsigned char c) {
+                return static_cast<char>(std::tolower(c));
+            });
         }
-        line.chain = line.words.front();
-        if (text.starts_with(':')) {
-            tables.back().add_hook(line.chain, line, tables.back().name == "filter");
-        }
-        line.words.erase(line.words.begin());
-        tables.back().rules.push_back(std::move(line));
     }
-    return by_direction(program, std::move(tables));
+    return tables;
 }
 
 firewall read_firewall() {
@@ -235,7 +237,7 @@ firewall read_firewall() {
             continue;
         }
         std::ranges::move(
-            index == 0 ? parse_nft(result.output)
+            index == 0 ? parse_nft(with_elements(result.output))
                        : parse_iptables(program.substr(0, program.rfind('-')), result.output),
             std::back_inserter(found.tables));
     }

@@ -1,52 +1,43 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Reads the rules of this host's firewall, from nftables and from legacy iptables. A rule is only a
-// list of words, so a judgement of the rules is a guess. Thread-safe.
+// Reads the rules of this host's firewall, from nftables and from legacy iptables, and follows a
+// packet through them. Thread-safe.
 #pragma once
 
-#include <initializer_list>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "plugin/net/ip_address.hpp"
+#include "plugin/daemon/firewall_rule.hpp"
 
 namespace diskhb::daemon {
 
-// A rule, or the policy of a chain.
-struct firewall_rule {
-    std::string chain;
-    std::vector<std::string> words;  // at least one; without punctuation, counters and comments
-
-    bool has_word(std::initializer_list<const char*> wanted) const;  // any of them
-    bool names(const std::string& interface) const;                  // also by a pattern
-    bool is_drop() const { return has_word({"drop", "reject", "DROP", "REJECT"}); }
-    bool is_policy() const {
-        return has_word({"hook"}) || words[0] == "ACCEPT" || words[0] == "DROP";
-    }
-    bool is_negated() const { return has_word({"!", "!="}); }
-    bool tests_input_interface() const;
-    bool tests_output_interface() const;
-    // The words from the first condition on protocol, port or connection state on, without those
-    // that name `interface`. Empty if the rule has no such condition.
-    std::vector<std::string> service(const std::string& interface) const;
+struct firewall_chain {
+    std::string hook;  // "input", "prerouting" ...; empty if only other chains call it
+    bool drops_by_default = false;
+    std::vector<firewall_rule> rules;
 };
 
-enum class packet_direction { incoming, outgoing, forwarded };
+struct firewall_outcome {
+    std::string chain;  // the chain at a hook that drops the packet; empty if the packet passes
+    bool is_by_policy = false;
+    bool changes_tracking = false;  // a rule has set a conntrack zone, or turned tracking off
 
-// The rules of one table that packets of one direction can meet, also in called chains.
+    bool is_dropped() const { return !chain.empty(); }
+};
+
 struct firewall_table {
     std::string program;  // that changes the table: "nft", "iptables-legacy"
     std::string name;
-    packet_direction direction = packet_direction::incoming;
-    std::string base_chain{};  // a filter at the hook input or output; may be empty
-    std::vector<firewall_rule> rules{};
+    std::map<std::string, firewall_chain> chains{};
 
-    bool is_outgoing() const { return direction == packet_direction::outgoing; }
-    bool is_forwarded() const { return direction == packet_direction::forwarded; }
-    bool sees(net::ip_family family) const;
+    firewall_outcome follow(const firewall_packet& packet) const;
+    // The destination ports in the rules; of a range, the first one.
+    std::set<std::uint16_t> ports() const;
     bool is_of_firewalld() const { return name.ends_with(" firewalld"); }
-    // The command that accepts all packets on an interface, or those of one IP protocol. Empty
-    // without a base chain.
-    std::string accept_command(const std::string& interface,
+    // The command that lets `chain` accept all packets with this packet's interface and direction,
+    // or only those of one IP protocol, if the program can do that.
+    std::string accept_command(const std::string& chain, const firewall_packet& packet,
                                const std::string& protocol = "") const;
 };
 
@@ -58,7 +49,7 @@ struct firewall {
     std::vector<firewall_table> tables;
     std::vector<std::string> problems;  // "PROGRAM: REASON" for each part that cannot be read
 };
-// Runs nft(8) and iptables-save(8), for at most 2 s.
+// Runs nft(8) and iptables-save(8), for at most 4 s.
 firewall read_firewall();
 
 }  // namespace diskhb::daemon

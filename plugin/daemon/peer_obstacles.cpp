@@ -4,7 +4,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <iterator>
+#include <tuple>
+#include <utility>
 
 #include "base/content_of.hpp"
 #include "base/printable.hpp"
@@ -16,92 +19,74 @@ namespace {
 
 using words = std::vector<std::string>;
 
-bool checks_reverse_path(const firewall_table& table, const peer_interfaces& names) {
-    std::set<std::string> exempt;  // the chains that have accepted the ring so far
-    return std::ranges::any_of(table.rules, [&](const firewall_rule& rule) {
-        if (rule.names(names.ring) && !rule.is_drop() && rule.service(names.ring).empty()) {
-            exempt.insert(rule.chain);
-        }
-        const bool is_unused =
-            (!names.families.contains(net::ip_family::v6) && rule.has_word({"ipv6"})) ||
-            (!names.families.contains(net::ip_family::v4) && rule.has_word({"ipv4"})) ||
-            (rule.tests_input_interface() && rule.names(names.ring) == rule.is_negated());
-        const bool is_strict =
-            (rule.has_word({"fib"}) && rule.has_word({"saddr"}) && rule.has_word({"iif"})) ||
-            (rule.has_word({"rpfilter"}) && !rule.has_word({"--loose"}));
-        return is_strict && !is_unused && !exempt.contains(rule.chain);
-    });
-}
+// Bounds the time for the large tables of container hosts.
+constexpr std::size_t tried_ports_max = 256;
+// ssh, diskhbd's probes, DRBD, DLM, and replies
+constexpr std::array<std::uint16_t, 5> ports_always_tried{22, 5404, 7789, 21064, ephemeral_port};
 
-// What the rules that name an interface do.
-struct interface_rules {
-    interface_rules(const firewall_table& table, const std::string& interface) {
-        for (const auto& rule : table.rules) {
-            if (!rule.names(interface)) {
-                continue;
-            }
-            exist = true;
-            change_tracking |= rule.has_word({"zone", "notrack", "CT", "NOTRACK"});
-            if (rule.is_drop()) {
-                drop |= !rule.is_negated();
-            } else {
-                services.insert(rule.service(interface));
-            }
-        }
-    }
-
-    bool exist = false;
-    bool change_tracking = false;
-    bool drop = false;
-    std::set<words> services;  // that are not dropped; an empty entry means all
-};
-
-std::string remedy_for(const firewall_table& table, const std::string& network,
-                       const std::string& ring) {
+std::string remedy_for(const firewall_table& table, const std::string& chain,
+                       const std::string& network, const firewall_packet& on_ring) {
     if (table.is_of_firewalld()) {
         return fmt::format(
-            ", or run: firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface={}) "
-            "--add-interface={} && firewall-cmd --reload",
-            network, ring);
+            "run: firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface={} || "
+            "firewall-cmd --get-default-zone) --change-interface={} && firewall-cmd --reload",
+            network, on_ring.interface);
     }
-    const auto command = table.accept_command(ring);
-    return command.empty() ? "" : ", or accept all of it: " + command;
+    return fmt::format("accept all traffic on {} and save the rules: {}", on_ring.interface,
+                       table.accept_command(chain, on_ring));
 }
 
-// Empty if the table treats the ring at least as well as the networks.
-std::string unequal_rules_text(const firewall_table& table, const peer_interfaces& names) {
-    const interface_rules ring(table, names.ring);
-    // The zones of firewalld apply to both directions.
-    if (ring.services.contains({}) || (table.is_outgoing() && table.is_of_firewalld())) {
+// Empty if the table treats the packet on the ring at least as well as on its network.
+std::string obstacle_for(const firewall_table& table, firewall_packet packet,
+                         const std::string& ring) {
+    const auto on_network = table.follow(packet);
+    if (on_network.is_dropped()) {
         return {};
     }
-    const bool may_drop = std::ranges::any_of(table.rules, &firewall_rule::is_drop);
-    bool names_network = false;
-    for (const auto& name : names.network) {
-        const interface_rules network(table, name);
-        names_network |= network.exist;
-        if (network.change_tracking && !ring.change_tracking) {
-            return fmt::format(
-                "the firewall table {} changes connection tracking for {} but not for {}, so "
-                "running connections may be dropped on the ring; give both interfaces the same "
-                "rules",
-                table.name, name, names.ring);
-        }
-        if (network.exist && may_drop &&
-            (ring.services.empty() || !std::ranges::includes(ring.services, network.services))) {
-            return fmt::format(
-                "the firewall table {} has rules for packets {} {} but {} for {}, so it may drop "
-                "the traffic on the ring; give both interfaces the same rules{}",
-                table.name, table.is_outgoing() ? "that leave through" : "that arrive on", name,
-                ring.services.empty() ? "none" : "different ones", names.ring,
-                remedy_for(table, name, names.ring));
-        }
-    }
-    if (ring.drop && !names_network) {
+    const auto network = std::exchange(packet.interface, ring);
+    const auto on_ring = table.follow(packet);
+    if (on_ring.is_dropped()) {
         return fmt::format(
-            "the firewall table {} drops packets on {}; give it the same rules as the network's "
-            "interface",
-            table.name, names.ring);
+            "the firewall table {} passes {} packets on {} that it probably drops on {}, for "
+            "example to "
+            "port "
+            "{}/{}; give both interfaces the same rules, or {}",
+            table.name, packet.is_outgoing() ? "outgoing" : "incoming", network, ring, packet.port,
+            packet.protocol, remedy_for(table, on_ring.chain, network, packet));
+    }
+    packet.has_reverse_path = false;
+    if (const auto strict = table.follow(packet); strict.is_dropped()) {
+        return fmt::format(
+            "the firewall table {} checks the reverse path, which drops the traffic on the ring; "
+            "{}",
+            table.name,
+            table.is_of_firewalld() ? "set IPv6_rpfilter=no in firewalld.conf"
+                                    : remedy_for(table, strict.chain, network, packet));
+    }
+    if (on_network.changes_tracking && !on_ring.changes_tracking) {
+        return fmt::format(
+            "the firewall table {} changes connection tracking for {} but not for {}, so running "
+            "connections may be dropped on the ring; give both interfaces the same rules",
+            table.name, network, ring);
+    }
+    return {};
+}
+
+std::string first_obstacle(const firewall_table& table, firewall_packet packet,
+                           const std::string& ring) {
+    std::vector<std::uint16_t> ports(ports_always_tried.begin(), ports_always_tried.end());
+    std::ranges::copy(table.ports(), std::back_inserter(ports));
+    ports.resize(std::min(ports.size(), tried_ports_max));
+    for (const auto port : ports) {
+        for (const char* const protocol : {"tcp", "udp"}) {
+            for (const bool is_established : {false, true}) {
+                std::tie(packet.port, packet.protocol, packet.is_established) =
+                    std::tie(port, protocol, is_established);
+                if (auto text = obstacle_for(table, packet, ring); !text.empty()) {
+                    return text;
+                }
+            }
+        }
     }
     return {};
 }
@@ -116,36 +101,28 @@ bool has_strict_rp_filter(const std::string& interface) {
 
 }  // namespace
 
-words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_interfaces& names) {
+words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_network& network,
+                         const std::string& ring_interface) {
     words found;
     for (const auto& table : tables) {
-        const auto is_seen = [&](net::ip_family family) { return table.sees(family); };
-        if (table.is_forwarded() || std::ranges::none_of(names.families, is_seen)) {
-            continue;
-        }
-        if (checks_reverse_path(table, names)) {
-            found.push_back(fmt::format(
-                "the firewall table {} checks the reverse path, which drops the traffic on the "
-                "ring; {}",
-                table.name,
-                table.is_of_firewalld()
-                    ? "set IPv6_rpfilter=no in firewalld.conf"
-                    : "add a rule before that check which accepts packets from " + names.ring));
-        }
-        if (auto text = unequal_rules_text(table, names); !text.empty()) {
-            found.push_back(std::move(text));
+        for (const auto direction : {packet_direction::incoming, packet_direction::outgoing}) {
+            found.push_back(first_obstacle(
+                table,
+                {direction, network.interface, network.local.family, network.local, network.remote},
+                ring_interface));
         }
     }
+    std::erase(found, "");
     return found;
 }
 
-words peer_obstacles(const std::set<net::ip_address>& sources, const std::string& ring_interface,
+words peer_obstacles(const address_pairs& sources, const std::string& ring_interface,
                      const firewall& of_host) {
     if (sources.empty()) {
         return {};
     }
     words found;
-    peer_interfaces names{{}, ring_interface, {}};
+    std::set<std::string> of_firewall;  // both address families may give the same line
     std::set<std::string> strict;
     net::netlink kernel;
     if (kernel.has_foreign_peer_rules()) {
@@ -156,7 +133,7 @@ words peer_obstacles(const std::set<net::ip_address>& sources, const std::string
                         net::peer_priority_last));
     }
     const auto present = kernel.addresses();
-    for (const auto& source : sources) {
+    for (const auto& [source, remote] : sources) {
         const auto own = std::ranges::find(present, source, &net::interface_address::address);
         if (own == present.end()) {
             found.push_back(fmt::format(
@@ -165,8 +142,9 @@ words peer_obstacles(const std::set<net::ip_address>& sources, const std::string
                 net::to_string(source)));
             continue;
         }
-        names.network.insert(own->interface);
-        names.families.insert(source.family);
+        std::ranges::move(
+            firewall_obstacles(of_host.tables, {own->interface, source, remote}, ring_interface),
+            std::inserter(of_firewall, of_firewall.end()));
         if (source.family == net::ip_family::v4 && has_strict_rp_filter(own->interface)) {
             strict.insert(own->interface);
         }
@@ -178,13 +156,11 @@ words peer_obstacles(const std::set<net::ip_address>& sources, const std::string
             "sysctl --system: net/ipv4/conf/{0}/rp_filter = 2",
             interface));
     }
-    const auto& [tables, problems] = of_host;
-    for (const auto& problem : problems) {
+    for (const auto& problem : of_host.problems) {
         found.push_back(fmt::format("cannot check whether the firewall accepts traffic on {}: {}",
-                                    names.ring, problem));
+                                    ring_interface, problem));
     }
-    std::ranges::move(firewall_obstacles(tables, names), std::back_inserter(found));
-    found.erase(std::unique(found.begin(), found.end()), found.end());  // of both directions
+    std::ranges::copy(of_firewall, std::back_inserter(found));
     std::ranges::transform(found, found.begin(), [](const auto& each) { return printable(each); });
     return found;
 }

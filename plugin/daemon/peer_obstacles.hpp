@@ -4,7 +4,7 @@
 // Thread-safe.
 #pragma once
 
-#include <set>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -13,20 +13,25 @@
 
 namespace diskhb::daemon {
 
-struct peer_interfaces {
-    std::set<std::string> network;      // those with this node's addresses
-    std::string ring;                   // the ring's route interface
-    std::set<net::ip_family> families;  // of the addresses
+// One network that `peers` covers.
+struct peer_network {
+    std::string interface;
+    net::ip_address local;
+    net::ip_address remote;  // of one other node
 };
 
-// One line with a remedy for each table that has rules for a network interface which the ring's
-// lacks, or that has a strict reverse-path filter. A pure function.
+// One line with a remedy for each table and direction that passes a TCP or UDP packet on the
+// network, but not on the ring's route interface. A pure function.
 std::vector<std::string> firewall_obstacles(const std::vector<firewall_table>& tables,
-                                            const peer_interfaces& names);
+                                            const peer_network& network,
+                                            const std::string& ring_interface);
+
+// For each address of this node, the address of another node on that network.
+using address_pairs = std::map<net::ip_address, net::ip_address>;
 
 // One line with a remedy for each finding: a missing address, a strict rp_filter, firewall rules,
-// or a firewall that cannot be read. `sources`: this node's addresses.
-std::vector<std::string> peer_obstacles(const std::set<net::ip_address>& sources,
+// or a firewall that cannot be read.
+std::vector<std::string> peer_obstacles(const address_pairs& sources,
                                         const std::string& ring_interface, const firewall& of_host);
 
 }  // namespace diskhb::daemon

@@ -37,9 +37,9 @@ int run(const program_options& chosen) {
                 fmt::print("warning: {}\n", warning);
             }
         }
-        std::set<net::ip_address> sources;
+        address_pairs sources;
         for (const auto& path : config.peers.paths) {
-            sources.insert(path.source);
+            sources.emplace(path.source, path.address);
         }
         const auto rules = sources.empty() ? firewall{} : read_firewall();
         for (const auto& each :

@@ -20,7 +20,7 @@ namespace {
 
 using drill::dlm_protocol;
 
-constexpr unsigned dlm_port = 21064;
+constexpr std::uint16_t dlm_port = 21064;
 constexpr const char* dlm_conf_path = "/etc/dlm/dlm.conf";
 constexpr const char* dlm_mismatch_text =
     "nodes with different protocols hang each other; to change the protocol, see the section DLM "
@@ -30,75 +30,34 @@ bool involves_sctp(const drill::dlm_protocols& node) {
     return node.configured == dlm_protocol::sctp || node.running == dlm_protocol::sctp;
 }
 
-// A port, or a range as nft (-) or iptables (:) prints it.
-bool includes_dlm_port(const std::string& word) {
-    std::istringstream fields(word);
-    unsigned first = 0;
-    unsigned last = 0;
-    (fields >> first).ignore() >> last;
-    return first <= dlm_port && dlm_port <= std::max(first, last);
-}
-
-// Whether the rule has no condition, or one on SCTP or on an interface that DLM's packets meet.
-bool matches_dlm(const daemon::firewall_rule& rule, const std::string& interface) {
-    const auto actions = {"accept", "drop", "reject", "log", "jump", "goto", "return", "-j", "-g"};
-    if (std::ranges::count(actions, rule.words.front()) != 0) {
-        return true;
-    }
-    const bool has_interface = rule.tests_input_interface() || rule.tests_output_interface();
-    if (has_interface && rule.names(interface) == rule.is_negated()) {
-        return false;
-    }
-    if (rule.has_word({"sctp"})) {
-        return std::ranges::any_of(rule.words, includes_dlm_port) ||
-               !rule.has_word({"dport", "--dport", "--dports"});
-    }
-    return has_interface && rule.service(interface).empty() &&
-           !(rule.is_negated() && rule.has_word({"saddr", "daddr", "-s", "-d"}));
-}
-
-// The rule that accepts or drops DLM's packets, in this chain or in one that it calls; may be null.
-const daemon::firewall_rule* rule_for_dlm(const daemon::firewall_table& table,
-                                          const std::string& chain, const std::string& interface,
-                                          std::set<std::string>& visited) {
-    if (!visited.insert(chain).second) {
-        return nullptr;
-    }
-    for (const auto& rule : table.rules) {
-        if (rule.chain != chain || !matches_dlm(rule, interface)) {
-            continue;
-        }
-        if (rule.is_drop() || rule.has_word({"accept", "ACCEPT"})) {
-            return &rule;
-        }
-        const auto* const called = rule.has_word({"jump", "goto", "-j", "-g"})
-                                       ? rule_for_dlm(table, rule.words.back(), interface, visited)
-                                       : nullptr;
-        if (called != nullptr || rule.has_word({"goto", "-g", "return", "RETURN"})) {
-            return called;
+daemon::firewall_packet packet_on(const configured_ring& ring,
+                                  const corosync::corosync_conf& conf) {
+    daemon::firewall_packet packet{.interface = ring.interface};
+    const auto* const own = corosync::find_local_node(conf, corosync::read_host_identity());
+    for (const auto& node : conf.nodes) {
+        const auto text = ring.link < node.ring_address.size() ? node.ring_address[ring.link] : "";
+        if (const auto address = net::resolve(text, conf.totem.ip_version)) {
+            (&node == own ? packet.local : packet.remote) = *address;
+            packet.family = address->family;
         }
     }
-    return nullptr;
+    return packet;
 }
 
-bool may_drop_dlm(const daemon::firewall_table& table, const std::string& interface) {
-    return std::ranges::any_of(table.rules, [&](const auto& policy) {
-        if (!policy.is_policy()) {
-            return false;
-        }
-        std::set<std::string> visited;
-        const auto* const rule = rule_for_dlm(table, policy.chain, interface, visited);
-        return (rule != nullptr ? *rule : policy).is_drop();
-    });
-}
-
-std::string sctp_remedy(const daemon::firewall_table& table, const std::string& interface) {
-    if (table.is_of_firewalld()) {
-        return fmt::format("add the port {}/sctp to the zone of {}", dlm_port, interface);
+// Empty if the table passes the packet.
+std::string sctp_obstacle(const daemon::firewall_table& table,
+                          const daemon::firewall_packet& packet) {
+    const auto outcome = table.follow(packet);
+    if (!outcome.is_dropped()) {
+        return {};
     }
-    const auto command = table.accept_command(interface, "sctp");
-    return command.empty() ? fmt::format("accept SCTP port {}", dlm_port)
-                           : "accept them: " + command;
+    return fmt::format(
+        "the firewall table {} probably drops DLM's {} packets on {}; {}", table.name,
+        packet.is_outgoing() ? "outgoing" : "incoming", packet.interface,
+        table.is_of_firewalld()
+            ? fmt::format("add the port {}/sctp to the zone of {}", dlm_port, packet.interface)
+            : "accept them and save the rules: " +
+                  table.accept_command(outcome.chain, packet, "sctp"));
 }
 
 void check_sctp(const dlm_facts& facts, std::vector<diagnostic>& found) {
@@ -113,13 +72,16 @@ void check_sctp(const dlm_facts& facts, std::vector<diagnostic>& found) {
     for (const auto& problem : facts.firewall.problems) {
         advise("cannot check whether the firewall accepts DLM's packets: " + problem);
     }
-    for (const auto& interface : facts.ring_interfaces) {
+    using enum daemon::packet_direction;
+    for (auto packet : facts.ring_packets) {
+        packet.protocol = "sctp";
+        packet.port = dlm_port;
         for (const auto& table : facts.firewall.tables) {
-            if (!table.is_forwarded() && may_drop_dlm(table, interface)) {
-                advise(
-                    fmt::format("the firewall table {} probably drops DLM's {} packets on {}; {}",
-                                table.name, table.is_outgoing() ? "outgoing" : "incoming",
-                                interface, sctp_remedy(table, interface)));
+            for (const auto direction : {incoming, outgoing}) {
+                packet.direction = direction;
+                if (const auto text = sctp_obstacle(table, packet); !text.empty()) {
+                    advise(text);
+                }
             }
         }
     }
@@ -172,7 +134,8 @@ drill::dlm_protocols read_dlm_protocols() {
     return found;
 }
 
-dlm_facts find_dlm_facts(const std::vector<configured_ring>& rings,
+dlm_facts find_dlm_facts(const corosync::corosync_conf& conf,
+                         const std::vector<configured_ring>& rings,
                          const daemon::firewall& firewall) {
     dlm_facts facts{read_dlm_protocols()};
     if (!involves_sctp(facts.local)) {
@@ -187,7 +150,7 @@ dlm_facts find_dlm_facts(const std::vector<configured_ring>& rings,
     facts.has_sctp = is_loadable || !content_of("/proc/net/sctp/snmp").empty();
     facts.firewall = firewall;
     for (const auto& ring : rings) {
-        facts.ring_interfaces.push_back(ring.interface);
+        facts.ring_packets.push_back(packet_on(ring, conf));
     }
     return facts;
 }

@@ -23,11 +23,12 @@ struct dlm_facts {
     drill::dlm_protocols local;
     bool has_sctp = true;  // the module is loaded, or can be loaded
     daemon::firewall firewall{};
-    std::vector<std::string> ring_interfaces{};
+    std::vector<daemon::firewall_packet> ring_packets{};  // interface and addresses, for each ring
 };
 
 // Runs modprobe(8) if DLM uses SCTP or is configured to.
-dlm_facts find_dlm_facts(const std::vector<configured_ring>& rings,
+dlm_facts find_dlm_facts(const corosync::corosync_conf& conf,
+                         const std::vector<configured_ring>& rings,
                          const daemon::firewall& firewall);
 // A pure function.
 std::vector<diagnostic> check_dlm(const dlm_facts& facts);

@@ -78,10 +78,11 @@ void look_at_peers(const control::peers_status& peers, const daemon::firewall& f
             found.push_back(finding);
         }
     };
-    std::set<net::ip_address> sources;
+    daemon::address_pairs sources;
     for (const auto& path : peers.paths) {
-        if (const auto source = net::parse_ip_address(path.source)) {
-            sources.insert(*source);
+        const auto remote = net::parse_ip_address(path.address);
+        if (const auto source = net::parse_ip_address(path.source); source && remote) {
+            sources.emplace(*source, *remote);
         }
         if (!path.error.empty()) {
             advise(path.error);
@@ -163,7 +164,7 @@ setup_check_facts gather_setup(const setup_places& places) {
     input.users = find_network_users(input.conf, rings, input.status);
     const auto firewall = daemon::read_firewall();
     look_at_drill_and_firewall(firewall, input);
-    std::ranges::move(check_dlm(find_dlm_facts(rings, firewall)),
+    std::ranges::move(check_dlm(find_dlm_facts(input.conf, rings, firewall)),
                       std::back_inserter(input.of_host));
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
     input.has_shim = has_qdevice_shim();

@@ -4,32 +4,9 @@
 #include <fmt/format.h>
 #include <net/if.h>
 
-#include <algorithm>
-
 #include "base/printable.hpp"
 
 namespace diskhb::cli {
-namespace {
-
-std::vector<std::string> dropping_chains(const daemon::firewall& firewall,
-                                         const std::string& interface, net::ip_family family) {
-    const auto names_it = [&](const auto& rule) { return rule.names(interface); };
-    std::vector<std::string> chains;
-    for (const auto& table : firewall.tables) {
-        if (!table.is_forwarded() || !table.sees(family) ||
-            std::ranges::any_of(table.rules, names_it)) {
-            continue;
-        }
-        for (const auto& rule : table.rules) {
-            if (rule.is_policy() && rule.is_drop()) {
-                chains.push_back(fmt::format("{} {}", table.name, rule.chain));
-            }
-        }
-    }
-    return chains;
-}
-
-}  // namespace
 
 std::string relay_firewall_warning(const control::route_status& route,
                                    const daemon::firewall& firewall) {
@@ -38,8 +15,14 @@ std::string relay_firewall_warning(const control::route_status& route,
     }
     const auto interface = route.ring.substr(0, IFNAMSIZ - 2) + "r";  // see diskhbd(8)
     const bool is_ipv6 = route.prefixes.front().find(':') != std::string::npos;
-    const auto chains =
-        dropping_chains(firewall, interface, is_ipv6 ? net::ip_family::v6 : net::ip_family::v4);
+    const daemon::firewall_packet relayed{daemon::packet_direction::forwarded, interface,
+                                          is_ipv6 ? net::ip_family::v6 : net::ip_family::v4};
+    std::vector<std::string> chains;
+    for (const auto& table : firewall.tables) {
+        if (const auto outcome = table.follow(relayed); outcome.is_by_policy) {
+            chains.push_back(fmt::format("{} {}", table.name, outcome.chain));
+        }
+    }
     if (chains.empty()) {
         return firewall.problems.empty()
                    ? ""

@@ -10,9 +10,8 @@
 
 namespace diskhb::cli {
 
-// One line with the remedy if a chain drops forwarded packets by default, and no rule for them
-// names the route's interface; or with the reason why the firewall is unknown. Otherwise empty,
-// also if this node does not relay the route.
+// One line with the remedy if the policy of a chain drops the relayed packets, or with the reason
+// why the firewall is unknown. Otherwise empty, also if this node does not relay the route.
 std::string relay_firewall_warning(const control::route_status& route,
                                    const daemon::firewall& firewall);
 

@@ -19,7 +19,7 @@ std::string said(const dlm_facts& facts) {
 }
 
 std::string said_of(std::vector<daemon::firewall_table> tables) {
-    return said({{sctp, sctp}, true, {std::move(tables), {}}, {"dhb0"}});
+    return said({{sctp, sctp}, true, {std::move(tables), {}}, {{.interface = "dhb0"}}});
 }
 
 std::string table(const std::string& hook, const std::string& policy, const std::string& rules) {

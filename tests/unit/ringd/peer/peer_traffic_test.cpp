@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Which traffic `peers` covers: the configuration, the kernel's rules, the filter, and firewalls.
+// Which traffic `peers` covers: the configuration, the kernel's rules, and the filter.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 
-#include "plugin/daemon/peer_obstacles.hpp"
 #include "plugin/ringd/config/node_list.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
 #include "plugin/ringd/tunnel/peer_table.hpp"
@@ -197,83 +196,6 @@ TEST_F(peer_table_test, passes_no_protocol_that_could_hide_knet) {
     for (const int protocol : {IPPROTO_ESP, IPPROTO_GRE, IPPROTO_SCTP, IPPROTO_IPIP}) {
         EXPECT_EQ(goes_to(packet("192.0.2.1", "192.0.2.2", std::uint8_t(protocol), udp(1))), 0U);
     }
-}
-
-std::vector<std::string> obstacles(const std::vector<daemon::firewall_table>& tables) {
-    return daemon::firewall_obstacles(tables, {{"eth0"}, "dhb0r", {net::ip_family::v4}});
-}
-
-std::vector<std::string> in_chain(const std::string& hook, const std::string& rules) {
-    return obstacles(daemon::parse_nft("table inet f {\n\tchain c {\n\t\ttype filter hook " + hook +
-                                       " priority filter; policy drop;\n" + rules + "\n\t}\n}\n"));
-}
-
-std::vector<std::string> in_iptables(const std::string& rules) {
-    return obstacles(daemon::parse_iptables("iptables", "*filter\n" + rules));
-}
-
-TEST(peer_obstacles_test, finds_rules_for_the_network_that_the_ring_lacks) {
-    EXPECT_THAT(in_chain("input", R"(iifname { "lo", "eth*" } accept)"),
-                ElementsAre(HasSubstr("nft insert rule inet f c iifname dhb0r accept")));
-    EXPECT_THAT(in_chain("prerouting", R"(iifname "eth0" ct zone set 1)"),
-                ElementsAre(HasSubstr("connection tracking")));
-    EXPECT_THAT(in_chain("input", R"(iifname { "eth0", "dhb*" } accept)"), IsEmpty());
-    EXPECT_THAT(in_chain("input", "ip saddr 192.0.2.0/24 accept"), IsEmpty());
-    const std::string strict = "fib saddr . mark . iif oif missing drop";
-    EXPECT_THAT(in_chain("prerouting", strict), ElementsAre(HasSubstr("reverse path")));
-    EXPECT_THAT(in_chain("prerouting", "meta nfproto ipv6 " + strict), IsEmpty());
-    EXPECT_THAT(in_chain("prerouting", "iifname \"dhb0r\" accept\n" + strict), IsEmpty());
-    EXPECT_THAT(in_chain("input", "iifname \"eth0\" accept\niifname \"dhb*\" drop"),
-                testing::SizeIs(1));
-    EXPECT_THAT(in_chain("forward", R"(iifname "eth0" accept)"), IsEmpty());
-    EXPECT_THAT(in_iptables(":INPUT DROP [0:0]\n-A INPUT -i eth+ -j ACCEPT\n"),
-                ElementsAre(HasSubstr("iptables -I INPUT -i dhb0r -j ACCEPT")));
-}
-
-TEST(peer_obstacles_test, a_rule_for_one_port_does_not_open_the_ring) {
-    const std::string probes = "iifname dhb0r udp dport 5404 accept\n";
-    const std::string dlm =
-        "iifname { lo, eth0 } tcp dport 21064 counter packets 7 bytes 9 accept\n";
-    const auto is_reported = ElementsAre(HasSubstr("different ones for dhb0r"));
-    EXPECT_THAT(in_chain("input", probes + "iifname eth0 accept"), is_reported);
-    EXPECT_THAT(in_chain("input", probes + dlm), is_reported);
-    EXPECT_THAT(in_chain("prerouting", probes + "fib saddr . iif oif missing drop"),
-                ElementsAre(HasSubstr("reverse path")));
-    EXPECT_THAT(in_chain("input", probes + "iifname dhb0r drop"), testing::SizeIs(1));
-    EXPECT_THAT(
-        in_chain("input", dlm + R"(iifname dhb0r tcp dport 21064 accept comment "for DLM")"),
-        IsEmpty());
-    const std::string ssh =
-        ":INPUT DROP [0:0]\n-A INPUT -i eth0 -p tcp -m tcp --dport 22 -j ACCEPT\n";
-    EXPECT_THAT(in_iptables(ssh + "-A INPUT -i dhb0r -p udp -j ACCEPT"), is_reported);
-    EXPECT_THAT(
-        in_iptables(
-            ssh + "-A INPUT -i dhb0r -p tcp -m tcp --dport 22 -m comment --comment ssh -j ACCEPT"),
-        IsEmpty());
-}
-
-TEST(peer_obstacles_test, judges_each_direction_by_itself) {
-    const auto with_output = [&](const std::string& rules) {
-        return obstacles(daemon::parse_nft(
-            "table inet f {\nchain in {\ntype filter hook input priority filter; policy drop;\n"
-            "iifname { eth0, dhb0r } accept\n}\n"
-            "chain out {\ntype filter hook output priority filter; policy accept;\n" +
-            rules + "\n}\n}\n"));
-    };
-    EXPECT_THAT(with_output("oifname eth0 accept\nreject"),
-                ElementsAre(HasSubstr("nft insert rule inet f out oifname dhb0r accept")));
-    EXPECT_THAT(with_output("oifname { eth0, dhb0r } accept\nreject"), IsEmpty());
-    EXPECT_THAT(with_output("oifname eth0 counter"), IsEmpty());
-    EXPECT_THAT(with_output("oifname eth0 accept\njump last\n}\nchain last {\nreject"),
-                testing::SizeIs(1));
-    EXPECT_THAT(with_output("oifname eth0 accept\n}\nchain unused {\nreject"), IsEmpty());
-    EXPECT_THAT(with_output("oifname eth0 accept\ntcp dport vmap @ports\n}\nchain a {\nreject"),
-                testing::SizeIs(1));
-    EXPECT_THAT(with_output("oifname dhb0r reject"),
-                ElementsAre(HasSubstr("drops packets on dhb0r")));
-    EXPECT_THAT(in_iptables(":OUTPUT DROP [0:0]\n-A INPUT -i dhb0r -j ACCEPT\n"
-                            "-A OUTPUT -j site\n-A site -o eth0 -j ACCEPT\n"),
-                ElementsAre(HasSubstr("iptables -I OUTPUT -o dhb0r -j ACCEPT")));
 }
 
 }  // namespace
