@@ -11,9 +11,7 @@ from report_checks import start_watch
 
 NEW = "/dev/disk/by-partlabel/other"
 UNITS = " ".join(DAEMONS)
-# By default, Corosync passes the token round 30 times after each message. With the stream, that takes nearly all of an emulated
-# processor, at real-time priority: the drill's nft then did not finish in 3 s.
-CONF = corosync_conf().replace("totem {\n", "totem {\n    seqno_unchanged_const: 3\n")
+CONF = corosync_conf().replace("totem {\n", f"totem {{\n    seqno_unchanged_const: {Stream.FEW_ROUNDS}\n")
 move_steps = runpy.run_path(f"{HERE}/../lab/lib/procedure.py")["move_steps"]
 
 
