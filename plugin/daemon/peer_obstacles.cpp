@@ -48,9 +48,7 @@ std::string obstacle_for(const firewall_table& table, firewall_packet packet,
     if (on_ring.is_dropped()) {
         return fmt::format(
             "the firewall table {} passes {} packets on {} that it probably drops on {}, for "
-            "example to "
-            "port "
-            "{}/{}; give both interfaces the same rules, or {}",
+            "example to port {}/{}; give both interfaces the same rules, or {}",
             table.name, packet.is_outgoing() ? "outgoing" : "incoming", network, ring, packet.port,
             packet.protocol, remedy_for(table, on_ring.chain, network, packet));
     }

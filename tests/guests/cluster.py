@@ -213,8 +213,8 @@ class Stream:
     """Numbered CPG messages between the nodes, checked by each receiver (tests/lab/programs/cpg_stream.cpp)."""
 
     RATE = 20
-    # By default, Corosync passes the token round 30 times after each message (seqno_unchanged_const). That takes most of an emulated
-    # processor, at real-time priority: apt-get then needs eight minutes, and the drill's nft more than its 3 s.
+    # By default, Corosync passes the token round 30 times after each message (seqno_unchanged_const). It does so at real-time
+    # priority, which delays commands on an emulated processor.
     FEW_ROUNDS = 3
 
     def __init__(self, lab):
