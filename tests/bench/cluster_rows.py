@@ -160,9 +160,15 @@ def _floods(options, raw, spin):
     turns, seconds = (1, 4.2) if options.quick else (3, 6.2)
     for kind in options.volume if options.only else ["tmpfs"]:
         with lab_of(options, "cpg", 3, kind, realtime=spin) as lab:
+            downs = lab.downs(1)
             found = raw[kind] = on_both_links(
                 lab, turns, lambda lab=lab: {str(size): _flood(lab, size, seconds, spin) for size in CPG_SIZES})
+            downs = lab.downs(1) - downs
+            write_ms = max(node.ring_status()["write_latency_us_p99"] for node in lab.nodes) / 1000
         goal = CPG_GOALS.get(kind)
+        if spin:
+            yield report.row("CPG flood, spinning: ring's link down", kind, f"{downs} times", "", [], "never", downs == 0)
+            yield report.row("  writes, p99", kind, f"{write_ms:.1f} ms", "", [], *(("<= 50 ms", write_ms <= 50) if goal else ("", None)))
         for size in map(str, CPG_SIZES):
             ring, network = ([each[link][size] for each in found] for link in ("ring", "network"))
             what = f"CPG flood, {'spinning' if spin else 'polite'}, {size} B"

@@ -89,7 +89,7 @@ def latency(options, raw):
     """One-way latency of datagrams of 256 B while the receiver polls at its shortest interval."""
     for kind in options.volume:
         with volume_of(kind) as volume:
-            found = raw[kind] = bench(options, "latency", volume, *rounds(options))
+            found = raw[kind] = bench(options, "latency", volume, *(["--thread-pair"] if kind == "loop" else []), *rounds(options))
         kept, note = undisturbed(found)
         allowance_us = TMPFS_ALLOWANCE_US if kind == "tmpfs" else 0
         lost = sum(each["ring"]["sent"] - each["ring"]["count"] for each in kept)
@@ -106,6 +106,9 @@ def latency(options, raw):
                 [each["ring"][share] / each["device"][share] for each in kept],
                 ("<= 1.5" + (f", + {allowance_us} us" if allowance_us else "")) if goal else "",
                 fits if goal else None, note if goal else "")
+        if kind == "loop":
+            ours, base = ([each[side]["p99_us"] for each in kept] for side in ("ring", "threads"))
+            yield report.compared("  p99 against a pair of threads", kind, ours, base, "{:.0f} us", most=2)
 
 
 def large_latency(options, raw):

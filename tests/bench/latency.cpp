@@ -3,6 +3,7 @@
 // from the scheduled time. So if one datagram is slow, the latency of the datagrams behind it grows
 // too, as in real use. The device is measured on the same schedule, but without queueing: only the
 // time of one write and one read counts.
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstring>
@@ -97,6 +98,33 @@ nlohmann::json device_stretch(bare_device& device, const round_options& rounds,
     return row;
 }
 
+// One thread writes a block on the schedule, and another one reads it without a pause. As for the
+// ring, times count from the scheduled time; a write that the reader misses counts with the next.
+nlohmann::json threads_stretch(bare_device& written, bare_device& read, const round_options& rounds,
+                               const latency_options& settings) {
+    const std::uint64_t start_ns = now_ns() + 1'000'000;
+    schedule when(start_ns, settings.interval_us * 1000ULL);
+    std::vector<std::uint64_t> due_ns{when.next_ns()};
+    while (due_ns.back() < start_ns + rounds.stretch_ms * 1'000'000ULL) {
+        due_ns.push_back(when.next_ns());
+    }
+    const std::jthread writer([&] {
+        expect_exact_sleeps();
+        for (const std::uint64_t at_ns : due_ns) {
+            wait_until_ns(at_ns);
+            written.write_stamp(at_ns);
+        }
+    });
+    std::vector<std::uint64_t> times_ns;
+    while (times_ns.size() < due_ns.size()) {
+        const auto seen = std::ranges::equal_range(due_ns, read.read_stamp());
+        while (!seen.empty() && std::ssize(times_ns) < seen.end() - due_ns.begin()) {
+            times_ns.push_back(now_ns() - due_ns[times_ns.size()]);
+        }
+    }
+    return summary(std::move(times_ns));
+}
+
 }  // namespace
 
 nlohmann::json measure_latency(const ring_options& ring, const round_options& rounds,
@@ -105,11 +133,15 @@ nlohmann::json measure_latency(const ring_options& ring, const round_options& ro
     make_volume(ring.volume, 4, 8 << 20);
     arrivals arrived(rounds.stretch_ms * 1000ULL / settings.interval_us * 2);
     bare_device device(ring.volume, 2);
+    bare_device polled(ring.volume, 2);
     ring_pair pair(ring, [&](std::span<const std::byte> got) { arrived.on_datagram(got); });
     totals all;
     const auto found = run_rounds(rounds.rounds, [&] {
         nlohmann::json row = {{"ring", ring_stretch(pair, arrived, rounds, settings, all)},
                               {"device", device_stretch(device, rounds, settings, all)}};
+        if (settings.has_thread_pair) {
+            row["threads"] = threads_stretch(device, polled, rounds, settings);
+        }
         return row;
     });
     return {{"payload_bytes", settings.payload_bytes},

@@ -48,6 +48,7 @@ int main(int argc, char** argv) {
     auto* const one_way = app.add_subcommand("latency", "One-way latency of a datagram");
     one_way->add_option("--payload-bytes", latency.payload_bytes)->capture_default_str();
     one_way->add_option("--interval-us", latency.interval_us)->capture_default_str();
+    one_way->add_flag("--thread-pair", latency.has_thread_pair, "A second baseline");
     one_way->callback([&] { found = bench::measure_latency(ring, rounds, latency); });
     auto* const goodput = app.add_subcommand("throughput", "Goodput of datagrams");
     goodput->add_option("--payload-bytes", payload_bytes)->capture_default_str();

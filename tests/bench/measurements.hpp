@@ -17,7 +17,8 @@ struct round_options {
 
 struct latency_options {
     std::size_t payload_bytes = 256;
-    unsigned interval_us = 1000;  // shorter than hot_time_us, so the receiver keeps polling fast
+    unsigned interval_us = 1000;   // shorter than hot_time_us, so the receiver keeps polling fast
+    bool has_thread_pair = false;  // also measure a thread that polls the block of another one
 };
 
 // One-way latency of a datagram from node 1 to node 2. Baseline: one write to the device and one

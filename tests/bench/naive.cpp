@@ -3,7 +3,6 @@
 // block. A new datagram replaces the previous one, even if the previous one has not been written
 // yet.
 #include <atomic>
-#include <cstring>
 #include <mutex>
 #include <thread>
 
@@ -12,8 +11,6 @@
 
 namespace diskhb::bench {
 namespace {
-
-constexpr std::size_t block_bytes = 4096;
 
 // Calls `tick` at a fixed rate.
 template <class Tick>
@@ -37,19 +34,11 @@ nlohmann::json measure_naive(const std::string& volume, unsigned rate_hz, unsign
     std::uint64_t sent = 0;
     {
         const std::jthread writer([&](std::stop_token stop) {
-            run_at(rate_hz, stop, [&] {
-                const std::uint64_t content_ns = newest_ns;
-                std::memcpy(written.buffer().data(), &content_ns, sizeof content_ns);
-                written.rewind();
-                written.write(block_bytes);
-            });
+            run_at(rate_hz, stop, [&] { written.write_stamp(newest_ns); });
         });
         const std::jthread reader([&, seen_ns = std::uint64_t{0}](std::stop_token stop) mutable {
             run_at(rate_hz, stop, [&] {
-                std::uint64_t content_ns = 0;
-                read.rewind();
-                read.read(block_bytes);
-                std::memcpy(&content_ns, read.buffer().data(), sizeof content_ns);
+                const std::uint64_t content_ns = read.read_stamp();
                 if (content_ns != seen_ns) {
                     seen_ns = content_ns;
                     times_ns.push_back(now_ns() - content_ns);

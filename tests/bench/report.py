@@ -5,6 +5,7 @@ A row is a dict: what, volume, ours, baseline (texts with units), ratio (a list 
 round), goal (text), met (True, False, or None without a goal) and note.
 """
 import os
+import re
 import statistics
 import subprocess
 import sys
@@ -98,6 +99,21 @@ def print_end(facts, rows):
     missed = [found["what"] + " on " + found["volume"] for found in rows if found["met"] is False]
     print(f"\n{sum(found['met'] is True for found in rows)} goals met, {len(missed)} missed"
           + (": " + ", ".join(missed) if missed else "") + f"; load {facts['load_after']:.1f}")
+
+
+def print_medians(runs):
+    """Prints each row from the run that has its median. The quartiles are those of the runs."""
+    versions, heading = {}, ""
+    for found in (each for run in runs for each in run["rows"]):
+        heading = heading if found["what"].startswith(" ") else found["what"]
+        versions.setdefault((heading, found["what"], found["volume"]), []).append(found)
+    print_header(runs[0]["header"])
+    for rows in versions.values():
+        rows.sort(key=lambda each: each["median_ratio"] or float(re.match(r"[\d.]+", each["ours"] or each["baseline"])[0]))
+        middle = rows[len(rows) // 2]
+        missing = f"in {len(rows)} of {len(runs)} runs" if len(rows) < len(runs) else ""
+        print_row({**middle, "ratio": [each["median_ratio"] for each in rows if each["ratio"]],
+                   "note": "; ".join(filter(None, [missing, middle["note"]]))})
 
 
 def draw(path, latency, facts):

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <thread>
 
+#include "base/bytes.hpp"
 #include "device/volume.hpp"
 #include "device/volume_format.hpp"
 
@@ -108,6 +109,18 @@ void bare_device::write(std::size_t bytes) {
 
 void bare_device::read(std::size_t bytes) {
     check(::pread(fd_, buffer_.span().data(), bytes, next_offset(bytes)), bytes);
+}
+
+void bare_device::write_stamp(std::uint64_t stamp) {
+    store(buffer_.span(), 0, stamp);
+    position_ = 0;
+    write(4096);
+}
+
+std::uint64_t bare_device::read_stamp() {
+    position_ = 0;
+    read(4096);
+    return load<std::uint64_t>(buffer_.span(), 0);
 }
 
 off_t bare_device::next_offset(std::size_t bytes) noexcept {

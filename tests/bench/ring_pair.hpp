@@ -61,10 +61,9 @@ class bare_device {
     // Transfers at a running offset, which wraps at the end of the log. Throws setup_error.
     void write(std::size_t bytes);
     void read(std::size_t bytes);
-    // Makes the next transfer start at the beginning of the log.
-    void rewind() noexcept { position_ = 0; }
-    // The data to write next, or the data of the last read.
-    std::span<std::byte> buffer() noexcept { return buffer_.span(); }
+    // These transfer the first 4 KiB of the log, which begin with the number.
+    void write_stamp(std::uint64_t stamp);
+    std::uint64_t read_stamp();
 
   private:
     off_t next_offset(std::size_t bytes) noexcept;
