@@ -73,6 +73,7 @@ void receiver::attach(device::queue& queue, volume_identity identity) noexcept {
     queue_ = &queue;
     identity_ = std::move(identity);
     lost_ = false;
+    has_volume_returned_ = times_.issued_ns != 0;
     phase_ = phase::sleeping;
     next_poll_ns_ = 0;
     if (incarnation_.load(std::memory_order_relaxed) == 0) {
@@ -111,6 +112,12 @@ std::uint64_t receiver::step(std::uint64_t now_ns) noexcept {
         return next_poll_ns_;
     }
     sleeps_long_.store(false, std::memory_order_relaxed);
+    // Our clock may have stopped during the outage. If the peers had the same outage, they have
+    // written no block that shows this.
+    if (std::exchange(has_volume_returned_, false) &&
+        options_.source == log::block_source::shared_volume) {
+        forget_before(now_ns);
+    }
     read_table(now_ns);
     return now_ns;
 }
@@ -232,6 +239,10 @@ void receiver::heed_clock_watch() noexcept {
         return;
     }
     heeded_floor_ns_ = floor_ns;
+    forget_before(floor_ns);
+}
+
+void receiver::forget_before(std::uint64_t floor_ns) noexcept {
     for (auto& each : peers_) {
         each.reader.forget_before(floor_ns);
     }

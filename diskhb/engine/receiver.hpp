@@ -187,6 +187,7 @@ class receiver {
     void on_ring_reads(std::uint64_t now_ns) noexcept;
     void finish_cycle(std::uint64_t now_ns) noexcept;
     void heed_clock_watch() noexcept;
+    void forget_before(std::uint64_t floor_ns) noexcept;
     std::optional<volume_loss> check_identity(std::uint64_t now_ns) noexcept;
     void on_lost(volume_loss loss, std::uint64_t now_ns) noexcept;
     void publish(peer_entry& peer, std::uint64_t now_ns) noexcept;
@@ -229,6 +230,7 @@ class receiver {
     io_group io_;
     bool stopping_ = false;
     bool lost_ = false;
+    bool has_volume_returned_ = false;  // no read has begun since the volume was reopened
     volume_loss loss_;
     bool frames_came_ = false;  // frames were received since the last table read began
     log::read_times times_;     // when the last table read was issued and completed

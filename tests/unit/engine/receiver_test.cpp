@@ -346,6 +346,20 @@ TEST_F(receiver_test, honours_a_clock_standstill_detected_on_another_volume) {
     EXPECT_THAT(observer_.texts, IsEmpty());
 }
 
+TEST_F(receiver_test, delivers_nothing_from_before_a_volume_outage) {
+    meet();
+    port_->set_rate(test::sim_fault::read_error, 1);
+    run(20 * ms);
+    receiver_->detach();
+    publish(two_, {"of any age"});
+    port_->set_all_rates(0);
+    attach();
+    meet();
+    publish(two_, {"new"});
+    run(20 * ms);
+    EXPECT_THAT(observer_.texts, ElementsAre("2:new"));
+}
+
 TEST_F(receiver_test, finds_its_slot_free_or_taken) {
     run(5 * ms);
     EXPECT_EQ(receiver_->slot(), slot_state::free);  // the slot was never written
