@@ -288,7 +288,7 @@ std::uint32_t flusher::drain(std::span<std::byte> area, std::size_t& offset,
         area, offset, std::max(now_ns - std::min(now_ns, options_.ttl_ns), heeded_floor_ns_),
         [&](const format::frame& one) {
             ++unwritten_frames_;
-            has_work_ = has_work_ || log::is_work(one, options_.is_keepalive);
+            work_ |= log::work_of(one, slot_, options_.classify);
             if (one.destination == format::every_slot) {
                 destinations_.set();
             } else if (one.destination < destinations_.size()) {

@@ -65,8 +65,8 @@ struct flusher_options {
     flush_options flush;
     log::log_start start;  // where each incarnation's log starts
     format::node_statement statement;
-    const log::clock_watch* watch = nullptr;       // null: assume that our clock never stops
-    const keepalive_test* is_keepalive = nullptr;  // see log::is_work()
+    const log::clock_watch* watch = nullptr;        // null: assume that our clock never stops
+    const datagram_classifier* classify = nullptr;  // see log::work_of()
 };
 
 // Maximum number of blocks written by one flush: a batch, the padding before it, and
@@ -115,8 +115,8 @@ class flusher {
     bool has_taken_block() const noexcept { return last_write_ns_ != 0; }
     bool busy() const noexcept { return io_.is_pending(); }
     std::uint64_t incarnation() const noexcept { return incarnation_; }
-    // Whether a frame that is work has been taken for writing since the last call.
-    bool take_work() noexcept { return std::exchange(has_work_, false); }
+    // The work that has been taken for writing since the last call.
+    log::work_set take_work() noexcept { return std::exchange(work_, 0); }
 
     // How long the I/O in flight has been pending at now_ns; 0 if no I/O is in flight. Callable
     // from any thread.
@@ -200,7 +200,7 @@ class flusher {
     std::atomic<std::uint64_t> published_next_{0};
     std::uint32_t unwritten_frames_ = 0;  // frames that this flush writes for the first time
     slot_set destinations_;               // destinations of frames taken since the last table block
-    bool has_work_ = false;
+    log::work_set work_ = 0;
     bool is_making_room_ = false;  // the last batch took only frames that were inline
     std::uint64_t flush_begun_ns_ = 0;
     std::uint64_t heeded_floor_ns_ = 0;  // frames submitted before this time are not written

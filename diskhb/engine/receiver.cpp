@@ -28,10 +28,10 @@ constexpr std::uint64_t scan_interval_ns = 1'000'000'000;
 receiver::peer_entry::peer_entry(const receiver_options& options, const slotted_node& node,
                                  log::counters& counts)
     : slot(node.slot),
-      reader({options.geometry, options.volume_uuid, options.own.slot, node.slot, options.ttl_ns,
-              options.source, options.peer_timeout_ns, options.beats, node.node_id,
-              options.is_keepalive},
-             counts),
+      reader(
+          {options.geometry, options.volume_uuid, options.own.slot, node.slot, options.ttl_ns,
+           options.source, options.peer_timeout_ns, options.beats, node.node_id, options.classify},
+          counts),
       liveness(options.peer_timeout_ns),
       deadline(options.read_deadline_ns) {
     published.node_id = node.node_id;
@@ -48,6 +48,7 @@ receiver::receiver(const receiver_options& options, acknowledgement_board& board
       observer_(&observer),
       watch_(options.peer_timeout_ns),
       poll_(options.poll),
+      hot_(options.poll),
       slots_(options.geometry.slots),
       table_(options.geometry.table_offset() + options.geometry.table_bytes()) {
     set_peers(options.peers);
@@ -101,17 +102,11 @@ std::uint64_t receiver::step(std::uint64_t now_ns) noexcept {
     if (has_new_peers_.exchange(false, std::memory_order_acquire)) {
         take_new_peers();
     }
-    // Set before the check below, and both sequentially consistent, like their counterparts in
-    // expect_answer(): either this step sees the request, or its caller wakes us.
-    sleeps_long_.store(poll_.is_idle());
-    if (answer_expected_.exchange(false)) {
-        poll_.on_activity(now_ns);
-        next_poll_ns_ = std::min(next_poll_ns_, now_ns);
-    }
+    take_sent_work(now_ns);
     if (now_ns < next_poll_ns_) {
         return next_poll_ns_;
     }
-    sleeps_long_.store(false, std::memory_order_relaxed);
+    wakes_for_.store(0, std::memory_order_relaxed);
     // Our clock may have stopped during the outage. If the peers had the same outage, they have
     // written no block that shows this.
     if (std::exchange(has_volume_returned_, false) &&
@@ -122,12 +117,34 @@ std::uint64_t receiver::step(std::uint64_t now_ns) noexcept {
     return now_ns;
 }
 
-bool receiver::expect_answer() noexcept {
+void receiver::take_sent_work(std::uint64_t now_ns) noexcept {
+    // Stored before sent_ is read, and both sequentially consistent, like their counterparts in
+    // on_sent(): either this step sees the work, or its sender wakes us.
+    const log::work_set ends_spare = poll_.is_spare() ? log::work::any : 0;
+    wakes_for_.store(poll_.is_idle() ? ends_spare | hot_.hot_if_sent() : 0);
+    const log::work_set sent = sent_.exchange(0);
+    const bool is_hot = hot_.on_sent(sent, now_ns);
+    on_work(sent, is_hot, now_ns);
+    if (is_hot || (sent & ends_spare) != 0) {
+        next_poll_ns_ = std::min(next_poll_ns_, now_ns);
+    }
+}
+
+void receiver::on_work(log::work_set seen, bool is_hot, std::uint64_t now_ns) noexcept {
+    if (is_hot) {
+        poll_.hurry(now_ns);
+    }
+    if ((seen & log::work::any) != 0) {
+        poll_.stay_at_work(now_ns);
+    }
+}
+
+bool receiver::on_sent(log::work_set sent) noexcept {
     if (!has_peers_.load(std::memory_order_relaxed)) {
         return false;
     }
-    answer_expected_.store(true);
-    return sleeps_long_.exchange(false);
+    sent_.fetch_or(sent);
+    return (wakes_for_.load() & sent) != 0 && wakes_for_.exchange(0) != 0;
 }
 
 void receiver::read_table(std::uint64_t now_ns) noexcept {
@@ -226,7 +243,7 @@ void receiver::on_table(std::uint64_t now_ns) noexcept {
     }
     step_deadlines(now_ns);
     if (!start_ring_reads(now_ns)) {
-        finish_cycle(now_ns);
+        finish_cycle(0, now_ns);
     }
 }
 
@@ -377,29 +394,31 @@ bool receiver::start_ring_reads(std::uint64_t now_ns) noexcept {
 
 void receiver::on_ring_reads(std::uint64_t now_ns) noexcept {
     heed_clock_watch();
+    std::uint64_t log_bytes = 0;
     for (unsigned index = 0; index < ring_reads_used_; ++index) {
         ring_read& reading = ring_reads_[index];
         const auto bytes = std::as_const(*reading.buffer).span().first(reading.bytes);
         const std::uint64_t before = reading.peer->reader.next_sequence();
         reading.peer->reader.on_ring(bytes, now_ns, *observer_);
         frames_came_ = frames_came_ || reading.peer->reader.next_sequence() != before;
+        log_bytes += reading.bytes;
     }
-    finish_cycle(now_ns);
+    finish_cycle(log_bytes, now_ns);
 }
 
 // Called when the table and the logs have been read: delivers inline frames, updates our
 // acknowledgements and schedules the next table read.
-void receiver::finish_cycle(std::uint64_t now_ns) noexcept {
+void receiver::finish_cycle(std::uint64_t log_bytes, std::uint64_t now_ns) noexcept {
     heed_clock_watch();
     phase_ = phase::sleeping;
     bool unread = false;
-    bool has_work = false;
+    log::work_set found = 0;
     bool owes_answer = false;
     for (auto& each : peers_) {
         const std::uint64_t before = each.reader.next_sequence();
         each.reader.on_inline(now_ns, *observer_);
         frames_came_ = frames_came_ || each.reader.next_sequence() != before;
-        has_work = each.reader.take_work() || has_work;
+        found |= each.reader.take_work();
         unread = unread || each.reader.wanted(options_.read_bytes).has_value();
         board_->set(each.slot, {each.reader.incarnation(), each.reader.next_sequence(),
                                 observer_->message_sequence_from(each.slot), each.reader.beat()});
@@ -413,11 +432,8 @@ void receiver::finish_cycle(std::uint64_t now_ns) noexcept {
     if (owes_answer && is_measured) {
         board_->want_by(now_ns + acknowledge_within_ns);
     }
-    if (has_work) {
-        poll_.on_activity(now_ns);
-    } else if (unread && !frames_came_) {
-        poll_.hurry(now_ns);  // the log had only padding, or the batch is not readable yet
-    }
+    // A read without frames from an unread log: it had only padding, or the batch is not there yet.
+    on_work(found, hot_.on_read(found, log_bytes, now_ns) || (unread && !frames_came_), now_ns);
     ring_reads_used_ = 0;
     const std::uint64_t next_ns = poll_.next_ns(poll_due_ns_, now_ns);
     next_poll_ns_ = unread && frames_came_ ? now_ns : next_ns;

@@ -19,6 +19,7 @@
 #include "engine/acknowledgement_board.hpp"
 #include "engine/echo_deadline.hpp"
 #include "engine/flusher.hpp"
+#include "engine/hot_policy.hpp"
 #include "engine/io_group.hpp"
 #include "engine/poll_policy.hpp"
 #include "engine/slot_watch.hpp"
@@ -58,7 +59,7 @@ struct receiver_options {
     // Null for a replica, which we never write to. Otherwise, each table read includes the
     // superblock, and so confirms or revokes the permission to write (write_proof.hpp).
     write_proof* proof = nullptr;
-    const keepalive_test* is_keepalive = nullptr;  // see log::is_work()
+    const datagram_classifier* classify = nullptr;  // see log::work_of()
 };
 
 // Receives notifications from a receiver, on the receiver's thread. With multiple volumes, multiple
@@ -109,7 +110,7 @@ class receiver {
 
     // Call after sending work, as a reply may arrive soon. Returns true if the receiver is in a
     // long sleep and should be woken. Callable from any thread.
-    bool expect_answer() noexcept;
+    bool on_sent(log::work_set sent) noexcept;
 
     // Whether a read failed or the device no longer contains our volume. The owner must then call
     // detach(), reopen the volume and call attach().
@@ -185,7 +186,9 @@ class receiver {
     void on_peer_block(peer_entry& peer, std::uint64_t now_ns) noexcept;
     bool start_ring_reads(std::uint64_t now_ns) noexcept;
     void on_ring_reads(std::uint64_t now_ns) noexcept;
-    void finish_cycle(std::uint64_t now_ns) noexcept;
+    void finish_cycle(std::uint64_t log_bytes, std::uint64_t now_ns) noexcept;
+    void take_sent_work(std::uint64_t now_ns) noexcept;
+    void on_work(log::work_set seen, bool is_hot, std::uint64_t now_ns) noexcept;
     void heed_clock_watch() noexcept;
     void forget_before(std::uint64_t floor_ns) noexcept;
     std::optional<volume_loss> check_identity(std::uint64_t now_ns) noexcept;
@@ -218,6 +221,7 @@ class receiver {
     std::atomic<std::uint64_t> restored_{0};     // our incarnation, if restored from a snapshot
     slot_watch watch_;
     poll_policy poll_;
+    hot_policy hot_;
     // Modified only by the receiver's thread, under lock_; that thread can therefore
     // read it without the lock.
     std::list<peer_entry> peers_;
@@ -241,8 +245,8 @@ class receiver {
     std::uint64_t next_scan_ns_ = 0;  // when the next such read is due; 0 before the first read
     bool is_scan_ = false;            // the last table read covered all slots
     std::size_t next_peer_ = 0;  // index in peers_ of the peer whose log is read first next time
-    std::atomic<bool> answer_expected_{false};
-    std::atomic<bool> sleeps_long_{false};
+    std::atomic<log::work_set> sent_{0};       // passed to on_sent() since the last step
+    std::atomic<log::work_set> wakes_for_{0};  // the sent work that must end the current sleep
     std::atomic<bool> is_spare_{false};
     std::atomic<std::uint64_t> table_seen_ns_{0};  // when the table was last read
     device::aligned_buffer table_;

@@ -91,7 +91,7 @@ flusher_options flusher_of(const ring_resources& context, const format::superblo
     setup.start = context.start;
     setup.statement = statement_of(options);
     setup.watch = &watch;
-    setup.is_keepalive = &options.is_keepalive;
+    setup.classify = &options.classify;
     return setup;
 }
 
@@ -111,7 +111,7 @@ receiver_options receiver_of(const ring_resources& context, const format::superb
     setup.read_deadline_ns = ns(options.read_deadline);
     setup.beats = &beats;
     setup.watch = &watch;
-    setup.is_keepalive = &options.is_keepalive;
+    setup.classify = &options.classify;
     return setup;
 }
 
@@ -270,9 +270,9 @@ void ring_engine::on_message_left(format::slot_index destination) noexcept {
 
 void ring_engine::on_written(std::uint64_t end_sequence) noexcept {
     messages_.on_written(end_sequence);
-    if (flusher_.take_work()) {
+    if (const log::work_set sent = flusher_.take_work(); sent != 0) {
         for_each_receiver([&](std::size_t area, engine::receiver& each) {
-            if (each.expect_answer() && context_.wake_receiver) {
+            if (each.on_sent(sent) && context_.wake_receiver) {
                 context_.wake_receiver(area);
             }
         });

@@ -52,7 +52,7 @@ struct reader_options {
     std::uint64_t silence_ns = 0;
     const beat_log* beats = nullptr;  // when our own blocks were encoded; null: ignore echoes
     std::uint32_t peer_id = 0;        // blocks with another node id are rejected; 0: any id
-    const keepalive_test* is_keepalive = nullptr;  // see is_work()
+    const datagram_classifier* classify = nullptr;  // see work_of()
 };
 
 // When a read was issued and when its completion was seen, by our clock.
@@ -100,8 +100,8 @@ class peer_reader {
     // What the peer reports about itself in its last block.
     const format::node_statement& statement() const noexcept { return view_.statement; }
     std::uint64_t frames_read() const noexcept { return frames_read_; }
-    // Whether a frame that is work has been read since the last call, whatever its destination.
-    bool take_work() noexcept { return std::exchange(has_work_, false); }
+    // The work that has been read since the last call, whatever its destination.
+    work_set take_work() noexcept { return std::exchange(work_, 0); }
 
     // Whether the block last passed to on_table() showed that our clock has stopped.
     bool clock_stood_still() const noexcept { return clock_stood_still_; }
@@ -163,7 +163,7 @@ class peer_reader {
     newcomer newcomer_;
     std::array<std::uint64_t, 8> former_{};  // incarnations that have ended
     std::size_t former_next_ = 0;
-    bool has_work_ = false;
+    work_set work_ = 0;
     std::uint64_t frames_read_ = 0;
     std::uint64_t frames_lost_ = 0;
 };

@@ -201,7 +201,8 @@ volume, and the matching timers of Corosync.
 	pause; with 0 any volume is. Not greater than *poll_idle_ms*. Default: 30.
 
 *hot_time_ms* = _0..1000_
-	How long after the last packet *poll_hot_us* remains in use. Default: 2.
+	How long after the last packet *poll_hot_us* remains in use. Default: 2. An idle token and light traffic in one
+	direction do not count, unless *poll_spare_ms* is 0 or *poll_idle_ms* is above 2.
 
 *flush_when_idle* = true | false
 	Whether a packet is written at once if no write is in progress; further packets are collected meanwhile.

@@ -27,6 +27,9 @@ constexpr std::uint8_t knet_type_pmtud_reply = 0x84;
 // KNET_HEADER_PING_SIZE and KNET_HEADER_PMTUD_SIZE in the same file.
 constexpr std::size_t knet_ping_bytes = 26;
 constexpr std::size_t knet_pmtud_reply_bytes = 9;
+// With knet's header, a token has less than 80 bytes, and a CPG message more than 200. A token that
+// asks for several retransmits counts as a message.
+constexpr std::size_t token_bytes_max = 111;
 constexpr std::size_t cipher_block_bytes = 16;
 
 std::uint8_t byte_at(std::span<const std::byte> bytes, std::size_t offset) noexcept {
@@ -176,24 +179,29 @@ packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept 
     return control ? packet_type::control : packet_type::cluster;
 }
 
-bool is_keepalive(std::span<const std::byte> bytes, const knet_traits& knet) noexcept {
+datagram_role role_of(std::span<const std::byte> bytes, const knet_traits& knet) noexcept {
     const auto packet = parse_ip_packet(bytes);
     if (!packet) {
-        return false;
+        return datagram_role::other;
     }
     if (is_icmp(*packet)) {
-        return is_port_unreachable(*packet);
+        return is_port_unreachable(*packet) ? datagram_role::keepalive : datagram_role::other;
     }
-    const auto type = classify(*packet, knet);
-    if (type != packet_type::cluster || !knet.encrypted) {
-        return type == packet_type::control;
+    if (const auto type = classify(*packet, knet); type != packet_type::cluster) {
+        return type == packet_type::control ? datagram_role::keepalive : datagram_role::other;
+    }
+    const std::size_t size = packet->payload.size() - udp_header_bytes;
+    if (knet.encrypted && (size == encrypted_bytes(knet_ping_bytes, knet) ||
+                           size == encrypted_bytes(knet_pmtud_reply_bytes, knet))) {
+        return datagram_role::keepalive;
     }
     // knet often finds the MTU by bisection from above, so its probes are larger than half of it.
     // Large messages look the same, but the token that follows them does not.
-    const std::size_t size = packet->payload.size() - udp_header_bytes;
-    return size == encrypted_bytes(knet_ping_bytes, knet) ||
-           size == encrypted_bytes(knet_pmtud_reply_bytes, knet) ||
-           bytes.size() > knet.mtu_bytes / 2;
+    if (knet.encrypted && bytes.size() > knet.mtu_bytes / 2) {
+        return datagram_role::keepalive_or_multicast;
+    }
+    return size <= encrypted_bytes(token_bytes_max, knet) ? datagram_role::token
+                                                          : datagram_role::multicast;
 }
 
 outbound_decision decide_outbound(std::span<const std::byte> bytes, const address_table& addresses,

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "support/sim_random.hpp"
 
@@ -60,7 +61,12 @@ void draw_spare_polling(plan& made, test::sim_random& random) {
     if (random.chance(0.4)) {
         made.options.poll_spare = poll_spare_max(made.options);
         made.options.work_time = nanoseconds(random.between(1, 50) * ms);
-        made.options.is_keepalive = [](auto payload) { return payload.size() < 400; };
+        made.options.classify = [](auto payload) {
+            constexpr std::array roles = {datagram_role::token, datagram_role::multicast,
+                                          datagram_role::other};
+            return payload.size() < 400 ? datagram_role::keepalive
+                                        : roles.at(payload.size() % roles.size());
+        };
     }
 }
 
@@ -96,7 +102,7 @@ plan draw_plan(test::sim_random& random, fault_choice faults) {
             std::max(made.options.poll_idle, made.options.poll_spare).count());
         made.ttl_ns = std::max(made.ttl_ns, made.beat_ns * 11 / 10 + 3 * poll_ns + 20 * ms);
         made.options.ttl = nanoseconds(made.ttl_ns);
-        if (faults == fault_choice::none && made.options.is_keepalive && random.chance(0.5)) {
+        if (faults == fault_choice::none && made.options.classify && random.chance(0.5)) {
             draw_spare_ring(made, random);
         }
     }

@@ -50,7 +50,8 @@ set(single_threaded
     support/sim_device_test.cpp
     watch/interconnect_test.cpp watch/stream_record_test.cpp
     cli/cluster/maintenance_check_test.cpp cli/cluster/dlm_check_test.cpp
-    ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp daemon/firewall_test.cpp)
+    ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp daemon/firewall_test.cpp
+    engine/hot_policy_test.cpp)
 foreach(source ${single_threaded})
     file(STRINGS ${source} starts_thread REGEX "std::j?thread|std::async|boost/asio")
     if(starts_thread)
@@ -97,7 +98,8 @@ each_by_itself(
     log/clock_watch_test.cpp log/peer_reader_limits_test.cpp
     quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
-    quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp daemon/firewall_test.cpp)
+    quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp daemon/firewall_test.cpp
+    engine/hot_policy_test.cpp)
 # -Og compiles gtest's macros fastest.
 add_headers(diskhb_test_headers ${plugin_headers} <gmock/gmock.h>)
 target_link_libraries(diskhb_test_headers PRIVATE GTest::gmock)

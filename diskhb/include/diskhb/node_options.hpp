@@ -28,9 +28,17 @@ struct receive_volume {
     std::vector<std::uint32_t> nodes;
 };
 
-// Whether a datagram only tests the ring, so that its delay does not matter. Called for the
-// datagrams of all nodes, on several threads at once; must not block, throw or trust its input.
-using keepalive_test = std::function<bool(std::span<const std::byte> payload)>;
+// What a datagram is for. This affects only how often the volume is read.
+enum class datagram_role {
+    keepalive,               // only tests the ring, so its delay does not matter
+    token,                   // passes from node to node, even if nobody has anything to send
+    multicast,               // sent by the holder of the token
+    keepalive_or_multicast,  // cannot be told apart
+    other,
+};
+// Called for the datagrams of all nodes, on several threads at once; must not block, throw or trust
+// its input.
+using datagram_classifier = std::function<datagram_role(std::span<const std::byte> payload)>;
 
 struct node_options {
     // Our node id, not 0. An id above the number of slots needs `diskhb slot add` first.
@@ -62,7 +70,8 @@ struct node_options {
     std::chrono::nanoseconds poll_spare{0};
     std::chrono::nanoseconds work_time = std::chrono::seconds(2);  // 0 .. 60 s
     // Minimum interval between reads while data is flowing, and for hot_time after the last frame.
-    // If a read takes longer, or if this is 0, the next read starts immediately.
+    // If a read takes longer, or if this is 0, the next read starts immediately. With poll_spare,
+    // not every frame counts (doc/design/engine.md, "Hot polling").
     std::chrono::nanoseconds poll_hot = std::chrono::microseconds(30);
     std::chrono::nanoseconds hot_time = std::chrono::milliseconds(2);
     // Whether to flush as soon as no write is in flight. If false, frames are collected until they
@@ -81,7 +90,7 @@ struct node_options {
     std::size_t receive_bytes = 8 << 20;         // queue for receive(); unused with on_datagram
     std::size_t message_window_bytes = 4 << 20;  // undelivered data per peer; 0: disables messages
 
-    keepalive_test is_keepalive;  // if not set, no datagram is a keepalive
+    datagram_classifier classify;  // if not set, every datagram is datagram_role::other
     // If set, called for each datagram, which is then not queued for receive(). Runs on a receiver
     // thread, one call at a time; must not block or throw.
     std::function<void(std::uint32_t from, std::span<const std::byte> payload)> on_datagram;

@@ -28,8 +28,8 @@ node_options options_of(const ring_config& config, tunnel& packets,
     options.on_datagram = [&packets](std::uint32_t from, std::span<const std::byte> payload) {
         packets.deliver(from, payload);
     };
-    options.is_keepalive = [knet = config.knet](std::span<const std::byte> payload) {
-        return net::is_keepalive(payload, knet);
+    options.classify = [knet = config.knet](std::span<const std::byte> payload) {
+        return net::role_of(payload, knet);
     };
     options.on_daemon_message = std::move(on_message);
     return options;

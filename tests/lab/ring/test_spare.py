@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """While the network works, the ring is spare and reads its volume 20 times a second. It is at work
-while it carries the cluster, also if the cluster is idle.
+while it carries the cluster, also if the cluster is idle. An idle token does not make it poll hot.
 
 test_spare.py NODES encrypted|plain
 """
@@ -14,6 +14,8 @@ SECONDS = 60 if SOAK else 6
 TABLE_READS_PER_S = 20
 # For the fast polls after the end of a log.
 MARGIN = 1.25
+WORK_READS_PER_S = 500
+TOKENS = "stats.srp.orf_token_rx"
 
 
 def states(nodes, seconds):
@@ -38,6 +40,26 @@ def check_spare(report, nodes, what):
     report.check(expired == 0, f"{what}: {expired} packets expired")
 
 
+def check_idle_token(lab, report):
+    """Keeps the token moving without messages, which Corosync otherwise does only for 30 rotations."""
+    def totals():
+        return time.monotonic(), node.ring_counters()["table_reads"], node.cmap(TOKENS, "stats")[TOKENS]
+
+    node = lab.nodes[0]
+    for each in lab.nodes:
+        each.run(["corosync-cmapctl", "-s", "totem.seqno_unchanged_const", "u32", "3000"])
+    samples = []
+    for _ in range(8):
+        samples.append(totals())
+        time.sleep(0.3)
+    # On a busy machine the token pauses, and the next rotation is hot. So the quietest interval counts.
+    reads, tokens = min(((new[1] - old[1]) / (new[0] - old[0]), (new[2] - old[2]) / (new[0] - old[0]))
+                        for old, new in zip(samples[3:], samples[4:]))
+    report.measured("idle token: reads/s of table, tokens/s", f"{reads:.0f}, {tokens:.0f}")
+    report.check(tokens > 10, "the token did not keep moving")
+    report.check(reads <= 2 * WORK_READS_PER_S, f"idle token: {reads:.0f} reads of the table a second")
+
+
 def spare(lab, report):
     check_spare(report, lab.nodes, "network up")
     lab.cut("all")
@@ -46,6 +68,7 @@ def spare(lab, report):
     seen = states(lab.nodes, SECONDS)
     report.measured("network cut: samples spare", f"{seen.count(True)} of {len(seen)}")
     report.check(not any(seen), "the ring is spare while it carries the cluster")
+    check_idle_token(lab, report)
     lab.heal()
     wait_link(lab, 0, True, 30)
     lab.nodes[-1].end_process("corosync")

@@ -136,8 +136,8 @@ TEST_F(receiver_test, polls_hot_after_frames_and_after_we_have_sent) {
     meet();
     run(100 * ms);
     const auto idle_reads = count(counter::table_reads);
-    EXPECT_TRUE(receiver_->expect_answer());   // the receiver sleeps, so the caller must wake it
-    EXPECT_FALSE(receiver_->expect_answer());  // one wake is enough
+    EXPECT_TRUE(receiver_->on_sent(log::work::any));   // the caller must wake the receiver
+    EXPECT_FALSE(receiver_->on_sent(log::work::any));  // one wake is enough
     run(2 * ms);
     EXPECT_GE(count(counter::table_reads) - idle_reads, 8U);
 }

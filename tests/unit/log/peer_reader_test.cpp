@@ -113,9 +113,11 @@ TEST_F(peer_reader_test, skips_frames_for_other_nodes) {
 }
 
 TEST_F(peer_reader_test, notices_work_also_if_it_is_for_another_node) {
-    const keepalive_test is_short = [](auto payload) { return payload.size() <= 4; };
+    const datagram_classifier by_size = [](auto payload) {
+        return payload.size() <= 4 ? datagram_role::keepalive : datagram_role::other;
+    };
     reader_options options{volume_.geometry, volume_.volume_uuid, 0, 1, ttl_ns};
-    options.is_keepalive = &is_short;
+    options.classify = &by_size;
     reader_ = peer_reader(options, counts_);
     meet();
     log_.write_batch({"ping"});

@@ -73,33 +73,43 @@ bytes sealed(std::size_t size) {
     return ip("10.9.1.1", "10.9.1.2", 17, payload);
 }
 
-TEST(keepalive, is_recognized_by_its_size_if_knet_encrypts) {
+TEST(packet_role, is_recognized_by_its_size_if_knet_encrypts) {
+    using enum datagram_role;
     constexpr knet_traits aes_sha256{knet_port, true, true, 32, 16000};
-    for (const std::size_t size : {64U, 80U, 8256U, 15968U}) {  // reply, ping, probes
-        EXPECT_TRUE(is_keepalive(sealed(size), aes_sha256)) << size;
-    }
-    for (const std::size_t size : {0U, 96U, 128U, 1472U, 7968U}) {  // 128: a token
-        EXPECT_FALSE(is_keepalive(sealed(size), aes_sha256)) << size;
+    for (const auto& [size, role] : {std::pair{64U, keepalive},
+                                     {80, keepalive},
+                                     {0, token},
+                                     {96, token},
+                                     {128, token},
+                                     {176, multicast},
+                                     {1472, multicast},
+                                     {7968, multicast},
+                                     {8256, keepalive_or_multicast},
+                                     {15968, keepalive_or_multicast}}) {
+        EXPECT_EQ(role_of(sealed(size), aes_sha256), role) << size;
     }
     constexpr knet_traits only_sha1{knet_port, true, false, 20, 1500};
-    EXPECT_TRUE(is_keepalive(sealed(46), only_sha1));
-    EXPECT_TRUE(is_keepalive(sealed(1472), only_sha1));
-    EXPECT_FALSE(is_keepalive(sealed(80), only_sha1));
+    EXPECT_EQ(role_of(sealed(46), only_sha1), keepalive);
+    EXPECT_EQ(role_of(sealed(1472), only_sha1), keepalive_or_multicast);
+    EXPECT_EQ(role_of(sealed(80), only_sha1), token);
 }
 
-TEST(keepalive, is_recognized_by_its_type_otherwise) {
-    const auto is_one = [](std::uint8_t protocol, const bytes& payload) {
-        return is_keepalive(ip("10.9.1.1", "10.9.1.2", protocol, payload), plain);
+TEST(packet_role, is_recognized_by_its_type_otherwise) {
+    using enum datagram_role;
+    const auto role = [](std::uint8_t protocol, const bytes& payload) {
+        return role_of(ip("10.9.1.1", "10.9.1.2", protocol, payload), plain);
     };
-    EXPECT_TRUE(is_one(17, udp(knet_port, knet_port, {1, 0x81})));
-    EXPECT_FALSE(is_one(17, udp(knet_port, knet_port, {1, 0})));
-    EXPECT_FALSE(is_one(17, udp(7, 7, {1, 0x81})));
-    EXPECT_FALSE(is_keepalive(sealed(26), plain));
-    EXPECT_TRUE(is_one(1, {std::byte{3}, std::byte{3}}));   // port unreachable
-    EXPECT_FALSE(is_one(1, {std::byte{8}, std::byte{0}}));  // echo request
-    EXPECT_FALSE(is_one(1, {}));
-    EXPECT_TRUE(is_keepalive(ip("fd00::1", "fd00::2", 58, {std::byte{1}, std::byte{4}}), plain));
-    EXPECT_FALSE(is_keepalive({}, plain));
+    EXPECT_EQ(role(17, udp(knet_port, knet_port, {1, 0x81})), keepalive);
+    EXPECT_EQ(role(17, udp(knet_port, knet_port, {1, 0})), token);
+    EXPECT_EQ(role(17, udp(7, 7, {1, 0x81})), other);
+    EXPECT_EQ(role_of(sealed(26), plain), token);
+    EXPECT_EQ(role_of(sealed(15968), plain), multicast);
+    EXPECT_EQ(role(1, {std::byte{3}, std::byte{3}}), keepalive);  // port unreachable
+    EXPECT_EQ(role(1, {std::byte{8}, std::byte{0}}), other);      // echo request
+    EXPECT_EQ(role(1, {}), other);
+    EXPECT_EQ(role_of(ip("fd00::1", "fd00::2", 58, {std::byte{1}, std::byte{4}}), plain),
+              keepalive);
+    EXPECT_EQ(role_of({}, plain), other);
 }
 
 TEST(address_table, finds_nodes_by_address_and_addresses_by_node) {
