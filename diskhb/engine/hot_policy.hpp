@@ -18,6 +18,8 @@ class hot_policy {
     static constexpr int one_way_max = 16;
     // Corosync holds an idle token until a node asks for it. A pause of this length counts as that.
     static constexpr std::uint64_t held_ns = 6'000'000;
+    // A multicast this soon after that of another node may be an answer, and be answered in turn.
+    static constexpr std::uint64_t dialogue_ns = 20'000'000;
     // A reader that finds this much in the logs at once could be overtaken if it slept.
     static constexpr std::uint64_t bulk_bytes = 64 << 10;
     // With a longer idle interval, the token would wait too long: all work is then hot.
@@ -28,6 +30,17 @@ class hot_policy {
 
     // The work for which the next on_sent() returns true.
     log::work_set hot_if_sent() const noexcept { return hot_work(one_way_ < one_way_max); }
+
+    // Call before on_sent() or on_read(), with each node's share of the work.
+    void on_work_of(format::slot_index sender, log::work_set work, std::uint64_t now_ns) noexcept {
+        if ((work & log::work::multicast) == 0) {
+            return;
+        }
+        if (std::exchange(last_sender_, sender) != sender && now_ns < answer_by_ns_) {
+            dialogue_until_ns_ = now_ns + dialogue_ns;
+        }
+        answer_by_ns_ = now_ns + dialogue_ns;
+    }
 
     // Call after a write. Returns whether to poll hot.
     bool on_sent(log::work_set sent, std::uint64_t now_ns) noexcept {
@@ -66,17 +79,21 @@ class hot_policy {
         }
         is_rotation_used_ = is_rotation_used_ || (seen & log::work::multicast) != 0;
         if ((seen & log::work::token) != 0) {
-            is_token_wanted_ = is_rotation_used_ && was_rotation_used_;
+            is_token_wanted_ =
+                (is_rotation_used_ && was_rotation_used_) || now_ns < dialogue_until_ns_;
             was_rotation_used_ = std::exchange(is_rotation_used_, false);
         }
     }
 
     bool is_selective_;
     int one_way_ = 0;  // writes (positive) or reads (negative) of work::other in a row
-    bool is_rotation_used_ = false;   // there was a multicast since we last received the token
-    bool was_rotation_used_ = false;  // the same for the rotation before
-    bool is_token_wanted_ = false;    // the last two rotations were used, or the token has rested
-    std::uint64_t moved_ns_ = 0;      // when work::totem was last seen
+    bool is_rotation_used_ = false;       // there was a multicast since we last received the token
+    bool was_rotation_used_ = false;      // the same for the rotation before
+    bool is_token_wanted_ = false;        // a node is probably waiting for the token
+    std::uint64_t moved_ns_ = 0;          // when work::totem was last seen
+    format::slot_index last_sender_ = 0;  // of a multicast
+    std::uint64_t answer_by_ns_ = 0;
+    std::uint64_t dialogue_until_ns_ = 0;
 };
 
 }  // namespace diskhb::engine

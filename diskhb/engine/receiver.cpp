@@ -123,6 +123,7 @@ void receiver::take_sent_work(std::uint64_t now_ns) noexcept {
     const log::work_set ends_spare = poll_.is_spare() ? log::work::any : 0;
     wakes_for_.store(poll_.is_idle() ? ends_spare | hot_.hot_if_sent() : 0);
     const log::work_set sent = sent_.exchange(0);
+    hot_.on_work_of(own_slot_, sent, now_ns);
     const bool is_hot = hot_.on_sent(sent, now_ns);
     on_work(sent, is_hot, now_ns);
     if (is_hot || (sent & ends_spare) != 0) {
@@ -418,7 +419,9 @@ void receiver::finish_cycle(std::uint64_t log_bytes, std::uint64_t now_ns) noexc
         const std::uint64_t before = each.reader.next_sequence();
         each.reader.on_inline(now_ns, *observer_);
         frames_came_ = frames_came_ || each.reader.next_sequence() != before;
-        found |= each.reader.take_work();
+        const log::work_set work = each.reader.take_work();
+        hot_.on_work_of(each.slot, work, now_ns);
+        found |= work;
         unread = unread || each.reader.wanted(options_.read_bytes).has_value();
         board_->set(each.slot, {each.reader.incarnation(), each.reader.next_sequence(),
                                 observer_->message_sequence_from(each.slot), each.reader.beat()});

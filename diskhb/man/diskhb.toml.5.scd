@@ -187,7 +187,7 @@ volume, and the matching timers of Corosync.
 	*beat_interval_ms* is set and that is more.
 
 *poll_idle_ms* = _0.1..1000_
-	Interval between two reads of the volume while no packets arrive, unless the ring is spare; at most an eighth of
+	Interval between two reads of the volume when there is no fast polling, unless the ring is spare; at most an eighth of
 	*peer_timeout_ms*. Default: 2 if *poll_spare_ms* is above 10, otherwise 10.
 
 *poll_spare_ms* = _0..1000_
@@ -197,12 +197,13 @@ volume, and the matching timers of Corosync.
 	Default: 50; but 0 if *poll_idle_ms* or *read_deadline_ms* is set, or if the ring has receive volumes.
 
 *poll_hot_us* = _0..1000000_
-	Minimum interval between two reads while packets arrive. A slower volume is read without a
+	Minimum interval between two reads during fast polling, which follows a packet. A slower volume is read without a
 	pause; with 0 any volume is. Not greater than *poll_idle_ms*. Default: 30.
 
 *hot_time_ms* = _0..1000_
-	How long after the last packet *poll_hot_us* remains in use. Default: 2. An idle token and light traffic in one
-	direction do not count, unless *poll_spare_ms* is 0 or *poll_idle_ms* is above 2.
+	How long after the last packet *poll_hot_us* remains in use. Default: 2. With spare polling and a *poll_idle_ms* of at most 2, as by
+	default, some packets do not cause fast polling: Corosync's while it has few messages to send, and traffic of less than
+	32 MB/s that gets no answers.
 
 *flush_when_idle* = true | false
 	Whether a packet is written at once if no write is in progress; further packets are collected meanwhile.

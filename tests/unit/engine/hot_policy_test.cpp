@@ -42,6 +42,17 @@ TEST_F(hot_policy_test, hurries_the_first_rotation_of_a_token_that_was_held) {
     EXPECT_FALSE(policy_.on_read(token, 0, later_ns));
 }
 
+TEST_F(hot_policy_test, hurries_the_token_while_nodes_answer_each_other) {
+    policy_.on_work_of(1, multicast, 0);
+    policy_.on_work_of(1, multicast, 0);
+    policy_.on_work_of(2, token, 0);
+    EXPECT_FALSE(policy_.on_read(token, 0, 0));
+    policy_.on_work_of(2, multicast, 0);
+    EXPECT_TRUE(policy_.on_read(token, 0, hot_policy::dialogue_ns - 1));
+    policy_.on_work_of(1, multicast, hot_policy::dialogue_ns);  // too late for an answer
+    EXPECT_FALSE(policy_.on_read(token, 0, hot_policy::dialogue_ns));
+}
+
 TEST_F(hot_policy_test, is_hot_only_while_other_traffic_goes_both_ways) {
     for (int write = 0; write < 100; ++write) {
         EXPECT_EQ(policy_.on_sent(other, 0), write < hot_policy::one_way_max);
