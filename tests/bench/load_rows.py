@@ -21,6 +21,8 @@ READS = ("table_reads", "ring_reads", "identity_reads")
 WRITES = ("table_writes", "ring_writes")
 # Corosync passes the token round 30 times after each message (seqno_unchanged_const in corosync.conf(5)). Each pass is a write.
 TOKENS = "stats.srp.orf_token_rx"
+# With an interval that is a multiple of the poll interval, every message would meet the token at the same place.
+OUT_OF_STEP = 1.0037
 FLOOD_BYTES = 16384
 PACKETS_PER_S = 1000
 # Without an open port, the receiver would answer with ICMP.
@@ -74,7 +76,8 @@ def light(options, raw):
     for kind in options.volume if options.only else ["loop"]:
         with lab_of(options, "light", 3, kind) as lab:
             found = raw[kind] = on_both_links(
-                lab, turns, lambda lab=lab: {str(rate): _streaming(lab, seconds, rate=rate, nodes=lab.nodes[:1]) for rate in (10, 100)})
+                lab, turns, lambda lab=lab: {str(rate): _streaming(lab, seconds, rate=rate * OUT_OF_STEP, nodes=lab.nodes[:1])
+                                             for rate in (10, 100)})
             _hold_token_early(lab)
             control = _streaming(lab, seconds, rate=100, nodes=lab.nodes[:1])["cost"]
         ring, network = ([each[link]["10"] for each in found] for link in ("ring", "network"))
