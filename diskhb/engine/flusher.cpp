@@ -193,8 +193,10 @@ void flusher::on_incarnation_ended() noexcept {
 
 void flusher::on_ring_written(std::uint64_t now_ns) noexcept {
     log_.commit(placed_, batch_length_bytes_, batch_first_sequence_, batch_frames_);
-    inline_bytes_ = 0;
-    inline_count_ = 0;
+    const auto inlined = std::span(inline_area_).first(inline_bytes_);
+    std::shift_left(inlined.begin(), inlined.end(), static_cast<std::ptrdiff_t>(moved_.bytes));
+    inline_bytes_ -= moved_.bytes;
+    inline_count_ -= moved_.count;
     if (is_making_room_) {
         phase_ = phase::idle;  // the next step takes the waiting frames, unless they have expired
     } else {
@@ -231,11 +233,37 @@ void flusher::flush(std::uint64_t now_ns, std::size_t queued_bytes) noexcept {
         inline_bytes_ + queued_bytes <= inline_area_.size()) {
         flush_inline(now_ns);
     } else {
+        const auto polled = inline_before_fresh_keepalives(now_ns);
+        const bool is_enough =
+            polled && inline_bytes_ - polled->bytes + queued_bytes <= inline_area_.size();
         // Small frames stay out of the batch, so that a reader that is up to date need not read it.
         // Larger ones would fill the table block, and the next flush would need a batch again.
-        is_making_room_ = queued_bytes <= inline_area_.size() / 3;
+        is_making_room_ = is_enough || queued_bytes <= inline_area_.size() / 3;
+        moved_ = is_enough ? *polled : frame_run{inline_bytes_, inline_count_};
         flush_batch(now_ns);
     }
+}
+
+// The inline frames that the readers of a spare ring have had time to see; nullopt if a later one
+// is work. If the later ones went into the log as well, every node would have to read it.
+std::optional<flusher::frame_run> flusher::inline_before_fresh_keepalives(
+    std::uint64_t now_ns) const noexcept {
+    if (options_.keep_inline_ns == 0) {
+        return std::nullopt;
+    }
+    frame_run older;
+    bool is_fresh = false;
+    for (format::frame_reader frames({inline_area_.data(), inline_bytes_}); !frames.at_end();) {
+        const format::frame one = *frames.next();
+        is_fresh = is_fresh || one.submitted_ns + options_.keep_inline_ns > now_ns;
+        if (!is_fresh) {
+            older.bytes += format::frame_bytes(one.payload.size());
+            ++older.count;
+        } else if (log::work_of(one, slot_, options_.classify) != 0) {
+            return std::nullopt;
+        }
+    }
+    return older;
 }
 
 void flusher::flush_inline(std::uint64_t now_ns) noexcept {
@@ -247,8 +275,8 @@ void flusher::flush_inline(std::uint64_t now_ns) noexcept {
 void flusher::flush_batch(std::uint64_t now_ns) noexcept {
     const auto area = batch_.span().subspan(format::batch_header_bytes);
     batch_first_sequence_ = next_sequence_ - inline_count_;
-    std::copy_n(inline_area_.begin(), inline_bytes_, area.begin());
-    std::size_t bytes = inline_bytes_;
+    std::copy_n(inline_area_.begin(), moved_.bytes, area.begin());
+    std::size_t bytes = moved_.bytes;
     const std::uint32_t taken = is_making_room_ ? 0 : drain(area, bytes, now_ns);
     // The frames fit after all if some have expired, or were combined into sets.
     if (!is_making_room_ && bytes <= inline_area_.size()) {
@@ -258,7 +286,7 @@ void flusher::flush_batch(std::uint64_t now_ns) noexcept {
         write_table(now_ns);
         return;
     }
-    batch_frames_ = inline_count_ + taken;
+    batch_frames_ = moved_.count + taken;
     batch_length_bytes_ = format::batch_length_bytes(options_.geometry, bytes);
     placed_ = log_.place(batch_length_bytes_);
     phase_ = phase::ring_write;

@@ -62,6 +62,8 @@ struct flusher_options {
     format::slot_index slot = 0;
     std::uint32_t batch_bytes = 0;  // a multiple of the block size, at most a third of the log
     std::uint64_t ttl_ns = 0;
+    // A keepalive stays in the table block for this long, if there is room.
+    std::uint64_t keep_inline_ns = 0;
     flush_options flush;
     log::log_start start;  // where each incarnation's log starts
     format::node_statement statement;
@@ -130,6 +132,11 @@ class flusher {
 
   private:
     enum class phase { idle, ring_write, table_write };
+    // Consecutive frames at the start of the inline area.
+    struct frame_run {
+        std::size_t bytes = 0;
+        std::uint32_t count = 0;
+    };
 
     void join(std::uint64_t incarnation) noexcept;
     // Reaps completions. Returns true if the last I/O in flight has completed and been handled.
@@ -141,6 +148,7 @@ class flusher {
     void on_table_written(std::uint64_t now_ns) noexcept;
     void on_lost(volume_loss loss) noexcept;
     void flush(std::uint64_t now_ns, std::size_t queued_bytes) noexcept;
+    std::optional<frame_run> inline_before_fresh_keepalives(std::uint64_t now_ns) const noexcept;
     void flush_inline(std::uint64_t now_ns) noexcept;
     void flush_batch(std::uint64_t now_ns) noexcept;
     void write_table(std::uint64_t now_ns) noexcept;
@@ -202,6 +210,7 @@ class flusher {
     slot_set destinations_;               // destinations of frames taken since the last table block
     log::work_set work_ = 0;
     bool is_making_room_ = false;  // the last batch took only frames that were inline
+    frame_run moved_;              // the inline frames that the last batch took
     std::uint64_t flush_begun_ns_ = 0;
     std::uint64_t heeded_floor_ns_ = 0;  // frames submitted before this time are not written
     log::send_log::placement placed_;

@@ -86,6 +86,9 @@ flusher_options flusher_of(const ring_resources& context, const format::superblo
     setup.slot = slot;
     setup.batch_bytes = batch_bytes(options, superblock.geometry);
     setup.ttl_ns = ns(options.ttl);
+    if (options.poll_spare > options.poll_idle) {
+        setup.keep_inline_ns = ns(options.poll_spare) * 5 / 4;  // with time for a write and a read
+    }
     setup.flush = {options.flush_when_idle, options.fill_bytes, ns(options.flush_deadline),
                    ns(options.beat_interval)};
     setup.start = context.start;

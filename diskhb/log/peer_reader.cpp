@@ -159,7 +159,7 @@ peer_reader::news peer_reader::accept_beat(const format::table_view& seen,
     view_ = seen;
     view_is_current_ = true;
     skip_to_tail_if_lapped();
-    if (next_sequence_ == view_.head_sequence) {  // we read all frames of the log while inline
+    if (!before(next_sequence_, view_.head_sequence)) {  // we read the log's frames while inline
         position_ = view_.head;
         damaged_since_ns_.reset();
     }

@@ -62,6 +62,8 @@ class flusher_test : public testing::Test {
         options.flush = settings;
         options.start = start;
         options.watch = &watch_;
+        options.keep_inline_ns = 50 * ms;
+        options.classify = &classify_;
         flusher_ = std::make_unique<flusher>(options, *outgoing_, board_, beats_, counts_, clock_,
                                              *proof_, observer_);
         attach();
@@ -107,6 +109,11 @@ class flusher_test : public testing::Test {
     }
 
     static constexpr format::slot_index slot = 1;
+    // Frames of capital letters are keepalives.
+    const datagram_classifier classify_ = [](std::span<const std::byte> payload) {
+        const bool is_capital = !payload.empty() && payload[0] < std::byte{'a'};
+        return is_capital ? datagram_role::keepalive : datagram_role::other;
+    };
     test::sim_ring ring_;
     test::ring_clock clock_{ring_};
     std::shared_ptr<test::sim_port> port_ = ring_.make_port(1);

@@ -66,6 +66,34 @@ TEST_F(flusher_test, keeps_a_small_new_frame_out_of_the_batch) {
     EXPECT_EQ(count(counter::frames_written), 2U);
 }
 
+TEST_F(flusher_test, keeps_fresh_keepalives_inline_while_there_is_room) {
+    start();
+    submit(2000, 'A');
+    run(60 * ms);
+    submit(1000, 'B');
+    run(5 * ms);
+    submit(2000, 'C');
+    run(5 * ms);
+    EXPECT_EQ(ring_.table(slot)->head_sequence, 1U);
+    EXPECT_THAT(letters(ring_.table(slot)->inline_frames), ElementsAre('B', 'C'));
+    submit(1000, 'D');
+    run(5 * ms);
+    EXPECT_EQ(ring_.table(slot)->head_sequence, 3U);
+    EXPECT_THAT(letters(ring_.table(slot)->inline_frames), ElementsAre('D'));
+    EXPECT_EQ(count(counter::frames_written), 4U);
+}
+
+TEST_F(flusher_test, moves_all_inline_frames_if_a_fresh_one_is_work) {
+    start();
+    submit(2000, 'A');
+    run(60 * ms);
+    submit(1000, 'b');
+    run(5 * ms);
+    submit(1000, 'C');
+    run(5 * ms);
+    EXPECT_THAT(letters(ring_.table(slot)->inline_frames), ElementsAre('C'));
+}
+
 TEST_F(flusher_test, writes_a_table_block_between_two_batches) {
     start();
     submit(3000);

@@ -93,6 +93,16 @@ TEST_F(peer_reader_test, skips_a_batch_only_if_it_has_seen_all_of_its_frames) {
     EXPECT_THAT(taken(), ElementsAre("a", "b", "c", "d"));
 }
 
+TEST_F(peer_reader_test, skips_a_batch_with_the_older_part_of_the_inline_frames) {
+    meet();
+    read(log_, log_.publish({"a", "b"}));
+    log_.write_batch({"a"});
+    show(log_.publish({"b", "c"}));
+    EXPECT_FALSE(reader_.wanted(65536));
+    reader_.on_inline(now_ns_, sink_);
+    EXPECT_THAT(taken(), ElementsAre("a", "b", "c"));
+}
+
 TEST_F(peer_reader_test, delivers_nothing_old_at_the_first_sight_of_an_incarnation) {
     log_.write_batch({"old", "older"});
     EXPECT_EQ(read(log_, log_.publish({"inline"})), news::first_sight);
