@@ -16,9 +16,6 @@ constexpr std::uint32_t knet_tick_ms = 200;
 constexpr std::uint32_t ordinary_stall_ms = 3000;
 // A ping timeout must be at least this multiple of the 99.9th percentile of the one-way time.
 constexpr std::uint64_t ping_share = 50;
-// The longest wait of the first packet on a spare ring, by default. It does not add to a stall of
-// the volume, because a read is then in flight.
-constexpr std::uint32_t spare_poll_ms = 50;
 constexpr std::uint32_t network_interval_ms = 400;
 constexpr std::uint32_t network_timeout_ms = 1200;
 constexpr std::uint32_t retransmits = 10;
@@ -184,11 +181,13 @@ class checker {
             "links knet_ping_interval: {}, knet_ping_timeout: {}",
             advised_.token_ms, advised_.token_retransmits_before_loss,
             advised_.network_ping_interval_ms, advised_.network_ping_timeout_ms);
-        if (totem.token_ms < over_ms + spare_poll_ms) {
+        // The spare interval does not add to a stall of the volume: a read is then in flight.
+        const std::uint64_t least_ms = over_ms + spare_poll_ms(node_count());
+        if (totem.token_ms < least_ms) {
             unsafe("totem.token", value,
                    fmt::format("the token is lost before the ring can take over from a failed "
                                "network, which takes {} ms",
-                               over_ms + spare_poll_ms),
+                               least_ms),
                    fix);
         } else if (totem.token_ms < over_ms + ordinary_stall_ms) {
             advice("totem.token", value,

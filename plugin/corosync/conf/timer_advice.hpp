@@ -24,6 +24,10 @@ struct ring_times {
 // interval of an idle receiver, one read of the node table and one read of a log.
 std::uint64_t one_way_us(std::uint64_t write_us, std::uint64_t read_us, std::uint64_t poll_idle_us);
 
+// The default of poll_spare_ms, and so the longest wait of the first packet on a spare ring. Each
+// node reads the blocks of all nodes, so the load on the volume grows with the square of `nodes`.
+constexpr std::uint32_t spare_poll_ms(std::size_t nodes) noexcept { return nodes > 16 ? 100 : 50; }
+
 // Recommended values for corosync.conf. Omits consensus, which Corosync sets to 1.2 x token, and
 // knet_mtu, which knet discovers for each link.
 struct timers {

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "plugin/corosync/conf/timer_advice.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/toml_section.hpp"
 #include "plugin/ringd/config/scheduling_config.hpp"
@@ -169,12 +170,14 @@ ring_config read_ring(daemon::toml_section& section, const corosync::corosync_co
     ring.engine.node_id = local.node_id;
     ring.engine.cluster_name = conf.totem.cluster_name;
     ring.engine.ttl = default_ttl(conf.links[ring.link]);
+    ring.engine.poll_spare = milliseconds(corosync::spare_poll_ms(conf.nodes.size()));
     ring.engine.receive_bytes = 0;         // no buffer: packets go straight to the TUN
     ring.engine.message_window_bytes = 0;  // no message service: IP packets do not need it
     // An idle Corosync holds the token; the ring must stay at work meanwhile.
     ring.engine.work_time = std::clamp<nanoseconds>(
         2 * milliseconds(conf.totem.hold_ms), ring.engine.work_time, std::chrono::seconds(60));
     ring.ttl_given = section.has("ttl_ms");
+    ring.poll_spare_given = section.has("poll_spare_ms");
     read_tuning(section, ring.engine);
     take_peer_keys(section);
     section.refuse_unknown_keys();

@@ -70,6 +70,7 @@ struct ring_config {
     net::ip_address address;       // this node's address, set as /32 or /128
     std::vector<ring_peer> peers;  // all other nodes
     bool ttl_given = false;  // whether ttl_ms is set; if not, Corosync's timers determine the TTL
+    bool poll_spare_given = false;  // whether poll_spare_ms is set
     net::knet_traits knet;
     node_options engine;  // engine options; running_ring adds the callbacks
 };

@@ -54,9 +54,13 @@ std::string first_difference(const std::string& before, const std::string& now) 
     return "fewer rings or routes, or no peers";
 }
 
-// Returns `fresh`, but keeps the TTL of `running`, and the values derived from it, for rings
-// without ttl_ms. These values depend on the token timeout, and thus on the number of nodes. They
-// only tune the ring, so new values can wait for the next start.
+bool has_default_poll_spare(const ring_config& ring) {
+    return !ring.poll_spare_given && ring.engine.poll_spare.count() != 0;
+}
+
+// Returns `fresh`, but keeps those defaults of `running` that depend on the number of nodes: the
+// TTL (through the token timeout), the values derived from it, and the spare interval. They only
+// tune the ring, so new values can wait for the next start.
 daemon_config with_derived_times_of(const daemon_config& running, daemon_config fresh) {
     for (std::size_t index = 0; index < fresh.rings.size() && index < running.rings.size();
          ++index) {
@@ -66,6 +70,10 @@ daemon_config with_derived_times_of(const daemon_config& running, daemon_config 
             engine.ttl = in_use.ttl;
             engine.beat_interval = in_use.beat_interval;
             engine.flush_deadline = in_use.flush_deadline;
+        }
+        if (has_default_poll_spare(fresh.rings[index]) &&
+            has_default_poll_spare(running.rings[index])) {
+            engine.poll_spare = in_use.poll_spare;
         }
     }
     return fresh;

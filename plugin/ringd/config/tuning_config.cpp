@@ -17,7 +17,6 @@ using std::chrono::nanoseconds;
 constexpr nanoseconds peer_timeout_max = std::chrono::seconds(60);
 constexpr nanoseconds beat_min = std::chrono::milliseconds(5);
 constexpr nanoseconds poll_work_default = std::chrono::milliseconds(2);
-constexpr nanoseconds poll_spare_default = std::chrono::milliseconds(50);
 
 nanoseconds from_ms(double value_ms) {
     return nanoseconds(static_cast<std::int64_t>(value_ms * 1e6));
@@ -57,9 +56,9 @@ void read_polling(daemon::toml_section& section, node_options& engine) {
     }
     // The lag of a peer includes the polls of both nodes. So slower polls could exceed a deadline,
     // or the TTL of packets from a replica, that has sufficed so far.
-    if (!section.has("poll_idle_ms") && engine.receive_from.empty() &&
-        engine.read_deadline.count() == 0) {
-        engine.poll_spare = poll_spare_default;
+    if (section.has("poll_idle_ms") || !engine.receive_from.empty() ||
+        engine.read_deadline.count() != 0) {
+        engine.poll_spare = {};
     }
     // No error above the maximum: it depends on the TTL, and so on corosync.conf.
     take_ms(section, "poll_spare_ms", 0, 1000, engine.poll_spare);

@@ -9,7 +9,7 @@
 
 namespace diskhb::ringd {
 
-// `engine` must already have its receive volumes and its default TTL. Throws
+// `engine` must already have its receive volumes, and the defaults of ttl and poll_spare. Throws
 // setup_error(exit_config).
 void read_tuning(daemon::toml_section& section, node_options& engine);
 

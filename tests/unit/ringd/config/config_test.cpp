@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/ringd/config/config.hpp"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -126,6 +127,18 @@ TEST(ring_polling, is_slow_on_a_spare_ring_within_the_limits_of_the_other_timers
     EXPECT_THAT(intervals_ms("ttl_ms = 500\npoll_hot_us = 5000\n"), Pair(5, 50));
     EXPECT_THAT(intervals_ms("poll_idle_ms = 10\n"), Pair(10, 0));
     EXPECT_THAT(intervals_ms("poll_idle_ms = 10\npoll_spare_ms = 30\n"), Pair(10, 30));
+}
+
+TEST(ring_polling, is_slower_above_16_nodes) {
+    std::string conf = two_links;
+    for (int id = 3; id <= 17; ++id) {
+        EXPECT_EQ(parse(smallest, conf).rings.at(0).engine.poll_spare, milliseconds(50));
+        conf.insert(conf.rfind('}'),
+                    fmt::format("node {{\nnodeid: {0}\nname: n{0}\nring0_addr: 192.0.2.{0}\n"
+                                "ring1_addr: 10.9.1.{0}\nring2_addr: fd00::{0}\n}}\n",
+                                id));
+    }
+    EXPECT_EQ(parse(smallest, conf).rings.at(0).engine.poll_spare, milliseconds(100));
 }
 
 TEST(ring_polling, warns_of_a_ttl_below_a_beat_and_three_polls) {

@@ -56,6 +56,18 @@ TEST(node_list, applies_added_and_removed_nodes_without_a_restart) {
     EXPECT_EQ(to_text(change.nodes), "node 4 was added, node 2 was removed");
 }
 
+TEST(node_list, asks_for_no_restart_at_any_number_of_nodes) {
+    ids nodes{1, 2};
+    const auto running = config_of(nodes);
+    while (nodes.size() < 32) {
+        nodes.push_back(nodes.back() + 1);
+        EXPECT_EQ(take_nodes(running, config_of(nodes)).needs_restart, "") << nodes.size();
+    }
+    for (const std::string key : {"poll_spare_ms = 30\n", "poll_idle_ms = 2\n"}) {
+        EXPECT_NE(take_nodes(running, config_of(nodes, one_ring + key)).needs_restart, "") << key;
+    }
+}
+
 TEST(node_list, applies_node_changes_and_reports_others_that_need_a_restart) {
     const auto change =
         take_nodes(config_of({1, 2}), config_of({1, 2, 3}, std::string(one_ring) + "mtu = 9000\n"));
