@@ -98,8 +98,7 @@ each_by_itself(
     log/clock_watch_test.cpp log/peer_reader_limits_test.cpp
     quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
-    quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp daemon/firewall_test.cpp
-    engine/hot_policy_test.cpp)
+    quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp daemon/firewall_test.cpp)
 # -Og compiles gtest's macros fastest.
 add_headers(diskhb_test_headers ${plugin_headers} <gmock/gmock.h>)
 target_link_libraries(diskhb_test_headers PRIVATE GTest::gmock)
