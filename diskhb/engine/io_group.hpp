@@ -15,6 +15,8 @@ namespace diskhb::engine {
 
 class io_group {
   public:
+    static constexpr unsigned in_flight_max = 32;
+
     struct outcome {
         std::uint64_t took_ns = 0;        // from the first submit() to the last completion
         boost::system::error_code error;  // the first error
@@ -38,7 +40,7 @@ class io_group {
         if (in_flight_ == 0) {
             return std::nullopt;
         }
-        std::array<device::completion, 8> done;
+        std::array<device::completion, in_flight_max> done;
         const std::size_t count = from.reap(done);
         for (std::size_t index = 0; index < count; ++index) {
             on_done(done[index].tag);

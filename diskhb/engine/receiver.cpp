@@ -369,6 +369,7 @@ void receiver::on_announced(std::uint64_t end_sequence, std::uint64_t begun_ns,
 
 bool receiver::start_ring_reads(std::uint64_t now_ns) noexcept {
     ring_reads_used_ = 0;
+    std::size_t used_bytes = 0;
     auto next = std::next(peers_.begin(), static_cast<std::ptrdiff_t>(next_peer_));
     for (std::size_t turn = 0; turn < peers_.size(); ++turn) {
         peer_entry& peer = *next;
@@ -377,17 +378,18 @@ bool receiver::start_ring_reads(std::uint64_t now_ns) noexcept {
         if (!wanted) {
             continue;
         }
-        if (ring_reads_used_ == ring_reads_.size()) {
+        if (ring_reads_used_ == ring_reads_.size() ||
+            used_bytes + wanted->bytes > log_buffer_->size()) {
             next_peer_ = (next_peer_ + turn) % peers_.size();
             break;
         }
         ring_read& reading = ring_reads_[ring_reads_used_];
         reading.peer = &peer;
-        reading.bytes = wanted->bytes;
+        reading.bytes = log_buffer_->span().subspan(used_bytes, wanted->bytes);
+        used_bytes += wanted->bytes;
         phase_ = phase::ring_reads;
         counts_->add(counter::ring_reads);
-        submit(wanted->offset, reading.buffer->span().first(wanted->bytes), ring_reads_used_,
-               now_ns);
+        submit(wanted->offset, reading.bytes, ring_reads_used_, now_ns);
         ++ring_reads_used_;
     }
     return ring_reads_used_ > 0;
@@ -398,11 +400,10 @@ void receiver::on_ring_reads(std::uint64_t now_ns) noexcept {
     std::uint64_t log_bytes = 0;
     for (unsigned index = 0; index < ring_reads_used_; ++index) {
         ring_read& reading = ring_reads_[index];
-        const auto bytes = std::as_const(*reading.buffer).span().first(reading.bytes);
         const std::uint64_t before = reading.peer->reader.next_sequence();
-        reading.peer->reader.on_ring(bytes, now_ns, *observer_);
+        reading.peer->reader.on_ring(reading.bytes, now_ns, *observer_);
         frames_came_ = frames_came_ || reading.peer->reader.next_sequence() != before;
-        log_bytes += reading.bytes;
+        log_bytes += reading.bytes.size();
     }
     finish_cycle(log_bytes, now_ns);
 }

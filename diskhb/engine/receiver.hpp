@@ -6,6 +6,7 @@
 // receiver and thread.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <list>
 #include <memory>
@@ -79,9 +80,12 @@ class receive_observer : public log::frame_sink {
 
 class receiver {
   public:
-    // Maximum number of logs read concurrently.
-    static constexpr unsigned ring_reads_most = 4;
+    // Maximum number of logs read concurrently. The reads share a buffer that holds
+    // longest_reads_most times read_bytes.
+    static constexpr unsigned ring_reads_most = 31;
+    static constexpr unsigned longest_reads_most = 4;
     static constexpr unsigned queue_depth = ring_reads_most + 1;
+    static_assert(queue_depth <= io_group::in_flight_max);
 
     receiver(const receiver_options& options, acknowledgement_board& board, log::counters& counts,
              receive_observer& observer);
@@ -171,8 +175,7 @@ class receiver {
     };
     struct ring_read {
         peer_entry* peer = nullptr;
-        std::uint32_t bytes = 0;
-        std::unique_ptr<device::aligned_buffer> buffer;
+        std::span<std::byte> bytes;  // in log_buffer_
     };
     enum class phase { sleeping, table_read, ring_reads };
 
@@ -250,7 +253,8 @@ class receiver {
     std::atomic<bool> is_spare_{false};
     std::atomic<std::uint64_t> table_seen_ns_{0};  // when the table was last read
     device::aligned_buffer table_;
-    std::vector<ring_read> ring_reads_;  // one per peer, at most ring_reads_most
+    std::unique_ptr<device::aligned_buffer> log_buffer_;  // null until there is a peer
+    std::array<ring_read, ring_reads_most> ring_reads_;
     std::atomic<std::size_t> memory_bytes_{0};
     unsigned ring_reads_used_ = 0;
     recent_latency read_latency_;

@@ -43,13 +43,14 @@ void receiver::take_new_peers() {
     }
     next_peer_ = 0;
     update_slots();
-    const std::size_t reads = std::min<std::size_t>(ring_reads_most, peers_.size());
-    while (ring_reads_.size() < reads) {
-        ring_reads_.emplace_back().buffer =
-            std::make_unique<device::aligned_buffer>(options_.read_bytes);
+    const std::size_t held_bytes = log_buffer_ ? log_buffer_->size() : 0;
+    const std::size_t needed_bytes =
+        std::min<std::size_t>(longest_reads_most, peers_.size()) * options_.read_bytes;
+    if (needed_bytes > held_bytes) {
+        log_buffer_ = std::make_unique<device::aligned_buffer>(needed_bytes);
     }
     has_peers_.store(!peers_.empty(), std::memory_order_relaxed);
-    memory_bytes_.store(table_.size() + ring_reads_.size() * options_.read_bytes,
+    memory_bytes_.store(table_.size() + std::max(held_bytes, needed_bytes),
                         std::memory_order_relaxed);
 }
 

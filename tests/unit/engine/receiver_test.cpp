@@ -36,7 +36,9 @@ struct noting_observer final : receive_observer {
 
 class receiver_test : public testing::Test {
   protected:
-    receiver_test() {
+    explicit receiver_test(const format::superblock& content = test::small_superblock("test",
+                                                                                      256 * 1024))
+        : ring_(content) {
         for (auto* peer : {&two_, &three_}) {
             publish(*peer);
         }
@@ -105,6 +107,62 @@ TEST_F(receiver_test, delivers_frames_of_all_peers_from_log_and_table) {
     run(20 * ms);
     EXPECT_THAT(observer_.texts, testing::UnorderedElementsAre("2:a", "2:b", "2:c", "3:d"));
     EXPECT_EQ(count(counter::ring_reads), 1U);
+}
+
+class receiver_of_many_test : public receiver_test {
+  protected:
+    static constexpr format::slot_index slots = 40;
+
+    static format::superblock large_superblock() {
+        auto content = test::small_superblock("test", 256 * 1024);
+        content.geometry = *format::make_geometry(4096, slots, 256 * 1024, 16 << 20);
+        return content;
+    }
+    receiver_of_many_test() : receiver_test(large_superblock()) {
+        std::vector<slotted_node> nodes;
+        for (format::slot_index slot = 3; slot < slots; ++slot) {
+            nodes.push_back({slot + 1U, slot});
+            peers_.emplace_back(ring_.content(), slot, 100U + slot);
+        }
+        receiver_->set_peers(nodes);
+        for (int beat = 0; beat < 4; ++beat) {
+            for (auto& peer : peers_) {
+                publish(peer);
+            }
+            run(25 * ms);
+        }
+    }
+    // Each peer writes a frame of this size to its log. Returns how many arrive after each poll.
+    std::vector<std::size_t> frames_per_poll(std::size_t size) {
+        std::vector<std::string> sent;
+        for (auto& peer : peers_) {
+            const std::string text(size, static_cast<char>('A' + sent.size()));
+            sent.push_back(std::to_string(sent.size() + 4) + ":" + text);
+            peer.clock_ns = ring_.now_ns();
+            peer.write_batch({text});
+            publish(peer);
+        }
+        std::vector<std::size_t> counts;
+        ring_.run_until(ring_.now_ns() + 50 * ms, [&](std::uint64_t now_ns) {
+            const std::size_t before = observer_.texts.size();
+            const std::uint64_t next_ns = receiver_->step(now_ns);
+            counts.push_back(observer_.texts.size() - before);
+            return next_ns;
+        });
+        EXPECT_TRUE(std::ranges::is_permutation(observer_.texts, sent));
+        std::erase(counts, 0U);
+        return counts;
+    }
+
+    std::vector<test::peer_log> peers_;
+};
+
+TEST_F(receiver_of_many_test, reads_31_short_logs_at_once) {
+    EXPECT_THAT(frames_per_poll(5000), ElementsAre(31, 6));
+}
+
+TEST_F(receiver_of_many_test, reads_as_many_long_logs_as_its_buffer_holds) {
+    EXPECT_THAT(frames_per_poll(60'000), ElementsAre(5, 5, 5, 5, 5, 5, 5, 2));
 }
 
 TEST_F(receiver_test, reads_the_table_of_all_nodes_with_one_read_at_the_idle_interval) {
