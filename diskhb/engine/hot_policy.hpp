@@ -16,6 +16,8 @@ class hot_policy {
   public:
     // After this many reads or writes with traffic in one direction, no answer is expected.
     static constexpr int one_way_max = 16;
+    // This many rotations in a row with a multicast show a backlog. Two often occur by chance.
+    static constexpr int busy_rotations = 3;
     // Corosync holds an idle token until a node asks for it. A pause of this length counts as that.
     static constexpr std::uint64_t held_ns = 6'000'000;
     // A multicast this soon after that of another node may be an answer, and be answered in turn.
@@ -79,16 +81,16 @@ class hot_policy {
         }
         is_rotation_used_ = is_rotation_used_ || (seen & log::work::multicast) != 0;
         if ((seen & log::work::token) != 0) {
-            is_token_wanted_ =
-                (is_rotation_used_ && was_rotation_used_) || now_ns < dialogue_until_ns_;
-            was_rotation_used_ = std::exchange(is_rotation_used_, false);
+            const bool was_used = std::exchange(is_rotation_used_, false);
+            used_rotations_ = was_used ? std::min(used_rotations_ + 1, busy_rotations) : 0;
+            is_token_wanted_ = used_rotations_ == busy_rotations || now_ns < dialogue_until_ns_;
         }
     }
 
     bool is_selective_;
     int one_way_ = 0;  // writes (positive) or reads (negative) of work::other in a row
     bool is_rotation_used_ = false;       // there was a multicast since we last received the token
-    bool was_rotation_used_ = false;      // the same for the rotation before
+    int used_rotations_ = 0;              // such rotations in a row, before this one
     bool is_token_wanted_ = false;        // a node is probably waiting for the token
     std::uint64_t moved_ns_ = 0;          // when work::totem was last seen
     format::slot_index last_sender_ = 0;  // of a multicast

@@ -26,6 +26,7 @@ TEST_F(hot_policy_test, does_not_hurry_a_token_that_is_often_unused) {
 
 TEST_F(hot_policy_test, hurries_the_token_while_every_rotation_is_used) {
     EXPECT_FALSE(policy_.on_read(multicast | token, 0, 0));
+    EXPECT_FALSE(policy_.on_read(multicast | token, 0, 0));
     EXPECT_FALSE(policy_.on_sent(multicast, 0));
     EXPECT_TRUE(policy_.on_read(token, 0, 0));
     EXPECT_TRUE(policy_.on_sent(log::work::totem, 0));
