@@ -8,7 +8,8 @@ import time
 
 import config
 import report
-from device_rows import bench, volume_of
+from cost import cpu_s
+from device_rows import bench, median, volume_of
 from lab import Lab
 from sandbox import LabError, spawn, wait_until
 from scenario import BACKOFF_S, wait_link
@@ -28,11 +29,23 @@ def lab_of(options, name, nodes, kind, **more):
                ring_options="".join(line + "\n" for line in options.ring_option), **more)
 
 
-def cpu_s(pid):
-    """User and system time of a process in seconds (proc(5))."""
-    with open(f"/proc/{pid}/stat", encoding="ascii") as file:
-        fields = file.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+def _ticks():
+    """The ticks of all processors since boot: in total, and without work (proc(5))."""
+    with open("/proc/stat", encoding="ascii") as file:
+        fields = list(map(int, file.readline().split()[1:9]))
+    return sum(fields), fields[3] + fields[4]
+
+
+def _with_load(measure, *arguments):
+    """The result of measure(), and as `busy` the share of all processors that was in use meanwhile."""
+    before = _ticks()
+    found = measure(*arguments)
+    total, idle = (end - begin for end, begin in zip(_ticks(), before))
+    return {**found, "busy": 1 - idle / total}
+
+
+def _load_note(results):
+    return f"processors {median(each['busy'] for each in results):.0%} busy"
 
 
 def daemon(options, raw):
@@ -102,10 +115,11 @@ def tcp(options, raw):
                 node.end_process("corosync")
             for _ in range(turns):
                 found.append({
-                    "ring": _iperf(lab, config.ring_address(2), seconds),
+                    "ring": _with_load(_iperf, lab, config.ring_address(2), seconds),
                     "relay": _iperf(lab, RELAY[2], seconds),
                     "datagrams": bench(options, "throughput", volume, "--rounds", 1)["rounds"][-1]["ring"]})
-        note = f"MTU {mtu}, {sum(each['ring']['retransmits'] or 0 for each in found)} retransmits"
+        note = f"MTU {mtu}, {sum(each['ring']['retransmits'] or 0 for each in found)} retransmits, "
+        note += _load_note(each["ring"] for each in found)
         for key, what, goal in (("datagrams", "TCP, against 64 KiB datagrams", 0.8 if kind == "loop" else None),
                                 ("relay", "TCP, against TUN without a disk", 0.9 if kind == "tmpfs" else None)):
             ours, base = ([each[side]["mib_per_s"] for each in found] for side in ("ring", key))
@@ -158,11 +172,11 @@ def on_both_links(lab, turns, measure):
 
 def _floods(options, raw, spin):
     turns, seconds = (1, 4.2) if options.quick else (3, 6.2)
-    for kind in options.volume if options.only else ["tmpfs"]:
+    for kind in options.volume if options.only or spin else ["tmpfs"]:
         with lab_of(options, "cpg", 3, kind, realtime=spin) as lab:
             downs = lab.downs(1)
             found = raw[kind] = on_both_links(
-                lab, turns, lambda lab=lab: {str(size): _flood(lab, size, seconds, spin) for size in CPG_SIZES})
+                lab, turns, lambda lab=lab: {str(size): _with_load(_flood, lab, size, seconds, spin) for size in CPG_SIZES})
             downs = lab.downs(1) - downs
             write_ms = max(node.ring_status()["write_latency_us_p99"] for node in lab.nodes) / 1000
         goal = CPG_GOALS.get(kind)
@@ -175,7 +189,7 @@ def _floods(options, raw, spin):
             shaken = sum(each["membership_changes"] for each in ring + network)
             ours, base = ([each["messages_per_s"] for each in side] for side in (ring, network))
             yield report.compared(what, kind, ours, base, "{:.0f}/s", least=goal,
-                                  note=f"{shaken} membership changes" if shaken else "")
+                                  note=_load_note(ring) + (f", {shaken} membership changes" if shaken else ""))
             yield round_trip_row("  round trip, p50", kind, ring, network, 4 if goal else None)
 
 

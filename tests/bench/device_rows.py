@@ -151,6 +151,8 @@ def throughput(options, raw):
         ours, base = ([each[side]["mib_per_s"] for each in kept] for side in ("ring", "device"))
         yield report.compared("64 KiB datagrams, delivered", kind, ours, base, "{:.0f} MiB/s", least=THROUGHPUT_GOALS[kind],
                               note=note)
+        yield report.compared("  raw with copy, checksums and table", kind, ours, [each["steps"]["mib_per_s"] for each in kept],
+                              "{:.0f} MiB/s")
 
 
 def small(options, raw):

@@ -61,6 +61,7 @@ class bare_device {
     // Transfers at a running offset, which wraps at the end of the log. Throws setup_error.
     void write(std::size_t bytes);
     void read(std::size_t bytes);
+    std::span<std::byte> buffer() noexcept { return buffer_.span(); }  // of all transfers
     // These transfer the first 4 KiB of the log, which begin with the number.
     void write_stamp(std::uint64_t stamp);
     std::uint64_t read_stamp();

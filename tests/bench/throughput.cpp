@@ -4,8 +4,10 @@
 // datagrams.
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <thread>
 
+#include "base/crc32c.hpp"
 #include "measurements.hpp"
 #include "measuring.hpp"
 
@@ -85,20 +87,41 @@ double rate_of(const round_options& rounds, std::size_t bytes, Transfer transfer
     return mib_per_s(moved_bytes, now_ns() - start_ns);
 }
 
-nlohmann::json device_stretch(bare_device& written, bare_device& read, const round_options& rounds,
-                              std::size_t bytes) {
+template <class Write, class Read>
+nlohmann::json device_stretch(const round_options& rounds, std::size_t bytes, Write write,
+                              Read read) {
     double write_rate = 0;
     double read_rate = 0;
     {
-        const std::jthread writer([&] {
-            write_rate = rate_of(rounds, bytes, [&](std::size_t size) { written.write(size); });
-        });
-        read_rate = rate_of(rounds, bytes, [&](std::size_t size) { read.read(size); });
+        const std::jthread writer([&] { write_rate = rate_of(rounds, bytes, write); });
+        read_rate = rate_of(rounds, bytes, read);
     }
     return {{"mib_per_s", std::min(write_rate, read_rate)},
             {"block_bytes", bytes},
             {"write_mib_per_s", write_rate},
             {"read_mib_per_s", read_rate}};
+}
+
+// Adds the steps that the ring needs for each batch: a copy from the send queue, a checksum at
+// each end, and a write and a read of the table.
+nlohmann::json steps_stretch(bare_device& written, bare_device& read, const round_options& rounds,
+                             std::size_t bytes) {
+    const std::vector<std::byte> queue(2 * node_options().queue_bytes, std::byte{1});
+    std::size_t batches = 0;
+    const auto write_batch = [&](std::size_t size) {
+        const auto batch = written.buffer().first(size);
+        std::ranges::copy(std::span(queue).subspan(batches++ % (queue.size() / size) * size, size),
+                          batch.begin());
+        crc32c().update(batch);
+        written.write(size);
+        written.write(4096);
+    };
+    const auto read_batch = [&](std::size_t size) {
+        read.read(4096);
+        read.read(size);
+        crc32c().update(read.buffer().first(size));
+    };
+    return device_stretch(rounds, bytes, write_batch, read_batch);
 }
 
 }  // namespace
@@ -112,7 +135,11 @@ nlohmann::json measure_throughput(const ring_options& ring, const round_options&
     ring_pair pair(ring, [&](std::span<const std::byte> got) { delivered_bytes += got.size(); });
     const auto found = run_rounds(rounds.rounds, [&] {
         nlohmann::json row = {{"ring", ring_stretch(pair, delivered_bytes, rounds, payload_bytes)}};
-        row["device"] = device_stretch(written, read, rounds, write_bytes_of(row["ring"]));
+        const std::size_t bytes = write_bytes_of(row["ring"]);
+        row["device"] =
+            device_stretch(rounds, bytes, std::bind_front(&bare_device::write, &written),
+                           std::bind_front(&bare_device::read, &read));
+        row["steps"] = steps_stretch(written, read, rounds, bytes);
         return row;
     });
     return {{"payload_bytes", payload_bytes}, {"rounds", found}};

@@ -7,15 +7,15 @@ test_spare.py NODES encrypted|plain
 import sys
 import time
 
+import cost
 from sandbox import wait_until
 from scenario import SOAK, run, wait_link
 
 SECONDS = 60 if SOAK else 6
 TABLE_READS_PER_S = 20
-# For the fast polls after the end of a log.
+# For the hot polls after the end of a log.
 MARGIN = 1.25
 WORK_READS_PER_S = 500
-TOKENS = "stats.srp.orf_token_rx"
 
 
 def states(nodes, seconds):
@@ -29,32 +29,23 @@ def states(nodes, seconds):
 
 def check_spare(report, nodes, what):
     wait_until(lambda: all(node.ring_status()["slow_polling"] for node in nodes), 30, "the ring to be spare", 0.2)
-    began, before = time.monotonic(), nodes[0].ring_counters()
-    seen = states(nodes, SECONDS)
-    after, took = nodes[0].ring_counters(), time.monotonic() - began
-    rates = [(after[name] - before[name]) / took for name in ("table_reads", "ring_reads", "identity_reads")]
+    seen = []
+    found, = cost.during(nodes[:1], lambda: seen.extend(states(nodes, SECONDS)))
+    rates = [found[name] / found["seconds"] for name in cost.READS]
     report.measured(f"{what}: reads/s of table, logs, superblock", ", ".join(f"{rate:.1f}" for rate in rates))
     report.measured(f"{what}: samples at work", f"{seen.count(False)} of {len(seen)}")
     report.check(rates[0] <= MARGIN * TABLE_READS_PER_S, f"{what}: {rates[0]:.0f} reads of the table a second")
-    expired = after["dropped_expired_receive"] - before["dropped_expired_receive"]
+    expired = found["dropped_expired_receive"]
     report.check(expired == 0, f"{what}: {expired} packets expired")
 
 
 def check_idle_token(lab, report):
     """Keeps the token moving without messages, which Corosync otherwise does only for 30 rotations."""
-    def totals():
-        return time.monotonic(), node.ring_counters()["table_reads"], node.cmap(TOKENS, "stats")[TOKENS]
-
-    node = lab.nodes[0]
     for each in lab.nodes:
         each.run(["corosync-cmapctl", "-s", "totem.seqno_unchanged_const", "u32", "3000"])
-    samples = []
-    for _ in range(8):
-        samples.append(totals())
-        time.sleep(0.3)
+    samples = [cost.rates(lab.nodes[:1], lambda: time.sleep(0.3)) for _ in range(7)]
     # On a busy machine the token pauses, and the next rotation is hot. So the quietest interval counts.
-    reads, tokens = min(((new[1] - old[1]) / (new[0] - old[0]), (new[2] - old[2]) / (new[0] - old[0]))
-                        for old, new in zip(samples[3:], samples[4:]))
+    reads, tokens = min((each["table_reads"], each["tokens"]) for each in samples[3:])
     report.measured("idle token: reads/s of table, tokens/s", f"{reads:.0f}, {tokens:.0f}")
     report.check(tokens > 10, "the token did not keep moving")
     report.check(reads <= 2 * WORK_READS_PER_S, f"idle token: {reads:.0f} reads of the table a second")
