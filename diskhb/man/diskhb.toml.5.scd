@@ -164,7 +164,8 @@ volume, and the matching timers of Corosync.
 
 *mtu* = _1280..65535_
 	Size of the largest packet in bytes. While only the ring works, knet splits Corosync's messages to this size, so it
-	determines the throughput of large messages. Default: 16000.
+	determines the throughput of large messages and of TCP. A higher value also adds load to an idle volume: knet sends a
+	probe of this size to each node every 30 s, and all nodes read it. Default: 16000.
 
 *queue_length* = _100..100000_
 	Packets that the interface queues while diskhbd is busy. Default: 4000.
@@ -187,22 +188,23 @@ volume, and the matching timers of Corosync.
 	*beat_interval_ms* is set and that is more.
 
 *poll_idle_ms* = _0.1..1000_
-	Interval between two reads of the volume when there is no fast polling, unless the ring is spare; at most an eighth of
+	Interval between two reads of the volume when there is no hot polling, unless the ring is spare; at most an eighth of
 	*peer_timeout_ms*. Default: 2 if *poll_spare_ms* is above 10, otherwise 10.
 
 *poll_spare_ms* = _0..1000_
 	Interval between two reads while the ring is spare: nothing but knet's pings has passed for 2 s. The first other packet
 	waits for at most this time. diskhbd lowers the value to a quarter of *ttl_ms*, an eighth of *peer_timeout_ms* and a third of
 	*read_deadline_ms*; *diskhbd --check* shows the result. A value that is not greater than *poll_idle_ms* has no effect.
-	Default: 50; but 0 if *poll_idle_ms* or *read_deadline_ms* is set, or if the ring has receive volumes.
+	Default: 50, or 100 if the cluster has more than 16 nodes when diskhbd starts. The default is 0 if *poll_idle_ms* or
+	*read_deadline_ms* is set, or if the ring has receive volumes.
 
 *poll_hot_us* = _0..1000000_
-	Minimum interval between two reads during fast polling, which follows a packet. A slower volume is read without a
+	Minimum interval between two reads during hot polling, which follows a packet. A slower volume is read without a
 	pause; with 0 any volume is. Not greater than *poll_idle_ms*. Default: 30.
 
 *hot_time_ms* = _0..1000_
 	How long after the last packet *poll_hot_us* remains in use. Default: 2. With spare polling and a *poll_idle_ms* of at most 2, as by
-	default, some packets do not cause fast polling: Corosync's while it has few messages to send, and traffic of less than
+	default, some packets do not cause hot polling: Corosync's while it has few messages to send, and traffic of less than
 	32 MB/s that gets no answers.
 
 *flush_when_idle* = true | false
