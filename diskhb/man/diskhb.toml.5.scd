@@ -165,7 +165,8 @@ volume, and the matching timers of Corosync.
 *mtu* = _1280..65535_
 	Size of the largest packet in bytes. While only the ring works, knet splits Corosync's messages to this size, so it
 	determines the throughput of large messages and of TCP. A higher value also adds load to an idle volume: knet sends a
-	probe of this size to each node every 30 s, and all nodes read it. Default: 16000.
+	probe of this size to each node every 30 s (knet_pmtud_interval), and all nodes read it.
+	Default: 16000.
 
 *queue_length* = _100..100000_
 	Packets that the interface queues while diskhbd is busy. Default: 4000.
@@ -194,7 +195,8 @@ volume, and the matching timers of Corosync.
 *poll_spare_ms* = _0..1000_
 	Interval between two reads while the ring is spare: nothing but knet's pings has passed for 2 s. The first other packet
 	waits for at most this time. diskhbd lowers the value to a quarter of *ttl_ms*, an eighth of *peer_timeout_ms* and a third of
-	*read_deadline_ms*; *diskhbd --check* shows the result. A value that is not greater than *poll_idle_ms* has no effect.
+	*read_deadline_ms*; *diskhbd --check* shows the result for the next start.
+	A value that is not greater than *poll_idle_ms* has no effect.
 	Default: 50, or 100 if the cluster has more than 16 nodes when diskhbd starts. The default is 0 if *poll_idle_ms* or
 	*read_deadline_ms* is set, or if the ring has receive volumes.
 

@@ -5,6 +5,7 @@
 #include <net/if.h>
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <set>
 
@@ -176,9 +177,11 @@ ring_config read_ring(daemon::toml_section& section, const corosync::corosync_co
     // An idle Corosync holds the token; the ring must stay at work meanwhile.
     ring.engine.work_time = std::clamp<nanoseconds>(
         2 * milliseconds(conf.totem.hold_ms), ring.engine.work_time, std::chrono::seconds(60));
-    ring.ttl_given = section.has("ttl_ms");
-    ring.poll_spare_given = section.has("poll_spare_ms");
     read_tuning(section, ring.engine);
+    for (const auto* key :
+         {"ttl_ms", "beat_interval_ms", "flush_deadline_us", "poll_idle_ms", "poll_spare_ms"}) {
+        ring.given_times.push_back(section.number(key, 0, std::numeric_limits<double>::max()));
+    }
     take_peer_keys(section);
     section.refuse_unknown_keys();
     read_addresses(section, conf, local, host, ring);

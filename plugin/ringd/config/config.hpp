@@ -69,8 +69,8 @@ struct ring_config {
     std::uint32_t queue_packets = queue_packets_default;
     net::ip_address address;       // this node's address, set as /32 or /128
     std::vector<ring_peer> peers;  // all other nodes
-    bool ttl_given = false;  // whether ttl_ms is set; if not, Corosync's timers determine the TTL
-    bool poll_spare_given = false;  // whether poll_spare_ms is set
+    // As written in the file: the keys that set or disable times that depend on corosync.conf.
+    std::vector<std::optional<double>> given_times;
     net::knet_traits knet;
     node_options engine;  // engine options; running_ring adds the callbacks
 };

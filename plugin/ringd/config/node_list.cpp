@@ -54,25 +54,18 @@ std::string first_difference(const std::string& before, const std::string& now) 
     return "fewer rings or routes, or no peers";
 }
 
-bool has_default_poll_spare(const ring_config& ring) {
-    return !ring.poll_spare_given && ring.engine.poll_spare.count() != 0;
-}
-
-// Returns `fresh`, but keeps those defaults of `running` that depend on the number of nodes: the
-// TTL (through the token timeout), the values derived from it, and the spare interval. They only
-// tune the ring, so new values can wait for the next start.
+// Returns `fresh`, but keeps the times of `running` that depend on the number of nodes, unless
+// their keys have changed: the TTL (through the token timeout), and the values that it limits.
+// They only tune the ring, so new values can wait for the next start.
 daemon_config with_derived_times_of(const daemon_config& running, daemon_config fresh) {
     for (std::size_t index = 0; index < fresh.rings.size() && index < running.rings.size();
          ++index) {
         auto& engine = fresh.rings[index].engine;
         const auto& in_use = running.rings[index].engine;
-        if (!fresh.rings[index].ttl_given && !running.rings[index].ttl_given) {
+        if (fresh.rings[index].given_times == running.rings[index].given_times) {
             engine.ttl = in_use.ttl;
             engine.beat_interval = in_use.beat_interval;
             engine.flush_deadline = in_use.flush_deadline;
-        }
-        if (has_default_poll_spare(fresh.rings[index]) &&
-            has_default_poll_spare(running.rings[index])) {
             engine.poll_spare = in_use.poll_spare;
         }
     }

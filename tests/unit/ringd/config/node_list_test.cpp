@@ -56,15 +56,23 @@ TEST(node_list, applies_added_and_removed_nodes_without_a_restart) {
     EXPECT_EQ(to_text(change.nodes), "node 4 was added, node 2 was removed");
 }
 
-TEST(node_list, asks_for_no_restart_at_any_number_of_nodes) {
-    ids nodes{1, 2};
-    const auto running = config_of(nodes);
-    while (nodes.size() < 32) {
-        nodes.push_back(nodes.back() + 1);
-        EXPECT_EQ(take_nodes(running, config_of(nodes)).needs_restart, "") << nodes.size();
+TEST(node_list, asks_for_a_restart_after_a_changed_key_but_at_no_number_of_nodes) {
+    for (const std::string key :
+         {"", "poll_spare_ms = 100\n", "poll_idle_ms = 2\n", "ttl_ms = 450\n",
+          "beat_interval_ms = 100\n", "flush_deadline_us = 500\n"}) {
+        ids nodes{1, 2};
+        const auto running = config_of(nodes, one_ring + key);
+        while (nodes.size() < 32) {
+            nodes.push_back(nodes.back() + 1);
+            EXPECT_EQ(take_nodes(running, config_of(nodes, one_ring + key)).needs_restart, "")
+                << key << nodes.size();
+        }
     }
-    for (const std::string key : {"poll_spare_ms = 30\n", "poll_idle_ms = 2\n"}) {
-        EXPECT_NE(take_nodes(running, config_of(nodes, one_ring + key)).needs_restart, "") << key;
+    for (const std::string key : {"poll_spare_ms = 30\n", "poll_idle_ms = 2\n",
+                                  "beat_interval_ms = 20\n", "flush_deadline_us = 500\n"}) {
+        EXPECT_NE(take_nodes(config_of({1, 2}), config_of({1, 2}, one_ring + key)).needs_restart,
+                  "")
+            << key;
     }
 }
 
