@@ -4,6 +4,7 @@
 // datagrams.
 #include <algorithm>
 #include <atomic>
+#include <cstring>
 #include <functional>
 #include <thread>
 
@@ -110,8 +111,7 @@ nlohmann::json steps_stretch(bare_device& written, bare_device& read, const roun
     std::size_t batches = 0;
     const auto write_batch = [&](std::size_t size) {
         const auto batch = written.buffer().first(size);
-        std::ranges::copy(std::span(queue).subspan(batches++ % (queue.size() / size) * size, size),
-                          batch.begin());
+        std::memcpy(batch.data(), &queue[batches++ % (queue.size() / size) * size], size);
         crc32c().update(batch);
         written.write(size);
         written.write(4096);
