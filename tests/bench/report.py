@@ -110,7 +110,8 @@ def print_medians(runs):
     print_header(runs[0]["header"])
     for rows in versions.values():
         rows.sort(key=lambda each: each["median_ratio"] or float(re.match(r"[\d.]+", each["ours"] or each["baseline"])[0]))
-        middle = rows[len(rows) // 2]
+        # A median would hide an event that must never happen.
+        middle = rows[-1 if rows[0]["goal"] == "never" else len(rows) // 2]
         missing = f"in {len(rows)} of {len(runs)} runs" if len(rows) < len(runs) else ""
         print_row({**middle, "ratio": [each["median_ratio"] for each in rows if each["ratio"]],
                    "note": "; ".join(filter(None, [missing, middle["note"]]))})
