@@ -39,19 +39,23 @@ class receiver_test : public testing::Test {
         for (auto* peer : {&two_, &three_}) {
             publish(*peer);
         }
+        auto options = options_with_ttl(200 * ms);
+        options.watch = &watch_;
+        options.proof = &proof_;
+        receiver_ = std::make_unique<receiver>(options, board_, counts_, observer_);
+        attach();
+    }
+    receiver_options options_with_ttl(std::uint64_t ttl_ns) const {
         receiver_options options;
         options.geometry = ring_.content().geometry;
         options.volume_uuid = ring_.content().volume_uuid;
         options.own = {1, 0};
         options.peers = {{2, 1}, {3, 2}};
         options.read_bytes = log::longest_batch_bytes(options.geometry);
-        options.ttl_ns = 200 * ms;
+        options.ttl_ns = ttl_ns;
         options.peer_timeout_ns = 1000 * ms;
         options.poll = {20 * us, 2 * ms, 10 * ms};
-        options.watch = &watch_;
-        options.proof = &proof_;
-        receiver_ = std::make_unique<receiver>(options, board_, counts_, observer_);
-        attach();
+        return options;
     }
     void attach() {
         queue_ = ring_.open(port_, 0, receiver::queue_depth);

@@ -374,15 +374,7 @@ class copy_receiver_test : public receiver_test {
     copy_receiver_test() {
         beats_.begin(77);
         beats_.on_encoded(5, ring_.now_ns());
-        receiver_options options;
-        options.geometry = ring_.content().geometry;
-        options.volume_uuid = ring_.content().volume_uuid;
-        options.own = {1, 0};
-        options.peers = {{2, 1}, {3, 2}};
-        options.read_bytes = log::longest_batch_bytes(options.geometry);
-        options.ttl_ns = 2000 * ms;
-        options.peer_timeout_ns = 1000 * ms;
-        options.poll = {20 * us, 2 * ms, 10 * ms};
+        auto options = options_with_ttl(2000 * ms);
         options.source = log::block_source::copy;
         options.read_deadline_ns = 50 * ms;
         options.beats = &beats_;
