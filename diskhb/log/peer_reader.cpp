@@ -273,13 +273,16 @@ bool peer_reader::take_batch(std::span<const std::byte> bytes, std::uint64_t now
 }
 
 void peer_reader::on_bad_batch(errc kind, std::uint64_t now_ns) noexcept {
-    counts_->add_rejected(kind);
     if (!damaged_since_ns_) {
         damaged_since_ns_ = now_ns;
     }
     // The batch may still arrive if replication is lagging. After the TTL, its frames are too old
     // anyway.
-    if (now_ns - *damaged_since_ns_ > options_.ttl_ns) {
+    const bool is_lost = now_ns - *damaged_since_ns_ > options_.ttl_ns;
+    // Until then, a missing header is no sign of another program: a reader that was just lapped, or
+    // is ahead of a copy, finds the middle of a batch of another lap.
+    counts_->add_rejected(kind == errc::bad_magic && !is_lost ? errc::torn : kind);
+    if (is_lost) {
         position_ = view_.head;
         damaged_since_ns_.reset();
         lose(counter::lost_damaged, view_.head_sequence);

@@ -383,6 +383,19 @@ TEST_F(peer_reader_test, rereads_damaged_data_and_skips_it_after_the_ttl) {
     EXPECT_THAT(taken(), ElementsAre("e"));
 }
 
+TEST_F(peer_reader_test, counts_a_missing_header_as_bad_magic_only_after_the_ttl) {
+    meet();
+    log_.write_batch({"a"});
+    log_.ring_byte(log_.last_position) ^= std::byte{1};
+    const auto block = log_.publish();
+    read(log_, block);
+    EXPECT_GE(count(counter::rejected_torn), 1U);
+    EXPECT_EQ(count(counter::rejected_bad_magic), 0U);
+    now_ns_ += ttl_ns + ms;
+    read(log_, block);
+    EXPECT_EQ(count(counter::rejected_bad_magic), 1U);
+}
+
 // The writer continues, but none of its batches can be read: the log's tail overtakes the reader
 // again and again, and each time the reader waits for another missing batch.
 TEST_F(peer_reader_test, skips_damaged_data_even_if_lapped_meanwhile) {
