@@ -40,18 +40,27 @@ bool has_same_rings(const daemon_config& one, const daemon_config& other) {
                       is_same);
 }
 
-// The first line of `now` that differs from `before`.
-std::string first_difference(const std::string& before, const std::string& now) {
-    std::istringstream old_lines(before);
-    std::istringstream new_lines(now);
-    std::string old_line;
-    std::string new_line;
-    while (std::getline(new_lines, new_line)) {
-        if (!std::getline(old_lines, old_line) || old_line != new_line) {
-            return new_line.substr(std::min(new_line.find_first_not_of(' '), new_line.size()));
+// The first line of `text` that is not in `other`, without its indent; empty if there is none.
+std::string first_own_line(const std::string& text, const std::string& other) {
+    std::string rest = '\n' + other;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) {
+        const auto at = rest.find('\n' + line + '\n');
+        if (at == std::string::npos) {
+            return line.substr(std::min(line.find_first_not_of(' '), line.size()));
         }
+        rest.erase(at, line.size() + 1);  // two rings can have equal lines
     }
-    return "fewer rings or routes, or no peers";
+    return {};
+}
+
+// Describes how two unequal results of describe() differ.
+std::string first_difference(const std::string& before, const std::string& now) {
+    if (auto added = first_own_line(now, before); !added.empty()) {
+        return added;
+    }
+    const auto removed = first_own_line(before, now);
+    return removed.empty() ? "the order of the settings" : removed + " (removed)";
 }
 
 // Returns `fresh`, but keeps the times of `running` that depend on the number of nodes, unless
