@@ -8,7 +8,7 @@ import time
 
 import config
 import report
-from cost import cpu_s
+from cost import cpu_s, cpu_ticks
 from device_rows import bench, median, volume_of
 from lab import Lab
 from sandbox import LabError, spawn, wait_until
@@ -29,19 +29,12 @@ def lab_of(options, name, nodes, kind, **more):
                ring_options="".join(line + "\n" for line in options.ring_option), **more)
 
 
-def _ticks():
-    """The ticks of all processors since boot: in total, and without work (proc(5))."""
-    with open("/proc/stat", encoding="ascii") as file:
-        fields = list(map(int, file.readline().split()[1:9]))
-    return sum(fields), fields[3] + fields[4]
-
-
 def _with_load(measure, *arguments):
     """The result of measure(), and as `busy` the share of all processors that was in use meanwhile."""
-    before = _ticks()
+    before = cpu_ticks()
     found = measure(*arguments)
-    total, idle = (end - begin for end, begin in zip(_ticks(), before))
-    return {**found, "busy": 1 - idle / total}
+    ticks = cpu_ticks() - before
+    return {**found, "busy": 1 - (ticks["idle"] + ticks["iowait"]) / ticks.total()}
 
 
 def _load_note(results):

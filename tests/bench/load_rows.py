@@ -16,6 +16,7 @@ SIZES = (2, 4, 8, 16, 32)
 FLOODED_NODES_MAX = 16  # with more, the Corosyncs alone overload two processors
 MTU_DISCOVERY_S = 30  # the default of knet_pmtud_interval; a shorter sample could miss the probes
 MESSAGE_BYTES = 1024
+BLOCK_BYTES = 4096
 # With an interval that is a multiple of the poll interval, every packet would have the same wait.
 OUT_OF_STEP = 1.0037
 PINGS = f"for _ in $(seq 40); do ping -n -c 1 $1; sleep {0.1 * OUT_OF_STEP}; done"
@@ -24,11 +25,18 @@ PACKETS_PER_S = 1000
 
 
 def _streaming(lab, seconds, size=MESSAGE_BYTES, **more):
-    """The verdict of a stream, with the cost of a node meanwhile."""
-    stream = Stream(lab, size=size, **more).start()
-    stream.run_for(1)  # the members' joins do not count
-    rates = cost.rates(lab.nodes, lambda: stream.run_for(seconds))
-    return {**stream.stop(), "cost": rates}
+    """The verdict of a stream, with `cost`, a node's rates while it runs, and `total`, the counts of all nodes until the last
+    message has arrived. An overloaded Corosync writes a message seconds after it has accepted it."""
+    found = {}
+
+    def run():
+        stream = Stream(lab, size=size, **more).start()
+        stream.run_for(1)  # the members' joins do not count
+        found["cost"] = cost.rates(lab.nodes, lambda: stream.run_for(seconds))
+        found.update(stream.stop())
+
+    counts = cost.during(lab.nodes, run)
+    return {**found, "total": {name: sum(each[name] for each in counts) for name in counts[0]}}
 
 
 def _count_row(what, kind, value, unit, most, note=""):
@@ -87,21 +95,15 @@ def _idle_rows(count, idle):
                      f"{count * idle['reads']:.0f} reads and {count * idle['writes']:.0f} writes a second")
 
 
-def _loaded_row(what, count, loaded, most, size=MESSAGE_BYTES):
-    rates = loaded["cost"]
-    sent = loaded["sent"] / count / loaded["seconds"]
-    return _count_row(what, "file", rates["bytes_written"] / (sent * size), " x", most,
-                      f"a node sent {sent:.0f} messages/s and {rates['tokens']:.0f} tokens/s, with {rates['reads']:.0f} reads/s, "
-                      f"{rates['writes']:.0f} writes/s and {rates['cpu']:.0%} of a processor; p50 {loaded['latency_us_p50'] / 1000:.1f} ms; "
-                      f"{loaded['membership_changes']} membership changes")
-
-
-def _without_tokens_row(count, loaded):
-    """Corosync passes the token as fast as the volume allows, and each pass writes a block. This row leaves out one block for each
-    pass that cannot have carried a message."""
-    rates, sent = loaded["cost"], loaded["sent"] / count / loaded["seconds"]
-    written = rates["bytes_written"] - 4096 * max(0, rates["tokens"] - sent)
-    return _count_row("  without the idle token", "file", written / (sent * MESSAGE_BYTES), " x", None)
+def _loaded_rows(what, count, loaded, most, size=MESSAGE_BYTES):
+    rates, total, sent = loaded["cost"], loaded["total"], loaded["sent"]
+    yield _count_row(f"{count} nodes, {what}: written/sent", "file", total["bytes_written"] / (sent * size), " x", most,
+                     f"a node sent {sent / count / loaded['seconds']:.0f} messages/s and {rates['tokens']:.0f} tokens/s, "
+                     f"with {rates['reads']:.0f} reads/s, {rates['writes']:.0f} writes/s and {rates['cpu']:.0%} of a processor; "
+                     f"p50 {loaded['latency_us_p50'] / 1000:.1f} ms; {loaded['membership_changes']} membership changes")
+    yield _count_row("  of that, table blocks", "file", total["table_writes"] * BLOCK_BYTES / (sent * size), " x", None,
+                     f"for each message: {total['tokens'] / sent:.2f} tokens, {total['table_writes'] / sent:.2f} table blocks, "
+                     f"{total['ring_writes'] / sent:.2f} batches; knet sent {total['bytes_submitted'] / (sent * size):.1f} x")
 
 
 def nodes(options, raw):
@@ -116,11 +118,10 @@ def nodes(options, raw):
             lab.cut("all")
             wait_link(lab, 0, False, 60)
             found["100"] = _streaming(lab, seconds, rate=100)
-            yield _loaded_row(f"{count} nodes, 100/s each: written/sent", count, found["100"], 6.5)
-            yield _without_tokens_row(count, found["100"])
+            yield from _loaded_rows("100/s each", count, found["100"], 6.5)
             if count > FLOODED_NODES_MAX:
                 continue
             found["2000"] = _streaming(lab, seconds, rate=2000)
-            yield _loaded_row(f"{count} nodes, 2000/s each: written/sent", count, found["2000"], 5)
+            yield from _loaded_rows("2000/s each", count, found["2000"], 5)
             found["flood"] = _streaming(lab, seconds, FLOOD_BYTES, flood=True)
-            yield _loaded_row(f"{count} nodes, flood of 16 KiB: written/sent", count, found["flood"], 2, FLOOD_BYTES)
+            yield from _loaded_rows("flood of 16 KiB", count, found["flood"], 2, FLOOD_BYTES)

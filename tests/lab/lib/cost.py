@@ -32,6 +32,12 @@ def cpu_s(pid):
     return sum(int(each.read_bytes().split()[0]) for each in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
 
 
+def cpu_ticks():
+    """The ticks of all processors since boot, counted by their names in proc(5)."""
+    names = ("user", "nice", "system", "idle", "iowait", "irq", "softirq", "steal")
+    return collections.Counter(dict(zip(names, map(int, pathlib.Path("/proc/stat").read_bytes().split()[1:]))))
+
+
 def _totals(node):
     counters = node.ring_counters()
     return {**counters, "seconds": time.monotonic(), "cpu": cpu_s(node.pids["diskhbd"]),

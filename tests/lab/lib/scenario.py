@@ -13,6 +13,7 @@ import threading
 import time
 
 import config
+from cost import cpu_ticks
 from lab import Lab, is_up
 from sandbox import LabError, wait_until
 
@@ -46,13 +47,7 @@ class StallWatch(threading.Thread):
         super().__init__(daemon=True)
         self.longest_ms = 0.0
         self._ended = threading.Event()
-        self._ticks = self._cpu_ticks()
-
-    @staticmethod
-    def _cpu_ticks():
-        with open("/proc/stat", encoding="ascii") as file:
-            ticks = [int(word) for word in file.readline().split()[1:]]
-        return ticks[7], sum(ticks[:8])
+        self._ticks = cpu_ticks()
 
     def run(self):
         before = time.monotonic()
@@ -65,7 +60,8 @@ class StallWatch(threading.Thread):
         """One line for each sign of a stall."""
         self._ended.set()
         found = []
-        steal, total = (after - before for after, before in zip(self._cpu_ticks(), self._ticks))
+        ticks = cpu_ticks() - self._ticks
+        steal, total = ticks["steal"], ticks.total()
         if total and steal / total > STEAL_SHARE:
             found.append(f"the hypervisor took {steal / total:.0%} of the processor time")
         if self.longest_ms > STALL_MS:
