@@ -3,11 +3,14 @@
 
 #include <fmt/format.h>
 #include <sched.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 
@@ -21,6 +24,18 @@ constexpr std::array<std::string_view, 6> known_tables = {"corosync", "control",
                                                           "ring",     "route",   "quorum"};
 
 }  // namespace
+
+bool is_loop_device(const std::string& path) {
+    struct stat facts {};
+    if (stat(path.c_str(), &facts) != 0 || !S_ISBLK(facts.st_mode)) {
+        return false;
+    }
+    // A partition has another major number, but its name begins with that of its device.
+    const auto link =
+        fmt::format("/sys/dev/block/{}:{}", major(facts.st_rdev), minor(facts.st_rdev));
+    std::error_code ignored;
+    return std::filesystem::read_symlink(link, ignored).filename().string().starts_with("loop");
+}
 
 host_questions real_host() {
     cpu_set_t allowed;

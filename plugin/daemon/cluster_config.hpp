@@ -27,6 +27,9 @@ class not_yet : public setup_error {
     explicit not_yet(const std::string& text) : setup_error(exit_config, text) {}
 };
 
+// False also if the path does not exist.
+bool is_loop_device(const std::string& path);
+
 // Functions that query the host while the configuration is read. Tests replace them.
 struct host_questions {
     std::function<corosync::corosync_conf(const std::string& path)> corosync_conf;
@@ -34,6 +37,7 @@ struct host_questions {
     std::function<std::optional<net::ip_address>(const std::string& name, net::ip_preference)>
         resolve;
     unsigned processors = 1;  // on which this process may run
+    std::function<bool(const std::string& path)> is_loop = is_loop_device;
 };
 host_questions real_host();
 

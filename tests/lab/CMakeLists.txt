@@ -261,4 +261,4 @@ long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted demo_two_sites quorum_sp
     quorum_split_three quorum_defaults quorum_volume_of_three quorum_daemon_at_once
     quorum_partly_connected lifecycle
     quorum_ring_apart sites sites_5_ms sites_storage routes_priority upgrade upgrade_reference
-    spin_tmpfs spin_loop spin_control spare_plain spare_8_nodes ipv6_spare ipv6_cuts)
+    spin_tmpfs spin_control spare_plain spare_8_nodes ipv6_spare ipv6_cuts)

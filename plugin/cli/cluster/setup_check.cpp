@@ -258,6 +258,16 @@ class setup_checker {
                                         "knet_ping_timeout to {}",
                                         advised.token_ms, advised.ring_ping_timeout_ms)
                           : ""));
+        const auto ttl_ms = corosync::loop_ttl_ms(conf.links[volume.link]);
+        for (const auto& ring : rings()) {
+            if (ring.link == volume.link && ring.ttl_ms < ttl_ms) {
+                add(severity::advice,
+                    fmt::format(
+                        "{}: ttl_ms is {}, so stalls of the loop device {} can take link {} "
+                        "down; set ttl_ms = {} in diskhb.toml, and restart diskhbd",
+                        ring.interface, ring.ttl_ms, volume.volume, volume.link, ttl_ms));
+            }
+        }
     }
 
     void check_scheduling() {

@@ -2,7 +2,6 @@
 #include "plugin/cli/cluster/setup_facts.hpp"
 
 #include <fmt/format.h>
-#include <linux/major.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -48,8 +47,8 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
                      setup_check_facts& input) {
     const auto look_at = [&](const std::string& volume, unsigned link, daemon::volume_access how) {
         const auto number = device_number(volume);
-        input.paths.push_back({volume, link, path_silences(number, sys_root),
-                               number.starts_with(fmt::format("{}:", LOOP_MAJOR))});
+        input.paths.push_back(
+            {volume, link, path_silences(number, sys_root), daemon::is_loop_device(volume)});
         if (const auto why = why_unseen(volume); !why.empty()) {
             input.unseen.push_back(fmt::format("{}: {}", volume, why));
         } else if (const auto read_only = why_read_only(volume);

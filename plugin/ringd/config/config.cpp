@@ -35,7 +35,10 @@ std::string read_interface(daemon::toml_section& section) {
     return name;
 }
 
-nanoseconds default_ttl(const corosync::knet_link& link) {
+nanoseconds default_ttl(const corosync::knet_link& link, bool can_starve) {
+    if (can_starve) {
+        return milliseconds(corosync::loop_ttl_ms(link));
+    }
     const milliseconds fraction(link.ping_timeout_ms / ttl_fraction_of_ping_timeout);
     return std::clamp(fraction, ttl_default_min, ttl_default_max);
 }
@@ -170,7 +173,8 @@ ring_config read_ring(daemon::toml_section& section, const corosync::corosync_co
                  conf.totem.crypto_cipher != "none", conf.totem.hash_bytes(), ring.mtu_bytes};
     ring.engine.node_id = local.node_id;
     ring.engine.cluster_name = conf.totem.cluster_name;
-    ring.engine.ttl = default_ttl(conf.links[ring.link]);
+    ring.engine.ttl =
+        default_ttl(conf.links[ring.link], conf.is_realtime() && host.is_loop(ring.volume));
     ring.engine.poll_spare = milliseconds(corosync::spare_poll_ms(conf.nodes.size()));
     ring.engine.receive_bytes = 0;         // no buffer: packets go straight to the TUN
     ring.engine.message_window_bytes = 0;  // no message service: IP packets do not need it

@@ -322,6 +322,11 @@ TEST(setup_check, reports_what_a_flooded_corosync_can_stall) {
     EXPECT_EQ(first_error(input), "");
     EXPECT_NE(text.find("loop device /dev/loop0"), std::string::npos);
     EXPECT_NE(text.find("this ring does not"), std::string::npos);
+    for (const double ttl_ms : {500, 2000}) {
+        input.status->rings.at(0).ttl_ms = ttl_ms;
+        EXPECT_EQ(setup_check_text(check_setup(input)).find("ttl_ms = 2000") != std::string::npos,
+                  ttl_ms < 2000);
+    }
     input.conf.totem.token_ms = 3000;
     EXPECT_NE(first_error(input).find("set totem.token to 5000"), std::string::npos);
     input.conf.items.push_back({"system.sched_rr", "no"});

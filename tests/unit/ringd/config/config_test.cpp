@@ -165,6 +165,19 @@ TEST(config, derives_the_ttl_from_knets_ping_timeout_within_limits) {
               microseconds(7500));
 }
 
+TEST(config, keeps_packets_longer_on_a_loop_device_that_corosync_can_stall) {
+    const auto ttl = [](const std::string& conf, const std::string& line = "") {
+        auto host = host_with(conf);
+        host.is_loop = [](const std::string& path) { return path == "/dev/x"; };
+        return parse_config(smallest + line, "d.toml", host).rings[0].engine.ttl;
+    };
+    EXPECT_EQ(ttl(two_links), milliseconds(2000));
+    EXPECT_EQ(ttl(replaced(two_links, "4000", "60000")), milliseconds(2000));
+    EXPECT_EQ(ttl(replaced(two_links, "4000", "1500")), milliseconds(750));
+    EXPECT_EQ(ttl(two_links + std::string("system {\nsched_rr: no\n}\n")), milliseconds(500));
+    EXPECT_EQ(ttl(two_links, "ttl_ms = 400\n"), milliseconds(400));
+}
+
 TEST(config, accepts_every_tuning_key) {
     const auto config = parse(R"(
 [corosync]
