@@ -180,12 +180,13 @@ void ring_daemon::on_reload(const daemon_config& fresh, bool was_asked) {
     } else if (has_other_paths) {
         log_.info("reloaded: the addresses for peers have changed");
     } else if (needs_restart.empty()) {
-        log_.info("{} and {} have not changed", config_path_, config_.corosync_conf_path);
+        log_.info("{} and {} have no change that diskhbd must apply", config_path_,
+                  config_.corosync_conf_path);
     }
     if (!needs_restart.empty()) {
         log_.warn(
             "{} or {} has changed; restart diskhbd to apply the change (Corosync can keep "
-            "running); first difference: {}",
+            "running); {}",
             config_path_, config_.corosync_conf_path, needs_restart);
     }
     look_at_nodes();

@@ -40,27 +40,33 @@ bool has_same_rings(const daemon_config& one, const daemon_config& other) {
                       is_same);
 }
 
-// The first line of `text` that is not in `other`, without its indent; empty if there is none.
-std::string first_own_line(const std::string& text, const std::string& other) {
+// The lines of `text` that are not in `other`, without their indent.
+std::vector<std::string> own_lines(const std::string& text, const std::string& other) {
+    std::vector<std::string> found;
     std::string rest = '\n' + other;
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) {
-        const auto at = rest.find('\n' + line + '\n');
-        if (at == std::string::npos) {
-            return line.substr(std::min(line.find_first_not_of(' '), line.size()));
+        if (const auto at = rest.find('\n' + line + '\n'); at != std::string::npos) {
+            rest.erase(at, line.size() + 1);  // two rings can have equal lines
+        } else {
+            found.push_back(line.erase(0, line.find_first_not_of(' ')));
         }
-        rest.erase(at, line.size() + 1);  // two rings can have equal lines
     }
-    return {};
+    return found;
 }
 
-// Describes how two unequal results of describe() differ.
-std::string first_difference(const std::string& before, const std::string& now) {
-    if (auto added = first_own_line(now, before); !added.empty()) {
-        return added;
-    }
-    const auto removed = first_own_line(before, now);
-    return removed.empty() ? "the order of the settings" : removed + " (removed)";
+// How two unequal results of describe() differ. One key can change several lines.
+std::string difference_text(const std::string& running, const std::string& configured) {
+    std::vector<std::string> parts;
+    const auto add = [&](const char* side, const std::vector<std::string>& lines) {
+        if (!lines.empty()) {
+            parts.push_back(fmt::format("{}: \"{}\"", side, fmt::join(lines, "\", \"")));
+        }
+    };
+    add("old", own_lines(running, configured));
+    add("new", own_lines(configured, running));
+    return parts.empty() ? "the order of the settings differs"
+                         : fmt::to_string(fmt::join(parts, "; "));
 }
 
 // Returns `fresh`, but keeps the times of `running` that depend on the number of nodes, unless
@@ -165,7 +171,7 @@ node_list_change take_nodes(const daemon_config& running, const daemon_config& r
     const auto before = describe(change.config);
     const auto after = describe(with_derived_times_of(running, fresh));
     if (before != after) {
-        change.needs_restart = first_difference(before, after);
+        change.needs_restart = difference_text(before, after);
     }
     return change;
 }

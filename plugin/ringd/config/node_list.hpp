@@ -31,7 +31,7 @@ std::string to_text(const node_list_difference& difference);
 struct node_list_change {
     daemon_config config;
     node_list_difference nodes;
-    // The first difference other than the nodes, as one line; it takes effect only after a restart.
+    // The differences other than the nodes, as one line; they take effect only after a restart.
     // Empty if there is no such difference. If even the new nodes require a restart, `nodes` is
     // empty and `config` is the running configuration.
     std::string needs_restart;

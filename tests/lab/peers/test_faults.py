@@ -113,7 +113,7 @@ def slow_reload(lab, report):
         peers.paths(one)  # diskhbd takes the signal before it answers
         with open(path, "rb") as real:
             pipe.write(real.read())
-    wait_until(lambda: one.log_text("/var/log/diskhbd.log").count("have not changed") == 2, 10, "both reloads")
+    wait_until(lambda: one.log_text("/var/log/diskhbd.log").count("have no change") == 2, 10, "both reloads")
 
 
 def foreign_rule(lab, report):

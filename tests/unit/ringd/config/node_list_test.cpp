@@ -84,12 +84,13 @@ TEST(node_list, applies_node_changes_and_reports_others_that_need_a_restart) {
     EXPECT_THAT(change.needs_restart, HasSubstr("mtu 9000"));
 }
 
-TEST(node_list, names_a_setting_that_was_removed) {
-    const auto running =
-        config_of({1, 2}, std::string(one_ring) + "read_deadline_ms = 300\npoll_idle_ms = 2\n");
-    const auto fresh = config_of({1, 2}, std::string(one_ring) + "poll_idle_ms = 2\n");
-    EXPECT_THAT(take_nodes(running, fresh).needs_restart,
-                testing::ContainsRegex("300 ms.*removed"));
+TEST(node_list, names_a_setting_that_was_added_or_removed) {
+    const auto with = config_of({1, 2}, std::string(one_ring) + "read_deadline_ms = 300\n");
+    const auto without = config_of({1, 2});
+    EXPECT_THAT(take_nodes(with, without).needs_restart,
+                testing::ContainsRegex("old: .*300 ms.*new: "));
+    EXPECT_THAT(take_nodes(without, with).needs_restart, testing::ContainsRegex("new: .*300 ms"));
+    EXPECT_THAT(take_nodes(with, without).needs_restart, testing::Not(HasSubstr("mtu")));
 }
 
 TEST(node_list, changes_nothing_if_the_rings_differ) {
