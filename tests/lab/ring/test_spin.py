@@ -30,6 +30,8 @@ def spin(lab, report):
     wait_link(lab, 0, False, 20)
     downs = lab.downs(1)
     gaps_ms = []
+    # Only the sender is in the flood's group; this stream checks what the other nodes receive.
+    witness = None if IS_CONTROL else Stream(lab, rate=10, size=64).start()
     for size in SIZES:
         report.step(f"messages of {size} B for {SECONDS} s")
         stream = Stream(lab, size=size, flood=True, spin=True, nodes=lab.nodes[:1], group=f"spin{size}").start()
@@ -46,6 +48,9 @@ def spin(lab, report):
         report.measured("writes, p99 [ms]", f"{write_ms:.0f}")
         report.check(max(gaps_ms) > HELD_UP_MS, "the flood does not hold up ordinary threads")
         return
+    verdict = witness.stop()
+    report.check_unshaken(verdict)
+    report.check_exact(verdict)
     report.expect_within("writes, p99", write_ms, WRITE_MS)
     flaps = lab.downs(1) - downs
     report.check(flaps == 0, f"the ring's links went down {flaps} times")
