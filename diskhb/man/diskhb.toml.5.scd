@@ -175,8 +175,9 @@ volume, and the matching timers of Corosync.
 	Maximum age of a packet. Older packets are dropped before they are written and after they are read, because after a
 	stall of the volume a backlog would harm totem more than the loss. Default: an eighth of the
 	link's knet_ping_timeout, but at least 50 and at most 500. If the volume is a loop device when diskhbd starts, and
-	Corosync has real-time priority, the default is half of that timeout, but at most 2000: a busy Corosync can stall such a
-	device for a second at a time. The age of a packet from a replica includes the
+	corosync.conf does not turn sched_rr off, the default is half of that timeout, from 50 to 2000: a busy Corosync can stall such a
+	device for a second or more. A new default takes effect at the next start of diskhbd.
+	The age of a packet from a replica includes the
 	replication lag of both directions: set a higher value for slow replication, such as by a command.
 	If you raise *beat_interval_ms* or *poll_idle_ms*, keep this value above one beat plus three polls; otherwise a healthy
 	ring can drop packets, and diskhbd warns.
