@@ -19,7 +19,8 @@ MESSAGE_BYTES = 1024
 BLOCK_BYTES = 4096
 # With an interval that is a multiple of the poll interval, every packet would have the same wait.
 OUT_OF_STEP = 1.0037
-PINGS = f"for _ in $(seq 40); do ping -n -c 1 $1; sleep {0.1 * OUT_OF_STEP}; done"
+# Each ping restarts the polling, so the pauses themselves must cover a whole poll interval.
+PINGS = "for pause in $(LC_ALL=C seq 0.1 0.00005 0.10195); do ping -n -c 1 $1; sleep $pause; done"
 FLOOD_BYTES = 16384
 PACKETS_PER_S = 1000
 

@@ -12,11 +12,15 @@
 namespace diskhb::bench {
 namespace {
 
+// The timers of two nodes are not in step. At equal rates, a run would measure only one phase
+// between write and read.
+constexpr double reader_rate_factor = 1.01;
+
 // Calls `tick` at a fixed rate.
 template <class Tick>
-void run_at(unsigned rate_hz, std::stop_token stop, Tick tick) {
+void run_at(double rate_hz, std::stop_token stop, Tick tick) {
     expect_exact_sleeps();
-    const std::uint64_t interval_ns = 1'000'000'000ULL / rate_hz;
+    const auto interval_ns = static_cast<std::uint64_t>(1e9 / rate_hz);
     for (std::uint64_t at_ns = now_ns(); !stop.stop_requested(); at_ns += interval_ns) {
         wait_until_ns(at_ns);
         tick();
@@ -37,7 +41,7 @@ nlohmann::json measure_naive(const std::string& volume, unsigned rate_hz, unsign
             run_at(rate_hz, stop, [&] { written.write_stamp(newest_ns); });
         });
         const std::jthread reader([&, seen_ns = std::uint64_t{0}](std::stop_token stop) mutable {
-            run_at(rate_hz, stop, [&] {
+            run_at(rate_hz * reader_rate_factor, stop, [&] {
                 const std::uint64_t content_ns = read.read_stamp();
                 if (content_ns != seen_ns) {
                     seen_ns = content_ns;
