@@ -153,6 +153,7 @@ add_lab_test(readme_sites 400 ring/test_readme_sites.py)
 
 # Tests with a quorum disk.
 add_lab_test(quorum_verdict 60 quorum/test_verdict.py)
+add_lab_test(judging 60 tools/test_judging.py)
 add_lab_test(vote_thread 300 quorum/test_vote_thread.py)
 add_lab_test(quorum_split_control 120 quorum/test_split.py control)
 foreach(way lowest highest three last-man-standing)

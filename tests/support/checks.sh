@@ -48,7 +48,21 @@ check() {
         echo "FAILED  $sentence${message:+: $message}"
         uniq "$folder/output" | tail -n 20 | sed 's/^/        | /'
     fi
+    if [ -e "$folder/breach" ]; then
+        echo "BREACH OF THE LAW: $(<"$folder/breach")" # as in tests/lab/lib/law.py
+        exit 99
+    fi
 }
+
+# breach TEXT: records a breach of the law (tests/README.md). The test ends after the current check.
+breach() {
+    echo "$*" >"$folder/breach"
+    return 1
+}
+
+# check_law SENTENCE COMMAND...: a check whose failure is a breach.
+check_law() { check "$1" or_breach "$@"; }
+or_breach() { "${@:2}" || breach "not true: $1"; }
 
 # within SECONDS COMMAND...: retries until the command succeeds.
 within() {

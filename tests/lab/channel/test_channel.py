@@ -135,7 +135,7 @@ def judge(report, verdicts, ends, cuts):
         report.check(received == sent and sent >= MESSAGES and found["complete"],
                      f"{name}: not all came: {found}")
         for key in ("skipped", "doubled", "damaged"):
-            report.check(found.get(key) == 0, f"{name}: {found.get(key)} messages {key}")
+            report.check_law(not found.get(key), f"{name}: {found.get(key)} messages {key}")
         counted = found["statistics"]
         report.measured(f"{name}: path changes, resent, dropped as doubles",
                         f"{counted['path_changes']}, {counted['messages_resent']}, "
@@ -146,16 +146,16 @@ def judge(report, verdicts, ends, cuts):
         report.check(counted["malformed"] == 0, f"{name}: {counted['malformed']} malformed")
         report.check(counted["path_changes"] > 1, f"{name}: the path never changed")
     limit = 3 * HEARTBEAT_MS
-    held = sorted((max(end.held_up_ms(begin, until + limit / 1000) for end in ends), what)
+    held = sorted((max(end.held_up_ms(begin, until + limit / 1000) for end in ends), what, begin, until)
                   for what, begin, until, on_network in cuts if on_network)
     report.measured("cuts, of which on the network", f"{len(cuts)}, {len(held)}")
     report.check(len(held) >= CUTS / 3, f"only {len(held)} cuts came while both were on the network")
     if held:
-        p99, what = held[int(0.99 * (len(held) - 1))]
+        p99, what, since, until = held[int(0.99 * (len(held) - 1))]
         report.measured("held up by a cut, median, p99, most [ms]",
-                        f"{statistics.median(ms for ms, _ in held):.0f}, {p99:.0f}, "
+                        f"{statistics.median(each[0] for each in held):.0f}, {p99:.0f}, "
                         f"{held[-1][0]:.0f}")
-        report.expect_within(f"held up by a cut ({what}), p99", p99, limit)
+        report.expect_within(f"held up by a cut ({what}), p99", p99, limit, since, until + limit / 1000)
 
 
 run("channel", channel, nodes=2)

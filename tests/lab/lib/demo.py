@@ -15,6 +15,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import config
+import law
 from lab import Lab
 from sandbox import LabError
 from scenario import BACKOFF_S, detection_ms, wait_link
@@ -297,6 +298,9 @@ def main():
         with open(options.json, "w", encoding="utf-8") as file:
             json.dump(result, file, indent=2)
             file.write("\n")
+    faults = {key: result[key] for key in ("cpg_lost", "cpg_duplicated", "cpg_reordered", "cpg_corrupt") if result[key]}
+    if faults and not result["membership_changes"]:
+        sys.exit(law.announce(f"within one membership: {faults}"))
     sys.exit(0 if good else 1)
 
 

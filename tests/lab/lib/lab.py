@@ -8,6 +8,7 @@
 A Lab always cleans up after itself. If its process is killed, the kernel kills the lab's processes
 too, and the next lab that starts removes the folder.
 """
+import contextlib
 import json
 import os
 import shutil
@@ -63,6 +64,7 @@ class Lab:
         self.has_earlier_daemons = False  # whether a node may run daemons of an earlier version
         self.checks_json = True  # whether all that diskhb prints with --json must match its schema
         self.on_failed_start = lambda: None  # called before a failed start is cleaned up
+        self.witnesses = []  # each has breaches(), which lists the breaches of the law that it has seen
         self.hub = None
         self.cuts = []
         self.nodes = [Node(self, config.id_of(number)) for number in range(1, nodes + 1)]
@@ -147,9 +149,8 @@ class Lab:
         """Ends all processes of the lab and removes its folder."""
         if self.hub is None and not os.path.exists(self._state_path()):
             return
-        end_marked(self.dir)
-        shutil.rmtree(self.dir, ignore_errors=True)
         self.hub = None
+        take_down(self.dir)
 
     def format_volume(self, volume=None, options=()):
         """Formats the ring's volume, or the given one, for diskhb."""
@@ -381,6 +382,21 @@ class Lab:
         return lab
 
 
+def take_down(directory):
+    """Ends the processes of a lab and removes its folder. The state file goes last, so that
+    remove_abandoned() finds whatever remains."""
+    end_marked(directory)
+    with contextlib.suppress(FileNotFoundError):  # another lab's start may remove it too
+        for entry in list(os.scandir(directory)):
+            if entry.is_dir(follow_symlinks=False):
+                shutil.rmtree(entry.path, ignore_errors=True)
+            elif entry.name != "state.json":
+                os.unlink(entry.path)
+        if left := set(os.listdir(directory)) - {"state.json"}:
+            raise LabError(f"cannot remove {sorted(left)} from {directory}")
+        shutil.rmtree(directory, ignore_errors=True)
+
+
 def remove_abandoned(base):
     """Removes the remains of labs whose process (for detached labs: whose switch) is gone."""
     for name in os.listdir(base) if os.path.isdir(base) else []:
@@ -391,5 +407,7 @@ def remove_abandoned(base):
             continue
         key = "hub" if state["detached"] and state["hub"] else "owner"
         if start_time(state[key]) != state[f"{key}_start"]:
-            end_marked(state["mark"])
-            shutil.rmtree(state["mark"], ignore_errors=True)
+            try:
+                take_down(state["mark"])
+            except LabError as error:
+                print(f"an abandoned lab remains: {error}", file=sys.stderr)

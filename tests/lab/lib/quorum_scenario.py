@@ -6,8 +6,8 @@ import time
 
 from quorum import PROGRAM
 from sandbox import wait_until
-from scenario import SOAK, run, token_ms
-from watch import MUTUAL, SYNCING, UNAWARE, Watch
+from scenario import SOAK, TOLERANCE, run, token_ms
+from watch import MUTUAL, SYNCING, UNAWARE, Watch, describe
 
 # The remaining nodes must agree within Corosync's consensus timeout, which is 1.2 times the token
 # timeout (totemconfig.c).
@@ -25,6 +25,11 @@ TIMERS = {"token": 1500}
 def detection_ms(lab):
     """How long Corosync takes to detect that a node is gone."""
     return token_ms(lab) * (1 + CONSENSUS)
+
+
+def patience_s(limit_ms):
+    """How long to wait for something with this limit: long enough for expect_within() to judge it."""
+    return TOLERANCE * limit_ms / 1000 + 10
 
 
 def times(count):
@@ -88,11 +93,12 @@ class Case:
         limit_ms = self.limit_ms + extra_ms
         ids = tuple(node.id for node in nodes)
         states = [self.watch.wait(node, lambda state: state.quorate and state.members == ids,
-                                  since_ns, limit_ms / 1000 + 10, f"quorate as {ids}")
+                                  since_ns, patience_s(limit_ms), f"quorate as {ids}")
                   for node in nodes]
         took_ms = (max(state.at_ns for state in states) - since_ns) / 1e6
         self.note("quorate again after", took_ms)
-        self.report.expect_within(f"{names(nodes)} quorate after", took_ms, limit_ms)
+        self.report.expect_within(f"{names(nodes)} quorate after", took_ms, limit_ms,
+                                  since_ns / 1e9, since_ns / 1e9 + took_ms / 1000)
         return took_ms
 
     def wait_loser(self, nodes, since_ns):
@@ -100,14 +106,17 @@ class Case:
         ids = tuple(node.id for node in nodes)
         for node in nodes:
             self.watch.wait(node, lambda state: not state.quorate and state.members == ids,
-                            since_ns, self.limit_ms / 1000 + 10, f"inquorate as {ids}")
+                            since_ns, patience_s(self.limit_ms), f"inquorate as {ids}")
 
     def check_states(self, winners, losers):
         """Checks which nodes are quorate now."""
         for node in winners:
             self.report.check(self.watch.state(node).quorate, f"{node.name} is not quorate")
+        # If the wrong partition is the only quorate one, the law holds.
+        has_winner = any(self.watch.state(node).quorate for node in winners)
+        check = self.report.check_law if has_winner else self.report.check
         for node in losers:
-            self.report.check(not self.watch.state(node).quorate, f"{node.name} is quorate")
+            check(not self.watch.state(node).quorate, f"{node.name} is quorate")
 
     def check_one_quorate(self, since_ns, until_ns=None, noticed_ns=None, syncing_ms=SYNCING_MS):
         """Checks that no two partitions were quorate at one instant after the split at since_ns.
@@ -115,7 +124,8 @@ class Case:
         Until a node's Corosync detects the partition, its old membership applies, with or without a
         quorum device; Corosync must detect the partition by `noticed_ns` (default: Corosync's
         detection time). Corosync reports the new state only when its sync phase ends; `syncing_ms`
-        limits how long that phase may last while another partition is quorate.
+        limits how long that phase may last while another partition is quorate. Both bounds
+        belong to the law, but no program can keep them while the machine stands still.
         """
         found = self.watch.overlaps(since_ns, until_ns)
         noticed_ns = noticed_ns or since_ns + (detection_ms(self.lab) + FORMING_MS) * 1e6
@@ -127,23 +137,19 @@ class Case:
             self.note(text, max((each.ms() for each in kinds[kind]), default=0))
         late = [each for each in kinds[UNAWARE] if each.end_ns > noticed_ns]
         long = [each for each in kinds[SYNCING] if each.ms() > syncing_ms]
-        for wrong, text in ((kinds[MUTUAL], "two partitions were quorate at one instant"),
-                            (late, "a node was quorate in its old membership for too long"),
+        self.report.check_law(not kinds[MUTUAL], "two partitions were quorate at one instant: "
+                              f"{describe(kinds[MUTUAL], since_ns)} after the event")
+        for wrong, text in ((late, "a node was quorate in its old membership for too long"),
                             (long, "a node was in its sync phase for too long")):
-            self.report.check(not wrong, f"{text}: {describe(wrong, since_ns)}")
+            for each in wrong:
+                stall = self.report.stalls.during(each.begin_ns / 1e9 - detection_ms(self.lab) / 1000, each.end_ns / 1e9)
+                check = self.report.check if stall else self.report.check_law
+                check(False, f"{text}: {describe([each], since_ns)} after the event" + (f"; {stall}" if stall else ""))
 
     def heal(self):
         """Removes all cuts and waits until the cluster is complete."""
         self.lab.heal()
         self.lab.wait_whole(WHOLE_S)
-
-
-def describe(found, since_ns):
-    """The first four overlaps, as text."""
-    return "; ".join(f"n{each.first} and n{each.second} from "
-                     f"{(each.begin_ns - since_ns) / 1e6:.0f} to "
-                     f"{(each.end_ns - since_ns) / 1e6:.0f} ms after the event"
-                     for each in found[:4])
 
 
 def hold(seconds):

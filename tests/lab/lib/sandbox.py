@@ -5,6 +5,7 @@ Every process of a lab has the lab's folder in its environment (DISKHB_LAB) and 
 process id. Namespaces, their mounts, veth pairs, bridges and TUN interfaces disappear with the last
 process in them, so ending the processes cleans up everything.
 """
+import contextlib
 import ctypes
 import os
 import signal
@@ -12,6 +13,7 @@ import subprocess
 import time
 
 MARK = "DISKHB_LAB"
+OWNS_NETWORK = "DISKHB_LAB_NETWORK"  # marks a holder that is in a network namespace of its own making
 PR_SET_PDEATHSIG = 1
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -57,37 +59,51 @@ def is_running(pid):
         return False
 
 
+def _processes():
+    """Yields the id, the environment and the network namespace of each other process."""
+    for entry in os.listdir("/proc"):
+        if entry.isdigit() and int(entry) != os.getpid():
+            try:
+                with open(f"/proc/{entry}/environ", "rb") as file:
+                    yield int(entry), file.read().split(b"\0"), os.readlink(f"/proc/{entry}/ns/net")
+            except OSError:
+                continue
+
+
 def marked_pids(mark):
     """The ids of all processes of the lab `mark`."""
     wanted = f"{MARK}={mark}".encode()
-    pids = []
-    for entry in os.listdir("/proc"):
-        if not entry.isdigit() or int(entry) == os.getpid():
-            continue
-        try:
-            with open(f"/proc/{entry}/environ", "rb") as file:
-                if wanted in file.read().split(b"\0") and is_running(entry):
-                    pids.append(int(entry))
-        except OSError:
-            continue
-    return pids
+    return [pid for pid, environment, _ in _processes() if wanted in environment and is_running(pid)]
 
 
-def end_marked(mark, patience_s=10):
-    """Kills all processes of the lab `mark`, by their ids."""
+def _own_networks(mark, stack):
+    """The network namespaces that the holders of a lab have made. They stay open on the stack,
+    because Linux reuses the number of a namespace that has ended."""
+    wanted = f"{OWNS_NETWORK}={mark}".encode()
+    found = set()
+    for pid, environment, _ in _processes():
+        if wanted in environment:
+            with contextlib.suppress(OSError):
+                file = stack.enter_context(open(f"/proc/{pid}/ns/net", "rb"))
+                found.add(f"net:[{os.fstat(file.fileno()).st_ino}]")
+    return found - {os.readlink("/proc/self/ns/net")}
+
+
+def end_marked(mark, patience_s=60):
+    """Kills all processes of the lab `mark`, by their ids. A process in one of the lab's namespaces
+    belongs to it even without the mark, which is unreadable during execve() and lost by `env -i`."""
+    wanted = f"{MARK}={mark}".encode()
     deadline = time.monotonic() + patience_s
-    while True:
-        pids = marked_pids(mark)
-        for pid in pids:
-            try:
-                os.kill(pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-        if not pids:
-            return
-        if time.monotonic() > deadline:
-            raise LabError(f"processes {pids} of {mark} do not end")
-        time.sleep(0.02)
+    with contextlib.ExitStack() as stack:
+        networks = _own_networks(mark, stack)
+        while pids := [pid for pid, environment, network in _processes()
+                       if (wanted in environment or network in networks) and is_running(pid)]:
+            for pid in pids:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            if time.monotonic() > deadline:
+                raise LabError(f"processes {pids} of {mark} do not end")
+            time.sleep(0.02)
 
 
 def wait_until(predicate, timeout_s, what, interval_s=0.1):
@@ -118,7 +134,8 @@ class Holder:
         argv = inside.enter("m") if inside else []
         argv += ["unshare", "--propagation", "private"] if "m" in namespaces else ["unshare"]
         argv += [f"-{letter}" for letter in namespaces]
-        argv += ["sh", "-ec", script + "\necho ready\nexec sleep infinity"]
+        owns = f'env {OWNS_NETWORK}="${MARK}" ' if "n" in namespaces else ""
+        argv += ["sh", "-ec", f"{script}\necho ready\nexec {owns}sleep infinity"]
         process = spawn(argv, mark, detached, stdout=subprocess.PIPE)
         if process.stdout.readline() != b"ready\n":
             process.kill()

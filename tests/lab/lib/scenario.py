@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Shared code of the scenario tests: run a scenario, check, report, and detect a stalled machine.
+"""Shared code of the scenario tests: run a scenario, check, report.
 
-A scenario is a function of (lab, report). It fails if a check fails or a wait times out. If the
-machine stalled during a failed scenario, this is reported and the scenario runs once more; the
-limits are never relaxed.
+A scenario is a function of (lab, report). It fails if a check fails or a wait times out. It runs
+once: only tests/run repeats a test, and never after a breach of the law.
 """
 import os
 import re
 import shutil
 import sys
-import threading
 import time
+import traceback
 
 import config
-from cost import cpu_ticks
-from lab import Lab, is_up
+import law
+from lab import BASE, Lab, is_up
 from sandbox import LabError, wait_until
+from stalls import STALL_MS, StallWatch
 
 SOAK = os.environ.get("DISKHB_SOAK") == "1"
 LOGS = "/var/tmp/diskhb-lab-logs"
@@ -26,8 +26,8 @@ BACKOFF_S = 11
 # Messages per second and node, for scenarios that are not about load. In the short run they share the
 # processors, and a Corosync that cannot keep up answers no queries.
 RATE = 1000 if SOAK else 200
-STALL_MS = 500
-STEAL_SHARE = 0.05
+# A promised time fails at this multiple of its limit.
+TOLERANCE = 2
 
 
 def detection_ms(lab, link=0):
@@ -40,46 +40,15 @@ def token_ms(lab):
     return lab.timers["token"] + 650 * max(0, len(lab.nodes) - 2)
 
 
-class StallWatch(threading.Thread):
-    """Records how long this process, and so probably others, was not scheduled."""
-
-    def __init__(self):
-        super().__init__(daemon=True)
-        self.longest_ms = 0.0
-        self._ended = threading.Event()
-        self._ticks = cpu_ticks()
-
-    def run(self):
-        before = time.monotonic()
-        while not self._ended.wait(0.05):
-            now = time.monotonic()
-            self.longest_ms = max(self.longest_ms, (now - before - 0.05) * 1000)
-            before = now
-
-    def findings(self, lab):
-        """One line for each sign of a stall."""
-        self._ended.set()
-        found = []
-        ticks = cpu_ticks() - self._ticks
-        steal, total = ticks["steal"], ticks.total()
-        if total and steal / total > STEAL_SHARE:
-            found.append(f"the hypervisor took {steal / total:.0%} of the processor time")
-        if self.longest_ms > STALL_MS:
-            found.append(f"this test was not scheduled for {self.longest_ms:.0f} ms")
-        for node in lab.nodes:
-            found += [f"{node.name}: {line.strip()}" for line in node.log_text().splitlines()
-                      if "not scheduled for" in line
-                      ] if node.holder and not node.was_frozen else []
-        return found
-
-
 class Report:
     """The measurements and problems of a scenario."""
 
-    def __init__(self, name, is_meant_to_fail=False):
+    def __init__(self, name, is_meant_to_fail=False, stalls=None):
         self.name = name
         self.is_meant_to_fail = is_meant_to_fail
+        self.stalls = stalls or StallWatch()
         self.problems = []
+        self.breaches = []
         self.began = time.monotonic()
 
     def measured(self, what, value):
@@ -93,6 +62,15 @@ class Report:
             print(f"  {'found, as it must be' if self.is_meant_to_fail else 'WRONG'}: {what}",
                   flush=True)
 
+    def check_law(self, is_right, what):
+        """Records a breach of the law unless is_right, and ends the scenario."""
+        if is_right:
+            return
+        self.breaches.append(what)
+        self.check(False, what)
+        if not self.is_meant_to_fail:
+            raise law.Breach(what)
+
     def step(self, text):
         """Prints the next step."""
         print(f"[{time.monotonic() - self.began:6.1f} s] {text}", flush=True)
@@ -101,9 +79,12 @@ class Report:
         """Checks that every node received every message once, in order and intact."""
         self.measured(f"{what}: messages sent, deliveries expected",
                       f"{verdict['sent']}, {verdict['expected']}")
-        for key in ("lost", "duplicated", "reordered", "corrupt"):
-            self.measured(f"{what}: {key}", verdict[key])
-            self.check(verdict[key] == 0, f"{what}: {verdict[key]} messages {key}")
+        faults = {key: verdict[key] for key in ("lost", "duplicated", "reordered", "corrupt")}
+        for key, count in faults.items():
+            self.measured(f"{what}: {key}", count)
+        # After a membership change, Stream.breaches() knows which nodes stayed together.
+        check = self.check if verdict["membership_changes"] else self.check_law
+        check(not any(faults.values()), f"{what}: messages {faults}")
         self.check(verdict["complete"], f"{what}: not every node has ended well")
         self.check(verdict["sent"] > 0, f"{what}: nothing was sent")
         self.measured(f"{what}: latency p50, p99, max [us]",
@@ -116,17 +97,27 @@ class Report:
             self.measured(f"{what}: {key.replace('_', ' ')}", verdict[key])
             self.check(verdict[key] == 0, f"{what}: {verdict[key]} {key.replace('_', ' ')}")
 
-    def expect_within(self, what, took_ms, expected_ms):
-        """Reports how long something took, and the longest time that is expected. A longer time does
-        not fail the test, because it also depends on the machine: tests/run lists it at its end."""
+    def expect_within(self, what, took_ms, expected_ms, since=None, until=None):
+        """Checks a promised time. It is slow above expected_ms, and fails above twice that, unless
+        the machine stalled during the wait. The wait lasted from `since` to `until`, in
+        time.monotonic(); by default it has just ended."""
         self.measured(f"{what} [ms], expected at most", f"{took_ms:.0f}, {expected_ms:.0f}")
-        if took_ms > expected_ms:
-            print(f"  SLOW: {self.name}: {what}: {took_ms:.0f} ms, expected at most "
-                  f"{expected_ms:.0f} ms", flush=True)
+        if took_ms <= expected_ms:
+            return
+        text = f"{what.strip()}: {took_ms:.0f} ms, expected at most {expected_ms:.0f} ms"
+        until = time.monotonic() if until is None else until
+        since = until - took_ms / 1000 if since is None else since
+        stall = self.stalls.during(since, until, min(STALL_MS, expected_ms))
+        if took_ms > TOLERANCE * expected_ms and not stall:
+            self.check(False, text)
+        else:
+            print(f"  SLOW: {self.name}: {text}" + (f"; {stall}" if stall else ""), flush=True)
 
     def expect_gap(self, verdict, expected_ms, what="CPG stream"):
-        """Reports the longest time in which a node received nothing."""
-        self.expect_within(f"{what}: longest gap", verdict["longest_gap_ms"], expected_ms)
+        """Checks the longest time in which a node received nothing."""
+        gap_ms, since = verdict["longest_gap_ms"], verdict["longest_gap_at"]
+        self.expect_within(f"{what}: longest gap", gap_ms, expected_ms, since,
+                           min(since + gap_ms / 1000, time.monotonic()))
 
 
 def only_timers_are_short(findings):
@@ -187,27 +178,33 @@ def check_recovered(lab, report, stream, network_downs):
     report.expect_gap(verdict, detection_ms(lab) + 1000)
 
 
-def _attempt(name, body, lab_options):
-    report = Report(name)
-    stalls = []
-    watch = StallWatch()
-    watch.start()
+def _play(lab, body, report):
+    """Runs the scenario. However it ends, the witnesses are asked for breaches: a second vote may
+    first show as a wait that times out."""
     try:
-        options = dict(lab_options)
-        lab = options.pop("kind", Lab)(name, **options)
-        lab.on_failed_start = lambda: _keep_logs(lab, name)
-        with lab:
-            try:
-                body(lab, report)
-            except LabError as error:
-                report.check(False, str(error))
-            finally:
-                stalls = watch.findings(lab)
-                if report.problems or sys.exc_info()[0]:
-                    _keep_logs(lab, name)
+        body(lab, report)
+    except law.Breach:
+        pass
     except LabError as error:
         report.check(False, str(error))
-    return report, stalls
+    except Exception as error:
+        traceback.print_exc()
+        report.check(False, repr(error))
+    found = [text for witness in lab.witnesses for text in witness.breaches()]
+    if found and not report.breaches:
+        report.breaches += found
+        report.check(False, "; ".join(found))
+    if report.breaches:
+        law.announce("; ".join(report.breaches))
+
+
+def _show_stalls(lab, report):
+    """Prints signs of a stall, for the reader of a failure."""
+    found = [report.stalls.during(report.began, time.monotonic())]
+    found += [f"{node.name}: {line.strip()}" for node in lab.nodes if not node.was_frozen
+              for line in node.log_text().splitlines() if "not scheduled for" in line]
+    for line in filter(None, found):
+        print(f"  the machine stalled: {line}")
 
 
 def _keep_logs(lab, name):
@@ -223,24 +220,27 @@ def _keep_logs(lab, name):
                   .replace("\n", "\n    "))
 
 
-def run(name, body, **lab_options):
-    """Runs a scenario in its own lab (a Lab, or another `kind`) and exits with 0 or 1."""
+def run(name, body, kind=Lab, **lab_options):
+    """Runs a scenario in its own lab (a Lab, or another `kind`). Exits with 0, 1 or law.EXIT_CODE."""
     if os.geteuid() != 0:
         print("the lab needs root: skipped")
         sys.exit(77)
-    for attempt in (1, 2):
-        nodes = lab_options.get("nodes", 4 if "kind" in lab_options else 3)
-        print(f"{name}: {nodes} nodes, "
-              f"{'soak' if SOAK else 'short'} run", flush=True)
-        report, stalls = _attempt(name, body, lab_options)
-        for line in stalls:
-            print(f"  the machine stalled: {line}")
-        if not report.problems:
-            print(f"{name}: passed in {time.monotonic() - report.began:.0f} s")
-            sys.exit(0)
-        print(f"{name}: FAILED: " + "; ".join(report.problems), flush=True)
-        if not stalls:
-            break
-        if attempt == 1:
-            print("The machine stood still meanwhile, which breaks any cluster: once more.")
-    sys.exit(1)
+    report = Report(name)
+    report.stalls.start()
+    try:
+        # With its own folder, a run is independent of whatever another one has left.
+        lab = kind(name, directory=os.path.join(BASE, f"{name}-{os.getpid()}"), **lab_options)
+        print(f"{name}: {len(lab.nodes)} nodes, {'soak' if SOAK else 'short'} run", flush=True)
+        lab.on_failed_start = lambda: _keep_logs(lab, name)
+        with lab:
+            _play(lab, body, report)
+            if report.problems:
+                _show_stalls(lab, report)
+                _keep_logs(lab, name)
+    except (LabError, OSError) as error:
+        report.check(False, str(error))
+    if not report.problems:
+        print(f"{name}: passed in {time.monotonic() - report.began:.0f} s")
+        sys.exit(0)
+    print(f"{name}: FAILED: " + "; ".join(report.problems), flush=True)
+    sys.exit(law.EXIT_CODE if report.breaches else 1)

@@ -28,7 +28,11 @@ class Stream:
         self._streaming = set()
         self._children = {}
         self._readers = []
+        self._left = set()  # (receiver, sender)
+        self._returned = set()  # those of _left whose sender has joined the group again
+        self._faults = {}
         self.started_at = None
+        lab.witnesses.append(self)
 
     def start(self):
         """Starts all programs and waits until all of them send."""
@@ -52,8 +56,24 @@ class Stream:
                 self.seconds[node_id] = line
             elif line["event"] == "end":
                 self.ends[node_id] = line
+            self.judge(node_id, line)
             if self.on_line:
                 self.on_line(line)
+
+    def judge(self, receiver, line):
+        """A receiver may miss what a sender has sent while the two were apart, and nothing else."""
+        if line["event"] == "members":
+            self._left |= {(receiver, each["node"]) for each in line["left"]}
+            self._returned |= self._left & {(receiver, each["node"]) for each in line["joined"]}
+        for sender, book in line.get("senders", {}).items():
+            faults = {key: book[key] for key in ("lost", "duplicated", "reordered", "corrupt") if book[key]}
+            if faults and (receiver, int(sender)) not in self._returned:
+                self._faults[receiver, sender] = faults
+
+    def breaches(self):
+        """The faults between nodes that stayed in one membership, even if the stream still runs."""
+        return [f"messages from node {sender} to node {receiver}: {faults}"
+                for (receiver, sender), faults in sorted(self._faults.copy().items())]
 
     def run_for(self, seconds):
         """Lets the stream run for a time; raises LabError if one of the programs ends early."""

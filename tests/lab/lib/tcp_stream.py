@@ -15,6 +15,7 @@ import time
 
 PORT = 7000
 BULK_BYTES = 64 << 10
+DAMAGED = "the echo differs"
 
 
 def echo(connection):
@@ -35,8 +36,9 @@ def exchange(connection, book, size, pause_s):
         while True:
             sent, began = os.urandom(size), time.monotonic()
             connection.sendall(sent)
-            if connection.recv(size, socket.MSG_WAITALL) != sent:
-                raise OSError("the echo differs")
+            echoed = connection.recv(size, socket.MSG_WAITALL)
+            if echoed != sent:
+                raise OSError("the echo ends early" if sent.startswith(echoed) else DAMAGED)
             book["bytes"] += size
             if time.monotonic() - began > 0.05:
                 book["pauses"].append((began, time.monotonic()))
@@ -65,6 +67,8 @@ class TcpStreams:
     """The program on every node. addresses_of(node) lists the addresses to connect to."""
 
     def __init__(self, lab, addresses_of, bulk_pause_s=0.1):
+        self._damaged = set()
+        lab.witnesses.append(self)
         self.children = {
             node.name: node.popen([sys.executable, os.path.abspath(__file__), str(bulk_pause_s),
                                    *(address for peer in lab.nodes if peer is not node for address in addresses_of(peer))],
@@ -80,7 +84,12 @@ class TcpStreams:
         for name, child in self.children.items():
             child.stdin.write("\n")
             found.update({f"{name} {key}": book for key, book in json.loads(child.stdout.readline()).items()})
+        self._damaged |= {name for name, book in found.items() if book["error"] == DAMAGED}
         return found
+
+    def breaches(self):
+        """The connections in which books() has found damaged bytes."""
+        return [f"{name}: {DAMAGED}" for name in sorted(self._damaged)]
 
     def stalled(self, before):
         """The connections that have not exchanged two messages since books() returned `before`."""

@@ -6,7 +6,7 @@ Times are time.monotonic_ns(): CLOCK_MONOTONIC, which all nodes of a lab share.
 """
 import json
 import time
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from sandbox import LabError, wait_until
 
@@ -25,6 +25,8 @@ class State:
     next_ring: str = ""  # the ring id that Corosync reports next
     alive: bool = False  # the node's quorum device is alive
     votes: bool = False
+    # The watch may see a report of quorum late: Corosync sent it between this time and at_ns.
+    earliest_ns: int | None = field(default=None, compare=False, repr=False)
 
     def is_syncing(self):
         """Whether Corosync knows of a new membership but has not reported its quorum yet."""
@@ -54,10 +56,11 @@ MUTUAL, UNAWARE, SYNCING = "mutual", "unaware", "syncing"
 def follow(before, line):
     """The state after an event, which is a line of quorum_watch."""
     event, at_ns = line["event"], line["t_ns"]
+    before = replace(before, earliest_ns=line.get("earliest_ns"))
     if event == "connected":
         return replace(before, at_ns=at_ns, runs=True)
     if event == "gone":
-        return State(at_ns)
+        return State(at_ns, earliest_ns=before.earliest_ns)
     if event == "quorum":
         return replace(before, at_ns=at_ns, runs=True, quorate=line["quorate"],
                        ring=line["ring"], members=tuple(sorted(line["members"])))
@@ -92,6 +95,26 @@ def with_next_rings(states):
     return result[::-1]
 
 
+def without_doubt(states):
+    """Returns the states of a node, not quorate while the watch may have been behind Corosync."""
+    result = []
+    for state in states:
+        is_news = result and (state.quorate, state.members) != (result[-1].quorate, result[-1].members)
+        if is_news and state.earliest_ns is not None:
+            result = [each for each in result if each.at_ns < state.earliest_ns]
+            result.append(State(state.earliest_ns))
+        result.append(state)
+    return result
+
+
+def describe(found, since_ns):
+    """The first four overlaps, as text."""
+    return "; ".join(f"n{each.first} and n{each.second} from "
+                     f"{(each.begin_ns - since_ns) / 1e6:.0f} to "
+                     f"{(each.end_ns - since_ns) / 1e6:.0f} ms"
+                     for each in found[:4])
+
+
 def overlaps(histories, begin_ns, end_ns):
     """The intervals in which two nodes were quorate in different memberships.
 
@@ -100,7 +123,7 @@ def overlaps(histories, begin_ns, end_ns):
     found, open_since = [], {}
     now = {node_id: State() for node_id in histories}
     changes = sorted(((state.at_ns, node_id, state) for node_id, states in histories.items()
-                      for state in with_next_rings(states) if state.at_ns < end_ns),
+                      for state in without_doubt(with_next_rings(states)) if state.at_ns < end_ns),
                      key=lambda each: each[:2])
     pairs = [(a, b) for a in histories for b in histories if a < b]
     for at_ns, node_id, state in changes + [(end_ns, None, None)]:
@@ -121,6 +144,8 @@ class Watch:
 
     def __init__(self, lab):
         self.lab = lab
+        self.judged_since_ns = time.monotonic_ns()  # a control, which breaks the law on purpose, moves it
+        lab.witnesses.append(self)
         for node in lab.nodes:
             node.start_process("quorum_watch", [lab.binary(PROGRAM)])
         # Waits for the states that quorum_watch reports at its start, so that they do not count as
@@ -156,5 +181,11 @@ class Watch:
 
     def overlaps(self, begin_ns, end_ns=None):
         """See overlaps(); end_ns defaults to now."""
-        return overlaps({node.id: self.history(node) for node in self.lab.nodes}, begin_ns,
-                        end_ns or time.monotonic_ns())
+        end_ns = end_ns or time.monotonic_ns()  # first: the histories must reach until then
+        return overlaps({node.id: self.history(node) for node in self.lab.nodes}, begin_ns, end_ns)
+
+    def breaches(self):
+        """Says if two partitions have been quorate at one instant."""
+        found = [each for each in self.overlaps(self.judged_since_ns) if each.kind == MUTUAL]
+        return [f"two partitions were quorate at one instant: {describe(found, self.judged_since_ns)} "
+                "after the start of the watch"] if found else []

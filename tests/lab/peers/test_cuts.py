@@ -51,8 +51,10 @@ def one_cut(lab, report, streams, what):
     wait_link(lab, 0, True, 30)
     peers.wait_flowing(streams)
     time.sleep(BACKOFF_S)  # knet's back-off, and the damping of flapping
-    report.expect_within("  longest pause of TCP at the cut", streams.longest_pause_ms(cut_at, healed_at), 4000)
-    report.expect_within("  longest pause of TCP at the return", streams.longest_pause_ms(healed_at, time.monotonic()), 300)
+    report.expect_within("  longest pause of TCP at the cut", streams.longest_pause_ms(cut_at, healed_at), 4000,
+                         cut_at, healed_at)
+    report.expect_within("  longest pause of TCP at the return", streams.longest_pause_ms(healed_at, time.monotonic()), 300,
+                         healed_at)
 
 
 def control(lab, report, streams):

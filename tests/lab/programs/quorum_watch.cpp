@@ -29,6 +29,11 @@ using namespace std::chrono_literals;
 
 constexpr auto retry_interval = 20ms;   // between attempts to connect to Corosync
 constexpr int device_interval_ms = 20;  // between two polls of the device
+constexpr int quiet_interval_ms = 2;
+
+// Corosync had no unread report of quorum at this time. A thread that is scheduled late stamps a
+// report too late; without this bound, that would look like two quorate partitions.
+std::int64_t quiet_ns = 0;
 
 std::int64_t now_ns() {
     timespec now{};
@@ -49,8 +54,22 @@ void on_quorum(quorum_handle_t, std::uint32_t quorate, quorum_ring_id ring, std:
     const std::int64_t at_ns = now_ns();
     print("quorum", at_ns,
           {{"quorate", quorate != 0},
+           {"earliest_ns", quiet_ns},
            {"ring", std::to_string(ring.nodeid) + "." + std::to_string(ring.seq)},
            {"members", std::vector(members, members + count)}});
+}
+
+// Returns false if Corosync has ended.
+bool wait_for_report(int fd) {
+    pollfd wait{fd, POLLIN, 0};
+    while (true) {
+        const std::int64_t before_ns = now_ns();
+        const int ready = poll(&wait, 1, quiet_interval_ms);
+        if (ready != 0) {
+            return ready > 0 && (wait.revents & (POLLHUP | POLLERR | POLLNVAL)) == 0;
+        }
+        quiet_ns = before_ns + std::int64_t{quiet_interval_ms} * 1'000'000;
+    }
 }
 
 // Runs until Corosync ends.
@@ -68,12 +87,11 @@ void follow_quorum() {
     }
     if (quorum_fd_get(handle, &fd) == CS_OK &&
         quorum_trackstart(handle, CS_TRACK_CURRENT | CS_TRACK_CHANGES) == CS_OK) {
-        print("connected", now_ns(), json::object());
-        pollfd wait{fd, POLLIN, 0};
-        while (poll(&wait, 1, -1) >= 0 && (wait.revents & (POLLHUP | POLLERR | POLLNVAL)) == 0 &&
-               quorum_dispatch(handle, CS_DISPATCH_ALL) == CS_OK) {
+        quiet_ns = now_ns();
+        print("connected", quiet_ns, json::object());
+        while (wait_for_report(fd) && quorum_dispatch(handle, CS_DISPATCH_ALL) == CS_OK) {
         }
-        print("gone", now_ns(), json::object());
+        print("gone", now_ns(), {{"earliest_ns", quiet_ns}});
     }
     quorum_finalize(handle);
 }

@@ -44,9 +44,10 @@ def start_daemon(node, number):
 def without_daemon(case, number):
     one, other = case.lab.nodes
     timeout_ms = case.lab.quorum.timing("timeout")
+    cut_ns = time.monotonic_ns()
     case.lab.cut(f"{one.name}|{other.name}")
-    case.wait_winner([one], time.monotonic_ns())
-    case.wait_loser([other], 0)
+    case.wait_winner([one], cut_ns)
+    case.wait_loser([other], cut_ns)
     case.report.step(f"split; {one.name} is quorate; its diskhb-quorumd "
                      + ("is killed" if number % 2 == 0 else "stands still"))
     since_ns = stop_daemon(one, number)
@@ -61,7 +62,7 @@ def without_daemon(case, number):
     left = case.watch.wait(one, lambda state: not state.quorate, since_ns, 1, "inquorate")
     case.note("the other partition has the vote after", (gained.at_ns - since_ns) / 1e6)
     case.note("that is after the loss of the first by", (gained.at_ns - left.at_ns) / 1e6)
-    case.report.check(gained.at_ns > left.at_ns, "the second partition got the vote early")
+    case.report.check_law(gained.at_ns > left.earliest_ns, "the second partition got the vote early")
     start_daemon(one, number)
     hold(2)
     case.check_states([other], [one])

@@ -51,9 +51,8 @@ def join(case):
     lab.wait_whole(60)
     stream.run_for(5)
     verdict = stream.stop()
-    for key in ("lost", "duplicated", "reordered", "corrupt", "quorum_losses"):
-        case.report.measured(f"CPG stream: {key}", verdict[key])
-        case.report.check(verdict[key] == 0, f"{verdict[key]} messages {key}")
+    case.report.check_exact(verdict)
+    case.report.check(verdict["quorum_losses"] == 0, f"{verdict['quorum_losses']} losses of quorum")
     for node, state in device_of(case, old, since_ns):
         case.report.check(state.alive, f"the device has left on {node.name}")
         case.report.check(state.quorate, f"{node.name} was without quorum")

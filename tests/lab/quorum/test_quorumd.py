@@ -217,8 +217,8 @@ def refuse_all(lab, report):
         refusals.refuse(wrong)
     cast = [state for state in case.watch.history(refusals.node)
             if state.at_ns >= since_ns and state.votes]
-    report.check(not cast, f"a vote was cast: {cast}")
-    report.check(not refusals.node.device().votes, "a vote stands")
+    report.check_law(not cast, f"a vote was cast: {cast}")
+    report.check_law(not refusals.node.device().votes, "a vote stands")
     report.step("no vote was cast")
     second_daemon(refusals)
 

@@ -64,10 +64,10 @@ def late_comer(case, sets, volumes, says):
     two.start_quorumd()
     sets.wait_end(two, says)
     hold(1)
-    for node, allowed in ((one, True), (two, False)):
+    for node, allowed, check in ((two, False, case.report.check_law), (one, True, case.report.check)):
         votes = [state for state in case.watch.history(node)
                  if state.at_ns >= since_ns and state.votes != allowed]
-        case.report.check(not votes, f"{node.name}: {votes}")
+        check(not votes, f"{node.name}: {votes}")
     case.report.check(one.device().votes, f"{one.name} has lost its vote")
     sets.write(two, [sets.first])
     two.start_quorumd()
@@ -86,7 +86,7 @@ def at_once(case, sets, volumes):
     hold(3 * case.take_ms / 1000)
     voted = [node.name for node in (one, two)
              if any(state.votes for state in case.watch.history(node) if state.at_ns >= since_ns)]
-    case.report.check(len(voted) < 2, "both have voted")
+    case.report.check_law(len(voted) < 2, "both have voted")
     case.report.step(f"voted: {voted or 'none'}")
     sets.stop(one, two)
     sets.write(two, [sets.first])

@@ -2,17 +2,18 @@
 """Cuts the network between groups of nodes while all nodes reach the quorum volume: exactly one
 partition is quorate.
 
-    test_split.py lowest|highest|three|last-man-standing|control
+    test_split.py lowest|highest|three|last-man-standing|control|planted
 
 lowest, highest: 4 nodes split 2-2; the tie-breaker selects the quorate half. three,
 last-man-standing: 3-1, in both modes; the three nodes are quorate. control: 2-2, with a program
 that always votes yes instead of diskhb-quorumd. Here the check must find two quorate partitions,
-which proves that it can find them.
+which proves that it can find them. planted: the same program on two nodes, in an ordinary scenario,
+which must end with a breach of the law (tests/runner/test_runner.py).
 """
 import sys
 import time
 
-from quorum_scenario import hold, names, run_quorum, times
+from quorum_scenario import FORMING_MS, hold, names, run_quorum, times
 from scenario import Report
 
 # How long a split lasts after the partitions have formed.
@@ -73,8 +74,18 @@ def control(case):
     case.check_one_quorate(since_ns)
     case.report = report
     case.heal()
-    report.check(any("two partitions" in problem for problem in judged.problems),
+    case.watch.judged_since_ns = time.monotonic_ns()
+    report.check(any("two partitions" in breach for breach in judged.breaches),
                  "both halves were quorate, and the check has not seen it")
+
+
+def planted(case):
+    one, other = case.lab.nodes
+    since_ns = time.monotonic_ns()
+    case.lab.cut("all")
+    case.wait_winner([one], since_ns, FORMING_MS)
+    # No check follows: a second vote often shows only as a wait that times out.
+    case.watch.wait(other, lambda state: not state.quorate, since_ns, SPLIT_S, "inquorate")
 
 
 MODES = {
@@ -83,7 +94,8 @@ MODES = {
     "three": (three, {"mode": "tie-breaker"}),
     "last-man-standing": (three, {"mode": "last-man-standing"}),
     "control": (control, {"mode": "tie-breaker", "program": "tests/lab/always_yes"}),
+    "planted": (planted, {"mode": "tie-breaker", "program": "tests/lab/always_yes"}),
 }
 
 chosen = sys.argv[1] if len(sys.argv) > 1 else "lowest"
-run_quorum(f"quorum_split_{chosen}", MODES[chosen][0], nodes=4, quorum=MODES[chosen][1])
+run_quorum(f"quorum_split_{chosen}", MODES[chosen][0], nodes=2 if chosen == "planted" else 4, quorum=MODES[chosen][1])

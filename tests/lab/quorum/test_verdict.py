@@ -60,6 +60,14 @@ class Verdict(unittest.TestCase):
         self.assertEqual(overlaps({1: [quorate(0, 1), dead], 2: [quorate(19, 2)]}, 0, 100),
                          [Overlap(19, 20, 1, 2, MUTUAL)])
 
+    def test_does_not_take_a_late_watch_for_two_partitions(self):
+        def lost(earliest_ns):
+            return replace(inquorate(30, 1), earliest_ns=earliest_ns)
+        device = replace(quorate(25, 1), votes=True)
+        self.assertEqual(overlaps({1: [quorate(0, 1), device, lost(18)], 2: [quorate(20, 2)]}, 0, 100), [])
+        self.assertEqual(overlaps({1: [quorate(0, 1), device, lost(22)], 2: [quorate(20, 2)]}, 0, 100),
+                         [Overlap(20, 22, 1, 2, MUTUAL)])
+
     def test_judges_every_pair(self):
         histories = {1: [quorate(0, 1, 2)], 2: [quorate(0, 1, 2)], 3: [quorate(0, 3)]}
         self.assertEqual(overlaps(histories, 0, 9), [Overlap(0, 9, 1, 3, MUTUAL),

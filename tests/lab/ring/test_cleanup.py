@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks that a lab leaves nothing behind, whether it ends normally, is interrupted, terminated or
-killed."""
+killed. A lab that cleans up by itself also ends a process that has lost the mark."""
 import os
 import signal
 import subprocess
 import sys
 
 from lab import BASE, SOURCE, remove_abandoned
-from sandbox import marked_pids, wait_until
+from sandbox import is_running, marked_pids, wait_until
 
 NAME = "cleanup"
 MARK = os.path.join(BASE, NAME)
@@ -16,7 +16,8 @@ import signal, sys
 sys.path.insert(0, {os.path.join(SOURCE, "tests/lab/lib")!r})
 from lab import Lab
 with Lab({NAME!r}, nodes=2, ring=False, volume="loop") as lab:
-    print("up", flush=True)
+    unmarked = lab.nodes[0].run(["sh", "-c", "env -i setsid sleep 60 >&- 2>&- & echo $!"]) if sys.argv[2] == "stray" else None
+    print("up", unmarked.stdout.strip() if unmarked else 0, flush=True)
     if sys.argv[1] == "wait":
         signal.pause()
 """
@@ -38,15 +39,17 @@ def main():
         print("the lab needs root: skipped")
         return 77
     for end in (None, signal.SIGINT, signal.SIGTERM, signal.SIGKILL):
-        child = subprocess.Popen([sys.executable, "-c", CHILD, "wait" if end else "end"],
+        child = subprocess.Popen([sys.executable, "-c", CHILD, "wait" if end else "end",
+                                  "none" if end == signal.SIGKILL else "stray"],
                                  text=True, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-        if child.stdout.readline() != "up\n":
+        said, _, stray = child.stdout.readline().strip().partition(" ")
+        if said != "up":
             print("the lab does not come up")
             return 1
         if end:
             child.send_signal(end)
         child.wait(60)
-        wait_until(is_clean, 10, f"nothing of the lab to be left after {end}")
+        wait_until(lambda pid=stray: is_clean() and not is_running(pid), 10, f"nothing of the lab to be left after {end}")
         if end == signal.SIGKILL:
             # The lab was killed before it could remove its folder. The next lab does this when it
             # starts, with this function.

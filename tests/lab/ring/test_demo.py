@@ -34,7 +34,7 @@ def main():
                 shown += line
         if demo.returncode != 0:
             print(f"tests/demo ends with {demo.returncode}")
-            return 1
+            return demo.returncode
         with open(report, encoding="utf-8") as file:
             result = json.load(file)
     problems = [f"{key} is missing" for key in sorted(KEYS - result.keys())]

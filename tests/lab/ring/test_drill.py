@@ -118,9 +118,11 @@ def passes(lab, report, *argv):
     done = diskhb(lab, lab.nodes[0], "drill", "--json", "--report", PAGE, "--seconds", SECONDS, *argv)
     report.check(done.returncode == 0, f"drill {argv} exits with {done.returncode}: "
                  f"{done.stdout[-600:]} {done.stderr}")
+    result = json.loads(done.stdout or "{}")
+    if result.get("lost") and not any("membership" in failure for failure in result["failures"]):
+        report.check_law(False, f"the drill lost {result['lost']} messages")
     if done.returncode != 0:
         return
-    result = json.loads(done.stdout)
     report.measured("passed; noticed after [ms]", result["detected_ms"])
     report.measured("longest gap [ms], deliveries, lost",
                     f"{result['longest_gap_us'] / 1000:.0f}, {result['delivered']}, "

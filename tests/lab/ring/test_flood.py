@@ -37,7 +37,7 @@ def flood(lab, report):
     report.check(received == sent, f"{sent - received} pings over the ring were not answered")
     report.expect_within("longest ping over the ring, which must not wait behind the flood",
                          max(ping["max_us"] for ping in pings) / 1000,
-                         lab.timers["link1_ping_timeout"] / 4)
+                         lab.timers["link1_ping_timeout"] / 4, stream.started_at)
     flaps = lab.downs(1) - downs
     report.measured("how often the ring's links went down", flaps)
     report.check(flaps == 0, f"the ring's links went down {flaps} times")

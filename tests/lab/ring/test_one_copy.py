@@ -87,6 +87,9 @@ def burst(lab, report):
     sender.send_signal("diskhbd", signal.SIGCONT)
     sent, *received = (json.loads(tap.communicate(timeout=60)[0] or "[]") for tap in taps)
     for address, seen in zip(addresses, received):
+        # The ring may drop a datagram, but not double, reorder or damage one.
+        rest = iter(sent)
+        report.check_law(not sent or all(each in rest for each in seen), f"{address} has received what was not sent so")
         report.check(len(seen) == MESSAGES and seen == [each for each in sent if each[0] == address],
                      f"{address} has not received what was sent to it")
     ratio = (written(sender) - before) / MESSAGES / SIZE

@@ -51,7 +51,7 @@ def spin(lab, report):
     verdict = witness.stop()
     report.check_unshaken(verdict)
     report.check_exact(verdict)
-    report.expect_within("writes, p99", write_ms, WRITE_MS)
+    report.expect_within("writes, p99", write_ms, WRITE_MS, report.began)
     flaps = lab.downs(1) - downs
     report.check(flaps == 0, f"the ring's links went down {flaps} times")
 

@@ -14,7 +14,9 @@ def split(lab, report):
     wait_until(lambda: all(node.members() == [node.id] for node in lab.nodes), 60,
                "every node to be alone", 0.2)
     report.step("every node is alone")
-    report.check(not any(node.is_quorate() for node in lab.nodes), "a lone node is quorate")
+    quorate = [node.name for node in lab.nodes if node.is_quorate()]
+    report.check_law(len(quorate) < 2, f"the lone nodes {quorate} are quorate")
+    report.check(not quorate, "a lone node is quorate")
     lab.heal()
     lab.volume_fault("heal")
     lab.wait_whole(90)

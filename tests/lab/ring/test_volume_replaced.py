@@ -88,7 +88,7 @@ def replace(lab, report, name, foreign, most, while_frozen=False):
     wait_link(lab, 1, False, 30)
     overwritten = changed_blocks(foreign, read_device(lab))
     report.measured(f"{name}: foreign blocks overwritten, at most", f"{overwritten}, {most}")
-    report.check(overwritten <= most, f"{name}: {overwritten} foreign blocks were overwritten")
+    report.check_law(overwritten <= most, f"{name}: {overwritten} foreign blocks were overwritten")
     write_device(lab, kept)
     wait_until(lambda: all(ring_of(lab, node)["state"] == "running" for node in lab.nodes), 20,
                "the ring to run again")

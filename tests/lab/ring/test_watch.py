@@ -124,7 +124,7 @@ def watch(lab, report):
     report.measured("links seen to go down, in cuts", f"{len(delays)}, {CUTS}")
     report.measured("recognised after knet's verdict [ms]: median", f"{delays[len(delays) // 2]:.0f}")
     report.check(len(delays) == CUTS * 6, f"{len(delays)} links went down, not {CUTS * 6}")
-    report.expect_within("recognised after knet's verdict", delays[-1], EXPECTED_MS)
+    report.expect_within("recognised after knet's verdict", delays[-1], EXPECTED_MS, stream.started_at)
 
     wait_until(lambda: lab.nodes[0].log_text("/run/hook.log").count("network-back") >= CUTS, 15,
                "the program to be run for each event")

@@ -39,7 +39,7 @@ def flood(lab, report, web, options):
     with open(path, "wb") as file:
         client = lab.nodes[0].popen(["iperf3", "-c", ADDRESS, "-t", SECONDS, "-J", *options],
                                     stdout=file)
-    pings = []
+    pings, began = [], time.monotonic()
     while client.poll() is None:
         # Both pings go to n2, which carries the route: from n1, which uses the route, and from n3,
         # which does not.
@@ -62,7 +62,7 @@ def flood(lab, report, web, options):
     report.check(answered == sent, f"{sent - answered} pings over the ring were not answered")
     report.expect_within("  longest ping over the ring, which must not wait behind the route",
                          max(ping["max_us"] for ping in pings) / 1000,
-                         lab.timers["link1_ping_timeout"] / 4)
+                         lab.timers["link1_ping_timeout"] / 4, began)
 
 
 def priority(lab, report):

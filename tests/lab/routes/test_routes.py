@@ -111,8 +111,9 @@ class Browsing:
     def finish(self, download, what, name="blob"):
         """Checks that the downloaded bytes are those of the file."""
         out, error = download.communicate(timeout=330)
-        self.report.check(out.split()[:1] == [self.files[name][1]],
-                          f"{what}: not the bytes of the file: {error.strip()}")
+        # If curl has reported no error, the bytes were damaged on their way.
+        check = self.report.check if error.strip() else self.report.check_law
+        check(out.split()[:1] == [self.files[name][1]], f"{what}: not the bytes of the file: {error.strip()}")
 
     def load(self, server, what, name="blob"):
         """Downloads a file and prints the rate."""

@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""How a test reports a breach of the law (tests/README.md); tests/support/checks.sh does the same."""
+
+EXIT_CODE = 99
+# CTest does not pass exit codes on, so tests/run looks for this text.
+MARK = "BREACH OF THE LAW: "
+
+
+class Breach(Exception):
+    """Ends a scenario at a breach, so that the logs end there too."""
+
+
+def announce(what):
+    """Prints a breach; returns the exit code for it."""
+    print(MARK + what, flush=True)
+    return EXIT_CODE
