@@ -14,8 +14,8 @@ import sys
 import time
 
 from quorum import TIMINGS
-from quorum_scenario import (FORMING_MS, SYNCING_MS, detection_ms, hold, run_quorum,
-                             times)
+from quorum_scenario import (FORMING_MS, SYNCING_MS, detection_ms, hold, patience_s,
+                             run_quorum, times)
 
 # quorum_watch polls the device every 20 ms. On a busy machine, it may notice a change later.
 SLACK_MS = 100
@@ -58,7 +58,7 @@ def without_daemon(case, number):
                       f"{one.name} had the vote for {took_ms:.0f} ms after its daemon, longer than "
                       f"quorum.device.timeout = {timeout_ms} ms")
     gained = case.watch.wait(other, lambda state: state.quorate, since_ns,
-                             case.limit_ms / 1000 + 10, "quorate")
+                             patience_s(case.limit_ms), "quorate")
     left = case.watch.wait(one, lambda state: not state.quorate, since_ns, 1, "inquorate")
     case.note("the other partition has the vote after", (gained.at_ns - since_ns) / 1e6)
     case.note("that is after the loss of the first by", (gained.at_ns - left.at_ns) / 1e6)

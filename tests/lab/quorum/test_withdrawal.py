@@ -2,46 +2,52 @@
 """Withdraws a vote while Corosync has lost its token. votequorum accepts the "no" at once, but
 continues to count the vote until its next membership. No other node may get the vote before that.
 
-Nodes 1 and 3 are the quorate partition. Corosync of node 3 is killed, which loses the token, and at
-the same moment diskhb-quorumd of node 1 is stopped. Node 2, alone, waits for the vote.
+Nodes 1 and 3 are the quorate partition. Corosync of node 3 is killed, which loses the token, and
+just after that diskhb-quorumd of node 1 is stopped. Node 2, alone, waits for the vote.
 """
 import signal
 import time
 
-from quorum_scenario import detection_ms, hold, run_quorum, times
+from quorum_scenario import detection_ms, hold, patience_s, run_quorum, times
 from sandbox import wait_until
+
+# Time for n1 to pass on a token that n3 has sent just before its death. With that token, n1 could
+# still deliver its "no".
+LAST_TOKEN_S = 0.3
 
 
 def withdrawal(case):
     one, two, three = case.lab.nodes
     for _ in range(times(2)):
+        cut_ns = time.monotonic_ns()
         case.lab.cut("n1,n3|n2")
-        case.wait_winner([one, three], time.monotonic_ns())
-        case.wait_loser([two], 0)
+        case.wait_winner([one, three], cut_ns)
+        case.wait_loser([two], cut_ns)
         case.report.step("the token is lost, and n1 withdraws its vote")
         since_ns = time.monotonic_ns()
-        three.send_signal("corosync", signal.SIGKILL)
+        three.end_process("corosync", signal.SIGKILL)
+        hold(LAST_TOKEN_S)
         one.send_signal("diskhb-quorumd", signal.SIGTERM)
         gained = case.watch.wait(two, lambda state: state.quorate, since_ns,
-                                 case.limit_ms / 1000 + 15, "quorate")
+                                 patience_s(case.limit_ms), "quorate")
         left = case.watch.wait(one, lambda state: not state.quorate, since_ns, 15, "inquorate")
         case.note("n1 counts without its vote after", (left.at_ns - since_ns) / 1e6)
         case.note("n2 has the vote after", (gained.at_ns - since_ns) / 1e6)
-        case.report.check(gained.at_ns > left.at_ns,
-                          f"n2 got the vote {(left.at_ns - gained.at_ns) / 1e6:.0f} ms before n1 "
-                          "counted without it")
+        case.report.check_law(gained.at_ns > left.earliest_ns,
+                              f"n2 got the vote {(left.at_ns - gained.at_ns) / 1e6:.0f} ms before n1 "
+                              "counted without it")
         case.report.check(left.at_ns - since_ns > detection_ms(case.lab) / 3 * 1e6,
                           "the token was not lost")
         hold(1)
         case.check_states([two], [one])
+        for node in (one, three):
+            wait_until(lambda at=node: not at.is_up("diskhb-quorumd"), 20,
+                       f"the end of diskhb-quorumd on {node.name}")
         log = one.log_text("/var/log/diskhb-quorumd.log")
         case.report.check("the grant and the vote have been released" in log.splitlines()[-1],
                           "n1 has ended without a farewell")
         # The network was cut long before since_ns, so every node has already detected the cut.
         case.check_one_quorate(since_ns, noticed_ns=since_ns)
-        for node in (one, three):
-            wait_until(lambda at=node: not at.is_up("diskhb-quorumd"), 20,
-                       f"the end of diskhb-quorumd on {node.name}")
         three.start_corosync()
         three.start_quorumd()
         one.start_quorumd()

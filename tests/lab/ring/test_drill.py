@@ -119,8 +119,8 @@ def passes(lab, report, *argv):
     report.check(done.returncode == 0, f"drill {argv} exits with {done.returncode}: "
                  f"{done.stdout[-600:]} {done.stderr}")
     result = json.loads(done.stdout or "{}")
-    if result.get("lost") and not any("membership" in failure for failure in result["failures"]):
-        report.check_law(False, f"the drill lost {result['lost']} messages")
+    failures = "; ".join(result.get("failures", []))
+    report.check_law(" were lost, " not in failures or "the membership changed" in failures, failures)
     if done.returncode != 0:
         return
     report.measured("passed; noticed after [ms]", result["detected_ms"])

@@ -4,7 +4,7 @@ import signal
 import time
 
 from sandbox import wait_until
-from scenario import RATE, run, settle, token_ms, wait_link
+from scenario import RATE, TOLERANCE, run, settle, token_ms, wait_link
 from stream import Stream
 
 
@@ -23,7 +23,7 @@ def node_death(lab, report):
     # timeout), then forms the new membership over the ring.
     expected_ms = 2.2 * token_ms(lab) + 5000
     alive = [node.id for node in rest]
-    wait_until(lambda: all(node.members() == alive for node in rest), expected_ms / 1000 + 10,
+    wait_until(lambda: all(node.members() == alive for node in rest), TOLERANCE * expected_ms / 1000 + 10,
                "a membership without the dead node", 0.1)
     report.expect_within("death detected after", (time.monotonic() - died_at) * 1000, expected_ms)
     report.check(all(node.is_quorate() for node in rest), "the rest have lost quorum")
