@@ -12,7 +12,7 @@ permissions:
 jobs:
   tests:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 60
     container:
       image: debian:12
       # The cluster tests need namespaces, TUN, FUSE and loop devices.
@@ -24,7 +24,5 @@ jobs:
           apt-get install -y --no-install-recommends git ca-certificates
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0  # the test of an upgrade builds an earlier commit
       - name: Build and test
         run: .ci/run

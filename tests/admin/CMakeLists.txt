@@ -41,10 +41,14 @@ set(daemons admin.watchdog admin.journal admin.accidents)
 set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
 # Clusters in containers.
 set(clusters admin.machines admin.first_setup_pcs admin.first_setup_crm)
-set_tests_properties(${clusters} PROPERTIES COST 1800 RESOURCE_LOCK containers)
-# tests/run repeats these alone if they fail.
-set_property(TEST ${daemons} ${clusters} APPEND PROPERTY LABELS side_by_side)
+set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
+# These depend on time, so they run with the cluster tests, not beside tests that compute.
+set_property(TEST admin.rootless ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
 
-# What .ci/run repeats on the other Debian suite.
+# What tests/run runs without --full: all that neither build packages nor need a Debian root.
+set_property(TEST admin.units admin.rootless admin.agents admin.documents admin.tools admin.cluster_status
+    admin.setup admin.setup_files admin.routes admin.alerts ${daemons} APPEND PROPERTY LABELS quick)
+
+# What tests/run --full also runs on the other Debian suite.
 set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages
     admin.first_setup_pcs admin.first_setup_crm APPEND PROPERTY LABELS smoke)

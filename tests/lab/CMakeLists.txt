@@ -31,7 +31,7 @@ target_link_libraries(quorum_watch PRIVATE diskhb_flags PkgConfig::quorum PkgCon
 
 add_executable(cpg_stream_tests programs/stream_message_test.cpp programs/stream_message.cpp)
 target_link_libraries(cpg_stream_tests PRIVATE diskhb_flags PkgConfig::isal GTest::gtest_main)
-gtest_discover_tests(cpg_stream_tests PROPERTIES ${DISKHB_COMPUTES} LABELS lab)
+gtest_discover_tests(cpg_stream_tests PROPERTIES ${DISKHB_COMPUTES} LABELS unit)
 
 # always_yes: a quorum device that always votes yes, to prove that the split tests can fail.
 # vote_probe: lets a test control the part of diskhb-quorumd that talks to Corosync.
@@ -70,9 +70,7 @@ use_headers(diskhb_plugin_headers always_yes channel_stream quorum_watch stop_pr
     diskhbd_with_test_feature diskhb-quorumd_with_test_feature)
 
 # add_lab_test(NAME TIMEOUT_S SCRIPT [ARGUMENT...])
-# TIMEOUT_S is the timeout of one attempt: a test makes a second attempt if the machine stalled.
 function(add_lab_test name timeout_s script)
-    math(EXPR timeout_s "2 * ${timeout_s}")
     add_test(NAME lab.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${script} ${ARGN})
     set_tests_properties(lab.${name} PROPERTIES
         LABELS lab
@@ -83,20 +81,9 @@ function(add_lab_test name timeout_s script)
 endfunction()
 
 # side_by_side(KIND NAME...): lets tests run beside others; the kinds are in tests/CMakeLists.txt.
-# tests/run repeats those that fail, alone.
-set(next_place 0)
 function(side_by_side kind)
     list(TRANSFORM ARGN PREPEND lab.)
     set_tests_properties(${ARGN} PROPERTIES RUN_SERIAL OFF ${DISKHB_${kind}})
-    set_property(TEST ${ARGN} APPEND PROPERTY LABELS side_by_side)
-    if(kind STREQUAL WAITS)
-        # At most three at a time, or they would leave no room for a test with a larger share.
-        foreach(test ${ARGN})
-            set_tests_properties(${test} PROPERTIES RESOURCE_LOCK lab_place_${next_place})
-            math(EXPR next_place "(${next_place} + 1) % 3")
-        endforeach()
-        set(next_place ${next_place} PARENT_SCOPE)
-    endif()
 endfunction()
 
 # long_run_only(NAME...): variants of other tests, which only "tests/run --soak" runs.
@@ -145,7 +132,7 @@ add_lab_test(network_users 120 ring/test_network_users.py)
 side_by_side(WAITS cleanup report network_users spare)
 side_by_side(STREAMS drill watch volume_faults node_list daemon_restart cuts_in_a_row without_ring
     node_death ring_stall split drill_timer)
-side_by_side(COMPUTES cuts_3_nodes volume_replaced)
+side_by_side(LOADED cuts_3_nodes volume_replaced)
 add_lab_test(demo 300 ring/test_demo.py)
 add_lab_test(demo_two_sites 600 ring/test_demo.py --two-sites)
 add_lab_test(readme 300 ring/test_readme.py)
@@ -176,12 +163,12 @@ add_lab_test(quorum_freeze 1200 quorum/test_freeze.py)
 add_lab_test(quorum_ring_apart 900 quorum/test_ring.py apart)
 add_lab_test(quorum_ring_same 900 quorum/test_ring.py same)
 add_lab_test(quorum_partly_connected 300 quorum/test_partly_connected.py)
-side_by_side(WAITS quorum_verdict vote_thread quorum_split_control quorum_split_lowest
+side_by_side(WAITS quorum_verdict judging vote_thread quorum_split_control quorum_split_lowest
     quorum_split_highest quorum_split_three quorum_split_last-man-standing quorum_node_death
     quorum_defaults quorum_last_man quorum_last_daemon quorum_volume_lost
-    quorum_volume_of_three quorum_sets quorum_change quorum_daemon quorum_daemon_at_once
-    quorum_withdrawal quorum_join quorum_reboot quorum_freeze quorum_partly_connected)
-side_by_side(STREAMS quorum_ring_apart quorum_ring_same)
+    quorum_volume_of_three quorum_sets quorum_daemon quorum_daemon_at_once
+    quorum_withdrawal quorum_reboot quorum_freeze quorum_partly_connected)
+side_by_side(STREAMS quorum_ring_apart quorum_ring_same quorum_change quorum_join)
 
 # Tests with two sites, each with its own array.
 add_lab_test(sites 600 sites/test_sites.py 0)
@@ -228,8 +215,8 @@ add_lab_test(ids_routes 1800 ${three_ids} routes/test_routes.py)
 add_lab_test(ids_sites 600 ${four_ids} sites/test_sites.py 0)
 add_lab_test(ids_sites_command 600 ${four_ids} sites/test_copy.py command)
 add_lab_test(ids_lifecycle 900 ${three_ids} pacemaker/test_lifecycle.py)
-side_by_side(STREAMS ids_slots)
-side_by_side(WAITS ids_split_highest ids_split_lowest ids_last_man ids_change)
+side_by_side(STREAMS ids_slots ids_change)
+side_by_side(WAITS ids_split_highest ids_split_lowest ids_last_man)
 long_run_only(ids_split_lowest ids_last_man ids_change ids_cuts ids_routes ids_sites
     ids_sites_command ids_lifecycle)
 
@@ -250,11 +237,28 @@ side_by_side(STREAMS readme_sites sites_20_ms sites_command sites_deadline
     routes_cluster capture)
 # Two sites have more processes than one.
 set_tests_properties(lab.readme_sites lab.sites_20_ms lab.sites_command lab.sites_deadline
-    PROPERTIES RESOURCE_LOCK two_sites COST 4000)
-side_by_side(COMPUTES readme routes channel demo demo_two_sites)
+    PROPERTIES RESOURCE_LOCK two_sites ${DISKHB_LOADED})
+side_by_side(LOADED readme routes channel demo demo_two_sites)
 side_by_side(PACEMAKER pacemaker pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
-# What .ci/run repeats on the other Debian suite.
+# The cluster tests that tests/run runs without --full: those that guard the law (tests/README.md).
+set(quick
+    # Never two votes.
+    quorum_split_lowest quorum_split_last-man-standing quorum_node_death quorum_last_man quorum_daemon
+    quorum_withdrawal quorum_freeze quorum_volume_lost quorum_sets quorum_change quorumd
+    # No message lost, doubled, reordered or damaged.
+    cuts_3_nodes node_death channel
+    # No write outside a node's own blocks.
+    volume_replaced daemon io_errors
+    # The lab can see a breach, and cleans up.
+    quorum_split_control without_ring quorum_verdict judging cleanup)
+list(TRANSFORM quick PREPEND lab.)
+set_property(TEST ${quick} APPEND PROPERTY LABELS quick)
+# No test of that list needs these programs, so only --full builds them.
+set(DISKHB_FULL_ONLY_PROGRAMS vote_probe stop_program test_feature diskhbd_with_test_feature
+    diskhb-quorumd_with_test_feature PARENT_SCOPE)
+
+# What tests/run --full also runs on the other Debian suite.
 set_property(TEST lab.cuts_3_nodes lab.drill_timer lab.quorum_split_lowest lab.quorum_node_death lab.daemon
     lab.quorumd APPEND PROPERTY LABELS smoke)
 

@@ -1,0 +1,199 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Runs the CTest tests of a build folder, for tests/run and .ci/run. No other place repeats a test.
+
+Tests that compute run first, then those that depend on time, so that the former cannot stall the
+latter. The exit code is 0, 1, or 99 after a breach of the law. tests/README.md has the rules.
+"""
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+from xml.etree import ElementTree
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lab/lib"))
+
+import capacity  # noqa: E402
+import law  # noqa: E402
+from lab import BASE, remove_abandoned  # noqa: E402
+from sandbox import is_running  # noqa: E402
+
+TIMED = "^(lab|timed)$"
+# All other tests are deterministic: a second attempt could only hide their failure.
+REPEATABLE = {"lab", "admin"}
+# More failures are no accident.
+REPEATS_MAX = 5
+CLEANUP_S = 90
+REASON = re.compile(r"WRONG: |: FAILED: |^FAILED |^FAIL: |^ERROR: |^\[  FAILED  \]|the machine stalled: |SUMMARY: ")
+
+
+@dataclass(frozen=True)
+class Result:
+    """One attempt of a test; `outcome` is passed, skipped or failed."""
+    name: str
+    outcome: str
+    seconds: float
+    lines: list
+
+    def describe(self):
+        """The name, and the lines that most likely say why the test has not passed."""
+        reasons = [line for line in self.lines if REASON.search(line)][:5] or self.lines[-2:]
+        return [self.name, *("    " + line.strip()[:300] for line in reasons)]
+
+
+def read_results(path):
+    """The results in a JUnit file of CTest."""
+    results = []
+    for case in ElementTree.parse(path).iter("testcase"):
+        # CTest also calls a test skipped if its program or its fixture is missing.
+        is_skipped = any(each.get("message", "").startswith("SKIP_") for each in case.iter("skipped"))
+        outcome = "passed" if case.get("status") == "run" else "skipped" if is_skipped else "failed"
+        results.append(Result(case.get("name"), outcome, float(case.get("time")),
+                              case.findtext("system-out", "").rstrip().splitlines()))
+    return results
+
+
+def group_members(group):
+    """The running processes of a process group."""
+    found = []
+    for entry in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(ProcessLookupError):
+            if os.getpgid(int(entry)) == group and is_running(entry):
+                found.append(entry)
+    return found
+
+
+def end_group(group):
+    """Ends CTest and its tests. They get time to clean up."""
+    for number in signal.SIGTERM, signal.SIGKILL:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(group, number)
+        deadline = time.monotonic() + CLEANUP_S
+        while group_members(group) and time.monotonic() < deadline:
+            time.sleep(0.1)
+
+
+class Suite:
+    """The selected tests of a build folder."""
+
+    def __init__(self, folder, label, without, exclude):
+        self.folder = folder
+        self.ctest = ["ctest", "--test-dir", folder, *(["-L", f"^({label})$"] if label else []),
+                      *(["-E", exclude] if exclude else [])]
+        self.without = [f"^({without})$"] if without else []
+        listed = subprocess.run([*self.command(), "--show-only=json-v1"], stdout=subprocess.PIPE, check=True).stdout
+        self.labels = {test["name"]: {label for each in test.get("properties", []) if each["name"] == "LABELS"
+                                      for label in each["value"]}
+                       for test in json.loads(listed)["tests"]}
+        self.log = folder / "tests.log"
+        self.log.write_text("")
+
+    def command(self, *without):
+        """CTest for the selected tests, without those that have one of these labels."""
+        excluded = "|".join([*self.without, *without])
+        return [*self.ctest, *(["-LE", excluded] if excluded else [])]
+
+    def run(self, argv, shares):
+        """Runs CTest; returns its results. Raises law.Breach as soon as a test reports one."""
+        junit = self.folder / "tests.xml"
+        junit.unlink(missing_ok=True)
+        argv = [*argv, "-j", str(shares), "--output-on-failure", "--output-junit", junit,
+                "--test-output-size-passed", "1000000", "--test-output-size-failed", "1000000"]
+        with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              errors="replace", start_new_session=True) as ctest:
+            try:
+                self.follow(ctest.stdout)
+                ctest.wait()
+            finally:
+                end_group(ctest.pid)
+                remove_abandoned(BASE)  # CTest ends a test that times out with SIGKILL
+        results = read_results(junit)
+        if ctest.returncode != 0 and not with_outcome(results, "failed"):
+            results.append(Result("ctest", "failed", 0, [f"CTest has ended with {ctest.returncode}"]))
+        return results
+
+    def follow(self, output):
+        """Shows and logs the output of CTest, which has the output of each test that fails."""
+        name = ""
+        with open(self.log, "a", encoding="utf-8") as log:
+            for line in output:
+                log.write(line)
+                if not re.match(r" +Start +\d+: ", line):
+                    print(line, end="", flush=True)
+                if found := re.match(r" *\d+/\d+ +Test +#\d+: (\S+)", line):
+                    name = found[1]
+                if line.startswith(law.MARK):
+                    raise law.Breach(f"{name}: {line.removeprefix(law.MARK).strip()}")
+
+    def first_attempts(self):
+        """Runs each test once."""
+        timed = [any(re.match(TIMED, label) for label in labels) for labels in self.labels.values()]
+        everything = capacity.SHARES_PER_PROCESSOR * capacity.processors()
+        results = [] if all(timed) else self.run(self.command(TIMED), everything)
+        if any(timed):
+            shares = capacity.measure()
+            print(f"\n== tests that depend on time: this machine has {shares} of {everything} shares", flush=True)
+            results += self.run([*self.command(), "-L", TIMED], shares)
+        return results
+
+    def second_attempts(self, failed):
+        """Runs those of the failed tests again that may be repeated, one at a time."""
+        names = [each.name for each in failed if self.labels.get(each.name, set()) & REPEATABLE]
+        if not names or len(failed) > REPEATS_MAX:
+            return []
+        print("\n== tests that failed run once more, alone", flush=True)
+        return self.run([*self.command(), "-R", f"^({'|'.join(map(re.escape, names))})$"], 1)
+
+
+def with_outcome(results, outcome):
+    """The results with this outcome."""
+    return [each for each in results if each.outcome == outcome]
+
+
+def judge(suite):
+    """Runs the tests; returns the exit code and the lines of the summary."""
+    if not suite.labels:
+        return 1, ["FAILED: no test is selected"]
+    try:
+        first = suite.first_attempts()
+        second = suite.second_attempts(with_outcome(first, "failed"))
+    except law.Breach as breach:
+        return law.EXIT_CODE, [f"{law.MARK}{breach}", "The run has ended there. A breach is never repeated."]
+    recovered = {each.name for each in with_outcome(second, "passed")}
+    flaky = [each for each in with_outcome(first, "failed") if each.name in recovered]
+    failed = [each for each in with_outcome(first, "failed") if each.name not in recovered]
+    skipped = with_outcome(first, "skipped")
+    lines = [f"{len(with_outcome(first, 'passed'))} passed, {len(skipped)} skipped, {len(flaky)} flaky, {len(failed)} failed"]
+    slowest = sorted(first, key=lambda each: -each.seconds)[:10]
+    lines += ["longest: " + ", ".join(f"{each.name} {each.seconds:.0f} s" for each in slowest)]
+    lines += [line.strip() for each in first + second for line in each.lines if line.startswith("  SLOW: ")]
+    for word, results in ("SKIPPED", skipped), ("FLAKY", flaky), ("FAILED", failed):
+        lines += [f"{word}: " + "\n".join(each.describe()) for each in results]
+    return 1 if failed else 0, lines
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("folder", type=pathlib.Path, help="a build folder")
+    parser.add_argument("--label", help="only tests with one of these labels, such as 'unit|sim'")
+    parser.add_argument("--without", help="no tests with one of these labels")
+    parser.add_argument("--exclude", metavar="REGEX", help="no tests with such a name")
+    parser.add_argument("--summary", type=pathlib.Path, help="append the summary to this file instead of printing it")
+    options = parser.parse_args()
+    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
+        signal.signal(number, lambda received, _: sys.exit(128 + received))
+    code, lines = judge(Suite(options.folder.resolve(), options.label, options.without, options.exclude))
+    with open(options.summary, "a", encoding="utf-8") if options.summary else contextlib.nullcontext(sys.stdout) as file:
+        print(f"{options.folder}:", "\n".join(lines), file=file)
+    return code
+
+
+if __name__ == "__main__":
+    sys.exit(main())

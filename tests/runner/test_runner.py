@@ -1,0 +1,115 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Tests run_tests.py with small suites of its own. `Planted` needs root, and a build in DISKHB_BUILD.
+
+    test_runner.py [Rules | Planted]
+"""
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+
+import capacity
+
+HERE = pathlib.Path(__file__).resolve().parent
+BREACH = "echo 'BREACH OF THE LAW: two votes'; exit 99"
+FAILS_ONCE = "test -e failed || { touch failed; echo 'WRONG: too late'; exit 1; }"
+
+
+class SuiteTest(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="diskhb-runner-")))
+        self.text = ""
+        self.printed = ""
+
+    def add(self, name, label, script, properties=""):
+        self.text += (f"add_test({name} sh -c [[echo {name} >>attempts; {script}]])\n"
+                      f'set_tests_properties({name} PROPERTIES LABELS "{label}" SKIP_RETURN_CODE 77 {properties})\n')
+
+    def expect(self, code, attempts, *options):
+        """Runs the suite; checks the exit code, and which tests were started."""
+        (self.folder / "CTestTestfile.cmake").write_text(self.text)
+        (self.folder / "attempts").touch()
+        done = subprocess.run([sys.executable, HERE / "run_tests.py", self.folder, *options], stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
+        self.printed = done.stdout
+        # Indented, or the runner of this test would take a planted breach for a real one.
+        self.assertEqual((done.returncode, sorted((self.folder / "attempts").read_text().split())), (code, sorted(attempts)),
+                         "\n" + textwrap.indent(done.stdout, "| "))
+
+    def assert_summary_has(self, *texts):
+        summary = self.printed.rpartition(f"{self.folder}:")[2]
+        for text in texts:
+            self.assertIn(text, summary)
+
+
+class Rules(SuiteTest):
+    def test_repeats_a_cluster_test_once_and_lists_it_as_flaky(self):
+        self.add("good", "lab", "echo '  SLOW: good: 3 ms'")
+        self.add("shaky", "lab", FAILS_ONCE)
+        self.expect(0, ["good", "shaky", "shaky"])
+        self.assert_summary_has("FLAKY: shaky\n    WRONG: too late", "SLOW: good: 3 ms")
+
+    def test_fails_after_the_second_attempt(self):
+        self.add("bad", "admin", "exit 1")
+        self.expect(1, ["bad", "bad"])
+        self.assert_summary_has("FAILED: bad")
+
+    def test_never_repeats_a_deterministic_test(self):
+        labels = ["unit", "sim", "model", "mutants", "fuzz"]
+        for label in labels:
+            self.add(label, label, "exit 1")
+        self.expect(1, labels)
+
+    def test_repeats_nothing_after_many_failures(self):
+        names = [f"bad{number}" for number in range(6)]
+        for name in names:
+            self.add(name, "admin", "exit 1")
+        self.expect(1, names)
+
+    def test_a_breach_ends_running_tests_and_starts_no_more(self):
+        self.add("running", "admin", "trap 'touch cleaned; exit' TERM; touch runs; sleep 100 & wait")
+        self.add("broken", "admin", "until test -e runs; do sleep 0.05; done; " + BREACH)
+        self.add("later", "lab", "true")
+        self.expect(99, ["running", "broken"])
+        self.assert_summary_has("BREACH OF THE LAW: broken: two votes")
+        self.assertTrue((self.folder / "cleaned").exists())
+
+    def test_a_breach_counts_before_a_timeout_and_in_a_second_attempt(self):
+        self.add("broken", "admin", FAILS_ONCE + "; echo 'BREACH OF THE LAW: two votes'; exec sleep 100", "TIMEOUT 2")
+        self.expect(99, ["broken", "broken"])
+
+    def test_lists_a_skipped_test_with_its_reason(self):
+        self.add("absent", "unit", "echo needs root; exit 77")
+        self.expect(0, ["absent"])
+        self.assert_summary_has("SKIPPED: absent\n    needs root")
+
+    def test_fails_if_a_program_is_missing(self):
+        self.text = "add_test(unbuilt ./unbuilt)\n"
+        self.expect(1, [])
+
+    def test_selects_by_label(self):
+        self.add("quick", "admin;quick", "true")
+        self.add("long", "admin;quick;soak", "true")
+        self.add("other", "admin", "true")
+        self.expect(1, [], "--label", "misspelt")
+        self.expect(0, ["quick"], "--label", "unit|quick", "--without", "soak")
+
+    def test_gives_a_slow_or_busy_machine_fewer_shares(self):
+        rate = capacity.REFERENCE_RATE
+        self.assertEqual([capacity.shares_of(rates) for rates in ([3 * rate, rate], [rate / 2, rate], [1])], [20, 15, 1])
+
+
+@unittest.skipIf(os.geteuid() != 0, "the lab needs root")
+class Planted(SuiteTest):
+    def test_a_second_vote_fails_the_run_at_its_first_attempt(self):
+        self.add("planted", "lab", f"exec {HERE.parent}/lab/run quorum/test_split.py planted")
+        self.expect(99, ["planted"])
+        self.assert_summary_has("planted: two partitions were quorate at one instant")
+
+
+if __name__ == "__main__":
+    unittest.main()
