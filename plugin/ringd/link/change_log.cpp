@@ -8,6 +8,26 @@
 
 namespace diskhb::ringd {
 
+// Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
+// - ring_waiting (warning): a ring has no volume yet; diskhbd keeps trying
+// - ring_running (info): a ring runs: its volume is read and written
+// - volume_lost (err): the volume was in use and failed; the text has the device's error, and what
+//   to do
+// - volume_refused (err): the volume must not be used; the text gives the reason
+// - volume_silent (warning): the volume has not answered a read or write for a second
+// - volume_answers (info): the volume answers again, without an error
+// - frames_lost (warning): packets were dropped or lost; logged at most every ten seconds
+// - peer_alive (info): another node is heard over the volume
+// - peer_silent (warning): another node is no longer heard
+// - peer_stopped (info): diskhbd on another node was stopped
+// - peer_late (warning): another node reads this node's writes later than `read_deadline_ms` allows
+// - peer_in_time (info): another node reads this node's writes in time again
+// - peer_does_not_read (warning): another node is heard, but does not read this node's writes: only
+//   the path from this node to it is cut
+// - peer_reads (info): another node reads this node's writes, for the first time or again
+// - receive_volume (as its state): a receive volume has changed its state; the text has the new
+//   state
+
 namespace {
 
 // Counters whose growth points to a problem and is logged. Two kinds of losses are not included:

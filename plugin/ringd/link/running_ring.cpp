@@ -12,6 +12,11 @@
 
 namespace diskhb::ringd {
 
+// Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
+// - interface_down (warning): the ring's interface was taken down, so the ring carries no packets:
+//   `ip link set dhb0 up`
+// - interface_up (info): the ring's interface is up again
+
 namespace {
 
 net::address_table addresses_of(const ring_config& config) {

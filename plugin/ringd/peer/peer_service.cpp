@@ -17,6 +17,13 @@
 
 namespace diskhb::ringd {
 
+// Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
+// - peer_by_ring (warning): another node's address does not answer reliably over the network, or
+//   Corosync reaches that node only over a ring: traffic to it goes over the ring
+// - peer_by_network (info): traffic to that address uses the network again
+// - peer_unanswered (err): the network to that address has failed, and traffic to it has left the
+//   ring or cannot use it; the text says why
+
 namespace {
 
 constexpr unsigned upkeep_ticks = 5;

@@ -14,6 +14,15 @@
 
 namespace diskhb::ringd {
 
+// Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
+// - route_by_ring (warning): a route's gateway does not answer: its prefixes go over the ring
+// - route_by_gateway (info): a route's gateway answers: its prefixes use the gateway again
+// - route_lost (err): a route's gateway does not answer and no carrier is ready: its prefixes are
+//   unreachable
+// - route_carrying (info): this node forwards packets that another node sends over the ring
+// - route_not_carrying (info): this node no longer forwards packets that another node sends over
+//   the ring
+
 namespace asio = boost::asio;
 using namespace std::chrono_literals;
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// doc/design/engine.md describes every counter, and none that does not exist.
+// doc/admin/metrics.md describes every counter. Neither it nor doc/design/engine.md names one that
+// does not exist.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -12,18 +13,18 @@
 namespace diskhb {
 namespace {
 
-std::string page() {
-    std::ifstream file(source_path("diskhb/doc/design/engine.md"));
+std::string page(const std::string& name) {
+    std::ifstream file(source_path("diskhb/doc/" + name));
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
 TEST(engine_doc, has_a_row_for_every_counter_with_its_meaning) {
-    const std::string text = page();
+    const std::string text = page("admin/metrics.md");
     ASSERT_FALSE(text.empty());
     for (std::size_t index = 0; index < counter_count; ++index) {
         const auto which = static_cast<counter>(index);
-        const std::string row =
-            std::string("| `") + counter_name(which) + "` | " + counter_help(which) + " |\n";
+        const std::string row = std::string("| `diskhb_ring_") + counter_name(which) +
+                                "_total` | counter | ring | " + counter_help(which) + " |\n";
         EXPECT_NE(text.find(row), std::string::npos) << row;
     }
 }
@@ -33,8 +34,8 @@ TEST(engine_doc, names_no_counter_that_does_not_exist) {
     for (std::size_t index = 0; index < counter_count; ++index) {
         known.insert(counter_name(static_cast<counter>(index)));
     }
-    const std::string text = page();
-    const std::regex name("`((dropped|lost|wakes|rejected)_\\w+)`");
+    const std::string text = page("design/engine.md") + page("admin/metrics.md");
+    const std::regex name("`(?:diskhb_ring_)?((dropped|lost|wakes|rejected)_\\w+?)(?:_total)?`");
     std::size_t found = 0;
     for (std::sregex_iterator each(text.begin(), text.end(), name), end; each != end; ++each) {
         EXPECT_EQ(known.count((*each)[1]), 1U) << (*each)[1];
