@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs what the README tells an administrator to type, on a running cluster without a ring and
-without a quorum disk. test_readme_sites.py covers its section about two sites.
+"""Runs what the README and the set-up by hand tell an administrator to type, on a running cluster
+without a ring and without a quorum disk. test_readme_sites.py covers two sites.
 
-Commands and file contents are taken from README.md; the test fails if it does not know a command.
+Commands and file contents are taken from the pages; the test fails if it does not know a command.
 The lab has no systemd: `systemctl enable --now UNIT` runs the unit's ExecStart.
 """
 import os
@@ -22,19 +22,23 @@ ELSEWHERE = (
     "tests/install-packages", "cmake --preset", "cmake --build",  # tests/run, with the preset release
     "cpack ", "apt-get install",  # admin.packages, tests/guests
     "diskhb setup --pcs", "diskhb setup --crm",  # lab.pacemaker_setup_pcs, lab.pacemaker_setup_crm
-    "pcs constraint", "crm configure location",  # admin.examples
-    "diskhb maintenance",  # lab.maintenance
+    "diskhb drill --all --report",  # lab.drill
 )
 
-TWO_SITES = "Two sites that share no disk"
+
+def page(path, heading=None):
+    """A page of the manual, or one of its sections."""
+    with open(os.path.join(SOURCE, path), encoding="utf-8") as file:
+        text = file.read()
+    return text.split(f"\n## {heading}\n")[1].split("\n## ")[0] if heading else text
 
 
-def readme_text(two_sites=False):
-    """README.md without its section about two sites, or only that section."""
-    with open(os.path.join(SOURCE, "README.md"), encoding="utf-8") as file:
-        sections = re.split(r"^(?=###? )", file.read(), flags=re.MULTILINE)
-    return "".join(section for section in sections
-                   if section.startswith(f"### {TWO_SITES}\n") == two_sites)
+def readme_text():
+    """The README, and the pages that it leads to, in the order in which they are typed."""
+    return "\n".join((page("diskhb/doc/admin/packages.md", "Without packages"),
+                      page("diskhb/doc/admin/by-hand.md"), page("README.md"),
+                      page("diskhb/doc/admin/operating.md", "Look at the cluster"),
+                      page("diskhb/doc/admin/drill.md", "The drill").split("\n### ")[0]))
 
 
 def readme_commands(text):
@@ -168,7 +172,7 @@ def follow_readme(lab, report):
             for node in lab.nodes:
                 wait_until(lambda each=node: each.device().votes, 60,
                            f"the device's vote of {node.name}", 0.2)
-        if line == "diskhb drill":  # the manual page requires this wait
+        if line in ("diskhb drill", "diskhb drill --all"):  # the manual page requires this wait
             settle(lab, stream)
         typed.type(line, lab.nodes[:1] if line.startswith(on_one) else lab.nodes)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs what the README's section about two sites tells an administrator to type, on a running
+"""Runs what diskhb/doc/admin/two-sites.md tells an administrator to type, on a running
 cluster of two sites with two empty volumes on each array. Then the network is cut.
 """
 import re
@@ -8,7 +8,9 @@ import config
 from scenario import cut_for, run, settle, wait_link
 from sites import Sites
 from stream import Stream
-from test_readme import Administrator, readme_block, readme_commands, readme_text
+from test_readme import Administrator, page, readme_block, readme_commands, readme_text
+
+TWO_SITES = "diskhb/doc/admin/two-sites.md"
 
 # Commands that run on one node only, or on one node of each site. All others run on every node.
 ON_ONE_NODE = ("corosync-cfgtool",)
@@ -16,7 +18,7 @@ ON_ONE_OF_EACH_SITE = ("diskhb ",)
 
 
 class SitesAdministrator(Administrator):
-    """Fills in the names of volumes in the README, which differ between the two sites."""
+    """Fills in the names of volumes on the page, which differ between the two sites."""
 
     def words(self, node):
         array = self.lab.arrays[self.lab.site(node)]
@@ -39,11 +41,11 @@ def follow_readme(lab, report):
     for line in readme_commands(readme_text()):
         if line.startswith("cmake --install"):
             typed.install(line)
-    commands = readme_commands(readme_text(two_sites=True))
+    commands = readme_commands(page(TWO_SITES))
     report.measured("commands in the section", len(commands))
     stream = Stream(lab, rate=100, size=512).start()
     conf = config.corosync_conf([node.id for node in lab.nodes], True, lab.timers)
-    toml = readme_block("[[ring]]", readme_text(two_sites=True))
+    toml = readme_block("[[ring]]", page(TWO_SITES))
 
     sites = [lab.nodes_of(site)[0] for site in (0, 1)]
     for line in commands:

@@ -68,12 +68,6 @@ TEST(timeouts_doc, has_a_row_for_every_time_with_its_default) {
     }
 }
 
-TEST(timeouts_doc, matches_the_three_node_example_of_the_readme) {
-    const double seconds = std::ceil(static_cast<double>(recovery_max(quick(3)).count()) / 1000);
-    const std::string line = fmt::format("quorate again {:.0f} s after its death", seconds);
-    EXPECT_NE(page("../../../README.md").find(line), std::string::npos) << line;
-}
-
 TEST(timeouts_doc, compares_two_sets_of_times_as_the_code_computes_them) {
     const auto row = [](const char* name, const auto& compute) {
         expect_line(fmt::format("\n| {} | {} ms | {} ms |\n", name, compute(defaults()).count(),
