@@ -288,7 +288,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	their reasons are in _timers.md_ of the documentation.
 
 	It is safe on a volume that a cluster uses: it reads the node table, as every node does, and writes to a block that
-	belongs to no node, each at most 500 times a second. The exit code is 0 regardless of findings in corosync.conf. Measure
+	belongs to no node, each at most 500 times a second, so its throughput is not the volume's capacity. The exit code is 0 regardless of findings in corosync.conf. Measure
 	under the expected storage load, and on the slowest node.
 
 	*--seconds* _N_
@@ -337,7 +337,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	others, and 8 if Corosync does not answer. The rules are in _pacemaker.md_ of the documentation. During maintenance
 	the verdict is _maintenance_, with exit code 0 while the network reaches another node.
 	Also names the services that fail with the network although the ring keeps the cluster together (_needs_network_ in
-	JSON, absent if not known); see _routes.md_.
+	JSON, absent if not known); see _choosing.md_.
 
 	*--ring* _INTERFACE_
 		Only the ring with this interface. Default: all rings of the node; one working ring is enough.
@@ -557,7 +557,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		the file that the daemons read: _conf_ of _[corosync]_, or _/etc/corosync/corosync.conf_.
 
 	*--seconds* _N_
-		Seconds to measure the volume after formatting. Default 3; 0: no measurement, and timers for a slow array.
+		Seconds to measure a volume that is already formatted. This writes to its scratch block, also without *--apply*.
+		Default 3. With 0, or on a new volume, nothing is measured, and the timers suit a slow array.
 
 	*--no-agents*
 		Does not set up resource agents, for a cluster without Pacemaker.
@@ -618,9 +619,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	These commands change no file. They wait until the step is complete, for at most *--timeout* (60 s), and then print the
 	next step. Exit code 1: the step was not complete in time and continues; 10: the daemon refuses, with the reason.
 
-	They need a majority of the old volumes. If that is lost permanently, stop *diskhb-quorumd* on all nodes, set _volumes_ to
-	new volumes on all of them, and start it again. Before that, make sure that each node that is not a member is switched
-	off: it could still have the vote on the old volumes.
+	They need a majority of the old volumes. If that is lost, see _emergency.md_ of the documentation.
 
 *quorum check*
 	Checks the configuration of *diskhb-quorumd*(8), corosync.conf and the volumes, and reports all findings at once, one line
@@ -676,7 +675,7 @@ _truncated_
 _torn_
 	The checksum does not match: the block is partly written or damaged.
 _foreign_
-	Intact, but of another cluster or an earlier format.
+	Intact, but of another volume, or from before this one was formatted again.
 _misplaced_
 	Intact, but written for another slot or offset.
 _malformed_
@@ -782,7 +781,7 @@ diskhb quorum dump /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 --json |
     jq '.volumes[].nodes[] | select(.grant) | {node, vote, grant}'
 ```
 
-Run an alarm script when the interconnect fails, and find out today whether the ring would carry the cluster tomorrow:
+Run an alarm script when the interconnect fails, and test whether the ring carries the cluster:
 
 ```
 diskhb watch --exec /usr/local/sbin/interconnect-alarm
@@ -792,3 +791,5 @@ diskhb drill --check && diskhb drill --all
 # SEE ALSO
 
 *diskhbd*(8), *diskhb-copyd*(8), *diskhb-quorumd*(8), *diskhb.toml*(5), *ocf_diskhb_ring*(7), *ocf_diskhb_copy*(7), *diskhb-alert*(8), *corosync.conf*(5), *blkid*(8), *losetup*(8)
+
+The documentation is in _/usr/share/doc/diskhb_; _README.md_ there lists all pages.

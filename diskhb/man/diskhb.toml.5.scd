@@ -156,7 +156,7 @@ site, except for paths that differ from host to host.
 ## Tuning
 
 The defaults suit a volume with a latency of some milliseconds. *diskhb measure* shows the latency of a
-volume, and the matching timers of Corosync.
+volume, and the matching timers of Corosync. The keys for polling, beats and queues are EXPERT KEYS.
 
 *io* = "auto" | "uring" | "posix"
 	How the volume is read and written: by io_uring(7), by pread(2) and pwrite(2), or by the method that
@@ -168,9 +168,6 @@ volume, and the matching timers of Corosync.
 	probe of this size to each node every 30 s (knet_pmtud_interval), and all nodes read it.
 	Default: 16000.
 
-*queue_length* = _100..100000_
-	Packets that the interface queues while diskhbd is busy. Default: 4000.
-
 *ttl_ms* = _1..10000_
 	Maximum age of a packet. Older packets are dropped before they are written and after they are read, because after a
 	stall of the volume a backlog would harm totem more than the loss. Default: an eighth of the
@@ -181,52 +178,6 @@ volume, and the matching timers of Corosync.
 	replication lag of both directions: set a higher value for slow replication, such as by a command.
 	If you raise *beat_interval_ms* or *poll_idle_ms*, keep this value above one beat plus three polls; otherwise a healthy
 	ring can drop packets, and diskhbd warns.
-
-*beat_interval_ms* = _5..10000_
-	Maximum interval between two signs of life of a node; every packet counts as one. Default:
-	100, or half of *ttl_ms* if that is less.
-
-*peer_timeout_ms* = _3 beats..60000_
-	A node without a new sign of life for this time is reported as silent. After a crash, diskhbd also waits for this time
-	before it writes to the node's slot again. Corosync uses its own timers. Default: 1000, or ten beats if
-	*beat_interval_ms* is set and that is more.
-
-*poll_idle_ms* = _0.1..1000_
-	Interval between two reads of the volume when there is no hot polling, unless the ring is spare; at most an eighth of
-	*peer_timeout_ms*. Default: 2 if *poll_spare_ms* is above 10, otherwise 10.
-
-*poll_spare_ms* = _0..1000_
-	Interval between two reads while the ring is spare: nothing but knet's pings has passed for 2 s. The first other packet
-	waits for at most this time. diskhbd lowers the value to a quarter of *ttl_ms*, an eighth of *peer_timeout_ms* and a third of
-	*read_deadline_ms*; *diskhbd --check* shows the result for the next start.
-	A value that is not greater than *poll_idle_ms* has no effect.
-	Default: 50, or 100 if the cluster has more than 16 nodes when diskhbd starts. The default is 0 if *poll_idle_ms* or
-	*read_deadline_ms* is set, or if the ring has receive volumes.
-
-*poll_hot_us* = _0..1000000_
-	Minimum interval between two reads during hot polling, which follows a packet. A slower volume is read without a
-	pause; with 0 any volume is. Not greater than *poll_idle_ms*. Default: 30.
-
-*hot_time_ms* = _0..1000_
-	How long after the last packet *poll_hot_us* remains in use. Default: 2. With spare polling and a *poll_idle_ms* of at most 2, as by
-	default, some packets do not cause hot polling: Corosync's while it has few messages to send, and traffic of less than
-	32 MB/s that gets no answers.
-
-*flush_when_idle* = true | false
-	Whether a packet is written at once if no write is in progress; further packets are collected meanwhile.
-	Default: true. With false, packets are always collected until *fill_bytes* or *flush_deadline_us*.
-
-*fill_bytes* = _4096..1048576_
-	Number of waiting bytes that starts a write. Default: 262144.
-
-*flush_deadline_us* = _1..ttl_
-	Maximum time that a packet waits for further packets. Default: 1000.
-
-*queue_bytes* = _1048576..1073741824_
-	Memory for waiting packets, for each of three classes: knet's pings and ICMP, Corosync's
-	traffic, and all other packets. They are sent in this order; packets of a *[[route]]* come last, with
-	their own memory. With *crypto_cipher* or *crypto_hash* in
-	corosync.conf pings cannot be distinguished from traffic. Default: 8388608.
 
 Times in *\_ms* may have decimals.
 
@@ -309,28 +260,7 @@ The quorum disk. diskhb-quorumd(8) describes the settings that corosync.conf nee
 *socket* = "_PATH_"
 	The control socket of diskhb-quorumd. Default: "/run/diskhb/diskhb-quorumd.sock".
 
-## Times
-
-_timeouts.md_ of the documentation describes the purpose of each time, the relations between them, and their
-consequences. *diskhb-quorumd --check* prints the relations with the current values; the daemon refuses to start if one
-is violated. No time may exceed 600000.
-
-*interval_ms* = _100..10000_
-	Interval at which every node writes its block. Default: 500.
-
-*drop_ms*
-	A vote expires this long after the block that it is based on. At least four intervals. Default: 3000. A volume may
-	hang for drop_ms - 4 x interval_ms without costing a node its vote: if a path failover takes longer, raise _drop_ms_.
-
-*take_ms*
-	A node that has given no sign of life for this time has no vote any more. Default: the lowest safe value,
-	(drop_ms + _quorum.device.timeout_ + _token_ + _consensus_) x 101/99 + margin_ms. Lower values are refused.
-
-*settle_ms*
-	Time for partitions to form before the holder of the grant decides between them. Default: 1000.
-
-*margin_ms*
-	Allowance for delays of the host, and for the time for which a volume may return old data. Default: 500.
+The times _interval_ms_, _drop_ms_, _take_ms_, _settle_ms_ and _margin_ms_ are EXPERT KEYS.
 
 # [quorum.heuristics]
 
@@ -352,6 +282,85 @@ is violated. No time may exceed 600000.
 	A command, up to 32 of them; the name is used in the log. It starts with an absolute path, and is
 	split at spaces; put an argument with spaces in double quotes. It runs without a shell.
 
+# EXPERT KEYS
+
+A cluster normally needs none of these. Their defaults depend on each other and on corosync.conf, and a wrong value can make
+a healthy ring drop packets, or cost a node its vote. After a change, run the daemon's *--check* and *diskhb drill*.
+
+## In [[ring]]
+
+*queue_length* = _100..100000_ (expert)
+	Packets that the interface queues while diskhbd is busy. Default: 4000.
+
+*beat_interval_ms* = _5..10000_ (expert)
+	Maximum interval between two signs of life of a node; every packet counts as one. Default:
+	100, or half of *ttl_ms* if that is less.
+
+*peer_timeout_ms* = _3 beats..60000_ (expert)
+	A node without a new sign of life for this time is reported as silent. After a crash, diskhbd also waits for this time
+	before it writes to the node's slot again. Corosync uses its own timers. Default: 1000, or ten beats if
+	*beat_interval_ms* is set and that is more.
+
+*poll_idle_ms* = _0.1..1000_ (expert)
+	Interval between two reads of the volume when there is no hot polling, unless the ring is spare; at most an eighth of
+	*peer_timeout_ms*. Default: 2 if *poll_spare_ms* is above 10, otherwise 10.
+
+*poll_spare_ms* = _0..1000_ (expert)
+	Interval between two reads while the ring is spare: nothing but knet's pings has passed for 2 s. The first other packet
+	waits for at most this time. diskhbd lowers the value to a quarter of *ttl_ms*, an eighth of *peer_timeout_ms* and a third of
+	*read_deadline_ms*; *diskhbd --check* shows the result for the next start.
+	A value that is not greater than *poll_idle_ms* has no effect.
+	Default: 50, or 100 if the cluster has more than 16 nodes when diskhbd starts. The default is 0 if *poll_idle_ms* or
+	*read_deadline_ms* is set, or if the ring has receive volumes.
+
+*poll_hot_us* = _0..1000000_ (expert)
+	Minimum interval between two reads during hot polling, which follows a packet. A slower volume is read without a
+	pause; with 0 any volume is. Not greater than *poll_idle_ms*. Default: 30.
+
+*hot_time_ms* = _0..1000_ (expert)
+	How long after the last packet *poll_hot_us* remains in use. Default: 2. With spare polling and a *poll_idle_ms* of at most 2, as by
+	default, some packets do not cause hot polling: Corosync's while it has few messages to send, and traffic of less than
+	32 MB/s that gets no answers.
+
+*flush_when_idle* = true | false (expert)
+	Whether a packet is written at once if no write is in progress; further packets are collected meanwhile.
+	Default: true. With false, packets are always collected until *fill_bytes* or *flush_deadline_us*.
+
+*fill_bytes* = _4096..1048576_ (expert)
+	Number of waiting bytes that starts a write. Default: 262144.
+
+*flush_deadline_us* = _1..ttl_ (expert)
+	Maximum time that a packet waits for further packets. Default: 1000.
+
+*queue_bytes* = _1048576..1073741824_ (expert)
+	Memory for waiting packets, for each of three classes: knet's pings and ICMP, Corosync's
+	traffic, and all other packets. They are sent in this order; packets of a *[[route]]* come last, with
+	their own memory. With *crypto_cipher* or *crypto_hash* in
+	corosync.conf pings cannot be distinguished from traffic. Default: 8388608.
+
+## In [quorum]
+
+_timeouts.md_ of the documentation describes the purpose of each time, the relations between them, and their
+consequences. *diskhb-quorumd --check* prints the relations with the current values; the daemon refuses to start if one
+is violated. No time may exceed 600000.
+
+*interval_ms* = _100..10000_ (expert)
+	Interval at which every node writes its block. Default: 500.
+
+*drop_ms* (expert)
+	A vote expires this long after the block that it is based on. At least four intervals. Default: 3000. A volume may
+	hang for drop_ms - 4 x interval_ms without costing a node its vote: if a path failover takes longer, raise _drop_ms_.
+
+*take_ms* (expert)
+	A node that has given no sign of life for this time has no vote any more. Default: the lowest safe value,
+	(drop_ms + _quorum.device.timeout_ + _token_ + _consensus_) x 101/99 + margin_ms. Lower values are refused.
+
+*settle_ms* (expert)
+	Time for partitions to form before the holder of the grant decides between them. Default: 1000.
+
+*margin_ms* (expert)
+	Allowance for delays of the host, and for the time for which a volume may return old data. Default: 500.
+
 # EXAMPLES
 
 Two rings on volumes of two storage systems, links 1 and 2 of Corosync:
@@ -366,7 +375,6 @@ volume = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
 interface = "dhb1"
 link = 2
 volume = "/dev/disk/by-id/wwn-0x5000c500d5e6f7a8"
-poll_idle_ms = 50
 ```
 
 Two sites; this is the file of nodes 1 and 2 (/dev/mapper/remote leads to the other site's array):

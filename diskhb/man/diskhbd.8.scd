@@ -23,7 +23,8 @@ It runs on every node and starts before Corosync. Nodes, node ids and ring addre
 corosync.conf(5), all other settings from diskhb.toml(5). Format the volume once with
 *diskhb format*, see diskhb(8).
 
-A ring never harms the cluster:
+A failure of the ring alone does not affect a cluster whose network works. _choosing.md_ of the documentation lists the cases
+in which a ring does harm, such as a ring that reaches only some of the nodes.
 
 - Packets are dropped rather than delivered late, and a sender never waits: the interface is always drained,
   full queues drop packets, and both sides drop packets that are older than *ttl_ms*.
@@ -68,7 +69,8 @@ The routes have the protocol number 216. One diskhbd in each network namespace o
 start it removes those that are not in its configuration. If an administrator sets the interface down, it
 stays down until it is set up again. Other software must not change the interface:
 configure it as unmanaged in NetworkManager or systemd-networkd, and let the firewall pass UDP on
-the link's port (5405 + link number) between the ring addresses.
+the link's port (5405 + link number) between the ring addresses. That does not keep systemd-networkd from removing
+rules and unreachable routes, which have no interface: see _peers.md_ of the documentation.
 
 diskhbd refuses an existing interface of that name that is not a TUN, or that another process uses.
 
@@ -79,31 +81,12 @@ two seconds and at each status request. While the file lists other nodes, the lo
 show which were added, removed or changed (*node_list* with *--json*). A new node shows *hears us: no* for each
 node on which diskhbd has not been reloaded yet.
 
-With a quorum disk in mode _last-man-standing_ change _quorum.device.votes_ in the same step: it is the number of nodes
-minus one, see diskhb-quorumd(8).
+_operating.md_ of the documentation has the steps to add and remove a node.
 
-To add a node:
-
-. On one node (of each site), _diskhb slot add ID_. It fails if the volumes have no room for the node.
-. On every node, add it to corosync.conf (the same file everywhere), and for two sites to diskhb.toml.
-. On every node, _systemctl reload diskhbd_.
-. On one node, _corosync-cfgtool -R_.
-. On the new node, start diskhbd and Corosync.
-
-To remove a node:
-
-. On the node, stop Corosync and diskhbd.
-. On every other node, remove it from corosync.conf (and diskhb.toml).
-. On one of these nodes, _corosync-cfgtool -R_.
-. On each of these nodes, _systemctl reload diskhbd_.
-. On one node (of each site), _diskhb slot remove ID_.
-
-The rings continue to work meanwhile: interfaces stay up, incarnations do not change, no packet is dropped. A
+The rings continue to work during a reload: interfaces stay up, incarnations do not change, no packet is dropped. A
 reload changes only the nodes and *peer_addresses*. Interfaces, links, volumes, times, *peers*, *peer_port* and *[[route]]*
 (including the users that a carrier serves) need _systemctl restart diskhbd_. Corosync can keep running: it resends
-the packets that are lost on the ring meanwhile. To replace the volume of a ring, format the new one, set it on all nodes,
-and restart diskhbd on each. Do this while the network works: nodes with different volumes do not hear each other on the
-ring.
+the packets that are lost on the ring meanwhile.
 
 # ROUTES
 
@@ -126,9 +109,7 @@ in the same way, by its own configuration. A route never carries these packets: 
 so that the network link cannot appear to work by way of the ring; packets of loopback, link-local and
 multicast addresses; packets that a carrier would have to forward to its own carrier. All of them are counted.
 
-Routed packets have the lowest priority on the ring, with a separate queue of 1 MiB, at most 128 KiB of each
-write and at most 512 packets that a node has not read. They also have their own interface. They therefore cannot
-fill a queue that Corosync's packets use, nor delay the reading of these.
+Routed packets have the lowest priority on the ring; _routes.md_ of the documentation has the limits.
 
 Gateways are checked by ICMP echo, which needs CAP_NET_RAW, or the group of diskhbd in
 _net.ipv4.ping_group_range_. Users and carriers report to each other over the ring, each second and at
