@@ -31,31 +31,30 @@ install(FILES
     pacemaker-three-nodes.sh diskhb-routes.nft firewall.nft beside-sbd.sfdisk beside-sbd.default
     65-diskhb-names.rules README.md diskhb-copy-dd
     DESTINATION share/doc/diskhb/examples COMPONENT diskhb)
-# The documents are installed in one folder, which messages name, so their links are adapted.
-set(documents CHANGELOG admin/choosing
-    admin/drill admin/emergency admin/messages admin/metrics admin/pacemaker admin/packages admin/paths
-    admin/peers admin/routes admin/storage admin/timers
-    design/architecture design/channel design/engine design/format design/glossary design/hacking
-    design/quorum design/replication design/timeouts)
-foreach(document ${documents})
-    set(source ${PROJECT_SOURCE_DIR}/diskhb/doc/${document}.md)
-    set(adapted ${CMAKE_CURRENT_BINARY_DIR}/doc/${document}.md)
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
-    file(READ ${source} text)
-    foreach(folder admin design ../admin ../design)
-        string(REPLACE "](${folder}/" "](" text "${text}")
-        string(REPLACE "]: ${folder}/" "]: " text "${text}")
-    endforeach()
-    string(REPLACE "](../../../ha-configs/" "](examples/" text "${text}")
-    file(WRITE ${adapted} "${text}")
-    install(FILES ${adapted} DESTINATION share/doc/diskhb COMPONENT diskhb)
+# The manual is installed in one folder, which messages name, so its links are adapted.
+find_program(SED sed REQUIRED)
+function(install_page source destination)
+    cmake_path(GET source FILENAME name)
+    set(adapted ${CMAKE_CURRENT_BINARY_DIR}/doc/${name})
+    set(script ${CMAKE_CURRENT_SOURCE_DIR}/installed-links.sed)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source} ${script})
+    file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/doc)
+    execute_process(COMMAND ${SED} -E -f ${script} ${source} OUTPUT_FILE ${adapted} COMMAND_ERROR_IS_FATAL ANY)
+    install(FILES ${adapted} DESTINATION ${destination} COMPONENT diskhb)
+endfunction()
+install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
+foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/emergency admin/messages admin/metrics
+        admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/routes
+        admin/security admin/storage admin/suitable-storage admin/timers admin/troubleshooting admin/two-sites
+        design/architecture design/channel design/engine design/format design/glossary design/hacking
+        design/library design/quorum design/replication design/timeouts)
+    install_page(${PROJECT_SOURCE_DIR}/diskhb/doc/${page}.md share/doc/diskhb)
 endforeach()
-install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/admin/measure-report.png
-    DESTINATION share/doc/diskhb COMPONENT diskhb)
-foreach(record 0001-format-2 0002-age-bound 0003-lease-on-the-volume 0004-channel
-        0005-typed-json 0006-ip-addresses 0007-folders-and-words)
-    install(FILES ${PROJECT_SOURCE_DIR}/diskhb/doc/design/adr/${record}.md DESTINATION share/doc/diskhb/adr COMPONENT diskhb)
+foreach(record 0001-format-2 0002-age-bound 0003-lease-on-the-volume 0004-channel 0005-typed-json)
+    install_page(${PROJECT_SOURCE_DIR}/diskhb/doc/design/adr/${record}.md share/doc/diskhb/adr)
 endforeach()
+install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/admin/drill-timeline.png
+    ../diskhb/doc/admin/measure-report.png DESTINATION share/doc/diskhb COMPONENT diskhb)
 
 install(FILES corosync-qdevice.service DESTINATION ${DISKHB_UNIT_DIR} COMPONENT qdevice-shim)
 install(PROGRAMS corosync-qdevice-tool DESTINATION sbin COMPONENT qdevice-shim)
