@@ -54,6 +54,17 @@ error_code quorum::track() {
                  : to_error(::quorum_trackstart(*handle_, CS_TRACK_CURRENT | CS_TRACK_CHANGES));
 }
 
+result<quorum_state> quorum::state() {
+    if (!handle_) {
+        return to_error(CS_ERR_BAD_HANDLE);
+    }
+    int quorate = 0;
+    if (const cs_error_t error = ::quorum_getquorate(*handle_, &quorate); error != CS_OK) {
+        return to_error(error);
+    }
+    return quorate != 0 ? quorum_state::quorate : quorum_state::inquorate;
+}
+
 void quorum::close() {
     dispatcher_.release();
     if (handle_) {

@@ -16,6 +16,8 @@
 
 namespace diskhb::corosync {
 
+enum class quorum_state : std::uint8_t { inquorate, quorate };
+
 class quorum {
   public:
     struct handlers {
@@ -38,6 +40,9 @@ class quorum {
     // Starts calling the handlers.
     error_code track();
     void close();
+
+    // The state of the last notification: unlike votequorum's, it holds through a sync phase.
+    result<quorum_state> state();
 
   private:
     handlers handlers_;

@@ -8,6 +8,7 @@
 #include <memory>
 #include <thread>
 
+#include "plugin/corosync/quorum.hpp"
 #include "plugin/corosync/votequorum.hpp"
 
 namespace diskhb::cli {
@@ -57,6 +58,15 @@ result<vote_count> read_votes(const corosync::link_report& links) {
     return count;
 }
 
+result<corosync::quorum_state> read_quorum_state() {
+    boost::asio::io_context never_run;
+    corosync::quorum service(never_run, {});
+    if (const auto error = service.connect()) {
+        return error;
+    }
+    return service.state();
+}
+
 }  // namespace
 
 corosync::link_report ask_corosync() {
@@ -65,6 +75,11 @@ corosync::link_report ask_corosync() {
 
 vote_count ask_votes(const corosync::link_report& links) {
     return ask_in_time<vote_count>([links] { return read_votes(links); });
+}
+
+bool ask_quorate() {
+    using corosync::quorum_state;
+    return ask_in_time<quorum_state>(read_quorum_state) == quorum_state::quorate;
 }
 
 setup_error connection_error(const corosync::error_code& error) {

@@ -20,6 +20,9 @@ struct vote_count {
 // Queries the nodes of `links`. Otherwise like ask_corosync().
 vote_count ask_votes(const corosync::link_report& links);
 
+// Whether this node is quorate, as Pacemaker sees it. Otherwise like ask_corosync().
+bool ask_quorate();
+
 // The exit code and the message for a failed connection to Corosync.
 setup_error connection_error(const corosync::error_code& error);
 

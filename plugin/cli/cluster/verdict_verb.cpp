@@ -91,10 +91,20 @@ std::optional<std::vector<std::string>> what_needs_the_network(const verdict_com
     }
 }
 
+// Red stops all resources of a node, so only a clear "no" from Corosync may cause it.
+bool may_be_quorate() {
+    try {
+        return ask_quorate();
+    } catch (const setup_error&) {
+        return true;
+    }
+}
+
 int run_verdict(const verdict_command& command) {
     auto facts = gather(command);
     facts.in_maintenance = daemon::is_outage_planned();
-    const auto report = judge(facts);
+    auto report = judge(facts);
+    report.may_be_quorate = report.how == verdict::isolated && may_be_quorate();
     if (command.attributes) {
         fmt::print("{}{}", to_attributes(report), maintenance_attribute(report.maintenance));
         return exit_ok;

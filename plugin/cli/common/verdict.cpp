@@ -187,7 +187,8 @@ const char* name_of(verdict value) noexcept {
 }
 
 const char* node_report::health() const noexcept {
-    if (how == verdict::isolated) {
+    // A node that is quorate alone needs neither link, and no other node can run its resources.
+    if (how == verdict::isolated && !may_be_quorate) {
         return "red";
     }
     return is_degraded() ? "yellow" : "green";

@@ -77,6 +77,7 @@ struct node_report {
     std::uint64_t latency_us = 0;  // time of one write and one read; see rounded_up()
     std::string reason;            // one sentence; empty if there is nothing to report
     bool maintenance = false;      // maintenance here or on a peer explains why `spare` is false
+    bool may_be_quorate = false;   // for health(): the caller sets it if the node is isolated
     bool is_degraded() const noexcept {
         return !network || on_ring || (!spare && !maintenance) || peers_late != 0;
     }

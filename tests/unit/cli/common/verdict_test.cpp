@@ -136,6 +136,13 @@ TEST(verdict, is_isolated_when_neither_path_reaches_a_peer) {
     EXPECT_FALSE(report.storage);
 }
 
+TEST(verdict, is_not_red_on_a_last_node_that_is_quorate) {
+    auto report = view{.ring_state = "volume_lost", .peers = {gone, gone}}.judged();
+    report.may_be_quorate = true;
+    EXPECT_EQ(report.how, verdict::isolated);
+    EXPECT_STREQ(report.health(), "yellow");
+}
+
 TEST(verdict, reports_no_spare_path_when_a_peer_is_silent_on_the_ring) {
     const auto report = view{.peers = {well, silent}}.judged();
     EXPECT_EQ(report.how, verdict::ok);
