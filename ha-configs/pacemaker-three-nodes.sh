@@ -11,6 +11,7 @@ pcs resource defaults update resource-stickiness=100
 # Publishes the state of network and ring of each node as node attributes.
 pcs resource create diskhb-ring ocf:diskhb:ring dampen=5s health=true \
     op monitor interval=5s timeout=20s clone
+pcs resource meta diskhb-ring-clone allow-unhealthy-nodes=true
 
 # A service that needs the network, and one that needs the storage. pcs 0.12 prints a harmless deprecation
 # warning for a rule in several arguments; pcs 0.11 requires that form.

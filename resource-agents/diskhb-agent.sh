@@ -2,7 +2,8 @@
 # shellcheck shell=sh
 # The common part of the diskhb resource agents, which source it. They set AGENT (ring, quorum, copy)
 # and the defaults of their parameters, and define meta_data, validate_parameters, gather_values
-# (prints NAME=VALUE lines) and tell_changes.
+# (prints NAME=VALUE lines) and tell_changes. An agent with a health attribute names it in
+# HEALTH_ATTRIBUTE, and sets HEALTH_IS_ON while it is to be published.
 #
 # ring and quorum only monitor: start and stop touch no daemon, so no recovery by Pacemaker can stop
 # the ring that carries the cluster. copy runs a process, and therefore overrides bring_up,
@@ -109,10 +110,15 @@ value_of() {
     printf '%s\n' "$VALUES" | sed -n "s/^$1=//p"
 }
 
-# publish HOW NAME VALUE: sets a node attribute. HOW is -v, or -B to set its dampening too.
+# publish HOW NAME VALUE: sets a node attribute. HOW is -U, or -B to set its dampening too: -U ignores
+# -d if the attribute exists.
 publish() {
     attrd_updater "$1" "$3" -n "$2" -d "$OCF_RESKEY_dampen" >/dev/null 2>&1 ||
         refuse "$OCF_ERR_GENERIC" "attrd_updater cannot set $2 to $3 (exit code $?): check that Pacemaker is running"
+}
+
+withdraw() { # NAME
+    attrd_updater -D -n "$1" -d "$OCF_RESKEY_dampen" >/dev/null 2>&1
 }
 
 # log_event MESSAGE_ID PRIORITY TEXT: logs to the journal with the id, or to the cluster's log if there is
@@ -150,24 +156,38 @@ agent_start() {
 agent_stop() {
     if [ -e "$(state_file)" ] && have_binary attrd_updater; then
         for stop_name in $ATTRIBUTES; do
-            attrd_updater -D -n "${OCF_RESKEY_prefix}-$stop_name" -d "$OCF_RESKEY_dampen" >/dev/null 2>&1
+            withdraw "${OCF_RESKEY_prefix}-$stop_name"
         done
-        if [ -n "${HEALTH_ATTRIBUTE:-}" ]; then
-            attrd_updater -D -n "$HEALTH_ATTRIBUTE" -d "$OCF_RESKEY_dampen" >/dev/null 2>&1
-        fi
+        # Even if health is off now: it may have been on, and a leftover red would ban the node.
+        [ -z "${HEALTH_ATTRIBUTE:-}" ] || withdraw "$HEALTH_ATTRIBUTE"
     fi
     rm -f "$(state_file)"
     bring_down
     return "$OCF_SUCCESS"
 }
 
-agent_monitor() {
+# Publishes the values of a resource that runs; otherwise ends the action. HOW is passed to publish.
+refresh_running() { # HOW
     # Must precede check_installed: on a node without the package, the result must be "not running".
-    [ -e "$(state_file)" ] || return "$OCF_NOT_RUNNING"
+    [ -e "$(state_file)" ] || exit "$OCF_NOT_RUNNING"
     check_installed
     check_alive
-    refresh -v
+    refresh "$1"
     remember || refuse "$OCF_ERR_GENERIC" "cannot write $(state_file)"
+}
+
+# Each action reads the parameters, but attrd keeps the dampening and the health attribute.
+agent_reload() {
+    refresh_running -B
+    if [ -n "${HEALTH_ATTRIBUTE:-}" ] && [ -z "${HEALTH_IS_ON:-}" ]; then
+        withdraw "$HEALTH_ATTRIBUTE" || refuse "$OCF_ERR_GENERIC" \
+            "attrd_updater cannot delete $HEALTH_ATTRIBUTE (exit code $?): check that Pacemaker is running"
+    fi
+    return "$OCF_SUCCESS"
+}
+
+agent_monitor() {
+    refresh_running -U
     if [ "$(value_of degraded)" = 1 ]; then
         ocf_exit_reason "$(value_of reason)"
         return "$OCF_DEGRADED"
@@ -208,7 +228,7 @@ refresh() { # HOW
         refresh_value=$(value_of "$refresh_name")
         [ -z "$refresh_value" ] || publish "$1" "${OCF_RESKEY_prefix}-$refresh_name" "$refresh_value"
     done
-    if [ -n "${HEALTH_ATTRIBUTE:-}" ]; then
+    if [ -n "${HEALTH_IS_ON:-}" ]; then
         publish "$1" "$HEALTH_ATTRIBUTE" "$(value_of health)"
     fi
     tell_changes
@@ -237,8 +257,7 @@ run_agent() { # ACTION
             case $1 in
                 start) agent_start ;;
                 monitor) agent_monitor ;;
-                # Nothing to do: each action reads the parameters.
-                reload-agent) true ;;
+                reload-agent) agent_reload ;;
                 validate-all) check_installed ;;
             esac
             ;;

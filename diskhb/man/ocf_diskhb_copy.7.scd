@@ -30,7 +30,12 @@ Without *requires=nothing* a cluster that has lost its quorum may be unable to s
 regain it. The unit diskhb-copyd.service does not have this dependency; it is the better choice unless Pacemaker must
 place or monitor the replication.
 
+If the cluster has a _node-health-strategy_, set the meta attribute *allow-unhealthy-nodes=true* on the clone. Otherwise
+Pacemaker stops the replication on an unhealthy node, and with it the ring to the other site.
+
 # PARAMETERS
+
+_behind_max_ and _dampen_ take effect without a restart. A change of another parameter restarts diskhb-copyd.
 
 *config* (/etc/diskhb/diskhb.toml)
 	The configuration, see diskhb.toml(5).

@@ -24,6 +24,8 @@ monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing.
 
 # PARAMETERS
 
+A change of _prefix_ restarts the agent. The other parameters take effect without a restart.
+
 *interface* (all rings)
 	The network interface of the ring to monitor, as in diskhb.toml(5). Default: all rings of the node;
 	one working ring is enough.
@@ -35,8 +37,10 @@ monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing.
 	How long a changed attribute waits for further changes before Pacemaker acts on it: 0 to 3600s.
 
 *health* (false)
-	Whether to also set _#health-PREFIX_: green, yellow or red. The cluster property
-	_node-health-strategy_ determines the consequences.
+	Whether to also set _#health-PREFIX_: red if the node is isolated and has no quorum, otherwise yellow while the
+	resource is degraded, otherwise green. The cluster property _node-health-strategy_ determines the consequences.
+	Set the meta attribute *allow-unhealthy-nodes=true* on the clone. Without it, Pacemaker stops the agent on a node
+	that its health bans; the stop deletes the attribute, and all resources start and stop there in a loop.
 
 *socket* (/run/diskhb/diskhbd.sock)
 	The control socket of diskhbd.
@@ -78,6 +82,13 @@ Keep a service away from a node that has lost its storage, while a better node i
 	pcs constraint location database rule score=100000 diskhb-storage eq 1
 
 pcs 0.12 prints a harmless deprecation warning for this form, which pcs 0.11 requires.
+
+Publish the health of each node:
+
+```
+pcs resource meta diskhb-ring-clone allow-unhealthy-nodes=true
+pcs resource update diskhb-ring health=true
+```
 
 # SEE ALSO
 

@@ -6,12 +6,17 @@ There are three nodes. The resource "web" prefers n3 but, above all, a node with
 resource: no node leaves, none is fenced, and no resource elsewhere restarts. After healing, the
 attributes are as before. Finally a node loses both network and storage, and is fenced as it would
 be without diskhb.
+
+    test_pacemaker.py last-node   two nodes and a quorum disk: changed parameters take effect without
+                                  a restart, and the last node keeps its resources without a ring
 """
 import os
 import signal
+import sys
 import time
+import xml.etree.ElementTree as xml
 
-from pacemaker import Pacemaker
+from pacemaker import LOG, Pacemaker
 from sandbox import wait_until
 from scenario import detection_ms, run, settle
 
@@ -251,5 +256,79 @@ def body(lab, report):
         event(cluster)
 
 
+def wait_health(pacemaker, wanted):
+    """Waits until the health attributes in the CIB are these. crm_mon does not show them."""
+    def reached():
+        status = xml.fromstring(pacemaker.any_node().run(["cibadmin", "--query", "--scope", "status"]).stdout)
+        return wanted == {node.get("uname"): each.get("value") for node in status
+                          for each in node.findall(".//nvpair[@name='#health-diskhb']")}
+    wait_until(reached, SLACK_S, f"the health attributes {wanted}", 0.5)
+
+
+def reloaded(pacemaker, node, report):
+    """Changed parameters take effect without a restart of the agent."""
+    def set_parameter(name, value):
+        report.step(f"{name}={value}")
+        node.run(["crm_resource", "--resource", "diskhb-ring", "--set-parameter", name,
+                  "--parameter-value", value])
+
+    starts = pacemaker.starts("diskhb-ring")
+    set_parameter("dampen", "1s")
+    wait_until(lambda: "Update attribute diskhb-verdict delay to 1000ms" in node.log_text(LOG), SLACK_S,
+               "attrd to take the new dampening", 0.5)
+    set_parameter("health", "false")
+    wait_health(pacemaker, {})
+    set_parameter("health", "true")
+    wait_health(pacemaker, {"n1": "green", "n2": "green"})
+    report.check(pacemaker.starts("diskhb-ring") == starts, "the agent was restarted")
+
+
+def last_node(lab, report):
+    """A node is red only without quorum. The clone lacks allow-unhealthy-nodes, as in clusters that
+    followed earlier examples."""
+    n1, n2 = lab.nodes
+    pacemaker = Pacemaker(lab)
+    pacemaker.start()
+    pacemaker.configure(
+        "property no-quorum-policy=stop stonith-enabled=false node-health-strategy=progressive",
+        f"primitive diskhb-ring ocf:diskhb:ring params dampen={DAMPEN_S}s health=true"
+        f" op monitor interval={INTERVAL_S}s timeout=20s",
+        "clone diskhb-ring-clone diskhb-ring",
+        "primitive web ocf:pacemaker:Dummy op monitor interval=5s",
+        "location web-likes web 100: n1")
+    wait_health(pacemaker, {"n1": "green", "n2": "green"})
+    reloaded(pacemaker, n1, report)
+
+    report.step("n2 dies, and n1 is quorate by the quorum disk")
+    n2.kill()
+    wait_until(lambda: n1.members() == [n1.id] and n1.is_quorate(), SLACK_S, "n1 to be quorate alone", 0.5)
+    wait_health(pacemaker, {"n1": "green"})
+    wait_until(lambda: pacemaker.where("web") == ["n1"], SLACK_S, "web to run on n1", 0.5)
+    pacemaker.wait_idle()
+
+    def stops():
+        return n1.log_text(LOG).count("Result of stop operation for web")
+
+    def verdict():
+        return n1.run(["diskhb", "verdict", "--attributes"], check=False).stdout.split()
+
+    report.step("diskhbd of n1 stops")
+    before = stops()
+    n1.end_process("diskhbd")
+    wait_until(lambda: pacemaker.written_attributes("diskhb-verdict").get("n1") == "isolated" or
+               stops() != before, SLACK_S, "n1 to be isolated", 0.3)
+    report.check("health=yellow" in verdict(), f"a quorate node is not yellow: {verdict()}")
+    time.sleep(2 * (INTERVAL_S + DAMPEN_S))
+    report.check(stops() == before and pacemaker.where("web") == ["n1"],
+                 f"web was stopped {stops() - before} times")
+
+    report.step("n1 loses quorum, too")
+    n1.end_process("diskhb-quorumd")
+    wait_until(lambda: "health=red" in verdict(), SLACK_S, "n1 to be red", 0.5)
+
+
 if __name__ == "__main__":
-    run("pacemaker", body, nodes=3, volume="nbd")
+    if sys.argv[1:] == ["last-node"]:
+        run("pacemaker_last_node", last_node, nodes=2, quorum={})
+    else:
+        run("pacemaker", body, nodes=3, volume="nbd")
