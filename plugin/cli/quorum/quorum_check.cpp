@@ -184,11 +184,13 @@ class checker {
     // different linger is safe, because each node waits for the longest one, so it is only reported
     // as advice.
     void block_check(const quorum_volume_facts& volume, const quorum_slot_report& slot) {
-        if (slot.block.device.is_other_than(volume.device.identity)) {
+        if (volume.device.identity.contradicts(slot.block.device)) {
             add(severity::error,
-                fmt::format("{}: node {} writes to a different device, and this one is a copy of "
-                            "it; all nodes must use the same device",
-                            volume.path, slot.node_id()));
+                fmt::format("{}: node {} writes to a different device ({:016x}) than this one "
+                            "({:016x}, {}); all nodes must use the same device, not a copy, and "
+                            "see it under the same WWID or serial",
+                            volume.path, slot.node_id(), slot.block.device.value,
+                            volume.device.identity.value, volume.device.identity.text));
         }
         const auto ours = quorumd::linger(input_.config.times).count();
         if (slot.block.linger_ms != ours) {

@@ -15,6 +15,7 @@
 #include <optional>
 #include <set>
 #include <string_view>
+#include <utility>
 
 namespace diskhb::quorumd {
 
@@ -56,9 +57,20 @@ std::string own_name(const fs::path& device) {
     return {};
 }
 
+// N, if `uuid` is "partN-mpath-...": the dm uuid that kpartx gives partition N of a multipath
+// device. Otherwise empty.
+std::string multipath_partition(std::string_view uuid) {
+    constexpr std::string_view start = "part";
+    const auto end = uuid.find_first_not_of("0123456789", start.size());
+    const bool is_one = uuid.starts_with(start) && end != std::string_view::npos &&
+                        uuid.substr(end).starts_with("-mpath-");
+    return std::string(is_one ? uuid.substr(start.size(), end - start.size()) : "");
+}
+
 struct block_walk {
     std::set<std::string> names;  // names of the lowest-level devices
     std::string dm;               // dm uuids and partition numbers of the layers above
+    std::string former_dm;        // the same, with the uuid of each multipath partition instead
     std::string refusal;
     bool is_complete = true;  // every lowest-level device has a name
 };
@@ -79,7 +91,9 @@ void walk(const fs::path& device, int depth, block_walk& found) {
         return;
     }
     if (fs::exists(device / "partition", ignored)) {
-        found.dm += fmt::format("partition {};", first_line(device / "partition"));
+        const auto layer = fmt::format("partition {};", first_line(device / "partition"));
+        found.dm += layer;
+        found.former_dm += layer;
         walk(fs::canonical(device, ignored).parent_path(), depth, found);
         return;
     }
@@ -87,7 +101,9 @@ void walk(const fs::path& device, int depth, block_walk& found) {
     // A multipath device is the same device as its paths, but an LVM volume, for example, is a
     // different device from the disk below it.
     if (!uuid.empty() && !uuid.starts_with("mpath-")) {
-        found.dm += uuid + ";";
+        const auto partition = multipath_partition(uuid);
+        found.dm += partition.empty() ? uuid + ";" : fmt::format("partition {};", partition);
+        found.former_dm += uuid + ";";
     }
     bool is_bottom = true;
     if (depth < dm_depth_max) {
@@ -108,6 +124,27 @@ std::uint64_t host_domain(const std::string& proc_root) {
     return hash("host:" + first_line(proc_root + "/sys/kernel/random/boot_id"));
 }
 
+local_identity identity_of(std::uint64_t domain, std::string text) {
+    return {{domain, hash(text)}, {}, std::move(text)};
+}
+
+// Daemons of version 0.1.0 hash the uuid of a multipath partition, and refuse a volume on which
+// they read another value in the domain "wwid". So such a partition has a domain of its own, which
+// they do not compare. We still compare their blocks, by the aliases.
+local_identity identity_by_names(const block_walk& found) {
+    const auto names = fmt::format("{}", fmt::join(found.names, ";"));
+    const std::uint64_t direct = hash("wwid");
+    const std::uint64_t multipath = hash("wwid of a multipath partition");
+    if (found.dm == found.former_dm) {
+        auto identity = identity_of(direct, found.dm + names);
+        identity.aliases = {{multipath, identity.value}};
+        return identity;
+    }
+    auto identity = identity_of(multipath, found.dm + names);
+    identity.aliases = {{direct, identity.value}, {direct, hash(found.former_dm + names)}};
+    return identity;
+}
+
 bool is_numbered_by_client(const std::string& path) {
     struct statfs facts {};
     if (statfs(path.c_str(), &facts) != 0) {
@@ -125,9 +162,9 @@ device_report identify_file(const std::string& path, const struct stat& facts,
     if (is_numbered_by_client(path)) {
         return {};
     }
-    return {{host_domain(proc_root), hash(fmt::format("file {}:{} {}", major(facts.st_dev),
-                                                      minor(facts.st_dev), facts.st_ino))},
-            {}};
+    const auto text =
+        fmt::format("file {}:{} {}", major(facts.st_dev), minor(facts.st_dev), facts.st_ino);
+    return {identity_of(host_domain(proc_root), text), {}};
 }
 
 device_report identify_block(dev_t number, const std::string& sys_root,
@@ -150,10 +187,9 @@ device_report identify_block(dev_t number, const std::string& sys_root,
         return {{}, found.refusal};
     }
     if (found.is_complete) {
-        return {{hash("wwid"), hash(fmt::format("{}{}", found.dm, fmt::join(found.names, ";")))},
-                {}};
+        return {identity_by_names(found), {}};
     }
-    return {{host_domain(proc_root), hash("device " + text)}, {}};
+    return {identity_of(host_domain(proc_root), "device " + text), {}};
 }
 
 }  // namespace

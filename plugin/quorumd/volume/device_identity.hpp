@@ -7,16 +7,32 @@
 // (wwid), sysfs-block-dm (dm/uuid).
 #pragma once
 
+#include <algorithm>
 #include <string>
+#include <vector>
 
 #include "format/quorum_block.hpp"
 
 namespace diskhb::quorumd {
 
+// The identity that this node writes into its blocks, and what it knows beyond that.
+struct local_identity : format::device_identity {
+    // What other daemons write for the same device.
+    std::vector<format::device_identity> aliases{};
+    std::string text{};  // what the identity is made of, for messages
+
+    // Whether a block with the identity `theirs` was written to another device.
+    bool contradicts(const format::device_identity& theirs) const noexcept {
+        const auto differs = [&](const auto& ours) { return theirs.is_other_than(ours); };
+        return std::ranges::find(aliases, theirs) == aliases.end() &&
+               (differs(*this) || std::ranges::any_of(aliases, differs));
+    }
+};
+
 struct device_report {
     // Domain 0 if the host cannot identify the device, for example a file on a file system where
     // each client assigns its own inode numbers (FUSE, NFS, CIFS, 9p).
-    format::device_identity identity;
+    local_identity identity;
     // Why the device cannot be a quorum volume ("is a DRBD device ..."); empty if it can.
     std::string refusal;
 };

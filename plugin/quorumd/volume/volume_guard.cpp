@@ -52,8 +52,7 @@ volume_step volume_guard::begin(volume_request what, std::uint64_t now_ns) {
     return volume_step::read_table;
 }
 
-volume_step volume_guard::opened(const format::superblock& found,
-                                 const format::device_identity& identity) {
+volume_step volume_guard::opened(const format::superblock& found, const local_identity& identity) {
     superblock_ = found;
     identity_ = identity;
     look_issued_ns_ = 0;
@@ -154,13 +153,16 @@ std::optional<volume_guard::refusal> volume_guard::check_writers(
             block->incarnation == options_.incarnation) {
             continue;
         }
-        if (block->device.is_other_than(identity_)) {
+        if (identity_.contradicts(block->device)) {
             return refusal{
                 exit_volume,
-                fmt::format("is a replicated copy: node {} writes to another device with the same "
-                            "uuid, and reads from a copy are stale; use a device that all nodes "
-                            "can reach, or stop diskhb-quorumd on node {} if it has moved here",
-                            block->node_id, block->node_id)};
+                fmt::format(
+                    "node {0} writes to this volume on a device with the identity {1:016x}, but "
+                    "this device is {2:016x} ({3}). If it is a replicated copy, its reads are "
+                    "stale: use a device that all nodes can reach. If it is the same disk, give "
+                    "it the same WWID or serial on all nodes. If the volume has moved here, stop "
+                    "diskhb-quorumd on node {0}",
+                    block->node_id, block->device.value, identity_.value, identity_.text)};
         }
     }
     return std::nullopt;

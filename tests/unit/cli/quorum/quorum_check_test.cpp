@@ -192,7 +192,7 @@ TEST_F(quorum_check_of, a_volume_without_a_slot_for_a_node_names_the_node) {
 }
 
 TEST_F(quorum_check_of, a_replica_that_another_node_does_not_write_to_is_an_error) {
-    volume.device.identity = {7, 8};
+    volume.device.identity = {{7, 8}};
     auto block = block_of(2, 9000);
     block.block.device = {7, 9};
     volume.slots = {block};

@@ -118,6 +118,82 @@ TEST_F(device_on_sysfs, distinguishes_logical_volumes_and_partitions_of_one_disk
     EXPECT_TRUE(one.identity.is_other_than(identify(4).identity));
 }
 
+// Partitions 1 and 2 of a disk, and partition 1 of its replica: each directly and over multipath.
+class partitions_on_sysfs : public device_on_sysfs {
+  protected:
+    struct both_ways {
+        local_identity direct;
+        local_identity multipath;
+    };
+    void SetUp() override {
+        add_disk("sda", "6000c29a");
+        add_disk("sdb", "70000000");
+        first_ = add_partition("sda", "6000c29a", "1");
+        second_ = add_partition("sda", "6000c29a", "2");
+        replica_ = add_partition("sdb", "70000000", "1");
+        if (!can_make_nodes_) {
+            GTEST_SKIP() << "making device nodes needs root";
+        }
+    }
+
+    // What a daemon of version 0.1.0 writes for `first_`. It compares by is_other_than().
+    static constexpr format::device_identity released_direct{0xa27d22f5c261a85e,
+                                                             0x6bbb1071b8e3fd18};
+    static constexpr format::device_identity released_multipath{0xa27d22f5c261a85e,
+                                                                0x1d982cff677e352b};
+    both_ways first_;
+    both_ways second_;
+    both_ways replica_;
+
+  private:
+    void add_disk(const std::string& disk, const std::string& wwid) {
+        put("sys/devices/" + disk + "/device/wwid", "naa." + wwid);
+        put("sys/devices/dm-" + disk + "/dm/uuid", "mpath-3" + wwid);
+        stack("dm-" + disk, disk);
+    }
+    both_ways add_partition(const std::string& disk, const std::string& wwid,
+                            const std::string& number) {
+        const auto direct = disk + "/" + disk + number;
+        const auto mapped = "dm-" + disk + number;
+        add(direct, ++minor_);
+        put("sys/devices/" + direct + "/partition", number);
+        add(mapped, ++minor_);
+        put("sys/devices/" + mapped + "/dm/uuid", "part" + number + "-mpath-3" + wwid);
+        stack(mapped, "dm-" + disk);
+        return {identify(minor_ - 1).identity, identify(minor_).identity};
+    }
+    unsigned minor_ = 0;
+};
+
+TEST_F(partitions_on_sysfs, are_the_same_with_and_without_multipath) {
+    EXPECT_FALSE(first_.direct.contradicts(first_.multipath));
+    EXPECT_FALSE(first_.multipath.contradicts(first_.direct));
+    EXPECT_FALSE(first_.multipath.contradicts(first_.multipath));
+    EXPECT_EQ(first_.multipath.text, "partition 1;naa.6000c29a");
+}
+
+TEST_F(partitions_on_sysfs, differ_from_other_partitions_and_replicas_both_ways) {
+    for (const auto& ours : {first_.direct, first_.multipath}) {
+        for (const auto& theirs :
+             {second_.direct, second_.multipath, replica_.direct, replica_.multipath}) {
+            EXPECT_TRUE(ours.contradicts(theirs)) << ours.text << " and " << theirs.text;
+        }
+    }
+}
+
+TEST_F(partitions_on_sysfs, are_no_copy_for_a_released_daemon) {
+    EXPECT_EQ(first_.direct, released_direct);
+    EXPECT_FALSE(first_.multipath.is_other_than(released_multipath));
+    EXPECT_FALSE(first_.multipath.is_other_than(released_direct));
+}
+
+TEST_F(partitions_on_sysfs, are_compared_with_those_of_a_released_daemon) {
+    EXPECT_FALSE(first_.multipath.contradicts(released_multipath));
+    EXPECT_FALSE(first_.multipath.contradicts(released_direct));
+    EXPECT_TRUE(replica_.multipath.contradicts(released_multipath));
+    EXPECT_TRUE(replica_.multipath.contradicts(released_direct));
+}
+
 TEST_F(device_on_sysfs, refuses_node_local_mirrors) {
     add("drbd0", 1);
     add("md0", 2);

@@ -219,7 +219,7 @@ class disk_thread_on_file : public testing::Test {
     std::shared_ptr<fault_switch> faults_ = std::make_shared<fault_switch>();
     std::shared_ptr<volume_claims> claims_ = std::make_shared<volume_claims>(3);
     std::shared_ptr<system_clock> clock_ = std::make_shared<system_clock>();
-    device_report device_{{7, 70}, {}};
+    device_report device_{{{7, 70}}, {}};
     disk_options options_;
     mailbox box_;
     std::unique_ptr<disk_thread> disk_;
@@ -356,7 +356,8 @@ TEST_F(disk_thread_on_file, refuses_a_replica_of_the_volume_that_another_node_wr
     block.device = {7, 71};
     put(block);
     open();
-    EXPECT_THAT(failure_text(), HasSubstr("is a replicated copy: node 2 writes to another device"));
+    EXPECT_THAT(failure_text(), HasSubstr("node 2 writes to this volume on a device with the "
+                                          "identity 0000000000000047"));
     EXPECT_EQ(disk_->failure()->exit_code, exit_volume);
     EXPECT_FALSE(write(1).succeeded);
 }

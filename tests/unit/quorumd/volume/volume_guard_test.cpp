@@ -130,6 +130,21 @@ TEST_F(volume_guard_test, refuses_the_volume_of_another_cluster) {
     EXPECT_EQ(guard_.failure()->exit_code, exit_cluster);
 }
 
+TEST_F(volume_guard_test, accepts_an_alias_of_its_device_and_names_any_other_identity) {
+    format::quorum_block block;
+    block.node_id = 2;
+    block.device = {8, 0xbb};
+    table_[1].block = &block;
+    guard_.begin(volume_request::read, 1000 * ms);
+    guard_.opened(ours_, {{7, 0xaa}, {{8, 0xbb}}, "serial-a"});
+    EXPECT_EQ(guard_.read_table(table_, slots_, 1000 * ms), volume_step::read_superblock);
+    block.device = {8, 0xcc};
+    EXPECT_EQ(guard_.read_table(table_, slots_, 1000 * ms), volume_step::failed);
+    EXPECT_THAT(failure_text(),
+                HasSubstr("00000000000000cc, but this device is 00000000000000aa (serial-a)"));
+    EXPECT_THAT(failure_text(), HasSubstr("the same WWID or serial on all nodes"));
+}
+
 TEST_F(volume_guard_test, stops_when_its_slot_belongs_to_another_node) {
     open_at(1000 * ms);
     slots_.note(0, {100, format::slot_content::reserved});
