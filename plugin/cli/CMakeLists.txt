@@ -17,6 +17,7 @@ add_library(diskhb_cli STATIC
     common/reply_text.cpp common/table.cpp common/text.cpp common/verdict.cpp
     common/version_text.cpp quorum/quorum_attributes.cpp quorum/quorum_check.cpp
     quorum/quorum_report.cpp quorum/quorum_status_text.cpp quorum/sbd_devices.cpp
+    quorum/volume_change.cpp
     report/local_report.cpp report/report_archive.cpp report/secret_filter.cpp
     ring/copy_attributes.cpp ring/metrics.cpp ring/peer_text.cpp ring/route_text.cpp ring/top.cpp
     volume/capture_file.cpp volume/device_facts.cpp volume/live_nodes.cpp volume/path_silence.cpp

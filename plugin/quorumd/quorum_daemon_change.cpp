@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <spdlog/logger.h>
 
+#include <string_view>
 #include <utility>
 
 #include "plugin/daemon/control_reply.hpp"
@@ -13,6 +14,38 @@ namespace diskhb::quorumd {
 
 using format::volume_set_phase;
 
+namespace {
+
+// Why this node cannot finish a change; empty if it can, or has: the command may be repeated.
+std::string why_not_finish(const volume_agreement& agreement) {
+    const format::volume_set& ours = agreement.statement();
+    if (ours.phase == volume_set_phase::joint) {
+        return {};
+    }
+    if (ours.phase == volume_set_phase::stable && agreement.to_come() != 0) {
+        return "this node cannot use the new volumes yet; see diskhb quorum status, or take the "
+               "change back";
+    }
+    if (ours.other == 0) {
+        return "no volume change is in progress on this node";
+    }
+    if (agreement.leaving_towards() == volume_direction::to_old) {
+        return "the change was taken back and cannot be finished; change the volumes again";
+    }
+    return {};
+}
+
+std::string why_not_take_back(const volume_agreement& agreement) {
+    if (agreement.statement().phase == volume_set_phase::leaving &&
+        agreement.leaving_towards() == volume_direction::to_new) {
+        return "the change is being finished and cannot be taken back; when it is complete, "
+               "change the volumes again";
+    }
+    return {};
+}
+
+}  // namespace
+
 std::string quorum_daemon::handle_change(const quorum_request& request) {
     const volume_set_phase phase = lease_.volumes().statement().phase;
     std::string refusal;
@@ -20,19 +53,20 @@ std::string quorum_daemon::handle_change(const quorum_request& request) {
         refusal = "diskhb-quorumd is still starting, or is stopping";
     } else if (request.step == change_step::begin) {
         refusal = begin_change(request.volumes);
-    } else if (request.step == change_step::finish) {
-        // If the change is already complete, report success, so that the command can be repeated.
-        if (phase == volume_set_phase::stable && lease_.volumes().statement().other == 0) {
-            refusal = "no volume change is in progress on this node";
-        }
-        step(change_was_finished{});
     } else {
-        if (phase == volume_set_phase::leaving) {
-            refusal =
-                "the change is being finished and cannot be taken back; when it is complete, "
-                "change the volumes again";
+        const bool is_finish = request.step == change_step::finish;
+        refusal = (is_finish ? why_not_finish : why_not_take_back)(lease_.volumes());
+        if (!refusal.empty()) {
+            std::vector<std::string> in_force;
+            for (const auto& volume : snapshot().volumes) {
+                if (std::string_view(volume.set) != "new") {
+                    in_force.push_back(volume.path);
+                }
+            }
+            refusal += fmt::format(" (in force: {})", fmt::join(in_force, ", "));
+        } else {
+            step(is_finish ? lease_input(change_was_finished{}) : change_was_taken_back{});
         }
-        step(change_was_taken_back{});
     }
     return refusal.empty() ? quorum_status_reply(config_, lease_, snapshot())
                            : daemon::error_reply(refusal, exit_unsafe);

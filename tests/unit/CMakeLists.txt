@@ -10,6 +10,7 @@ set(single_threaded
     cli/common/copy_lag_test.cpp cli/common/text_test.cpp cli/common/verdict_test.cpp
     cli/common/version_text_test.cpp
     cli/quorum/quorum_check_test.cpp cli/quorum/quorum_report_test.cpp
+    cli/quorum/volume_change_test.cpp
     cli/report/report_test.cpp
     cli/ring/copy_attributes_test.cpp
     cli/volume/path_silence_test.cpp cli/volume/slot_capture_test.cpp
@@ -92,6 +93,7 @@ each_by_itself(
     cli/cluster/page_test.cpp
     cli/cluster/removal_plan_test.cpp
     cli/cluster/maintenance_check_test.cpp
+    cli/quorum/volume_change_test.cpp
     cli/report/report_test.cpp
     cli/volume/slot_report_test.cpp
     format/table_block_test.cpp

@@ -3,11 +3,14 @@
 between. Two partitions must never be quorate at once, and connected nodes must never lose the
 device's vote.
 
-    test_change.py       from one volume to three that include it, then to one of the new
-                                ones; a node that was down returns with the old configuration
+    test_change.py            from one volume to three that include it, then to one of the new
+                              ones; a node that was down returns with the old configuration
+    test_change.py refusals   finish and take-back succeed only if the volumes that they mean are
+                              in force on all live nodes
 """
 import json
 import os
+import sys
 import time
 
 from quorum import SIZE_BYTES
@@ -16,7 +19,7 @@ from sandbox import wait_until
 from stream import Stream
 from volume import Volume
 
-EXIT_UNSAFE = 10
+EXIT_FAILED, EXIT_UNSAFE = 1, 10
 END_S = 30
 
 
@@ -51,6 +54,22 @@ class Change:
         done = node.run([self.lab.binary("bin/diskhb"), "quorum", "volumes", step,
                          "--json"], timeout_s=90)
         return json.loads(done.stdout)
+
+    def expect(self, node, words, code, *texts):
+        """Runs diskhb quorum volumes WORDS, and checks its exit code and what it prints."""
+        done = node.run([self.lab.binary("bin/diskhb"), "quorum", "volumes", *words.split()],
+                        check=False, timeout_s=90)
+        said = done.stdout + done.stderr
+        self.case.report.step(f"{node.name}: {words}: {done.returncode}, {said.splitlines()[-1]}")
+        self.case.report.check(done.returncode == code and all(text in said for text in texts),
+                               f"{node.name}: {words}: expected {code} and {texts}")
+
+    def check_stable(self, volume):
+        """Checks, without waiting, that every node uses this volume alone."""
+        for node in self.lab.nodes:
+            status = node.quorumd_status()
+            shown = status["volume_set"]["phase"], [each["path"] for each in status["volumes"]]
+            self.case.report.check(shown == ("stable", [volume.path(node)]), f"{node.name}: {shown}")
 
 
 def cut_off(case, node):
@@ -135,4 +154,55 @@ def body(case):
     case.lab.wait_whole(60)
 
 
-run_quorum("quorum_change", body, nodes=3, quorum={})
+def refusals(case):
+    """Each command in a state in which its next step would name the wrong volumes."""
+    sets = Change(case)
+    one, two, three = nodes = case.lab.nodes
+    old, new, _ = sets.volumes
+    absent = Volume(case.lab, "tmpfs", SIZE_BYTES, "absent")
+    old_path, new_path = old.path(one), new.path(one)
+    since_ns = time.monotonic_ns()
+
+    case.report.step("take-back on a node that could not begin, while another one is joint")
+    sets.write(one, [old], [new])
+    sets.expect(one, "change", 0)
+    sets.write(two, [old], [absent])
+    sets.expect(two, "change --timeout 1", EXIT_FAILED)
+    sets.expect(two, "take-back", EXIT_UNSAFE, f"node {one.id} ", "take-back there")
+    sets.expect(one, "take-back", 0, old_path)
+    sets.check_stable(old)
+
+    case.report.step("finish after a take-back")
+    for node in (one, two):
+        sets.expect(node, "finish", EXIT_UNSAFE, old_path)
+        sets.expect(node, "take-back", 0, old_path)
+    sets.write(one, [old])
+    sets.expect(one, "finish", EXIT_UNSAFE, old_path)
+
+    case.report.step("take-back after a finish")
+    for node in nodes:
+        sets.write(node, [old], [new])
+        sets.expect(node, "change", 0)
+    sets.expect(one, "finish", 0, new_path)
+    sets.check_stable(new)
+    for node in (one, three):
+        sets.expect(node, "take-back", EXIT_UNSAFE, new_path)
+        sets.expect(node, "finish", 0, new_path)
+    for node in nodes:
+        sets.write(node, [new])
+    sets.expect(two, "finish", 0, new_path)
+    sets.expect(two, "finish --config /nonexistent.toml", EXIT_UNSAFE, new_path, "/nonexistent.toml")
+
+    case.report.step("finish after a second change that could not begin")
+    sets.write(one, [new], [absent])
+    sets.expect(one, "change --timeout 1", EXIT_FAILED)
+    sets.expect(one, "finish", EXIT_UNSAFE, new_path, absent.path(one))
+    sets.expect(one, "take-back", 0, new_path)
+    sets.check_stable(new)
+    check_votes_stood(case, nodes, since_ns)
+
+
+if sys.argv[1:] == ["refusals"]:
+    run_quorum("quorum_change_refusals", refusals, nodes=3, quorum={})
+else:
+    run_quorum("quorum_change", body, nodes=3, quorum={})
