@@ -158,7 +158,7 @@ def refusals(case):
     """Each command in a state in which its next step would name the wrong volumes."""
     sets = Change(case)
     one, two, three = nodes = case.lab.nodes
-    old, new, _ = sets.volumes
+    old, new, third = sets.volumes
     absent = Volume(case.lab, "tmpfs", SIZE_BYTES, "absent")
     old_path, new_path = old.path(one), new.path(one)
     since_ns = time.monotonic_ns()
@@ -200,6 +200,14 @@ def refusals(case):
     sets.expect(one, "take-back", 0, new_path)
     sets.check_stable(new)
     check_votes_stood(case, nodes, since_ns)
+
+    case.report.step("change beside a dead node")
+    three.kill()
+    wait_until(lambda: one.quorumd_status()["nodes"][2]["state"] == "silent", 30, "n3 to be silent", 0.2)
+    sets.write(one, [new], [third])
+    shown = sets.run(one, "change")
+    states = [each["state"] for each in shown["nodes"]]
+    case.report.check(states == ["running", "running", "silent"], f"{states}; next: {shown['next']}")
 
 
 if sys.argv[1:] == ["refusals"]:
