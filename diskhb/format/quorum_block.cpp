@@ -40,7 +40,8 @@ constexpr std::size_t device_domain_at = 256;
 constexpr std::size_t device_value_at = 264;
 constexpr std::size_t statement_at = 272;
 constexpr std::size_t extension_bytes_at = 304;
-constexpr std::size_t reserved_at = 308;
+constexpr std::size_t brief_take_at = 308;
+constexpr std::size_t reserved_at = 312;
 constexpr std::size_t echoes_at = quorum_fixed_bytes;
 static_assert(statement_at + node_statement_bytes == extension_bytes_at);
 static_assert(echoes_at + slots_max * quorum_echo_bytes + record_bytes(volume_set_bytes) +
@@ -198,6 +199,7 @@ void load_fields(quorum_block& content, std::span<const std::byte> block) noexce
     content.vote = static_cast<vote_state>(load<std::uint16_t>(block, vote_at));
     content.vote_epoch = load<std::uint64_t>(block, vote_epoch_at);
     content.linger_ms = load<std::uint32_t>(block, linger_at);
+    content.brief_take_ms = load<std::uint32_t>(block, brief_take_at);
     content.clock_ns = load<std::uint64_t>(block, clock_at);
     content.granted_at_ns = load<std::uint64_t>(block, granted_at_at);
     content.device = {load<std::uint64_t>(block, device_domain_at),
@@ -230,6 +232,7 @@ void store_fields(std::span<std::byte> block, const quorum_block& content) noexc
     store_enum(block, vote_at, content.vote);
     store(block, vote_epoch_at, content.vote_epoch);
     store(block, linger_at, content.linger_ms);
+    store(block, brief_take_at, content.brief_take_ms);
     store(block, clock_at, content.clock_ns);
     store(block, granted_at_at, content.granted_at_ns);
     store(block, device_domain_at, content.device.domain);

@@ -131,7 +131,7 @@ inline constexpr std::size_t quorum_echo_bytes = 16;
 // sequence u64, 192 grant members (16 bytes), 208 renewal u64, 216 successor ring node u32, 220
 // linger_ms u32, 224 successor ring sequence u64, 232 vote epoch u64, 240 clock_ns u64, 248
 // granted_at_ns u64, 256 device domain u64, 264 device value u64, 272 node statement
-// (node_statement.hpp), 304 extension bytes u32, 308 reserved (76 bytes), 384 echoes (one per
+// (node_statement.hpp), 304 extension bytes u32, 308 brief_take_ms u32, 312 reserved (72 bytes), 384 echoes (one per
 // slot), then the extension (records, see extension.hpp) and zeros.
 inline constexpr std::size_t quorum_fixed_bytes = 384;
 
@@ -154,6 +154,9 @@ struct quorum_block {
     vote_state vote = vote_state::no;
     std::uint64_t vote_epoch = 0;  // epoch of the grant under which the node votes; 0: none
     std::uint32_t linger_ms = 0;   // how long the node's vote may outlive its last block
+    // Not 0 if `ring` is quorate by its nodes alone: the silence after which the other members may
+    // count this node as dead (doc/design/quorum.md, "A death in a full membership").
+    std::uint32_t brief_take_ms = 0;
     // The writer's clock when it encoded this block. If this clock advances more between two blocks
     // than the reader's clock does, the reader's clock stopped for a while.
     std::uint64_t clock_ns = 0;

@@ -3,11 +3,12 @@
 
 # The decisions of the lease and the checks of a volume, without I/O.
 add_library(diskhb_quorumd_lease STATIC
-    lease/clock_witness.cpp lease/lease.cpp lease/lease_ballot.cpp lease/lease_change.cpp
-    lease/lease_features.cpp lease/lease_former.cpp lease/lease_policy.cpp lease/lease_safety.cpp
-    lease/lease_vote.cpp lease/majority.cpp lease/neighbour.cpp lease/node_slots.cpp
-    lease/own_blocks.cpp lease/partition.cpp lease/poll_plan.cpp lease/table_reader.cpp
-    lease/timing.cpp lease/volume_agreement.cpp lease/volume_relation.cpp lease/withdrawal.cpp
+    lease/block_chain.cpp lease/clock_witness.cpp lease/former_grant.cpp lease/lease.cpp
+    lease/lease_features.cpp lease/lease_policy.cpp lease/lease_safety.cpp lease/majority.cpp
+    lease/neighbour.cpp lease/neighbourhood.cpp lease/node_slots.cpp lease/own_blocks.cpp
+    lease/own_grant.cpp lease/partition.cpp lease/poll_plan.cpp lease/standing_vote.cpp
+    lease/table_reader.cpp lease/timing.cpp lease/volume_agreement.cpp lease/volume_change.cpp
+    lease/volume_relation.cpp lease/vote_right.cpp lease/withdrawal.cpp
     volume/volume_claims.cpp volume/volume_guard.cpp)
 target_include_directories(diskhb_quorumd_lease PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_quorumd_lease PUBLIC diskhb_internal)
@@ -24,8 +25,9 @@ target_link_libraries(diskhb_quorumd_config PUBLIC
 add_library(diskhb_quorumd STATIC
     heuristics.cpp quorum_daemon.cpp quorum_daemon_change.cpp quorum_daemon_corosync.cpp
     quorum_daemon_reload.cpp quorum_daemon_start.cpp quorum_daemon_watch.cpp volume_check.cpp
-    volume/disk_thread.cpp volume/disk_volume.cpp volume/grant_memory.cpp
-    vote/process_watch.cpp vote/vote_session.cpp vote/vote_thread.cpp vote/vote_worker.cpp)
+    volume/disk_thread.cpp volume/disk_volume.cpp volume/grant_memory.cpp volume/mismatch_file.cpp
+    vote/process_watch.cpp vote/settings_watch.cpp vote/vote_session.cpp vote/vote_thread.cpp
+    vote/vote_worker.cpp vote/word_exchange.cpp)
 target_link_libraries(diskhb_quorumd PUBLIC diskhb_quorumd_config diskhb_corosync)
 
 add_executable(diskhb-quorumd main.cpp)

@@ -14,6 +14,7 @@
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/quorumd/unslewed_clock.hpp"
 #include "plugin/quorumd/volume_check.hpp"
 
 namespace diskhb::quorumd {
@@ -29,7 +30,7 @@ constexpr std::chrono::milliseconds withdrawal_timeout_max{6000};
 constexpr std::chrono::milliseconds stop_at_most{13000};  // limit for the entire shutdown
 
 lease_options options_of(const quorum_config& config, std::uint64_t incarnation,
-                         const std::optional<kept_grant>& former) {
+                         const std::optional<kept_grant>& former, const volume_mismatch& mismatch) {
     lease_options options;
     options.node_id = config.node_id;  // its slot follows from the volumes: update_slots()
     // Use the maximum number of slots that a volume can have, because the volumes may not be open
@@ -48,6 +49,13 @@ lease_options options_of(const quorum_config& config, std::uint64_t incarnation,
     options.statement.poll_interval_us = options.statement.write_interval_us / 2;
     options.how = config.how;
     options.former = former;
+    options.mismatch.digest = mismatch.digest;
+    for (const cluster_node& node : config.nodes) {
+        // A node that has left the nodelist cannot vote in this cluster.
+        if (node.node_id != config.node_id && mismatch.node_ids.contains(node.node_id)) {
+            options.mismatch.node_ids.insert(node.node_id);
+        }
+    }
     return options;
 }
 
@@ -56,7 +64,7 @@ lease_options options_of(const quorum_config& config, std::uint64_t incarnation,
 quorum_daemon::quorum_daemon(const quorum_config& config, spdlog::logger& log)
     : config_(config),
       log_(log),
-      clock_(std::make_shared<system_clock>()),
+      clock_(std::make_shared<unslewed_clock>()),
       incarnation_(random_incarnation()),
       started_ns_(clock_->now_ns()),
       signals_(loop_, SIGTERM, SIGINT, SIGHUP),
@@ -68,7 +76,8 @@ quorum_daemon::quorum_daemon(const quorum_config& config, spdlog::logger& log)
       // diskhb-quorumd is running on this host.
       control_(make_control()),
       memory_(config_.control_socket + ".grant"),
-      lease_(options_of(config, incarnation_, memory_.former())),
+      mismatch_(mismatch_path),
+      lease_(options_of(config, incarnation_, memory_.former(), mismatch_.content())),
       heuristics_(loop_, config_.heuristics,
                   [this](bool passed, const std::string& why) { handle_heuristics(passed, why); }),
       corosync_process_(loop_),
@@ -105,6 +114,12 @@ void quorum_daemon::step(const lease_input& input) {
     // incarnation must not continue an outdated grant.
     memory_.keep(lease_.kept());
     carry_out(actions, now_ns);
+    if (const std::error_code error = mismatch_.keep(lease_.volumes().mismatch())) {
+        log_.error(
+            "cannot update {}: {}; after a restart, this daemon may not know which nodes use other "
+            "volumes: correct 'volumes' in [quorum] first",
+            mismatch_path, error.message());
+    }
 }
 
 void quorum_daemon::carry_out(const lease_actions& actions, std::uint64_t now_ns) {
@@ -118,14 +133,15 @@ void quorum_daemon::carry_out(const lease_actions& actions, std::uint64_t now_ns
             votes_->follow(order);
         }
     }
-    // Register the quorum device only when it is certain that no other daemon is writing to this
-    // node's slot: a second daemon on this node must not change the device of the first one.
-    const auto& events = actions.events;
-    if (!is_registered_ &&
-        std::find(events.begin(), events.end(), lease_event::joined_table) != events.end()) {
+    // Register the quorum device only when our blocks reach the volumes. Then no other daemon is
+    // writing to this node's slot, and the other members do not miss the blocks of a live device.
+    if (!is_registered_ && actions.can_write) {
         is_registered_ = true;
         votes_->start();
         votes_->follow(last_order_);
+    }
+    if (is_registered_) {
+        votes_->tell(lease_.volumes().word());
     }
     for (const unsigned volume : actions.writes) {
         disks_[volume]->write(lease_.block());
@@ -144,7 +160,7 @@ void quorum_daemon::carry_out(const lease_actions& actions, std::uint64_t now_ns
         exit_code_ = exit_in_use;
         end("stopped");
     } else if (actions.has_stopped) {
-        end(is_registered_ ? "stopped: the grant and the vote have been released"
+        end(lease_.block().sequence != 0 ? "stopped: the grant and the vote have been released"
                            : "stopped: nothing was written");
     } else if (actions.must_end && !is_stopping_) {
         boost::asio::post(loop_, [this] { begin_stop(exit_unsafe); });

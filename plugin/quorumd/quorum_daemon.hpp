@@ -25,6 +25,7 @@
 #include "plugin/quorumd/quorum_status.hpp"
 #include "plugin/quorumd/volume/disk_thread.hpp"
 #include "plugin/quorumd/volume/grant_memory.hpp"
+#include "plugin/quorumd/volume/mismatch_file.hpp"
 #include "plugin/quorumd/vote/process_watch.hpp"
 #include "plugin/quorumd/vote/vote_thread.hpp"
 
@@ -84,6 +85,7 @@ class quorum_daemon {
     void handle_ring(const membership_id& ring, const std::vector<std::uint32_t>& members,
                      bool is_waiting);
     void handle_quorum(const quorum_news& news);
+    void count_devices();
     void handle_accepted(std::uint64_t generation);
     void handle_withdrawn(std::uint64_t generation);
     void handle_corosync_failure(const std::string& what, bool is_final);
@@ -119,6 +121,7 @@ class quorum_daemon {
     boost::asio::steady_timer stop_timer_;
     std::unique_ptr<daemon::control_server> control_;
     grant_memory memory_;
+    mismatch_file mismatch_;
     lease lease_;
     heuristics heuristics_;
     process_watch corosync_process_;

@@ -78,7 +78,13 @@ void quorum_daemon::handle_quorum(const quorum_news& news) {
     }
     corosync_.is_quorate = news.is_quorate;
     last_news_ = news;
-    step(devices_were_counted{news.ring, slots_of(news.with_device, lease_.slots())});
+    step(votes_were_counted{news.ring, news.nodes_suffice});
+    count_devices();
+}
+
+void quorum_daemon::count_devices() {
+    step(devices_were_counted{last_news_.ring, slots_of(last_news_.with_device, lease_.slots()),
+                              last_news_.words});
 }
 
 void quorum_daemon::handle_accepted(std::uint64_t generation) {

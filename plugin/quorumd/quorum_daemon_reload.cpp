@@ -56,7 +56,7 @@ void quorum_daemon::handle_options(const device_options& in_force) {
     const bool has_raised = count_with(in_force.detection);
     read_nodes();
     if (has_raised) {
-        compare_with_file();  // reports a take_ms that has become too short for a restart
+        compare_with_file();
     }
 }
 
@@ -133,7 +133,7 @@ void quorum_daemon::update_slots() {
     step(slots_have_changed{&slots});
     if (corosync_.ring.known() && !is_stopping_) {
         step(ring_has_changed{corosync_.ring, slots_of(corosync_.members, slots)});
-        step(devices_were_counted{last_news_.ring, slots_of(last_news_.with_device, slots)});
+        count_devices();
     }
 }
 

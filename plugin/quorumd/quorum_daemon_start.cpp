@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Startup of diskhb-quorumd: creates the control socket and opens the volumes.
+#include <algorithm>
 #include <boost/asio/post.hpp>
 
 #include "plugin/daemon/process.hpp"
@@ -12,7 +13,7 @@ namespace {
 
 // Total time that startup waits for all volumes. A volume that hangs longer is opened later.
 constexpr std::chrono::seconds open_timeout{5};
-constexpr std::chrono::milliseconds watchdog_feeding{500};
+constexpr std::chrono::milliseconds open_check{50};
 
 }  // namespace
 
@@ -50,16 +51,16 @@ void quorum_daemon::open_volumes() {
         start_disk(index, paths[index]);
     }
     const auto deadline = std::chrono::steady_clock::now() + open_timeout;
-    for (const auto& disk : disks_) {
-        if (disk == nullptr) {
-            continue;
-        }
-        // Notify systemd's watchdog while waiting. If the daemon had to wait for its configuration,
-        // it has already reported READY to systemd, so the watchdog is active.
-        while (!disk->wait_opened(watchdog_feeding) &&
-               std::chrono::steady_clock::now() < deadline) {
-            daemon::notify_watchdog();
-        }
+    // With a kept grant, votequorum still counts the last vote, but not for long.
+    const std::size_t needed = memory_.former() ? paths.size() / 2 + 1 : paths.size();
+    const auto is_open = [](const auto& disk) {
+        return disk != nullptr && disk->wait_opened(open_check);
+    };
+    while (static_cast<std::size_t>(std::ranges::count_if(disks_, is_open)) < needed &&
+           std::chrono::steady_clock::now() < deadline) {
+        // If the daemon had to wait for its configuration, it has already reported READY to
+        // systemd, so the watchdog is active.
+        daemon::notify_watchdog();
     }
     for (std::size_t index = 0; index < paths.size(); ++index) {
         const auto failure = disks_[index]->failure();

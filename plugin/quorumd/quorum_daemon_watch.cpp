@@ -86,6 +86,7 @@ void quorum_daemon::watch() {
     if (is_stopping_) {
         daemon::notify_stopping();  // extends systemd's timeout
     }
+    step(corosync_was_checked{votes_->in_call_since_ns()});
     const std::uint64_t now_ns = clock_->now_ns();
     for (std::size_t index = 0; index < disks_.size(); ++index) {
         watch_volume(index);

@@ -5,6 +5,7 @@
 
 #include "format/superblock.hpp"
 #include "plugin/quorumd/quorum_status.hpp"
+#include "plugin/quorumd/volume/mismatch_file.hpp"
 
 namespace diskhb::quorumd {
 
@@ -42,6 +43,9 @@ std::string grant_words(const lease& state, std::uint64_t now_ns) {
 std::string why_no_vote(const lease& state, std::uint64_t now_ns) {
     if (auto objection = describe(state.volumes().objection(), state); !objection.empty()) {
         return objection;
+    }
+    if (state.corosync_hangs()) {
+        return "Corosync does not answer";
     }
     if (!state.vote().ring.known()) {
         return "Corosync has no membership";
@@ -134,6 +138,12 @@ std::string describe(const volume_objection& objection, const lease& state) {
                 "volumes ({}): it may be using other volumes, or may be unable to reach these; "
                 "compare 'volumes' in [quorum] on both nodes",
                 node_id, volume_words(state.volumes().statement()));
+        case reason::differed_before:
+            return fmt::format(
+                "node {0} used other volumes than this node ({1}) when they last met, and may be "
+                "voting with those; set the same 'volumes' in [quorum] on both nodes; if node {0} "
+                "is off, delete {2} and restart diskhb-quorumd",
+                node_id, volume_words(state.volumes().statement()), mismatch_path);
     }
     return {};
 }
@@ -221,6 +231,12 @@ log_line describe(lease_event event, const lease& state, std::uint64_t now_ns) {
             return {false, fmt::format("volumes: changed to {} (generation {})",
                                        volume_words(state.volumes().statement()),
                                        state.volumes().statement().generation)};
+        case lease_event::corosync_hangs:
+            return {true,
+                    "Corosync has not answered for quorum.device.timeout: this node leaves grant "
+                    "and vote to the other nodes; find out why it hangs, or fence this node"};
+        case lease_event::corosync_answers:
+            return {false, "Corosync answers again"};
     }
     return {true, "unknown event"};
 }

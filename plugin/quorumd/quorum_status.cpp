@@ -218,21 +218,21 @@ control::quorum_volume status_of(const volume_snapshot& volume) {
     return status;
 }
 
-// Returns "unknown" if no block from the node has been read yet, "silent" if the node has shown no
-// sign of life for longer than `drop`, and otherwise the state from its newest block.
+// Returns the state in the node's newest block if that says `stopped` or its blocks go on; else
+// "silent", or "unknown" if there is no block, or only a first one that is still recent.
 const char* node_state(const quorum_config& config, const lease& state, const quorum_block* block,
                        slot_index slot, std::uint64_t now_ns) {
     if (block == nullptr) {
         return "unknown";
     }
-    if (block != &state.block() && block->state != quorum_state::stopped) {
-        const auto drop_ns =
-            static_cast<std::uint64_t>(std::chrono::nanoseconds(config.times.drop).count());
-        if (since(state.seen(slot).sighted_ns(), now_ns) > drop_ns) {
-            return "silent";
-        }
+    const neighbour& seen = state.seen(slot);
+    const std::uint64_t drop_ns = to_ns(config.times.drop);
+    if (block == &state.block() || block->state == quorum_state::stopped ||
+        seen.is_alive(now_ns, drop_ns)) {
+        return name_of(block->state);
     }
-    return name_of(block->state);
+    const bool is_new = seen.alive_ns() == 0 && since(seen.written_ns(), now_ns) <= drop_ns;
+    return is_new ? "unknown" : "silent";
 }
 
 control::quorum_node status_of(const quorum_config& config, const lease& state,

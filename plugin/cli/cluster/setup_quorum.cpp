@@ -60,16 +60,6 @@ quorum_check_facts planned_facts(const plan_facts& input, const setup_plan& plan
     return facts;
 }
 
-// The shortest sync_timeout, from the present one upwards, that leaves no gap in the vote after a
-// node has failed.
-std::uint32_t needed_sync_timeout_ms(quorumd::timings times) {
-    times.answer = {};
-    while (!quorumd::check(quorumd::complete(times)).warnings.empty()) {
-        times.sync_timeout += std::chrono::seconds(1);
-    }
-    return static_cast<std::uint32_t>(times.sync_timeout.count());
-}
-
 }  // namespace
 
 setup_plan plan_with_quorum(plan_facts input) {
@@ -79,10 +69,11 @@ setup_plan plan_with_quorum(plan_facts input) {
     }
     refuse_startup_options(input.conf);
     const auto nodes = static_cast<unsigned>(input.conf.nodes.size());
-    input.device = {nodes - 1, 5000, 15000};  // as in the example corosync-quorum.conf
+    input.device = {nodes - 1, 5000, 15000};
     const auto draft = planned_facts(input, plan_setup(input)).config;
     input.device.votes = quorumd::device_votes(draft.how, nodes);
-    input.device.sync_timeout_ms = needed_sync_timeout_ms(draft.times);
+    input.device.sync_timeout_ms = static_cast<std::uint32_t>(
+        std::max(draft.times.sync_timeout, quorumd::sync_timeout_min(draft.times)).count());
     auto plan = plan_setup(input);
     auto facts = planned_facts(input, plan);
     facts.sbd_devices = read_sbd_devices();

@@ -26,6 +26,7 @@ class checker {
             sbd_check(device);
         }
         restart_check();
+        death_check();
         wait_for_all_check();
         volume_checks();
         return found_.take();
@@ -77,6 +78,38 @@ class checker {
                             "during a membership change is restarted too late; raise "
                             "quorum.device.timeout, or lower WatchdogSec",
                             times.take.count(), unit_restart.count(), times.drop.count()));
+        }
+    }
+
+    // After a death in a full membership, the survivors wait for `take` only if the device's
+    // timeout is too long (doc/design/quorum.md, "A death in a full membership"). Corosync's sync
+    // phase must then last that long, or a majority loses a quorum that it has without a device.
+    void death_check() {
+        const auto& config = input_.config;
+        const auto longest = quorumd::device_timeout_max(config.times);
+        if (config.times.device_timeout <= longest) {
+            return;
+        }
+        const auto needed = quorumd::sync_timeout_min(config.times);
+        const auto remedy =
+            longest >= std::chrono::seconds(1)
+                ? fmt::format("lower quorum.device.timeout to {} ms", longest.count() / 100 * 100)
+                : std::string("raise totem.token");
+        if (config.times.sync_timeout < needed && config.nodes.size() > 2 &&
+            config.how == quorumd::mode::last_man_standing) {
+            add(severity::error,
+                fmt::format("quorum.device.timeout = {} ms and sync_timeout = {} ms: when one node "
+                            "dies, all others lose quorum for a while; {}, or raise sync_timeout "
+                            "to {} ms",
+                            config.times.device_timeout.count(), config.times.sync_timeout.count(),
+                            remedy, needed.count()));
+        } else {
+            add(severity::note,
+                fmt::format("quorum.device.timeout = {} ms: after a death, the cluster waits for "
+                            "take ({} ms), although Corosync reports it after {} ms; to avoid "
+                            "that, {}",
+                            config.times.device_timeout.count(), config.times.take.count(),
+                            config.times.detection.count(), remedy));
         }
     }
 

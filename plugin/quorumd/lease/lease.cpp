@@ -54,78 +54,83 @@ const char* name_of(lease_event event) noexcept {
             return "volumes_leaving";
         case lease_event::volumes_changed:
             return "volumes_changed";
+        case lease_event::corosync_hangs:
+            return "corosync_hangs";
+        case lease_event::corosync_answers:
+            return "corosync_answers";
     }
     return "unknown";
 }
 
 lease::lease(const lease_options& options)
-    : safety_(options), policy_(options), volumes_(volumes_max), score_(options.score) {}
+    : safety_(std::make_unique<lease_safety>(options)), policy_(options), volumes_(volumes_max), score_(options.score) {}
 
 const lease_actions& lease::step(const lease_input& input, std::uint64_t now_ns) {
     actions_.writes.clear();
     actions_.reads.clear();
-    safety_.pass_time(now_ns);
+    safety_->pass_time(now_ns);
     std::visit([this](const auto& each) { handle(each); }, input);
-    safety_.judge_volumes();
+    safety_->judge_volumes();
     if (phase_ == phase::watching) {
         watch();
     }
     if (phase_ == phase::taking_part || phase_ == phase::stopping) {
-        safety_.end_quarantine();
-        safety_.advance_change();
+        safety_->end_quarantine();
+        safety_->advance_change();
         decide();
         finish();
         publish();
     }
     drive_volumes();
-    actions_.must_end = safety_.volumes().must_end();
-    actions_.events = safety_.take_events();
+    actions_.can_write = actions_.can_write || safety_->is_ready();
+    actions_.must_end = safety_->volumes().must_end();
+    actions_.events = safety_->take_events();
     actions_.wake_ns = wake_time();
     return actions_;
 }
 
 void lease::decide() {
-    const lease_concession conceded = policy_.concede(safety_);
+    const lease_concession conceded = policy_.concede(*safety_);
     if (conceded.abandons_ballot) {
-        safety_.abandon(lease_event::ballot_lost);
+        safety_->abandon(lease_event::ballot_lost);
     }
     if (conceded.joins) {
-        safety_.join(*conceded.joins);
+        safety_->join(*conceded.joins);
     }
     if (conceded.withdraws_vote_for) {
-        safety_.withdraw_vote(*conceded.withdraws_vote_for);
+        safety_->withdraw_vote(*conceded.withdraws_vote_for);
     } else {
-        safety_.resume_vote();
+        safety_->resume_vote();
     }
-    safety_.advance_ballot();
-    const lease_decision decision = policy_.choose(safety_);
+    safety_->advance_ballot();
+    const lease_decision decision = policy_.choose(*safety_);
     if (std::holds_alternative<ballot_is_wanted>(decision)) {
-        safety_.start_ballot();
+        safety_->start_ballot();
     } else if (std::holds_alternative<grant_is_abandoned>(decision)) {
-        safety_.abandon(lease_event::grant_revoked);
+        safety_->abandon(lease_event::grant_revoked);
     } else if (const auto* const revoked = std::get_if<grant_is_revoked>(&decision)) {
-        safety_.revoke(revoked->successor);
+        safety_->revoke(revoked->successor);
     } else if (const auto* const named = std::get_if<successor_is_named>(&decision)) {
-        safety_.name_successor(named->ring);
+        safety_->name_successor(named->ring);
     }
-    safety_.extend_vote();
-    safety_.order_vote(policy_.waits_in_sync(safety_));
+    safety_->extend_vote();
+    safety_->order_vote(policy_.waits_in_sync(*safety_));
 }
 
 std::optional<slot_index> lease::holder(std::uint64_t now_ns) const noexcept {
-    if (safety_.granting() == grant_state::granted && is_ready(now_ns)) {
-        return safety_.options().slot;
+    if (safety_->granting() == grant_state::granted && is_ready(now_ns)) {
+        return safety_->options().slot;
     }
-    return incumbent(safety_);
+    return incumbent(*safety_);
 }
 
 void lease::handle(const volume_was_read& done) {
     volume_state& volume = volumes_[done.volume];
-    const std::uint64_t interval_ns = safety_.times().interval_ns;
+    const std::uint64_t interval_ns = safety_->times().interval_ns;
     volume.busy = false;
-    volume.next_read_ns = safety_.now_ns() + (is_hot() ? interval_ns / 10 : interval_ns / 2);
+    volume.next_read_ns = safety_->now_ns() + (is_hot() ? interval_ns / 10 : interval_ns / 2);
     if (!done.table.empty()) {
-        volume.is_foreign = !safety_.show(done);
+        volume.is_foreign = !safety_->show(done);
         if (!volume.is_foreign) {
             look_at_own_slot(done);
         }
@@ -134,10 +139,10 @@ void lease::handle(const volume_was_read& done) {
 
 void lease::look_at_own_slot(const volume_was_read& done) {
     volume_state& volume = volumes_[done.volume];
-    const sighting& shown = done.table[safety_.options().slot];
+    const sighting& shown = done.table[safety_->options().slot];
     const bool is_intact = shown.what == sighting::kind::intact;
-    if (is_intact && shown.stamp.incarnation == safety_.options().incarnation &&
-        shown.stamp.sequence <= safety_.block().sequence) {
+    if (is_intact && shown.stamp.incarnation == safety_->options().incarnation &&
+        shown.stamp.sequence <= safety_->block().sequence) {
         // The volume may have lost a block although the write succeeded: write the block again.
         volume.written = std::min(volume.written, shown.stamp.sequence);
         return;
@@ -152,7 +157,7 @@ void lease::look_at_own_slot(const volume_was_read& done) {
     volume.other_writer = {shown.stamp.incarnation, shown.stamp.sequence};
     if (strange_blocks_ >= strange_blocks_max && phase_ != phase::excluded) {
         phase_ = phase::excluded;
-        safety_.give_up();
+        safety_->give_up();
         actions_.slot_is_taken = true;
     }
 }
@@ -164,19 +169,19 @@ void lease::handle(const volume_was_written& done) {
         volume.written = volume.writing;
         volume.next_read_ns = 0;
     } else {
-        volume.next_write_ns = safety_.now_ns() + safety_.times().interval_ns / 2;
+        volume.next_write_ns = safety_->now_ns() + safety_->times().interval_ns / 2;
     }
 }
 
 void lease::handle(const change_was_begun& change) {
-    for (const unsigned volume : safety_.begin_change(change.new_volumes)) {
+    for (const unsigned volume : safety_->begin_change(change.new_volumes)) {
         volumes_[volume] = {};
     }
 }
 
 void lease::handle(const score_has_changed& change) {
     if (score_ != change.score || heuristics_ != change.heuristics) {
-        safety_.note_news();
+        safety_->note_news();
     }
     score_ = change.score;
     heuristics_ = change.heuristics;
@@ -185,14 +190,15 @@ void lease::handle(const score_has_changed& change) {
 
 void lease::handle(const slots_have_changed& change) {
     slots_ = *change.slots;
-    lease_options options = safety_.options();
+    lease_options options = safety_->options();
     options.slot = slots_.slot_of(options.node_id);
-    if (options.slot != safety_.options().slot) {
-        DISKHB_ASSERT(safety_.block().sequence == 0);
-        const std::uint64_t now_ns = safety_.now_ns();
-        safety_ = lease_safety(options);
-        safety_.pass_time(now_ns);
+    if (options.slot != safety_->options().slot) {
+        DISKHB_ASSERT(safety_->block().sequence == 0);
+        const std::uint64_t now_ns = safety_->now_ns();
+        safety_ = std::make_unique<lease_safety>(options);
+        safety_->pass_time(now_ns);
     }
+    safety_->name_slots(slots_);
 }
 
 void lease::handle(const stop_was_asked&) {
@@ -201,19 +207,19 @@ void lease::handle(const stop_was_asked&) {
         actions_.has_stopped = true;
     } else if (phase_ == phase::taking_part) {
         phase_ = phase::stopping;
-        safety_.stop();
+        safety_->stop();
     }
 }
 
 // Checks before our first write whether another daemon is writing to our slot.
 void lease::watch() {
-    const neighbour& own = safety_.seen(safety_.options().slot);
+    const neighbour& own = safety_->seen(safety_->options().slot);
     const auto on_majority = [this](const auto& value_of) {
         std::array<std::uint64_t, volumes_max> values{};
         for (unsigned volume = 0; volume < volumes_max; ++volume) {
             values[volume] = value_of(volume);
         }
-        return safety_.majority().reached(values);
+        return safety_->majority().reached(values);
     };
     const auto is_known = [&](unsigned volume) { return own.was_shown(volume); };
     const auto is_newest = [&](unsigned volume) {
@@ -226,23 +232,23 @@ void lease::watch() {
     const auto newest_ns = [&](unsigned volume) {
         return is_newest(volume) ? quiet_ns(volume) : 0;
     };
-    if (on_majority(is_known) == 0 || !safety_.volumes().may_write()) {
+    if (on_majority(is_known) == 0 || !safety_->volumes().may_write()) {
         return;
     }
     if (own.has_left() && on_majority(is_newest) != 0) {
         // For `margin`, stale data may hide an incarnation that has voted since.
-        if (on_majority(newest_ns) >= safety_.started_ns() + safety_.times().margin_ns) {
+        if (on_majority(newest_ns) >= safety_->started_ns() + safety_->times().margin_ns) {
             take_part(true);
         }
-    } else if (safety_.may_go_on() ||
-               on_majority(quiet_ns) >= own.sighted_ns() + safety_.times().drop_ns) {
+    } else if (safety_->may_go_on() ||
+               on_majority(quiet_ns) >= own.sighted_ns() + safety_->times().drop_ns) {
         take_part(false);
     }
 }
 
 void lease::take_part(bool was_clean) {
     phase_ = phase::taking_part;
-    safety_.begin(was_clean);
+    safety_->begin(was_clean);
 }
 
 // Writes the farewell block (state `stopped`) once none of our votes can still count. When that
@@ -251,26 +257,26 @@ void lease::finish() {
     if (phase_ != phase::stopping) {
         return;
     }
-    if (safety_.leave()) {
-        stop_sequence_ = safety_.block().sequence + 1;
+    if (safety_->leave()) {
+        stop_sequence_ = safety_->block().sequence + 1;
     }
-    if (safety_.state() == quorum_state::stopped &&
-        safety_.confirmed_sequence() >= stop_sequence_) {
+    if (safety_->state() == quorum_state::stopped &&
+        safety_->chain().confirmed_sequence() >= stop_sequence_) {
         phase_ = phase::stopped;
         actions_.has_stopped = true;
     }
 }
 
 void lease::publish() {
-    const bool is_due = safety_.has_news() || safety_.now_ns() >= next_block_ns_;
+    const bool is_due = safety_->has_news() || safety_->now_ns() >= next_block_ns_;
     bool any_idle = false;
     for (unsigned index = 0; index < volumes_.size(); ++index) {
         any_idle =
-            any_idle || (has_volume(safety_.volumes_in_use(), index) && !volumes_[index].busy);
+            any_idle || (has_volume(safety_->change().volumes_in_use(), index) && !volumes_[index].busy);
     }
     if (is_due && any_idle && phase_ != phase::stopped) {
-        safety_.make_block(score_, heuristics_);
-        next_block_ns_ = safety_.now_ns() + safety_.times().interval_ns;
+        safety_->make_block(score_, heuristics_);
+        next_block_ns_ = safety_->now_ns() + safety_->times().interval_ns;
     }
 }
 
@@ -280,17 +286,17 @@ void lease::drive_volumes() {
     }
     for (unsigned index = 0; index < volumes_.size(); ++index) {
         volume_state& volume = volumes_[index];
-        if (volume.busy || !has_volume(safety_.volumes_in_use(), index)) {
+        if (volume.busy || !has_volume(safety_->change().volumes_in_use(), index)) {
             continue;
         }
         // Read each block back before the next write: only blocks that were read back allow this
         // node to vote.
-        if (volume.next_read_ns != 0 && volume.written < safety_.block().sequence &&
-            !volume.is_foreign && safety_.now_ns() >= volume.next_write_ns) {
+        if (volume.next_read_ns != 0 && volume.written < safety_->block().sequence &&
+            !volume.is_foreign && safety_->now_ns() >= volume.next_write_ns) {
             volume.busy = true;
-            volume.writing = safety_.block().sequence;
+            volume.writing = safety_->block().sequence;
             actions_.writes.push_back(index);
-        } else if (safety_.now_ns() >= volume.next_read_ns) {
+        } else if (safety_->now_ns() >= volume.next_read_ns) {
             volume.busy = true;
             actions_.reads.push_back(index);
         }
@@ -298,16 +304,16 @@ void lease::drive_volumes() {
 }
 
 std::uint64_t lease::wake_time() const noexcept {
-    std::uint64_t wake_ns = safety_.now_ns() + safety_.times().interval_ns;
+    std::uint64_t wake_ns = safety_->now_ns() + safety_->times().interval_ns;
     const auto not_after = [&](std::uint64_t time_ns) {
-        if (time_ns > safety_.now_ns()) {
+        if (time_ns > safety_->now_ns()) {
             wake_ns = std::min(wake_ns, time_ns);
         }
     };
     bool any_idle = false;
     for (unsigned index = 0; index < volumes_.size(); ++index) {
         const volume_state& volume = volumes_[index];
-        if (!volume.busy && has_volume(safety_.volumes_in_use(), index)) {
+        if (!volume.busy && has_volume(safety_->change().volumes_in_use(), index)) {
             any_idle = true;
             not_after(volume.next_read_ns);
             not_after(volume.next_write_ns);
@@ -316,22 +322,22 @@ std::uint64_t lease::wake_time() const noexcept {
     if (any_idle) {
         not_after(next_block_ns_);
     }
-    return std::min(wake_ns, safety_.next_end_ns());
+    return std::min(wake_ns, safety_->next_end_ns());
 }
 
 // Whether a decision is pending, so that the volumes should be read more often.
 bool lease::is_hot() const noexcept {
-    const grant_state granting = safety_.granting();
-    const std::uint64_t now_ns = safety_.now_ns();
+    const grant_state granting = safety_->granting();
+    const std::uint64_t now_ns = safety_->now_ns();
     if (phase_ == phase::watching || vote().vote == vote_state::undecided ||
         granting == grant_state::claimed || granting == grant_state::accepted ||
         granting == grant_state::revoked ||
-        now_ns < safety_.ring_since_ns() + safety_.times().settle_ns) {
+        now_ns < safety_->corosync().since_ns() + safety_->times().settle_ns) {
         return true;
     }
-    for (slot_index slot = 0; slot < safety_.options().slots; ++slot) {
+    for (slot_index slot = 0; slot < safety_->options().slots; ++slot) {
         const format::quorum_block* const block = seen(slot).newest();
-        if (block != nullptr && now_ns < seen(slot).sighted_ns() + safety_.times().drop_ns &&
+        if (block != nullptr && now_ns < seen(slot).sighted_ns() + safety_->times().drop_ns &&
             (block->granting == grant_state::claimed || block->granting == grant_state::accepted ||
              (block->granting == grant_state::revoked && block->state != quorum_state::stopped))) {
             return true;

@@ -9,6 +9,7 @@
 // slot, and schedules reads and writes.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -29,29 +30,31 @@ class lease {
     const lease_actions& step(const lease_input& input, std::uint64_t now_ns);
 
     // The block to write; valid until the next step.
-    const format::quorum_block& block() const noexcept { return safety_.block(); }
-    const vote_order& vote() const noexcept { return safety_.order(); }
-    const neighbour& seen(slot_index slot) const noexcept { return safety_.seen(slot); }
+    const format::quorum_block& block() const noexcept { return safety_->block(); }
+    const vote_order& vote() const noexcept { return safety_->order(); }
+    const neighbour& seen(slot_index slot) const noexcept { return safety_->seen(slot); }
     // Which node has which slot.
     const format::slot_map& slots() const noexcept { return slots_; }
     // Whether our blocks are reaching a majority of the volumes in time.
-    bool is_ready(std::uint64_t now_ns) const noexcept { return now_ns < safety_.chain_end_ns(); }
+    bool is_ready(std::uint64_t now_ns) const noexcept { return now_ns < safety_->chain().end_ns(); }
     // Slot of the node that holds the grant, as far as this node knows. It may be this node's own
     // slot.
     std::optional<slot_index> holder(std::uint64_t now_ns) const noexcept;
-    format::quorum_state state() const noexcept { return safety_.state(); }
+    format::quorum_state state() const noexcept { return safety_->state(); }
     // The grant that the next incarnation of this daemon may continue if it gets this value as
     // lease_options::former.
-    std::optional<kept_grant> kept() const { return safety_.kept(); }
+    std::optional<kept_grant> kept() const { return safety_->kept(); }
+    // Whether Corosync has not answered for so long that this node speaks for no membership.
+    bool corosync_hangs() const noexcept { return safety_->corosync().hangs(); }
     // Faults detected so far.
-    const lease_counters& counters() const noexcept { return safety_.counters(); }
+    const lease_counters& counters() const noexcept { return safety_->counters(); }
     // The volumes currently being read and written.
-    volume_mask volumes_in_use() const noexcept { return safety_.volumes_in_use(); }
+    volume_mask volumes_in_use() const noexcept { return safety_->change().volumes_in_use(); }
     // The nodes for which a requested volume change is waiting; empty if the change is proceeding,
     // or if none was requested.
-    const slot_set& change_waits_for() const noexcept { return safety_.change_waits_for(); }
+    const slot_set& change_waits_for() const noexcept { return safety_->change().waits_for(); }
     // Whether the other nodes use the same volumes as this node.
-    const volume_agreement& volumes() const noexcept { return safety_.volumes(); }
+    const volume_agreement& volumes() const noexcept { return safety_->volumes(); }
 
   private:
     enum class phase { watching, taking_part, stopping, stopped, excluded };
@@ -69,16 +72,18 @@ class lease {
     void handle(const time_has_passed&) {}
     void handle(const volume_was_read& done);
     void handle(const volume_was_written& done);
-    void handle(const ring_has_changed& change) { safety_.change_ring(change); }
-    void handle(const early_ring_was_seen& seen) { safety_.see_early_ring(seen.ring); }
-    void handle(const poll_was_accepted& answer) { safety_.poll_was_accepted(answer.generation); }
-    void handle(const withdrawal_took_effect& proof) { safety_.withdrawal_took_effect(proof); }
-    void handle(const devices_were_counted& devices) { safety_.count_devices(devices); }
+    void handle(const ring_has_changed& change) { safety_->change_ring(change); }
+    void handle(const early_ring_was_seen& seen) { safety_->see_early_ring(seen.ring); }
+    void handle(const poll_was_accepted& answer) { safety_->poll_was_accepted(answer.generation); }
+    void handle(const withdrawal_took_effect& proof) { safety_->withdrawal_took_effect(proof); }
+    void handle(const devices_were_counted& devices) { safety_->count_devices(devices); }
+    void handle(const votes_were_counted& votes) { safety_->count_votes(votes); }
+    void handle(const corosync_was_checked& checked) { safety_->check_corosync(checked); }
     void handle(const change_was_begun& change);
-    void handle(const change_was_finished&) { safety_.finish_change(); }
-    void handle(const change_was_taken_back&) { safety_.take_back_change(); }
+    void handle(const change_was_finished&) { safety_->finish_change(); }
+    void handle(const change_was_taken_back&) { safety_->take_back_change(); }
     void handle(const score_has_changed& change);
-    void handle(const times_were_raised& change) { safety_.raise_times(change.times); }
+    void handle(const times_were_raised& change) { safety_->raise_times(change.times); }
     void handle(const slots_have_changed& change);
     void handle(const stop_was_asked&);
     void look_at_own_slot(const volume_was_read& done);
@@ -91,7 +96,7 @@ class lease {
     std::uint64_t wake_time() const noexcept;
     bool is_hot() const noexcept;
 
-    lease_safety safety_;
+    std::unique_ptr<lease_safety> safety_;  // made anew when our slot becomes known
     lease_policy policy_;
     format::slot_map slots_;
     lease_actions actions_;

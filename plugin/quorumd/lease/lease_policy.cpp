@@ -26,8 +26,8 @@ bool is_settled(const lease_safety& safety) noexcept {
         if (!is_live(safety, slot)) {
             continue;
         }
-        const slot_set& members =
-            slot == own ? safety.ring_members() : newest(safety, slot)->ring_members;
+        const slot_set members =
+            slot == own ? safety.corosync().members() : newest(safety, slot)->ring_members;
         for (slot_index other = 0; other < safety.options().slots; ++other) {
             if (members.test(other) && is_live(safety, other) && ring_of(other) != ring_of(slot)) {
                 return false;
@@ -64,7 +64,7 @@ bool is_outbid(const lease_safety& safety) noexcept {
             continue;
         }
         const quorum_block& block = *newest(safety, slot);
-        if (block.ring == safety.ring() && block.joined.number > safety.value().epoch) {
+        if (block.ring == safety.ring() && block.joined.number > safety.grant().value().epoch) {
             return true;
         }
     }
@@ -92,15 +92,15 @@ std::optional<slot_index> highest_ballot(const lease_safety& safety) noexcept {
     return highest;
 }
 
-// Whether the ballot that we have joined is for our membership and still under way. A ballot of our
+// Whether the ballot that we have joined is for `ring` and still under way. A ballot of our
 // own would only end that one, and be ended by the next.
-bool has_joined_open_ballot(const lease_safety& safety) noexcept {
+bool has_joined_open_ballot(const lease_safety& safety, const membership_id& ring) noexcept {
     const slot_index slot = format::ballot_slot(safety.joined_number());
     const quorum_block* const block = slot < safety.options().slots && slot != safety.options().slot
                                           ? newest(safety, slot)
                                           : nullptr;
     return block != nullptr && block->value.epoch == safety.joined_number() &&
-           block->value.ring == safety.ring() &&
+           block->value.ring == ring &&
            (block->granting == grant_state::claimed || block->granting == grant_state::accepted) &&
            safety.now_ns() < safety.seen(slot).sighted_ns() + safety.times().drop_ns / 2;
 }
@@ -123,19 +123,19 @@ const quorum_block* newest_revoked(const lease_safety& safety) noexcept {
 
 // Whether another membership has the grant, so that it is pointless to wait for a vote. A grant
 // counts only if its holder already knows about the latest change in our membership: the grant is
-// newer than this change, or the holder has kept the grant for `settle` since the change.
+// newer than this change, or the holder has kept the grant for `settle` since the change. A grant for
+// the membership that we have left decides nothing: its holder has yet to notice the change.
 bool is_decided_against(const lease_safety& safety) noexcept {
     for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
         const quorum_block* const block = newest(safety, slot);
         if (slot == safety.options().slot || block == nullptr || !is_live(safety, slot) ||
             block->granting != grant_state::granted || block->value.ring == safety.ring() ||
-            block->ring != block->value.ring) {
+            block->ring != block->value.ring || block->ring == safety.corosync().last_ring()) {
             continue;
         }
         const bool is_newer = block->value.epoch > safety.epoch_at_change();
         const bool has_stayed =
-            block->value.ring != safety.last_ring() &&
-            safety.now_ns() >= safety.ring_since_ns() + safety.times().settle_ns;
+            safety.now_ns() >= safety.corosync().since_ns() + safety.times().settle_ns;
         if (is_newer || has_stayed) {
             return true;
         }
@@ -151,7 +151,7 @@ bool is_live(const lease_safety& safety, slot_index slot) noexcept {
     }
     const quorum_block* const block = newest(safety, slot);
     return block != nullptr && block->state != quorum_state::stopped &&
-           safety.now_ns() < safety.seen(slot).sighted_ns() + safety.times().drop_ns;
+           safety.seen(slot).is_alive(safety.now_ns(), safety.times().drop_ns);
 }
 
 std::optional<slot_index> incumbent(const lease_safety& safety) noexcept {
@@ -177,14 +177,14 @@ void lease_policy::forget_outdated(const lease_safety& safety) noexcept {
         ring_ = safety.ring();
         waiting_since_ns_ = 0;
     }
-    if (endings_ != safety.endings()) {
-        endings_ = safety.endings();
-        handing_since_ns_ = safety.ended_ns();
+    if (endings_ != safety.grant().endings().count) {
+        endings_ = safety.grant().endings().count;
+        handing_since_ns_ = safety.grant().endings().ended_ns;
         better_since_ns_ = 0;
         free_since_ns_ = 0;
         // Stagger retries by slot, so that nodes whose ballots collided do not collide again.
-        retry_ns_ = safety.ended_as() == grant_state::none
-                        ? safety.ended_ns() +
+        retry_ns_ = safety.grant().endings().left == grant_state::none
+                        ? safety.grant().endings().ended_ns +
                               (1 + safety.options().slot % 4) * safety.times().interval_ns / 2
                         : 0;
     }
@@ -221,7 +221,7 @@ std::optional<std::uint64_t> lease_policy::check_concession_timeout(const lease_
                                                                     slot_index slot) {
     const auto holder = incumbent(safety);
     if (holder && newest(safety, *holder)->value.ring == safety.ring() &&
-        safety.now_ns() < safety.vote_end_ns()) {
+        safety.vote().is_renewed()) {
         return std::nullopt;
     }
     if (waiting_since_ns_ == 0) {
@@ -309,7 +309,7 @@ lease_decision lease_policy::choose_after_holding(const lease_safety& safety) {
     if (incumbent(safety)) {
         return grant_is_abandoned{};
     }
-    if (safety.successor().known()) {
+    if (safety.grant().successor().known()) {
         return now_ns >= handing_since_ns_ + times.drop_ns ? lease_decision(grant_is_abandoned{})
                                                            : lease_decision();
     }
@@ -332,7 +332,7 @@ lease_decision lease_policy::choose_beside(const lease_safety& safety, slot_inde
     const unsigned before_us = rank - (rank > 0 && holder < safety.options().slot ? 1 : 0);
     // If the holder is in our own membership and is silent, we can take over immediately, because
     // no votes in other memberships have to expire first.
-    if (newest(safety, holder)->value.ring == safety.ring() && !has_joined_open_ballot(safety) &&
+    if (newest(safety, holder)->value.ring == safety.ring() && !has_joined_open_ballot(safety, safety.ring()) &&
         safety.now_ns() >= safety.seen(holder).sighted_ns() + safety.times().drop_ns / 2 +
                                before_us * safety.times().interval_ns) {
         return ballot_is_wanted{};
@@ -358,6 +358,10 @@ lease_decision lease_policy::choose_without_holder(const lease_safety& safety) {
         free_since_ns_ = now_ns;
     }
     const std::uint64_t waited_ns = now_ns - free_since_ns_;
+    const auto best = best_partition(all, ties_);
+    if (has_joined_open_ballot(safety, safety.ring()) || has_joined_open_ballot(safety, best->ring)) {
+        return {};
+    }
     const quorum_block* const revoked = newest_revoked(safety);
     if (revoked != nullptr && revoked->successor == safety.ring()) {
         return waited_ns >= turn_ns(times, rank) ? lease_decision(ballot_is_wanted{})
@@ -368,7 +372,6 @@ lease_decision lease_policy::choose_without_holder(const lease_safety& safety) {
         return {};
     }
     // Nodes outside the best partition let that partition start a ballot first.
-    const auto best = best_partition(all, ties_);
     const std::uint64_t first_ns =
         best->ring == safety.ring() ? 0 : times.settle_ns + 2 * times.drop_ns;
     return waited_ns >= first_ns + turn_ns(times, rank) ? lease_decision(ballot_is_wanted{})

@@ -55,7 +55,7 @@ class lease_policy {
 
     tie_breaker ties_;
     std::uint32_t score_;
-    // The value of lease_safety::endings() for which the times below are valid.
+    // The value of own_grant::endings().count for which the times below are valid.
     std::uint64_t endings_ = 0;
     membership_id ring_;  // the membership for which waiting_since_ns_ is valid
     std::uint64_t retry_ns_ = 0;
@@ -69,7 +69,7 @@ class lease_policy {
     std::uint64_t waiting_since_ns_ = 0;
 };
 
-// Whether the node in `slot` is live: it has shown a sign of life within the last `drop`, and its
+// Whether the node in `slot` is live: it has written a block within the last `drop`, and its
 // newest block does not have the state `stopped`. For our own slot: whether our blocks are
 // confirmed in time.
 bool is_live(const lease_safety& safety, slot_index slot) noexcept;

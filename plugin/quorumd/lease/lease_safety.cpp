@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The inputs and outputs of lease_safety. lease_ballot.cpp, lease_vote.cpp, lease_change.cpp and
-// lease_former.cpp contain its decisions.
 #include "plugin/quorumd/lease/lease_safety.hpp"
 
 #include <algorithm>
@@ -14,44 +12,30 @@
 namespace diskhb::quorumd {
 
 using format::grant_state;
+using format::quorum_block;
 using format::quorum_state;
 using format::vote_state;
 
 namespace {
 
-std::uint64_t in_ns(milliseconds duration) noexcept {
-    return static_cast<std::uint64_t>(std::chrono::nanoseconds(duration).count());
-}
-
 volume_agreement::options agreement_options(const lease_options& options,
-                                            const lease_times& times) noexcept {
-    return {options.slot,        options.slots, first_volumes(options.volumes),
-            options.new_volumes, options.how,   times.interval_ns,
-            times.drop_ns,       times.take_ns};
+                                            const lease_times& times) {
+    return {options.slot,
+            options.slots,
+            first_volumes(options.volumes),
+            options.new_volumes,
+            options.how,
+            times.interval_ns,
+            times.drop_ns,
+            times.take_ns,
+            options.former ? options.former->volumes : format::volume_set{},
+            options.mismatch};
 }
 
 }  // namespace
 
-lease_times::lease_times(const timings& times) noexcept
-    : interval_ns(in_ns(times.interval)),
-      drop_ns(in_ns(times.drop)),
-      take_ns(in_ns(times.take)),
-      settle_ns(in_ns(times.settle)),
-      margin_ns(in_ns(times.margin)),
-      answer_ns(in_ns(times.answer)),
-      message_ns(in_ns(times.detection + times.margin)),
-      poll_ns(in_ns(times.device_timeout) + message_ns),
-      device_timeout_ns(in_ns(times.device_timeout)) {}
-
 lease_safety::lease_safety(const lease_options& options)
-    : options_(options),
-      times_(options.times),
-      majority_(first_volumes(options.volumes), options.new_volumes),
-      agreement_(agreement_options(options, times_)),
-      neighbours_(options.slots),
-      witnesses_(options.slots),
-      published_echoes_(options.slots),
-      former_(options.former) {
+    : context_(options), agreement_(agreement_options(options, context_.times)) {
     DISKHB_ASSERT(options.slot < options.slots && options.slots <= format::slots_max);
     DISKHB_ASSERT(options.incarnation != 0 && check(options.times).safe());
     block_.node_id = options.node_id;
@@ -60,15 +44,13 @@ lease_safety::lease_safety(const lease_options& options)
     block_.linger_ms = static_cast<std::uint32_t>(linger(options.times).count());
 }
 
-std::uint64_t lease_safety::chain_end_ns() const noexcept {
-    return chain_ns_ == 0 ? 0 : chain_ns_ + times_.drop_ns;
-}
+// --- Time, and the life of this incarnation.
 
 std::uint64_t lease_safety::next_end_ns() const noexcept {
     std::uint64_t next_ns = never_ns;
-    for (const std::uint64_t end_ns : {vote_end_ns_, answer_by_ns_, quarantine_end_ns_,
-                                       standing_end_ns_, silent_until_ns_, chain_end_ns()}) {
-        if (end_ns > now_ns_) {
+    for (const std::uint64_t end_ns : {vote_.end_ns(), answer_by_ns_, quarantine_end_ns_,
+                                       standing_.end_ns(), silent_until_ns_, chain_.end_ns()}) {
+        if (end_ns > now_ns()) {
             next_ns = std::min(next_ns, end_ns);
         }
     }
@@ -76,311 +58,78 @@ std::uint64_t lease_safety::next_end_ns() const noexcept {
 }
 
 void lease_safety::pass_time(std::uint64_t now_ns) {
-    const std::uint64_t last_ns = now_ns_;
-    now_ns_ = std::max(now_ns_, now_ns);
+    const std::uint64_t passed_ns = now_ns - std::min(now_ns, context_.now_ns);
+    context_.now_ns += passed_ns;
     if (started_ns_ == 0) {
-        started_ns_ = now_ns_;
-        quarantine_end_ns_ = now_ns_ + times_.take_ns;
-        // A vote of our previous incarnation may still count, in any membership.
-        standing_end_ns_ = now_ns_ + times_.poll_ns;
-    } else if (now_ns_ - last_ns > times_.interval_ns + times_.margin_ns) {
-        defer(now_ns_ - last_ns - times_.interval_ns);
+        started_ns_ = now_ns;
+        quarantine_end_ns_ = now_ns + times().take_ns;
+        standing_.inherit();
+    } else if (passed_ns > times().interval_ns + times().margin_ns) {
+        // step() is called at least once per interval, unless this process was suspended or the
+        // clock jumped. We read no blocks during that time, so it extends all waits for other
+        // nodes. Our own vote and grant still expire on schedule.
+        const std::uint64_t missed_ns = passed_ns - times().interval_ns;
+        others_.defer(missed_ns);
+        grant_.fence().defer(missed_ns);
+        quarantine_end_ns_ += missed_ns;
+        standing_.prolong(missed_ns);
     }
-    if (is_going_on() && now_ns_ >= silent_until_ns_) {
+    if (is_going_on() && context_.now_ns >= silent_until_ns_) {
         give_up_former();
     }
     lapse();
 }
 
-// Extends all waits for other nodes by `missed_ns`, the time during which step() was not called.
-// step() is called at least once per interval, unless this process was suspended or the clock
-// jumped. We read no blocks during that time, so it does not count towards another node's silence.
-// Our own vote and grant still expire on schedule.
-void lease_safety::defer(std::uint64_t missed_ns) {
-    for (neighbour& each : neighbours_) {
-        each.defer_silence(missed_ns);
-    }
-    for (std::uint64_t& known_ns : ballot_known_ns_) {
-        known_ns += known_ns == 0 ? 0 : missed_ns;
-    }
-    quarantine_end_ns_ += missed_ns;
-    standing_end_ns_ += standing_end_ns_ == 0 ? 0 : missed_ns;
-}
-
 void lease_safety::raise_times(const timings& times) {
     const lease_times raised(times);
-    DISKHB_ASSERT(check(times).safe() && raised.message_ns >= times_.message_ns &&
-                  raised.take_ns >= times_.take_ns);
-    quarantine_end_ns_ += raised.take_ns - times_.take_ns;
-    standing_end_ns_ += standing_end_ns_ == 0 ? 0 : raised.poll_ns - times_.poll_ns;
-    times_ = raised;
+    const lease_times before = std::exchange(context_.times, raised);
+    DISKHB_ASSERT(check(times).safe() && raised.message_ns >= before.message_ns &&
+                  raised.take_ns >= before.take_ns);
+    quarantine_end_ns_ += raised.take_ns - before.take_ns;
+    standing_.prolong(raised.poll_ns - before.poll_ns);
     agreement_.raise_take(raised.take_ns);
     block_.linger_ms = static_cast<std::uint32_t>(linger(times).count());
-    has_news_ = true;
+    note_news();
 }
 
 void lease_safety::begin(bool was_clean) {
     takes_part_ = true;
     if (was_clean) {
-        // leave() writes the farewell only when no vote stands.
-        standing_end_ns_ = 0;
+        standing_.clear();  // leave() writes the farewell only when no vote stands
         state_ = quorum_state::running;
     }
-    if (const format::quorum_block* const former = neighbours_[options_.slot].newest()) {
-        std::copy_n(former->echoes.begin(), published_echoes_.size(), published_echoes_.begin());
+    if (const quorum_block* const former = others_[options().slot].newest()) {
+        chain_.inherit(*former);
     }
     recall_acceptance();
     if (!was_clean && may_go_on()) {
-        go_on();
+        go_on(*former_.get());
     } else {
-        former_.reset();
+        former_.forget();
     }
-    has_news_ = true;
-    add_event(lease_event::joined_table);
+    context_.announce(lease_event::joined_table);
 }
 
 void lease_safety::end_quarantine() {
-    if (now_ns_ < quarantine_end_ns_) {
+    if (now_ns() < quarantine_end_ns_) {
         return;
     }
-    if (accepted_ > joined_.number) {
-        accepted_ = 0;  // it was that of a previous incarnation
+    if (grant_.accepted() > joined_number()) {
+        grant_.set_accepted(0);  // it was that of a previous incarnation
     }
     if (state_ == quorum_state::starting) {
         state_ = quorum_state::running;
-        has_news_ = true;
-    }
-}
-
-bool lease_safety::show(const volume_was_read& done) {
-    DISKHB_ASSERT(done.table.size() == options_.slots);
-    if (!agreement_.identify(done.volume, done.uuid, done.table)) {
-        return false;
-    }
-    std::uint64_t missing_ns = 0;
-    for (slot_index slot = 0; slot < options_.slots; ++slot) {
-        const sighting& shown = done.table[slot];
-        if (shown.what == sighting::kind::intact) {
-            agreement_.look_at(slot, *shown.block);
-        }
-        const bool is_news = neighbours_[slot].show(done.volume, shown, done.issued_ns, now_ns_);
-        if (!is_news) {
-            continue;
-        }
-        const format::quorum_block& block = *neighbours_[slot].newest();
-        highest_number_ = std::max({highest_number_, block.joined.number, block.value.epoch});
-        if (block.accepted != format::ballot_number_max) {
-            highest_number_ = std::max(highest_number_, block.accepted);
-        }
-        if (slot == options_.slot) {
-            continue;
-        }
-        missing_ns = std::max(missing_ns, hear_clock(slot));
-        for (slot_index other = 0; other < options_.slots; ++other) {
-            if (other != slot && other != options_.slot) {
-                neighbours_[other].hear_of(block.echoes[other], now_ns_);
-            }
-        }
-    }
-    // If our clock was stopped, the data that we read or wrote before that is older than it seems.
-    if (missing_ns > times_.margin_ns) {
-        ++counters_.clock_standstills;
-        add_event(lease_event::clock_stood_still);
-        start_over();
-    }
-    yield_to_later_grants(done.table);
-    compare_with_former(done);
-    look_at_own_slot(done);
-    if (leaving_known_ns_[done.volume] != 0 && done.issued_ns >= leaving_known_ns_[done.volume]) {
-        leaving_read_[done.volume] = 1;
-    }
-    return true;
-}
-
-void lease_safety::count_devices(const devices_were_counted& devices) {
-    agreement_.count_devices(devices.ring, devices.with_device);
-}
-
-void lease_safety::judge_volumes() {
-    if (!takes_part_ && agreement_.was_completed()) {
-        agreement_.arrive(now_ns_);
-        majority_ = volume_majority(agreement_.in_force());
-    }
-    agreement_.judge({neighbours_, ring_, ring_members_, takes_part_, now_ns_});
-    const bool may_become_clear = now_ns_ < silent_until_ns_ && agreement_.may_wait();
-    if (!agreement_.may_vote() && !may_become_clear) {
-        vote_end_ns_ = 0;
-        abandon(lease_event::grant_revoked);
-    }
-}
-
-// Returns how long our clock was stopped, according to the newest block in `slot`; 0 if it was not.
-std::uint64_t lease_safety::hear_clock(slot_index slot) {
-    const format::quorum_block& block = *neighbours_[slot].newest();
-    const format::quorum_echo& echo = block.echoes[options_.slot];
-    const own_blocks::record* const answered =
-        echo.incarnation == options_.incarnation ? own_.find(echo.sequence) : nullptr;
-    return witnesses_[slot].hear(
-        {block.incarnation, block.clock_ns, answered != nullptr ? answered->made_ns : 0, now_ns_},
-        times_.drop_ns / 4);
-}
-
-// Discards all blocks that we have created so far, as if `drop` had passed: our grant, vote and
-// ballot can only be based on blocks that we create from now on.
-void lease_safety::start_over() {
-    own_.start_over();
-    torn_since_ns_.fill(0);
-    for (clock_witness& each : witnesses_) {
-        each.forget();
-    }
-    confirm();
-}
-
-void lease_safety::look_at_own_slot(const volume_was_read& done) {
-    const sighting& shown = done.table[options_.slot];
-    std::uint64_t& torn_since_ns = torn_since_ns_[done.volume];
-    if (shown.what == sighting::kind::unreadable) {
-        // One of our own writes may have been in progress during this read, and another one during
-        // the next read. Ignore an unreadable slot until it has been unreadable for `margin`.
-        torn_since_ns = torn_since_ns == 0 ? now_ns_ : torn_since_ns;
-        if (done.issued_ns < torn_since_ns + times_.margin_ns) {
-            return;
-        }
-    } else {
-        torn_since_ns = 0;
-    }
-    if (shown.what == sighting::kind::intact && block_.sequence == 0) {
-        accepted_ = std::max(accepted_, shown.block->accepted);
-    }
-    // A sequence number higher than any we have used comes from a copy of this process, e.g. in a
-    // cloned virtual machine.
-    const bool is_ours = shown.what == sighting::kind::intact &&
-                         shown.stamp.incarnation == options_.incarnation &&
-                         shown.stamp.sequence <= block_.sequence;
-    if (!own_.show(done.volume, is_ours ? shown.stamp.sequence : 0, majority_)) {
-        ++counters_.blocks_disappeared;
-        add_event(lease_event::block_disappeared);
-        leaving_known_ns_[done.volume] = 0;
-        leaving_read_[done.volume] = 0;
-    }
-    if (is_ours && ballot_known_ns_[done.volume] == 0 && shown.stamp.sequence >= ballot_sequence_) {
-        // Ignore reads of this volume for the ballot until `margin` has passed, because the volume
-        // may return stale data until then. Of two nodes that start a ballot at the same time, at
-        // least one must read the other's block.
-        ballot_known_ns_[done.volume] = now_ns_ + times_.margin_ns;
-    }
-    if (is_ours && leaving_known_ns_[done.volume] == 0 && leaving_sequence_ != 0 &&
-        shown.stamp.sequence >= leaving_sequence_) {
-        leaving_known_ns_[done.volume] = now_ns_ + times_.margin_ns;
-    }
-    confirm();
-}
-
-// Bases our grant and vote on the newest block that is on a majority of the volumes.
-void lease_safety::confirm() {
-    const own_blocks::record* const confirmed = own_.confirmed();
-    const std::uint64_t made_ns = confirmed != nullptr ? confirmed->made_ns : 0;
-    if (chain_ns_ == 0 || made_ns > chain_ns_ + times_.drop_ns) {
-        chain_since_ns_ = made_ns;
-    }
-    chain_ns_ = made_ns;
-    vote_end_ns_ = std::min(vote_end_ns_, chain_end_ns());
-    lapse();
-}
-
-void lease_safety::change_ring(const ring_has_changed& change) {
-    const bool is_ours = change.ring.known() && change.members.test(options_.slot);
-    const membership_id ring = is_ours ? change.ring : membership_id{};
-    if (ring == ring_) {
-        // The same membership, but a member may have got its slot since. A grant is for the
-        // membership, so it extends to that member.
-        ring_members_ = is_ours ? change.members : slot_set{};
-        if (is_ours && granting_ != grant_state::none && value_.ring == ring_) {
-            value_.members = ring_members_;
-        }
-        return;
-    }
-    confine_vote_to(ring);
-
-    last_ring_ = ring_;
-    ring_ = ring;
-    ring_members_ = is_ours ? change.members : slot_set{};
-    ring_since_ns_ = now_ns_;
-    answer_by_ns_ = change.is_waiting ? now_ns_ + times_.answer_ns : 0;
-    epoch_at_change_ = granting_ == grant_state::granted ? value_.epoch : 0;
-    for (const neighbour& each : neighbours_) {
-        if (each.newest() != nullptr && each.newest()->granting == grant_state::granted) {
-            epoch_at_change_ = std::max(epoch_at_change_, each.newest()->value.epoch);
-        }
-    }
-    vote_end_ns_ = 0;
-    vote_epoch_ = 0;
-    if (granting_ != grant_state::none && value_.ring == ring_ && value_.members == ring_members_) {
-        // Keep the grant of our previous incarnation: it is for the membership that Corosync has
-        // just reported.
-    } else if (granting_ == grant_state::granted) {
-        end_grant(ring_.known() ? grant_state::revoked : grant_state::none,
-                  lease_event::grant_revoked);
-    } else if (granting_ != grant_state::none) {
-        end_grant(grant_state::none, lease_event::ballot_lost);
-    }
-    has_news_ = true;
-}
-
-// An early report may be out of date, so it must not end a vote of this incarnation.
-void lease_safety::see_early_ring(const membership_id& ring) {
-    if (!ring_.known()) {
-        confine_vote_to(ring);
-    }
-}
-
-// votequorum rejects polls for an earlier membership, and counts no earlier vote until the sync
-// phase is over. In the first membership that we see after a crash, a vote of our previous
-// incarnation may still count.
-void lease_safety::confine_vote_to(const membership_id& ring) {
-    if (standing_ring_.known() && standing_ring_ != ring) {
-        standing_end_ns_ = 0;
-    }
-    standing_ring_ = ring;
-}
-
-void lease_safety::poll_was_accepted(std::uint64_t generation) {
-    if (generation != vote_.generation) {
-        return;
-    }
-    if (vote_.vote == vote_state::yes) {
-        // votequorum sends a message about a "yes" only if it has no vote from us, or if our last
-        // vote has timed out.
-        const bool is_first =
-            yes_since_ns_ == 0 || now_ns_ >= yes_accepted_ns_ + times_.device_timeout_ns;
-        yes_since_ns_ = is_first ? now_ns_ : yes_since_ns_;
-        yes_accepted_ns_ = now_ns_;
-    } else if (vote_.vote == vote_state::no) {
-        withdrawn_ = generation;
-        // Our vote stops counting within message_ns, even if nothing proves that the votes were
-        // recounted: by then, the message about the "no" has gone around the token ring, or the
-        // membership has changed.
-        standing_end_ns_ = std::min(standing_end_ns_, now_ns_ + times_.message_ns);
-    }
-}
-
-void lease_safety::withdrawal_took_effect(const quorumd::withdrawal_took_effect& proof) {
-    const bool is_withdrawn = proof.generation == withdrawn_ && withdrawn_ == vote_.generation;
-    // votequorum also updates the device's flags from this node's own messages. The message for a
-    // recent "yes" may arrive late and set the flags again.
-    const bool is_yes_old = now_ns_ >= yes_since_ns_ + times_.message_ns;
-    if (is_withdrawn && (proof.by_own_message || is_yes_old)) {
-        standing_end_ns_ = 0;
+        note_news();
     }
 }
 
 void lease_safety::stop() {
     takes_part_ = false;
-    vote_end_ns_ = 0;
-    if (granting_ == grant_state::granted) {
-        revoke(ring_);
-    } else if (granting_ != grant_state::none) {
-        end_grant(grant_state::none, lease_event::ballot_lost);
+    vote_.end();
+    if (grant_.is_in_force()) {
+        revoke(ring());
+    } else {
+        abandon(lease_event::ballot_lost);
     }
 }
 
@@ -389,58 +138,453 @@ bool lease_safety::leave() {
         return false;
     }
     state_ = quorum_state::stopped;
-    has_news_ = true;
+    note_news();
     return true;
 }
 
 void lease_safety::give_up() {
     takes_part_ = false;
-    former_.reset();
-    silent_until_ns_ = 0;
-    granting_ = grant_state::none;
-    vote_.vote = vote_state::no;
-    ++vote_.generation;
+    former_.forget();
+    abandon(lease_event::grant_revoked);
+    standing_.give_up();
 }
 
-void lease_safety::make_block(std::uint32_t score, format::heuristics_result heuristics) {
-    // Acknowledge only blocks that we had read before we created our newest confirmed block. That
-    // block is on a majority of the volumes, so every node that starts a ballot reads it.
-    if (const own_blocks::record* const confirmed = own_.confirmed()) {
-        published_echoes_ = confirmed->heard;
+// --- What the volumes show.
+
+bool lease_safety::show(const volume_was_read& done) {
+    DISKHB_ASSERT(done.table.size() == options().slots);
+    if (!agreement_.identify(done.volume, done.uuid, done.table)) {
+        return false;
     }
-    renewal_ += granting_ == grant_state::granted ? 1 : 0;
+    for (slot_index slot = 0; slot < options().slots; ++slot) {
+        if (done.table[slot].what == sighting::kind::intact) {
+            agreement_.look_at(slot, *done.table[slot].block);
+        }
+    }
+    // If our clock was stopped, the data that we read or wrote before that is older than it seems.
+    if (others_.show(done, chain_) > times().margin_ns) {
+        ++context_.counters.clock_standstills;
+        context_.events.push_back(lease_event::clock_stood_still);
+        chain_.start_over();
+        others_.forget_clocks();
+        follow_chain();
+    }
+    yield_to_later_grants(done.table);
+    if (!former_.show(done)) {
+        give_up_former();
+    }
+    const sighting& shown = done.table[options().slot];
+    if (shown.what == sighting::kind::intact && block_.sequence == 0) {
+        grant_.set_accepted(std::max(grant_.accepted(), shown.block->accepted));
+    }
+    const block_chain::reading own = chain_.show(done);
+    grant_.fence().show(done.volume, own.sequence, context_);
+    change_.show(done, own);
+    follow_chain();
+    return true;
+}
+
+void lease_safety::follow_chain() {
+    vote_.follow_chain();
+    lapse();
+}
+
+void lease_safety::judge_volumes() {
+    if (!takes_part_ && agreement_.was_completed()) {
+        agreement_.arrive(now_ns());
+        context_.majority = volume_majority(agreement_.in_force());
+    }
+    agreement_.judge({others_.all(), ring(), corosync_.members(), takes_part_, now_ns()});
+    if (block_.sequence == 0 && agreement_.to_come() == 0) {
+        // The blocks may have shown that the configured change is complete.
+        context_.majority = volume_majority(agreement_.in_force());
+    }
+    const bool may_become_clear = now_ns() < silent_until_ns_ && agreement_.may_wait();
+    if (!agreement_.may_vote() && !may_become_clear) {
+        vote_.end();
+        abandon(lease_event::grant_revoked);
+    }
+}
+
+std::vector<unsigned> lease_safety::begin_change(volume_mask new_volumes) {
+    std::vector<unsigned> added = change_.begin(new_volumes);
+    for (const unsigned volume : added) {
+        chain_.forget_volume(volume);
+        grant_.fence().forget(volume);
+        others_.forget_volume(volume);
+    }
+    return added;
+}
+
+// --- What Corosync reports.
+
+void lease_safety::change_ring(const ring_has_changed& change) {
+    const bool is_ours = change.ring.known() && change.members.test(options().slot);
+    const membership_id next = is_ours ? change.ring : membership_id{};
+    const slot_set members = is_ours ? change.members : slot_set{};
+    const membership_id before = corosync_.reported();
+    if (next != before) {
+        others_.change_ring(before, corosync_.reported_members(), members);
+    }
+    corosync_.change_ring(next, members);
+    if (next == before) {
+        // The same membership, but a member may have got its slot since. A grant is for the
+        // membership, so it extends to that member.
+        if (is_ours && granting() != grant_state::none && grant_.value().ring == next) {
+            grant_.set_members(members);
+        }
+        return;
+    }
+    standing_.confine_to(next);
+    answer_by_ns_ = change.is_waiting ? now_ns() + times().answer_ns : 0;
+    speak_for_ring();
+}
+
+// Ends what belongs to the membership for which we spoke before.
+void lease_safety::speak_for_ring() {
+    epoch_at_change_ =
+        std::max(grant_.is_in_force() ? grant_.value().epoch : 0, others_.newest_epoch());
+    vote_.change_ring();
+    note_news();
+    const format::grant& value = grant_.value();
+    if (value.ring == ring() && value.members == corosync_.members()) {
+        return;  // the grant of our previous incarnation is for this membership
+    }
+    if (grant_.is_in_force()) {
+        end_grant(ring().known() ? grant_state::revoked : grant_state::none,
+                  lease_event::grant_revoked);
+    } else {
+        abandon(lease_event::ballot_lost);
+    }
+}
+
+// An early report may be out of date, so it must not end a vote of this incarnation.
+void lease_safety::see_early_ring(const membership_id& ring) {
+    if (!corosync_.reported().known()) {
+        standing_.confine_to(ring);
+    }
+}
+
+void lease_safety::count_votes(const votes_were_counted& votes) {
+    const bool was_full = corosync_.is_full();
+    corosync_.count_votes(votes);
+    if (corosync_.is_full() != was_full) {
+        note_news();
+    }
+}
+
+void lease_safety::check_corosync(const corosync_was_checked& checked) {
+    const bool hung = corosync_.hangs();
+    corosync_.check(checked);
+    if (corosync_.hangs() != hung) {
+        context_.events.push_back(hung ? lease_event::corosync_answers
+                                       : lease_event::corosync_hangs);
+        speak_for_ring();
+    }
+}
+
+void lease_safety::poll_was_accepted(std::uint64_t generation) {
+    corosync_.hear_answer();
+    standing_.poll_was_accepted(generation);
+}
+
+void lease_safety::withdrawal_took_effect(const quorumd::withdrawal_took_effect& proof) {
+    standing_.withdrawal_took_effect(proof);
+}
+
+// --- Ballots and grants.
+
+// Ends our grant or ballot when our blocks no longer reach a majority of the volumes in time. A
+// grant or ballot that has ended must not be resumed, because another node may have started a
+// ballot on the assumption that it has ended.
+void lease_safety::lapse() {
+    if (granting() == grant_state::none || granting() == grant_state::revoked || is_ready() ||
+        is_going_on()) {
+        return;
+    }
+    abandon(grant_.is_in_force() ? lease_event::grant_lost : lease_event::ballot_lost);
+}
+
+void lease_safety::end_grant(grant_state left, lease_event why) {
+    former_.forget();
+    silent_until_ns_ = 0;
+    grant_.end(left, why);
+}
+
+// Ends our vote and grant if a block shows a later grant for another membership, even if that grant
+// has ended since. Such a grant comes into force only when all our votes have expired by its
+// holder's clock. If our vote is still valid by our own clock, our clock is wrong.
+void lease_safety::yield_to_later_grants(std::span<const sighting> table) {
+    for (slot_index slot = 0; slot < options().slots; ++slot) {
+        if (slot == options().slot) {
+            continue;
+        }
+        if (const quorum_block* const block = others_[slot].newest()) {
+            yield_to(*block);
+        }
+        // Also check the block that was just read: newest() ignores a new incarnation until its
+        // sequence advances, but that incarnation may have started while our clock was stopped.
+        if (table[slot].what == sighting::kind::intact) {
+            yield_to(*table[slot].block);
+        }
+    }
+}
+
+void lease_safety::yield_to(const quorum_block& block) {
+    if (block.value.ring == ring() ||
+        (block.granting != grant_state::accepted && block.granting != grant_state::granted &&
+         block.granting != grant_state::revoked)) {
+        return;
+    }
+    const std::uint64_t epoch = block.value.epoch;
+    const bool ends_vote = vote_.is_valid() && vote_.epoch() < epoch;
+    const bool ends_grant =
+        (grant_.is_ballot() || grant_.is_in_force()) && grant_.value().epoch < epoch;
+    if (ends_vote || (ends_grant && grant_.is_in_force())) {
+        ++context_.counters.grants_overruled;
+        context_.events.push_back(lease_event::grant_overruled);
+        vote_.end();
+    }
+    if (ends_grant) {
+        abandon(grant_.is_in_force() ? lease_event::grant_lost : lease_event::ballot_lost);
+    }
+    promises_.refuse_below(epoch);
+    if (epoch > joined_number()) {
+        // Publishing this promise tells the holder in our membership that we cannot vote under its
+        // grant.
+        promises_.join({epoch, block.incarnation}, block.value.ring);
+    }
+}
+
+std::uint64_t lease_safety::last_number() const noexcept {
+    return std::max({others_.highest_number(), joined_number(), grant_.accepted()});
+}
+
+bool lease_safety::may_ballot() const noexcept {
+    // The highest ballot number seen may come from a faulty block, and may be so high that no
+    // higher one is left for our ballot.
+    const bool has_number = last_number() < format::ballot_number_max - format::slots_max;
+    return takes_part_ && state_ == quorum_state::running && ring().known() && is_ready() &&
+           has_number && agreement_.may_vote();
+}
+
+void lease_safety::start_ballot() {
+    if (!may_ballot()) {
+        return;
+    }
+    const bool votes_as_promised = order().vote == vote_state::yes && vote_.is_valid() &&
+                                   joined_number() == vote_.epoch() &&
+                                   promises_.joined_ring() == ring();
+    const std::uint64_t number = format::next_ballot(last_number(), options().slot);
+    promises_.join({number, options().incarnation}, ring());
+    grant_.claim({number, ring(), corosync_.members()}, votes_as_promised);
+}
+
+void lease_safety::advance_ballot() {
+    if (granting() == grant_state::claimed) {
+        grant_.try_to_accept();
+    } else if (!grant_.is_acceptance_confirmed()) {
+        return;
+    } else if (!is_going_on()) {
+        grant_.put_in_force(now_ns(), lease_event::grant_obtained);
+    } else if (grant_.value().ring == ring()) {
+        grant_.put_in_force(former_.get()->granted_at_ns, lease_event::grant_continued);
+        former_.forget();
+    }
+}
+
+void lease_safety::abandon(lease_event why) {
+    if (granting() != grant_state::none) {
+        end_grant(grant_state::none, why);
+    }
+}
+
+void lease_safety::revoke(const membership_id& successor) {
+    if (grant_.is_in_force()) {
+        end_grant(grant_state::revoked, lease_event::grant_revoked);
+        grant_.name_successor(successor);
+    }
+}
+
+void lease_safety::name_successor(const membership_id& successor) {
+    if (granting() == grant_state::revoked) {
+        grant_.name_successor(successor);
+        note_news();
+    }
+}
+
+bool lease_safety::may_join(slot_index slot) const noexcept {
+    const quorum_block* const block = others_[slot].newest();
+    const bool is_open = block != nullptr && (block->granting == grant_state::claimed ||
+                                              block->granting == grant_state::accepted ||
+                                              block->granting == grant_state::granted);
+    if (slot == options().slot || !is_open || block->value.epoch <= joined_number()) {
+        return false;
+    }
+    if (block->value.epoch < grant_.accepted()) {
+        return false;  // other nodes may still vote under that grant of our previous incarnation
+    }
+    if (grant_.is_in_force()) {
+        // Another node in our membership may take over as holder. A ballot for another membership
+        // must wait until we release our grant.
+        return block->value.ring == grant_.value().ring;
+    }
+    return !may_have_vote_outside(block->value.ring);
+}
+
+// Joining a ballot is a promise not to vote, hold a grant or run a ballot under a lower epoch,
+// except to vote in the same membership. Our next block publishes the promise.
+void lease_safety::join(slot_index slot) {
+    if (!may_join(slot)) {
+        return;
+    }
+    abandon(lease_event::grant_revoked);
+    const quorum_block& block = *others_[slot].newest();
+    promises_.join({block.value.epoch, block.incarnation}, block.value.ring);
+    note_news();
+}
+
+// --- The vote.
+
+bool lease_safety::may_have_vote_outside(const membership_id& ring) const noexcept {
+    // A Corosync that hangs in a full membership is quorate there with or without the vote. When it
+    // goes on, we answer in its next sync phase.
+    const bool adds_nothing = corosync_.hangs() && corosync_.is_full();
+    return !adds_nothing && standing_.may_count_outside(ring);
+}
+
+void lease_safety::extend_vote() {
+    if (!ring().known() || !takes_part_ || !agreement_.may_vote()) {
+        return;
+    }
+    if (grant_.is_in_force() && grant_.value().ring == ring()) {
+        vote_.take(grant_.value().epoch, ring(), chain_.end_ns());
+    }
+    for (slot_index slot = 0; slot < options().slots; ++slot) {
+        const std::uint64_t until_ns =
+            slot == options().slot ? 0 : vote_.offered_by(others_[slot], ring());
+        const quorum_block* const block = others_[slot].newest();
+        if (until_ns != 0 && vote_.take(block->value.epoch, ring(), until_ns) &&
+            block->value.epoch > joined_number()) {
+            abandon(lease_event::ballot_lost);
+            promises_.join({block->value.epoch, block->incarnation}, ring());
+        }
+    }
+    vote_.carry_on(ring());
+}
+
+void lease_safety::order_vote(bool waits) {
+    const bool may_vote = takes_part_ && ring().known();
+    const bool may_wait = now_ns() < silent_until_ns_ ||
+                          (waits && agreement_.may_wait() && now_ns() < answer_by_ns_);
+    vote_state wanted = vote_state::no;
+    if (may_vote && vote_.is_valid()) {
+        wanted = vote_state::yes;
+        silent_until_ns_ = 0;
+        agreement_.note_vote();
+    } else if (may_vote && may_wait) {
+        wanted = vote_state::undecided;
+    } else if (may_vote && answer_by_ns_ != 0 && now_ns() >= answer_by_ns_) {
+        context_.events.push_back(lease_event::said_no_in_time);
+    }
+    if (wanted != vote_state::undecided) {
+        // Our vote ends Corosync's sync phase, so there is no deadline any more.
+        answer_by_ns_ = 0;
+    }
+    standing_.give(wanted, corosync_.reported(), vote_.end_ns());
+}
+
+// --- The grant of our previous incarnation, and ours for the next.
+
+std::optional<kept_grant> lease_safety::kept() const {
+    if (former_.get() != nullptr && !takes_part_) {
+        // We have not written a block yet, so the stored grant is still valid.
+        return *former_.get();
+    }
+    const std::uint64_t epoch = grant_.value().epoch;
+    const bool is_last = joined_number() == epoch && others_.highest_number() <= epoch &&
+                         promises_.refused_below() <= epoch;
+    if (!takes_part_ || !grant_.is_in_force() || !is_last || change_.is_under_way()) {
+        return std::nullopt;
+    }
+    kept_grant kept{options().incarnation,  block_.sequence,
+                    promises_.joined(),     promises_.refused_below(),
+                    grant_.value(),         grant_.granted_at_ns(),
+                    agreement_.statement(), {}};
+    for (slot_index slot = 0; slot < options().slots; ++slot) {
+        // After a crash of this daemon, an active node can take over as holder. If our next
+        // incarnation continued the grant, it would only delay that.
+        const neighbour& other = others_[slot];
+        if (slot != options().slot && other.newest_base_ns() != 0 && !other.has_left() &&
+            now_ns() < other.sighted_ns() + take_ns(slot)) {
+            return std::nullopt;
+        }
+        kept.heard[slot] = other.heard();
+    }
+    return kept;
+}
+
+bool lease_safety::may_go_on() const noexcept {
+    return agreement_.may_write() && former_.may_go_on(agreement_.statement());
+}
+
+// Other nodes may still vote under a grant of our previous incarnation. The block with its
+// acceptance was on a majority of the volumes, so we have read its number unless our slot is torn.
+void lease_safety::recall_acceptance() {
+    const neighbour& own = others_[options().slot];
+    std::array<std::uint64_t, volumes_max> is_readable{};
+    for (unsigned volume = 0; volume < volumes_max; ++volume) {
+        is_readable[volume] =
+            own.was_shown(volume) && own.shown(volume).what != sighting::kind::unreadable ? 1 : 0;
+    }
+    if (majority().reached(is_readable) == 0) {
+        grant_.set_accepted(format::ballot_number_max);
+    }
+}
+
+// Continues the grant as if all nodes had joined a ballot for it: the grant comes into force once
+// our first block that contains it is confirmed. The reads that confirm this block also show
+// whether other nodes have written since the crash.
+void lease_safety::go_on(const kept_grant& former) {
+    promises_ = {};
+    promises_.join(former.joined, former.value.ring);
+    promises_.refuse_below(former.refused_below);
+    grant_.accept(former.value);
+    silent_until_ns_ = now_ns() + times().drop_ns;
+}
+
+void lease_safety::give_up_former() {
+    if (is_going_on() && granting() == grant_state::accepted) {
+        abandon(lease_event::grant_lost);
+    }
+    former_.forget();
+}
+
+// --- Publishing.
+
+void lease_safety::make_block(std::uint32_t score, format::heuristics_result heuristics) {
+    chain_.add(block_, others_.all());
+    grant_.publish(block_);
     block_.state = state_;
     block_.volumes = agreement_.statement();
     block_.statement.digest = block_.volumes.digest;
-    ++block_.sequence;
     block_.ready = is_ready();
     block_.score = score;
     block_.heuristics = heuristics;
-    block_.ring = ring_;
-    block_.ring_members = ring_members_;
-    block_.joined = joined_;
-    block_.accepted = accepted_;
-    block_.granting = granting_;
-    block_.value = value_;
-    block_.renewal = renewal_;
-    block_.successor = successor_;
-    block_.vote = vote_.vote;
-    block_.vote_epoch = vote_.vote == vote_state::yes ? vote_epoch_ : 0;
-    block_.clock_ns = now_ns_;
-    block_.granted_at_ns = granted_at_ns_;
-    std::copy(published_echoes_.begin(), published_echoes_.end(), block_.echoes.begin());
-    block_.has_test_record = (usable_features(block_.statement.features, *this, now_ns_) &
+    block_.ring = ring();
+    block_.ring_members = corosync_.members();
+    const bool is_full = ring().known() && corosync_.is_full();
+    block_.brief_take_ms =
+        is_full ? static_cast<std::uint32_t>(times().brief_take_ns / 1'000'000) : 0;
+    block_.joined = promises_.joined();
+    block_.vote = order().vote;
+    block_.vote_epoch = order().vote == vote_state::yes ? vote_.epoch() : 0;
+    block_.clock_ns = now_ns();
+    block_.has_test_record = (usable_features(block_.statement.features, *this, now_ns()) &
                               format::bit_of(format::node_feature::test)) != 0;
-
-    own_.forget_before(now_ns_ - std::min(now_ns_, 2 * times_.drop_ns));
-    own_blocks::record& record = own_.add(block_.sequence, now_ns_);
-    record.heard.assign(options_.slots, {});
-    for (slot_index slot = 0; slot < options_.slots; ++slot) {
-        record.heard[slot] = neighbours_[slot].heard();
-    }
-    has_news_ = false;
+    context_.has_news = false;
 }
 
-std::vector<lease_event> lease_safety::take_events() { return std::exchange(events_, {}); }
+std::vector<lease_event> lease_safety::take_events() { return std::exchange(context_.events, {}); }
 
 }  // namespace diskhb::quorumd

@@ -4,7 +4,9 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <variant>
 #include <vector>
@@ -14,6 +16,7 @@
 #include "plugin/quorumd/lease/partition.hpp"
 #include "plugin/quorumd/lease/table_reader.hpp"
 #include "plugin/quorumd/lease/timing.hpp"
+#include "plugin/quorumd/lease/volume_relation.hpp"
 
 namespace diskhb::quorumd {
 
@@ -33,6 +36,21 @@ struct kept_grant {
     std::array<format::quorum_echo, format::slots_max> heard{};
 };
 
+// The nodes that were found to use other volumes than the set with this digest. The daemon stores
+// this, because a later incarnation may have nothing to compare with.
+struct volume_mismatch {
+    std::uint64_t digest = 0;
+    std::set<std::uint32_t> node_ids;
+    bool operator==(const volume_mismatch&) const = default;
+};
+
+// What a daemon tells the other members through Corosync, so that they infer nothing from silence.
+struct volume_word {
+    format::volume_set volumes;  // without the uuids
+    bool has_voted = false;      // in this incarnation
+    bool operator==(const volume_word&) const = default;
+};
+
 struct lease_options {
     std::uint32_t node_id = 0;
     slot_index slot = 0;
@@ -50,6 +68,7 @@ struct lease_options {
     // compare both with the blocks of the other nodes. If unset, nothing is published or compared.
     std::optional<mode> how;
     std::optional<kept_grant> former;  // the grant stored by the previous incarnation
+    volume_mismatch mismatch;          // as stored by previous incarnations
 };
 
 // Events. Their times must be from the same clock as the `now_ns` passed to lease::step().
@@ -103,9 +122,19 @@ struct withdrawal_took_effect {
 struct devices_were_counted {
     membership_id ring;
     slot_set with_device;
+    std::map<std::uint32_t, volume_word> words{};  // by node id; earlier versions send none
+};
+// Corosync has reported whether `ring` is quorate by the votes of its nodes alone.
+struct votes_were_counted {
+    membership_id ring;
+    bool nodes_suffice = false;
+};
+// Sent about every interval: since when a call to Corosync has been pending; 0 if none is.
+struct corosync_was_checked {
+    std::uint64_t in_call_since_ns = 0;
 };
 // The administrator has requested a change from the current volumes to `new_volumes`
-// (lease_change.cpp). Each added volume has an index that was not in use before.
+// (volume_change.hpp). Each added volume has an index that was not in use before.
 struct change_was_begun {
     volume_mask new_volumes = 0;
 };
@@ -133,7 +162,7 @@ struct time_has_passed {};
 using lease_input =
     std::variant<time_has_passed, volume_was_read, volume_was_written, ring_has_changed,
                  early_ring_was_seen, poll_was_accepted, withdrawal_took_effect,
-                 devices_were_counted, change_was_begun, change_was_finished, change_was_taken_back,
+                 devices_were_counted, votes_were_counted, corosync_was_checked, change_was_begun, change_was_finished, change_was_taken_back,
                  score_has_changed, times_were_raised, slots_have_changed, stop_was_asked>;
 
 // What to report to votequorum until the next order. yes: poll with the vote until valid_until_ns,
@@ -166,6 +195,8 @@ enum class lease_event {
     volumes_joint,      // majorities of both the old and the new volumes are now required
     volumes_leaving,    // nodes can no longer start with the outgoing volume set
     volumes_changed,    // the change is complete: only one set is still in use
+    corosync_hangs,     // Corosync does not answer: this node speaks for no membership
+    corosync_answers,
 };
 const char* name_of(lease_event event) noexcept;
 
@@ -173,6 +204,8 @@ struct lease_actions {
     std::vector<unsigned> writes;  // write block() to our slot on these volumes
     std::vector<unsigned> reads;   // read the entire table from these volumes
     std::vector<lease_event> events;
+    // A block of ours has reached a majority of the volumes, so the device may be registered.
+    bool can_write = false;
     bool slot_is_taken = false;  // another daemon is writing to our slot: log this and exit
     bool must_end = false;       // our volumes differ from those of other nodes: log this and exit
     bool has_stopped = false;    // the requested shutdown is complete: exit

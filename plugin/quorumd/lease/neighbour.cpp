@@ -20,6 +20,8 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
         at.last.block = nullptr;
         at.unchanged_ns = 0;
         at.repeats = 0;
+        const bool is_full = shown.what == sighting::kind::intact && shown.block->brief_take_ms != 0;
+        at.full_ring = is_full ? shown.block->ring : membership_id{};
         sighted_ns_ = completed_ns;
     }
     if (shown.what != sighting::kind::intact) {
@@ -30,6 +32,7 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
         newest_ = *shown.block;
         written_ns_ = completed_ns;
         newest_base_ns_ = at.intact_ns;
+        alive_ns_ = std::max(alive_ns_, at.intact_ns);
         // Whether this block was written after we last saw evidence that the node had restarted. If
         // not, it may be an old block on a volume that we could not read until now.
         const bool goes_on = at.intact_ns != 0 && at.intact_ns >= other_incarnation_ns_;
@@ -92,6 +95,22 @@ void neighbour::hint_at(std::uint64_t incarnation, std::uint64_t now_ns) noexcep
 bool neighbour::has_left() const noexcept {
     const bool said_so = newest_ && newest_->state == format::quorum_state::stopped;
     return other_incarnation_ == 0 && (said_so || is_empty());
+}
+
+bool neighbour::ended_in_full(const membership_id& ring,
+                              const volume_majority& majority) const noexcept {
+    if (!newest_ || newest_->brief_take_ms == 0 || newest_->ring != ring || may_start_again()) {
+        return false;
+    }
+    const auto is_ahead = [&block = *newest_](const past_incarnation& each) {
+        return each.incarnation == block.incarnation && each.heard > block.sequence;
+    };
+    // A torn block may hide any other, so only intact blocks count.
+    std::array<std::uint64_t, volumes_max> says_so{};
+    for (unsigned volume = 0; volume < volumes_max; ++volume) {
+        says_so[volume] = displays_[volume].full_ring == ring ? 1 : 0;
+    }
+    return majority.reached(says_so) != 0 && std::ranges::none_of(incarnations_, is_ahead);
 }
 
 std::uint64_t neighbour::unchanged_ns(unsigned volume) const noexcept {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "plugin/quorumd/lease/majority.hpp"
+#include "plugin/quorumd/lease/partition.hpp"
 #include "plugin/quorumd/lease/table_reader.hpp"
 
 namespace diskhb::quorumd {
@@ -38,6 +39,13 @@ class neighbour {
     // Call if we did not read the slot for `missed_ns`. This period does not count as silence.
     void defer_silence(std::uint64_t missed_ns) noexcept {
         sighted_ns_ += sighted_ns_ == 0 ? 0 : missed_ns;
+    }
+    // The latest time at which the node was certainly alive: a block was written after it. 0 if
+    // there is none. Policy goes by this time, safety by sighted_ns(): a volume that returns may
+    // show blocks that a dead node wrote long ago.
+    std::uint64_t alive_ns() const noexcept { return alive_ns_; }
+    bool is_alive(std::uint64_t now_ns, std::uint64_t drop_ns) const noexcept {
+        return alive_ns_ != 0 && now_ns < alive_ns_ + drop_ns;
     }
     // The newest block read from this slot; nullptr until one has been read.
     const format::quorum_block* newest() const noexcept { return newest_ ? &*newest_ : nullptr; }
@@ -65,6 +73,9 @@ class neighbour {
     // Whether the node has stopped or was never started: its newest block has the state `stopped`,
     // or its slot is empty on every volume. False if another incarnation may have started since.
     bool has_left() const noexcept;
+    // Whether the node's last blocks say that `ring` was quorate by its nodes alone, and no block
+    // that says otherwise can have been confirmed after them.
+    bool ended_in_full(const membership_id& ring, const volume_majority& majority) const noexcept;
     // Whether the slot has been read, and is empty on every volume read so far.
     bool is_empty() const noexcept;
 
@@ -80,6 +91,7 @@ class neighbour {
         std::uint64_t unchanged_ns = 0;
         unsigned repeats = 0;
         std::uint64_t intact_ns = 0;  // issue time of the last read that returned an intact block
+        membership_id full_ring;      // the membership in `last`, if it states a brief_take_ms
     };
     struct past_incarnation {
         std::uint64_t incarnation = 0;
@@ -96,6 +108,7 @@ class neighbour {
     std::uint64_t written_ns_ = 0;
     std::uint64_t newest_base_ns_ = 0;
     std::uint64_t sighted_ns_ = 0;
+    std::uint64_t alive_ns_ = 0;
     std::uint64_t other_incarnation_ = 0;  // may have replaced newest_'s incarnation; 0 if none
     std::uint64_t other_incarnation_ns_ = 0;
     std::vector<past_incarnation>

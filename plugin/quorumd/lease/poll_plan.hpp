@@ -52,8 +52,11 @@ struct poll_was_answered {
 };
 // A poll without the vote has been delivered to all members (withdrawal.hpp).
 struct poll_was_delivered {};
-using poll_input =
-    std::variant<time_has_passed, vote_order, ring_was_seen, poll_was_answered, poll_was_delivered>;
+// votequorum's flag shows no vote, although it has accepted our "yes": a message with earlier flags,
+// which waited for the token, has arrived after the poll.
+struct vote_was_undone {};
+using poll_input = std::variant<time_has_passed, vote_order, ring_was_seen, poll_was_answered,
+                                poll_was_delivered, vote_was_undone>;
 
 struct poll_actions {
     std::optional<poll_request> poll;  // the poll to send now; repeated until poll_was_answered
@@ -89,6 +92,7 @@ class poll_plan {
     void take(const ring_was_seen& seen, std::uint64_t now_ns);
     void take(const poll_was_answered& answer, std::uint64_t now_ns);
     void take(const poll_was_delivered&, std::uint64_t) { is_announced_ = true; }
+    void take(const vote_was_undone&, std::uint64_t) { last_.reset(); }
     std::optional<poll_request> wanted(std::uint64_t now_ns) const;
     std::uint64_t due_ns(const poll_request& request) const;
     std::uint64_t next_change_ns(std::uint64_t now_ns) const;

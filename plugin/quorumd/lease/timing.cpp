@@ -9,19 +9,35 @@
 namespace diskhb::quorumd {
 namespace {
 
-// Converts a duration measured by the slowest clock to the time that the fastest clock measures.
-milliseconds slowest(milliseconds duration) noexcept {
-    const std::int64_t scaled = duration.count() * clock_ratio_numerator;
-    return milliseconds((scaled + clock_ratio_denominator - 1) / clock_ratio_denominator);
-}
-
 // Time that a ballot takes if all I/O is on time: claim, join, acceptance and grant are each read
 // within half an interval. Unused slots are known to be empty only `margin` after the claim.
 milliseconds decision(const timings& times) noexcept { return times.margin + 2 * times.interval; }
 
-// How long a dead node's vote may still count after Corosync has reported the failure.
-milliseconds wait_in_sync(const timings& times) noexcept {
-    return std::max(milliseconds(0), times.take + times.interval - times.detection);
+// Corosync may report a failure this soon: the token may have been held for a while before it.
+milliseconds detection_min(const timings& times) noexcept { return times.detection * 9 / 10; }
+
+// Time from a failure until the failed node is out for a ballot.
+milliseconds out_max(const timings& times) noexcept {
+    const milliseconds dead = times.take;
+    // The daemon notices that Corosync hangs, orders "no", and waits until its vote has run out.
+    const milliseconds hung = times.device_timeout + slewed(times.device_timeout) +
+                              slewed(times.detection) + times.margin;
+    return std::max(dead, hung) + times.interval;
+}
+
+// How long the survivors of a failure may be undecided in Corosync's sync phase.
+milliseconds undecided_max(const timings& times) noexcept {
+    return std::max(out_max(times) - detection_min(times), times.settle) + decision(times);
+}
+
+// The rest of the sync phase after `answer`: the vote thread answers halfway through it.
+milliseconds answer_reserve(milliseconds sync_timeout) noexcept {
+    return std::max(answer_reserve_min, sync_timeout / 50);
+}
+
+milliseconds sync_timeout_for(milliseconds answer) noexcept {
+    using std::chrono::seconds;
+    return std::chrono::ceil<seconds>(std::max(answer + answer_reserve_min, answer * 50 / 49));
 }
 
 void check_ranges(const timings& times, timing_diagnostics& report) {
@@ -66,14 +82,19 @@ std::optional<std::string> check_bounds(const timings& times) {
 
 void check_take(const timings& times, timing_diagnostics& report) {
     const milliseconds least = take_min(linger(times), times.margin);
-    if (times.take < least) {
-        report.errors.push_back(fmt::format(
+    const auto text = [&](milliseconds take) {
+        return fmt::format(
             "take = {} ms is too short: a vote can last for drop {} + quorum.device.timeout {} + "
-            "token and consensus {} = {} ms ({} ms with clocks 1 % off) + margin {} = {} ms; set "
-            "take to {} ms, or lower quorum.device.timeout",
-            times.take.count(), times.drop.count(), times.device_timeout.count(),
-            times.detection.count(), linger(times).count(), slowest(linger(times)).count(),
-            times.margin.count(), least.count(), least.count()));
+            "token and consensus {} = {} ms ({} ms on a clock that NTP slews) + margin {} = {} ms",
+            take.count(), times.drop.count(), times.device_timeout.count(),
+            times.detection.count(), linger(times).count(), slewed(linger(times)).count(),
+            times.margin.count(), least.count());
+    };
+    if (times.take < least) {
+        report.errors.push_back(text(times.take));
+    } else if (times.short_take != milliseconds(0)) {
+        report.warnings.push_back(text(times.short_take) +
+                                  "; that time is used instead; remove take_ms");
     }
 }
 
@@ -89,15 +110,14 @@ void check_sync(const timings& times, timing_diagnostics& report) {
             "quorum.device.sync_timeout = {} ms is too short: nodes need {} ms (settle) + {} ms "
             "(ballot) to decide, but must answer within {} ms; set sync_timeout to {} ms or more",
             times.sync_timeout.count(), times.settle.count(), decision(times).count(),
-            times.answer.count(), (quick * 5 / 4 + answer_reserve_min).count()));
-    } else if (times.answer < wait_in_sync(times) + quick) {
+            times.answer.count(), sync_timeout_for(quick).count()));
+    } else if (times.answer < undecided_max(times)) {
         report.warnings.push_back(fmt::format(
             "quorum.device.sync_timeout = {} ms: after a node failure, the other nodes may lack "
             "the device's vote for up to {} ms, because take is {} ms and Corosync reports the "
             "failure after {} ms; lower quorum.device.timeout, or raise sync_timeout to {} ms",
-            times.sync_timeout.count(), (wait_in_sync(times) + quick - times.answer).count(),
-            times.take.count(), times.detection.count(),
-            ((wait_in_sync(times) + quick) * 5 / 4).count()));
+            times.sync_timeout.count(), (undecided_max(times) - times.answer).count(),
+            times.take.count(), times.detection.count(), sync_timeout_min(times).count()));
     }
 }
 
@@ -114,21 +134,41 @@ void check_watchdog(const timings& times, timing_diagnostics& report) {
 
 }  // namespace
 
+milliseconds slewed(milliseconds duration) noexcept {
+    const std::int64_t scaled = duration.count() * clock_ratio_numerator;
+    return milliseconds((scaled + clock_ratio_denominator - 1) / clock_ratio_denominator);
+}
+
 milliseconds linger(const timings& times) noexcept {
     return times.drop + times.device_timeout + times.detection;
 }
 
 milliseconds take_min(milliseconds lingering, milliseconds margin) noexcept {
-    return slowest(lingering) + margin;
+    return slewed(lingering) + margin;
+}
+
+// A daemon that froze must have lost its grant, and its device must have timed out before its
+// Corosync began a sync phase. That may have been one round of consensus before ours.
+milliseconds brief_take(const timings& times) noexcept {
+    return std::max({take_min(times.drop, times.margin),
+                     times.device_timeout + times.interval + times.margin,
+                     times.detection * 3 / 4});
+}
+
+milliseconds device_timeout_max(const timings& times) noexcept {
+    timings shortest = times;
+    shortest.device_timeout = {};
+    const milliseconds silent = detection_min(times) - times.interval;
+    return brief_take(shortest) <= silent ? silent - times.interval - times.margin
+                                          : milliseconds(0);
 }
 
 timings complete(timings times) noexcept {
-    if (times.take == milliseconds(0)) {
-        times.take = take_min(linger(times), times.margin);
+    if (const milliseconds least = take_min(linger(times), times.margin); times.take < least) {
+        times.short_take = std::exchange(times.take, least);
     }
     if (times.answer == milliseconds(0)) {
-        times.answer =
-            std::min(times.sync_timeout * 4 / 5, times.sync_timeout - answer_reserve_min);
+        times.answer = times.sync_timeout - answer_reserve(times.sync_timeout);
     }
     return times;
 }
@@ -176,10 +216,13 @@ std::vector<std::string> explain(const timings& times) {
 }
 
 milliseconds recovery_max(const timings& times) noexcept {
-    // The dead node's last block was read at most one interval after its failure. The wait for
-    // `take` and Corosync's detection of the failure run in parallel.
-    const milliseconds silent = slowest(times.take) + times.interval;
-    return std::max(silent, times.detection) + 2 * times.settle + decision(times) + times.interval;
+    // The wait for the failed node and Corosync's detection of the failure run in parallel.
+    return std::max(out_max(times), slewed(times.detection)) + 2 * times.settle + decision(times) +
+           times.interval;
+}
+
+milliseconds sync_timeout_min(const timings& times) noexcept {
+    return sync_timeout_for(undecided_max(times));
 }
 
 const char* name_of(mode which) noexcept {

@@ -14,10 +14,17 @@ namespace diskhb::quorumd {
 
 using std::chrono::milliseconds;
 
-// Every clock in the cluster is assumed to be accurate to within one percent, so the fastest clock
-// measures at most 101/99 times the duration that the slowest clock measures.
-inline constexpr std::int64_t clock_ratio_numerator = 101;
-inline constexpr std::int64_t clock_ratio_denominator = 99;
+// Corosync's timers follow a clock that NTP slews: chrony by up to 1/12 with its defaults. The
+// daemon's clock is not slewed. So what another clock measures as a duration lasts at most 10/9 of
+// it by ours.
+inline constexpr std::int64_t clock_ratio_numerator = 10;
+inline constexpr std::int64_t clock_ratio_denominator = 9;
+// The longest time by our clock that another clock may measure as `duration`.
+milliseconds slewed(milliseconds duration) noexcept;
+
+constexpr std::uint64_t to_ns(milliseconds duration) noexcept {
+    return static_cast<std::uint64_t>(std::chrono::nanoseconds(duration).count());
+}
 
 // Durations, measured by the node's own clock.
 struct timings {
@@ -26,7 +33,7 @@ struct timings {
     // A vote or grant expires this long after the creation of the block that it is based on.
     milliseconds drop{3000};
     // A node that has shown no sign of life for this long has neither a vote nor a grant.
-    // If 0, computed by complete().
+    // complete() raises it to the shortest safe value.
     milliseconds take{0};
     // How long a grant holder waits for partitions to form before choosing one.
     milliseconds settle{1000};
@@ -45,6 +52,8 @@ struct timings {
     milliseconds detection{0};
     // SBD_WATCHDOG_TIMEOUT, if SBD is used.
     std::optional<milliseconds> watchdog;
+    // The configured `take`, if complete() had to raise it; otherwise 0.
+    milliseconds short_take{0};
 };
 
 // Valid range for `interval`.
@@ -65,7 +74,13 @@ milliseconds linger(const timings& times) noexcept;
 // The minimum `take` if no vote outlives its block by more than `lingering`. `take`, measured by
 // the fastest clock, must cover `lingering`, measured by the slowest clock, plus `margin`.
 milliseconds take_min(milliseconds lingering, milliseconds margin) noexcept;
-// Computes `take` and `answer` if they are 0.
+// Replaces `take` for a node that fell silent in a membership that was quorate by its nodes alone,
+// if it has been silent this long when Corosync drops it.
+milliseconds brief_take(const timings& times) noexcept;
+// The longest quorum.device.timeout with which a node that dies has been silent for brief_take()
+// when Corosync drops it; 0 if there is none.
+milliseconds device_timeout_max(const timings& times) noexcept;
+// Computes `answer` if it is 0, and raises `take` if it is too short.
 timings complete(timings times) noexcept;
 
 struct timing_diagnostics {
@@ -80,10 +95,13 @@ timing_diagnostics check(const timings& times);
 // `times` was returned by complete().
 std::vector<std::string> explain(const timings& times);
 
-// Maximum time from a node failure until another partition has the vote, if all I/O
-// is on time and Corosync detects the failure within times.detection. REQUIRES:
+// Maximum time from the death of a node, or a hang of its Corosync, until another partition has the
+// vote, if all I/O is on time and Corosync detects the failure within times.detection. REQUIRES:
 // `times` was returned by complete().
 milliseconds recovery_max(const timings& times) noexcept;
+// The shortest quorum.device.sync_timeout with which Corosync waits for that vote, so that the
+// survivors keep their quorum. REQUIRES: `times` was returned by complete().
+milliseconds sync_timeout_min(const timings& times) noexcept;
 
 // The purpose of the quorum device, which determines how many votes it must have.
 enum class mode {

@@ -33,7 +33,9 @@ volume_agreement::volume_agreement(const options& chosen)
       in_force_(chosen.in_force),
       to_come_(chosen.to_come),
       uuids_(volumes_max),
+      offered_(volumes_max),
       nodes_(chosen.slots),
+      mismatch_(chosen.mismatch),
       may_write_(!chosen.how) {
     DISKHB_ASSERT(chosen.slot < chosen.slots);
 }
@@ -47,11 +49,12 @@ bool volume_agreement::identify(unsigned volume, const uuid& found,
     const bool is_another =
         std::find(uuids_.begin(), uuids_.end(), found) != uuids_.end() ||
         uuids_[volume].has_value() ||
-        (is_known() && has_volume(in_force_, volume) && !names(statement_, found));
+        (is_stated(adopted_) && has_volume(in_force_, volume) && !names(adopted_, found));
     if (is_another) {
         foreign_ = volume;
         return false;
     }
+    offered_[volume] = found;
     if (!has_volume(in_force_, volume) && !may_come(volume, table)) {
         return false;
     }
@@ -64,9 +67,9 @@ bool volume_agreement::identify(unsigned volume, const uuid& found,
 
 // Rejects a volume that contains blocks from an unrelated set: the generations in these blocks
 // count the changes to the other set, and could make a change that has not started look complete.
-// The check requires that all volumes in force have been read.
+// The check requires that the set in force is known.
 bool volume_agreement::may_come(unsigned volume, std::span<const sighting> table) {
-    const std::uint64_t ours = digest_of(in_force_);
+    const std::uint64_t ours = is_stated(adopted_) ? adopted_.digest : digest_of(in_force_);
     const bool is_used = std::any_of(table.begin(), table.end(), [ours](const sighting& shown) {
         return shown.what == sighting::kind::intact && is_stated(shown.block->volumes) &&
                shown.block->volumes.digest != ours && shown.block->volumes.other != ours;
@@ -110,10 +113,11 @@ volume_set volume_agreement::stable_statement(volume_mask volumes) const {
 }
 
 void volume_agreement::complete_set() {
-    if (digest_of(in_force_) == 0 || (to_come_ != 0 && digest_of(to_come_) == 0)) {
+    const bool knows_set = is_stated(adopted_) || digest_of(in_force_) != 0;
+    if (!knows_set || (to_come_ != 0 && digest_of(to_come_) == 0)) {
         return;
     }
-    statement_ = stable_statement(in_force_);
+    statement_ = is_stated(adopted_) ? adopted_ : stable_statement(in_force_);
     inherit_generation();
     if (to_come_ != 0) {
         become_joint();
@@ -127,6 +131,7 @@ void volume_agreement::prepare(volume_mask to_come) {
     for (unsigned volume = 0; volume < uuids_.size(); ++volume) {
         if (!has_volume(in_force_, volume)) {
             uuids_[volume].reset();
+            offered_[volume].reset();
         }
     }
 }
@@ -218,7 +223,10 @@ void volume_agreement::arrive(std::uint64_t now_ns) {
         leave(volume_direction::to_new);
     }
     statement_.phase = volume_set_phase::stable;
-    in_force_ = towards_ == volume_direction::to_new ? to_come_ : in_force_;
+    if (towards_ == volume_direction::to_new) {
+        in_force_ = to_come_;
+        adopted_ = {};
+    }
     prepare(0);
     inherit_generation();
     if (begun_ns_) {
@@ -235,21 +243,38 @@ bool volume_agreement::was_completed() const noexcept {
            });
 }
 
+// Whether `set` may be the set of these volumes, as far as we have read them.
+bool volume_agreement::fits(const volume_set& set, volume_mask volumes) const {
+    for (unsigned volume = 0; volume < offered_.size(); ++volume) {
+        const std::optional<uuid>& found = offered_[volume];
+        if (found && names(set, *found) != has_volume(volumes, volume)) {
+            return false;
+        }
+    }
+    return is_stated(set) && set.count == static_cast<unsigned>(std::popcount(volumes)) &&
+           set.mode == mode_number(*options_.how);
+}
+
 // Adopts the set reported in the nodes' blocks if some of our volumes could not be read.
 void volume_agreement::adopt_statement() {
-    if (to_come_ != 0) {
-        return;
+    for (unsigned volume = 0; volume < offered_.size(); ++volume) {
+        if (has_volume(to_come_, volume) && !offered_[volume]) {
+            return;  // without it, we cannot tell the old set from the new one
+        }
     }
-    const auto known = uuids_of(in_force_);
     const volume_set* found = nullptr;
     for (const node_view& node : nodes_) {
         const volume_set& each = node.highest;
-        const bool fits = is_stated(each) &&
-                          each.count == static_cast<unsigned>(std::popcount(in_force_)) &&
-                          each.mode == mode_number(*options_.how) &&
-                          std::all_of(known.begin(), known.end(),
-                                      [&](const uuid& volume) { return names(each, volume); });
-        if (!fits) {
+        if (to_come_ != 0 && each.phase == volume_set_phase::stable && each.generation != 0 &&
+            fits(each, to_come_)) {
+            // The change is complete, so the missing volume is not needed any longer.
+            in_force_ = to_come_;
+            uuids_ = offered_;
+            prepare(0);
+            complete_set();
+            return;
+        }
+        if (!fits(each, in_force_)) {
             continue;
         }
         if (found != nullptr && found->generation == each.generation &&
@@ -261,12 +286,16 @@ void volume_agreement::adopt_statement() {
         }
     }
     if (found != nullptr) {
-        statement_ = *found;
-        statement_.phase = volume_set_phase::stable;
-        statement_.generation = 0;
-        statement_.other = 0;
-        inherit_generation();
+        adopt(*found);
     }
+}
+
+void volume_agreement::adopt(const volume_set& set) {
+    adopted_ = set;
+    adopted_.phase = volume_set_phase::stable;
+    adopted_.generation = 0;
+    adopted_.other = 0;
+    complete_set();
 }
 
 // Sets the generation of our set, which is the number of volume changes that led to it. Only blocks
@@ -299,9 +328,10 @@ void volume_agreement::look_at(slot_index slot, const quorum_block& block) {
     }
 }
 
-void volume_agreement::count_devices(const membership_id& ring, const slot_set& with_device) {
-    counted_ring_ = ring;
-    with_device_ = with_device;
+volume_word volume_agreement::word() const noexcept {
+    volume_word told{statement_, has_voted_};
+    told.volumes.uuids = {};
+    return told;
 }
 
 void volume_agreement::judge(const situation& now) {
@@ -312,27 +342,94 @@ void volume_agreement::judge(const situation& now) {
                                   [](const auto& each) { return each.has_value(); })) {
         first_ns_ = now.now_ns;
     }
-    if (!is_known() && first_ns_ && now.now_ns >= *first_ns_ + options_.drop_ns) {
-        adopt_statement();
+    if (!is_known() && !is_stated(adopted_) && first_ns_) {
+        // The last vote of the previous incarnation may not outlast a wait for a missing volume.
+        if (to_come_ == 0 && fits(options_.former, in_force_) &&
+            2 * uuids_of(in_force_).size() > options_.former.count) {
+            adopt(options_.former);
+        } else if (now.now_ns >= *first_ns_ + options_.drop_ns) {
+            adopt_statement();
+        }
     }
     if (now.takes_part && !begun_ns_) {
         begun_ns_ = now.now_ns;
     }
     meet(now);
+    update_mismatch(now);
     const volume_objection before = why_;
     why_ = find_objection(now);
     if (why_ != before) {
         held_since_ns_ = now.now_ns;
     }
     may_write_ = why_.why == reason::none || why_.why == reason::devices_not_seen ||
-                 why_.why == reason::device_elsewhere;
-    must_end_ = must_end_ || is_lasting(now);
+                 why_.why == reason::device_elsewhere || why_.why == reason::differed_before;
+    if (is_lasting(now)) {
+        must_end_ = true;
+        // A last block with our set, or a farewell, is no evidence of other volumes.
+        if (why_.why != reason::changed_volumes &&
+            nodes_[why_.slot].relation != volume_relation::same) {
+            remember(why_.slot);
+        }
+    }
+}
+
+void volume_agreement::remember(slot_index slot) {
+    mismatch_.digest = statement_.digest;
+    mismatch_.node_ids.insert(slots_.node_of(slot));
+}
+
+// A mismatch holds until our own set changes, or that node is seen to use our set or to have
+// stopped. Its absence settles nothing: it may be voting in another partition.
+void volume_agreement::update_mismatch(const situation& now) {
+    if (!is_known() || must_end_) {
+        return;
+    }
+    if (!needs(statement_, mismatch_.digest)) {
+        mismatch_.node_ids.clear();
+    }
+    std::erase_if(mismatch_.node_ids, [&](std::uint32_t node_id) {
+        const slot_index slot = slots_.slot_of(node_id);
+        if (slot >= options_.slots) {
+            return false;
+        }
+        const node_view& node = nodes_[slot];
+        const neighbour& seen = now.seen[slot];
+        const bool writes_here = node.relation == volume_relation::same &&
+                                 seen.is_alive(now.now_ns, options_.drop_ns);
+        const bool has_stopped = node.relation == volume_relation::other && seen.has_left();
+        return node.told == volume_relation::same || writes_here || has_stopped;
+    });
+    for (slot_index slot = 0; slot < options_.slots; ++slot) {
+        if (is_rival(nodes_[slot])) {
+            remember(slot);
+        }
+    }
+    if (mismatch_.node_ids.empty()) {
+        mismatch_.digest = 0;
+    }
+}
+
+// Whether the node has told us of other volumes, and does not yield to ours. A daemon that has not
+// voted yields to one that has.
+bool volume_agreement::is_rival(const node_view& node) const noexcept {
+    const auto votes_with_ours = [](const node_view& each) {
+        return each.told == volume_relation::same && each.has_voted;
+    };
+    return node.told == volume_relation::other &&
+           (node.has_voted || (!has_voted_ && std::ranges::none_of(nodes_, votes_with_ours)));
+}
+
+void volume_agreement::hear(node_view& node, slot_index slot, bool has_device) const {
+    const auto word = has_device ? devices_.words.find(slots_.node_of(slot)) : devices_.words.end();
+    const bool has_told = word != devices_.words.end();
+    node.told = has_told ? relation_of(statement_, word->second.volumes) : volume_relation::unstated;
+    node.has_voted = has_told && word->second.has_voted;
 }
 
 void volume_agreement::meet(const situation& now) {
     unstated_ = {};
     without_device_ = {};
-    const bool is_counted = counted_ring_ == now.ring && now.ring.known();
+    const bool is_counted = devices_.ring == now.ring && now.ring.known();
     for (slot_index slot = 0; slot < options_.slots; ++slot) {
         if (slot == options_.slot) {
             continue;
@@ -350,11 +447,12 @@ void volume_agreement::meet(const situation& now) {
         }
         node.has_met_us = node.has_met_us || (goes_on && node.relation != volume_relation::other &&
                                               node.relation != volume_relation::changed);
-        const bool has_device = is_counted && with_device_.test(slot);
+        const bool has_device = is_counted && devices_.with_device.test(slot);
         if (is_counted && now.members.test(slot) && !has_device) {
             without_device_.set(slot);
         }
-        if (!has_device || node.has_met_us) {
+        hear(node, slot, has_device);
+        if (!has_device || node.has_met_us || node.told != volume_relation::unstated) {
             node.missed_since_ns = 0;
         } else if (node.missed_since_ns == 0) {
             node.missed_since_ns = now.now_ns;
@@ -378,7 +476,15 @@ volume_objection volume_agreement::find_objection(const situation& now) const {
             return {reason::other_volumes, slot};
         }
     }
-    return find_device_objection(now);
+    if (const volume_objection found = find_device_objection(now); found.why != reason::none) {
+        return found;
+    }
+    for (const std::uint32_t node_id : mismatch_.node_ids) {
+        if (const slot_index slot = slots_.slot_of(node_id); slot < options_.slots) {
+            return {reason::differed_before, slot};
+        }
+    }
+    return {};
 }
 
 // Whether `node`, which uses other volumes, may have a vote. Before our first block, the node may
@@ -404,15 +510,21 @@ volume_objection volume_agreement::find_device_objection(const situation& now) c
     if (!now.takes_part || !now.ring.known()) {
         return {};
     }
-    if (!has_voted_ && counted_ring_ != now.ring) {
+    if (!has_voted_ && devices_.ring != now.ring) {
         return {reason::devices_not_seen, 0};
     }
     for (slot_index slot = 0; slot < options_.slots; ++slot) {
-        if (slot == options_.slot || !now.members.test(slot) || counted_ring_ != now.ring ||
-            !with_device_.test(slot)) {
+        if (slot == options_.slot || !now.members.test(slot) || devices_.ring != now.ring ||
+            !devices_.with_device.test(slot)) {
             continue;
         }
         const node_view& node = nodes_[slot];
+        if (is_rival(node)) {
+            return {reason::device_elsewhere, slot};
+        }
+        if (node.told == volume_relation::same || node.told == volume_relation::other) {
+            continue;
+        }
         const bool is_missed = has_voted_ ? node.missed_since_ns != 0 : !is_beside_us(slot, now);
         const bool is_late = now.now_ns >= node.missed_since_ns + options_.take_ns &&
                              !has_only_fallen_silent(now.seen[slot]);
@@ -446,7 +558,8 @@ bool volume_agreement::is_lasting(const situation& now) const noexcept {
         case reason::other_volumes:
             return !begun_ns_ && now.seen[why_.slot].newest_base_ns() != 0;
         case reason::device_elsewhere:
-            return !has_voted_ && !has_only_fallen_silent(now.seen[why_.slot]) &&
+            return !has_voted_ &&
+                   (is_rival(nodes_[why_.slot]) || !has_only_fallen_silent(now.seen[why_.slot])) &&
                    now.now_ns >= held_since_ns_ + options_.drop_ns + 2 * options_.interval_ns;
         default:
             return false;

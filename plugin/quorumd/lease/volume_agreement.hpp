@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "format/quorum_block.hpp"
+#include "plugin/quorumd/lease/lease_types.hpp"
 #include "plugin/quorumd/lease/majority.hpp"
 #include "plugin/quorumd/lease/neighbour.hpp"
 #include "plugin/quorumd/lease/partition.hpp"
@@ -34,6 +35,7 @@ struct volume_objection {
         changed_volumes,   // the cluster has switched to other volumes, as reported in `slot`
         devices_not_seen,  // Corosync has not yet reported which members have a quorum device
         device_elsewhere,  // the member in `slot` has a device, but is not writing to our volumes
+        differed_before,   // the node in `slot` used other volumes when we last met it
     };
     reason why = reason::none;
     slot_index slot = 0;
@@ -49,6 +51,8 @@ class volume_agreement {
         volume_mask to_come = 0;  // the set that replaces in_force; 0 if none
         std::optional<mode> how;  // if unset, volumes are neither reported nor compared
         std::uint64_t interval_ns = 0, drop_ns = 0, take_ns = 0;
+        format::volume_set former;  // the set in the grant that our previous incarnation has kept
+        volume_mismatch mismatch;
     };
     // Input for judge(). takes_part: this node has created its first block, or is about to.
     struct situation {
@@ -67,12 +71,13 @@ class volume_agreement {
     bool identify(unsigned volume, const format::uuid& uuid, std::span<const sighting> table = {});
     // Call with every intact block read from any volume, including old ones.
     void look_at(slot_index slot, const format::quorum_block& block);
-    // Records which members of `ring` have a live quorum device, according to Corosync.
-    void count_devices(const membership_id& ring, const slot_set& with_device);
+    // Records which members have a live quorum device, and what their daemons have told us.
+    void count_devices(const devices_were_counted& devices) { devices_ = devices; }
+    void name_slots(const format::slot_map& slots) noexcept { slots_ = slots; }
     void judge(const situation& now);
     // Sets how long a node must show no sign of life to count as silent.
     void raise_take(std::uint64_t take_ns) noexcept { options_.take_ns = take_ns; }
-    // --- Volume changes (lease_change.cpp). `theirs`: the set that another node reports.
+    // --- Volume changes (volume_change.hpp). `theirs`: the set that another node reports.
 
     // Sets the next set of volumes; 0 if none. Call only in the stable phase. The indices of
     // volumes that are not in force may refer to different volumes after this call.
@@ -127,6 +132,10 @@ class volume_agreement {
     const std::optional<unsigned>& used_volume() const noexcept { return used_; }
     // Our volume set, as published in our blocks.
     const format::volume_set& statement() const noexcept { return statement_; }
+    // What the other members must be told through Corosync.
+    volume_word word() const noexcept;
+    // What the next incarnation must be given as options::mismatch.
+    const volume_mismatch& mismatch() const noexcept { return mismatch_; }
     // For warnings: live nodes that do not report their volumes, and members of our membership
     // without a device.
     const slot_set& unstated() const noexcept { return unstated_; }
@@ -146,6 +155,9 @@ class volume_agreement {
         // When we first saw that the node has a quorum device, but has written nothing to our
         // volumes. 0 if the node has no device, or has written to our volumes.
         std::uint64_t missed_since_ns = 0;
+        // What the node, if it is a member with a device, has told us through Corosync.
+        volume_relation told = volume_relation::unstated;
+        bool has_voted = false;
     };
 
     std::uint64_t digest_of(volume_mask volumes) const;
@@ -155,9 +167,15 @@ class volume_agreement {
     const format::volume_set& joint_statement() const noexcept;  // our set in the joint phase
     void retreat();
     void complete_set();
+    bool fits(const format::volume_set& set, volume_mask volumes) const;
     void adopt_statement();
+    void adopt(const format::volume_set& set);
     void inherit_generation();
     void meet(const situation& now);
+    void hear(node_view& node, slot_index slot, bool has_device) const;
+    bool is_rival(const node_view& node) const noexcept;
+    void remember(slot_index slot);
+    void update_mismatch(const situation& now);
     volume_objection find_objection(const situation& now) const;
     volume_objection find_device_objection(const situation& now) const;
     bool may_vote_elsewhere(const neighbour& node, std::uint64_t now_ns) const noexcept;
@@ -177,14 +195,17 @@ class volume_agreement {
     bool gave_way_ = false;                           // give_way() was called during this change
     format::volume_set joint_;                        // our set as it was in the joint phase
     std::vector<std::optional<format::uuid>> uuids_;  // indexed by volume; unset until read
+    std::vector<std::optional<format::uuid>> offered_;  // as uuids_, but also if not accepted
+    format::volume_set adopted_;  // the set in force, if we have it from blocks; else not stated
     std::optional<unsigned> foreign_;                 // see foreign_volume()
     std::optional<unsigned> used_;                    // see used_volume()
     std::optional<std::uint64_t> first_ns_;           // when the first volume was read
     std::optional<std::uint64_t> begun_ns_;  // when we began to base our blocks on the set in force
     std::vector<node_view> nodes_;
     format::volume_set statement_;
-    membership_id counted_ring_;
-    slot_set with_device_;
+    devices_were_counted devices_;
+    format::slot_map slots_;
+    volume_mismatch mismatch_;
     bool has_voted_ = false;
     bool may_write_ = false;
     bool must_end_ = false;

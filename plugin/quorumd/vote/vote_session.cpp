@@ -8,6 +8,8 @@
 #include <cstring>
 #include <utility>
 
+#include "plugin/quorumd/vote/settings_watch.hpp"
+
 namespace diskhb::quorumd {
 
 using corosync::error_code;
@@ -15,10 +17,6 @@ using corosync::to_error;
 
 namespace {
 
-constexpr const char* device_prefix = "quorum.device.";
-constexpr const char* nodelist_prefix = "nodelist.";
-// The totem settings in force, see cmap_keys(7).
-constexpr const char* totem_prefix = "runtime.config.totem.";
 // How long the membership must have been unchanged before the device is registered: whole_for_ns if
 // all nodes have joined, partial_for_ns if some are missing and may still join.
 constexpr std::uint64_t whole_for_ns = 500'000'000;
@@ -26,6 +24,8 @@ constexpr std::uint64_t partial_for_ns = 3'000'000'000;
 // Every diskhb-quorumd in the cluster joins this group, and receives the marker messages
 // (withdrawal.hpp) from all the others.
 constexpr const char* marker_group = "diskhb-quorumd";
+// Sent before the registration; the markers of `withdrawal` start at 1.
+constexpr std::uint64_t first_marker = 0;
 constexpr const char* lost_text = "Corosync has stopped or closed the connection";
 
 bool is(const error_code& error, cs_error_t value) { return error == to_error(value); }
@@ -34,44 +34,6 @@ session_failure cannot_connect(const char* service, const error_code& error) {
     const bool is_forbidden = is(error, CS_ERR_ACCESS) || is(error, CS_ERR_SECURITY);
     return {fmt::format("cannot connect to Corosync's {}: {}", service, error.message()),
             !is_forbidden};
-}
-
-// Reads a duration in milliseconds; returns `otherwise` if the key is not set.
-result<milliseconds> duration_in(corosync::cmap& map, const char* prefix, const char* key,
-                                 milliseconds otherwise) {
-    const result<std::uint64_t> value = map.number(fmt::format("{}{}", prefix, key));
-    if (value) {
-        return milliseconds(*value);
-    }
-    return is(value.error(), CS_ERR_NOT_EXIST) ? result<milliseconds>(otherwise) : value.error();
-}
-
-result<device_options> read_settings(corosync::cmap& map, std::uint32_t votes) {
-    device_options settings;
-    settings.votes = votes;
-    result<std::string> model = map.text(fmt::format("{}model", device_prefix));
-    if (model) {
-        settings.model = std::move(*model);
-    } else if (!is(model.error(), CS_ERR_NOT_EXIST)) {
-        return model.error();
-    }
-    const auto take = [&](const char* prefix, const char* key, milliseconds& into) {
-        const result<milliseconds> found = duration_in(map, prefix, key, into);
-        into = found ? *found : into;
-        return found ? error_code() : found.error();
-    };
-    milliseconds token{0};
-    milliseconds consensus{0};
-    for (const error_code& error :
-         {take(device_prefix, "timeout", settings.timeout),
-          take(device_prefix, "sync_timeout", settings.sync_timeout),
-          take(totem_prefix, "token", token), take(totem_prefix, "consensus", consensus)}) {
-        if (error) {
-            return error;
-        }
-    }
-    settings.detection = token + consensus;
-    return settings;
 }
 
 }  // namespace
@@ -101,8 +63,7 @@ vote_session::vote_session(boost::asio::io_context& context, const vote_thread_o
                            call_meter& meter, handlers call)
     : options_(options),
       meter_(meter),
-      cmap_(context, {[on_settings = call.on_settings](const std::string&) { on_settings(); },
-                      [on_lost = call.on_lost](const error_code&) { on_lost(lost_text); }}),
+      cmap_(context, {}),
       votequorum_(context,
                   {[this, on_nodelist = call.on_nodelist](const corosync::membership_id& ring,
                                                           std::span<const std::uint32_t> node_ids) {
@@ -112,11 +73,20 @@ vote_session::vote_session(boost::asio::io_context& context, const vote_thread_o
                    },
                    [on_quorum = call.on_quorum](bool) { on_quorum(); },
                    [on_lost = call.on_lost](const error_code&) { on_lost(lost_text); }}),
-      cpg_(context, {[this](const corosync::group_member&, std::span<const std::byte> message) {
-                         handle_message(message);
+      cpg_(context, {[this, on_words = call.on_words](const corosync::group_member& from,
+                                                      std::span<const std::byte> message) {
+                         words_.hear(from, message) ? on_words() : handle_message(message);
                      },
-                     [](std::span<const corosync::group_member>) {},
-                     [on_lost = call.on_lost](const error_code&) { on_lost(lost_text); }}),
+                     [this, on_words = call.on_words](auto members) {
+                         words_.change_members(members);
+                         on_words();
+                     },
+                     [this, on_lost = call.on_lost](const error_code&) {
+                         has_joined_ = false;
+                         if (is_registered_) {
+                             on_lost(lost_text);
+                         }
+                     }}),
       on_marker_(std::move(call.on_marker)),
       marker_key_(random_incarnation()) {}
 
@@ -133,7 +103,9 @@ std::optional<session_failure> vote_session::open() {
     if (!failure) {
         failure = register_device();
     }
-    if (failure) {
+    cmap_.close();
+    // While we only wait, we stay in the group to which our marker returns.
+    if (failure && !failure->is_expected) {
         close();
     }
     return failure;
@@ -142,11 +114,6 @@ std::optional<session_failure> vote_session::open() {
 std::optional<session_failure> vote_session::connect() {
     if (const error_code error = meter_.measure([&] { return cmap_.connect(); })) {
         return cannot_connect("cmap", error);
-    }
-    for (const char* const prefix : {device_prefix, nodelist_prefix, totem_prefix}) {
-        if (const error_code error = meter_.measure([&] { return cmap_.track(prefix); })) {
-            return cannot_connect("cmap", error);
-        }
     }
     if (const error_code error = meter_.measure([&] { return votequorum_.connect(); })) {
         return cannot_connect("votequorum", error);
@@ -174,7 +141,7 @@ result<device_options> vote_session::settings() {
     if (!info) {
         return info.error();
     }
-    return meter_.measure([&] { return read_settings(cmap_, info->qdevice_votes); });
+    return meter_.measure([&] { return read_device_options(cmap_, info->qdevice_votes); });
 }
 
 // When a device is registered, Corosync sends all nodes a message about the device, and only then
@@ -218,12 +185,20 @@ std::optional<session_failure> vote_session::wait_for_members() {
 // Corosync accepts no group messages while it is synchronizing its services. A message sent later,
 // even while the next membership is being formed, is delivered after the synchronization of that
 // membership (waiting_trans_ack in exec/totemsrp.c).
+// Our marker must also have come back, because the messages with which an earlier daemon
+// unregistered may still wait for the token. After our registration they would wipe its name.
 std::optional<session_failure> vote_session::wait_for_sync() {
-    const error_code error = join_group();
+    const error_code error = send_marker(first_marker);
     if (is(error, CS_ERR_TRY_AGAIN)) {
         return session_failure{"Corosync is synchronizing its services", true, true};
     }
-    return error ? std::optional(cannot_connect("cpg", error)) : std::nullopt;
+    if (error) {
+        return cannot_connect("cpg", error);
+    }
+    if (!is_queue_empty_) {
+        return session_failure{"Corosync has not delivered its earlier messages yet", true, true};
+    }
+    return std::nullopt;
 }
 
 std::optional<session_failure> vote_session::register_device() {
@@ -290,6 +265,8 @@ result<quorum_news> vote_session::news() {
     }
     news.ring = ring_;
     news.with_device = *with_device;
+    news.nodes_suffice = members_.size() >= info->quorum;
+    news.words = words_.by_node();
     return news;
 }
 
@@ -311,11 +288,26 @@ result<std::vector<std::uint32_t>> vote_session::count_devices() {
 }
 
 error_code vote_session::send_marker(std::uint64_t number) {
+    const std::array<std::uint64_t, 2> message{marker_key_, number};
+    return send(std::as_bytes(std::span(message)));
+}
+
+bool vote_session::tell(const volume_word& word) {
+    words_.set_own(word);
+    if (const auto message = words_.due()) {
+        if (send(*message)) {
+            return false;
+        }
+        words_.was_sent();
+    }
+    return true;
+}
+
+error_code vote_session::send(std::span<const std::byte> message) {
     if (const error_code error = has_joined_ ? error_code() : join_group()) {
         return error;
     }
-    const std::array<std::uint64_t, 2> message{marker_key_, number};
-    return meter_.measure([&] { return cpg_.send(std::as_bytes(std::span(message))); });
+    return meter_.measure([&] { return cpg_.send(message); });
 }
 
 error_code vote_session::join_group() {
@@ -331,7 +323,9 @@ void vote_session::handle_message(std::span<const std::byte> message) {
     std::array<std::uint64_t, 2> marker{};
     if (message.size() == sizeof marker) {
         std::memcpy(marker.data(), message.data(), sizeof marker);
-        if (marker[0] == marker_key_) {
+        if (marker[0] == marker_key_ && marker[1] == first_marker) {
+            is_queue_empty_ = true;
+        } else if (marker[0] == marker_key_) {
             on_marker_(marker[1]);
         }
     }

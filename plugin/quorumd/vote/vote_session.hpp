@@ -19,6 +19,7 @@
 #include "plugin/corosync/votequorum.hpp"
 #include "plugin/quorumd/lease/poll_plan.hpp"
 #include "plugin/quorumd/vote/vote_thread.hpp"
+#include "plugin/quorumd/vote/word_exchange.hpp"
 
 namespace diskhb::quorumd {
 
@@ -61,7 +62,7 @@ class vote_session {
         std::function<void(const membership_id&, std::span<const std::uint32_t> node_ids)>
             on_nodelist;
         std::function<void()> on_quorum;    // the votes were recounted
-        std::function<void()> on_settings;  // the settings or the nodelist in cmap have changed
+        std::function<void()> on_words;  // the group, or the word of a member, has changed
         std::function<void(std::uint64_t number)> on_marker;  // our marker message has come back
         std::function<void(const std::string&)> on_lost;      // the connection was lost
     };
@@ -71,17 +72,17 @@ class vote_session {
     ~vote_session() { close(); }
 
     // Connects, checks the settings, registers the device, and starts calling the handlers.
-    // Closes the session on failure.
     std::optional<session_failure> open();
     bool is_registered() const noexcept { return is_registered_; }
 
-    // The device settings currently in force in Corosync.
-    result<device_options> settings();
     corosync::error_code poll(const membership_id& ring, bool cast_vote);
     result<quorum_news> news();
     // Sends a message to ourselves, which goes around the token ring after all polls answered so
     // far. On error, nothing was sent, and a retry may succeed.
     corosync::error_code send_marker(std::uint64_t number);
+    // Sends our word to the other daemons if they may not have it. Returns false if that has to be
+    // tried again.
+    bool tell(const volume_word& word);
 
     // If the session is closed without unregister(), the device stays registered, and its last vote
     // remains in force for quorum.device.timeout.
@@ -91,21 +92,25 @@ class vote_session {
   private:
     std::optional<session_failure> connect();
     std::optional<session_failure> check_settings();
+    result<device_options> settings();
     std::optional<session_failure> wait_for_members();
     std::optional<session_failure> wait_for_sync();
     std::optional<session_failure> register_device();
     corosync::error_code join_group();
+    corosync::error_code send(std::span<const std::byte> message);
     void handle_message(std::span<const std::byte> message);
     result<std::vector<std::uint32_t>> count_devices();
 
     const vote_thread_options& options_;
     call_meter& meter_;
-    corosync::cmap cmap_;
+    corosync::cmap cmap_;  // connected only in open()
     corosync::votequorum votequorum_;
     corosync::cpg cpg_;
     const std::function<void(std::uint64_t)> on_marker_;
     const std::uint64_t marker_key_;  // distinguishes our markers from those of other nodes
     bool has_joined_ = false;         // whether we are in the process group for markers
+    bool is_queue_empty_ = false;     // our first marker has come back
+    word_exchange words_;
     membership_id ring_;              // the last membership reported by Corosync
     std::vector<std::uint32_t> members_;
     bool is_registered_ = false;

@@ -18,6 +18,8 @@ void vote_thread::start() { worker_->start(); }
 
 void vote_thread::follow(const vote_order& order) { worker_->follow(order); }
 
+void vote_thread::tell(const volume_word& word) { worker_->tell(word); }
+
 bool vote_thread::stop() { return worker_->stop(); }
 
 std::uint64_t vote_thread::in_call_since_ns() const noexcept { return worker_->in_call_since_ns(); }

@@ -58,6 +58,8 @@ struct quorum_news {
     membership_id ring;
     // The members of `ring` whose device is registered and alive.
     std::vector<std::uint32_t> with_device;
+    std::map<std::uint32_t, volume_word> words;  // by node id
+    bool nodes_suffice = false;                  // `ring` is quorate without the device
 };
 
 // The functions are called on the vote thread, and never after stop() has returned. They must only
@@ -81,8 +83,8 @@ struct vote_listener {
     // from an earlier order, can count again. An accepted "no" does not prove that yet
     // (withdrawal.hpp).
     std::function<void(std::uint64_t generation)> on_withdrawn;
-    // Called on registration, and when a reload of corosync.conf has changed the nodelist or a
-    // setting. The vote thread itself does not react to the change.
+    // Called on the second thread: after the registration, and when a reload of corosync.conf has
+    // changed the nodelist or a setting. The vote thread itself does not react to the change.
     std::function<void(const device_options& in_force)> on_settings;
     // is_final: whether the vote thread has given up. If so, Corosync has no vote from this node,
     // has exited, or drops the vote after quorum.device.timeout. Otherwise, the thread keeps
@@ -118,6 +120,8 @@ class vote_thread {
     // Callable from any thread, at any time after start(). Replaces any previous order. Never
     // blocks.
     void follow(const vote_order& order);
+    // Like follow(), for what the other daemons must be told.
+    void tell(const volume_word& word);
     // Votes no, unregisters and disconnects. Returns false if Corosync did not respond within
     // stop_timeout; the thread is then detached, and exits as soon as Corosync responds or exits.
     bool stop();

@@ -8,6 +8,8 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "plugin/quorumd/vote/settings_watch.hpp"
+
 namespace diskhb::quorumd {
 
 using corosync::error_code;
@@ -22,9 +24,6 @@ constexpr milliseconds expected_interval = 100ms;
 constexpr milliseconds poll_retry = 200ms;
 constexpr milliseconds marker_retry = 100ms;
 constexpr milliseconds marker_resend = 1s;
-// Corosync updates the keys of its settings one by one. Wait this long after a change, so that all
-// keys are updated.
-constexpr milliseconds settings_pause = 200ms;
 // Maximum sleep: the timer's clock stops while the machine is suspended, but the
 // clock used for the orders does not.
 constexpr milliseconds wake_interval_max = 250ms;
@@ -53,12 +52,8 @@ std::thread start_with_stack(std::size_t bytes, Function function) {
     return thread;
 }
 
-std::uint64_t in_ns(milliseconds duration) {
-    return static_cast<std::uint64_t>(std::chrono::nanoseconds(duration).count());
-}
-
 poll_plan_options plan_options(const vote_thread_options& options) {
-    return {in_ns(options.expected.timeout) / 2, in_ns(poll_retry), in_ns(options.answer_timeout)};
+    return {to_ns(options.expected.timeout) / 2, to_ns(poll_retry), to_ns(options.answer_timeout)};
 }
 
 }  // namespace
@@ -71,7 +66,7 @@ vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const c
       meter_(*clock_),
       work_(loop_.get_executor()),
       timer_(loop_),
-      settings_timer_(loop_),
+      word_timer_(loop_),
       marker_timer_(loop_),
       session_(loop_, options_, meter_,
                {[this](const membership_id& ring, std::span<const std::uint32_t> node_ids) {
@@ -83,13 +78,18 @@ vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const c
                         notify_quorum();
                     });
                 },
-                [this] { check_settings_soon(); },
+                [this] {
+                    boost::asio::post(loop_, [this] {
+                        send_word();
+                        notify_quorum();
+                    });
+                },
                 [this](std::uint64_t number) {
                     boost::asio::post(loop_, [this, number] { handle_marker(number); });
                 },
                 [this](const std::string& what) { fail(what); }}),
       plan_(plan_options(options_)),
-      withdrawal_({in_ns(marker_retry), in_ns(marker_resend)}) {}
+      withdrawal_({to_ns(marker_retry), to_ns(marker_resend)}) {}
 
 // --- Called by the vote_thread object.
 
@@ -97,7 +97,7 @@ void vote_thread::worker::start() {
     has_ended_ = false;
     is_watching_ = true;
     start_with_stack(stack_bytes, [self = shared_from_this()] {
-        self->watch_early_rings();
+        self->run_second();
     }).detach();
     thread_ = start_with_stack(stack_bytes, [self = shared_from_this()] { self->run(); });
 }
@@ -112,6 +112,13 @@ void vote_thread::worker::follow(const vote_order& order) {
     }
 }
 
+void vote_thread::worker::tell(const volume_word& word) {
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(word_, word) != word) {
+        boost::asio::post(loop_, [this] { send_word(); });
+    }
+}
+
 bool vote_thread::worker::stop() {
     bool has_ended = false;
     {
@@ -121,6 +128,7 @@ bool vote_thread::worker::stop() {
         }
         boost::asio::post(loop_, [this] { finish(); });
         early_loop_.stop();
+        settings_loop_.stop();
         ended_.wait_for(lock, options_.stop_timeout,
                         [this] { return has_ended_ && !is_watching_; });
         has_ended = has_ended_;
@@ -135,29 +143,39 @@ bool vote_thread::worker::stop() {
     return has_ended;
 }
 
-// Reports Corosync's memberships until the device is registered. This needs a thread of its own:
-// requests to cmap and the registration can block for a whole sync phase, and that phase can be
-// waiting for this node to join a ballot.
-void vote_thread::worker::watch_early_rings() {
-    {
-        bool is_tracking = false;
-        corosync::votequorum::handlers call;
-        call.on_nodelist = [this](const corosync::membership_id& ring, auto) {
-            call_listener([&] { listener_.on_early_ring({ring.node_id, ring.sequence}); });
-        };
-        call.on_lost = [&](const error_code&) { is_tracking = false; };
-        corosync::votequorum connection(early_loop_, std::move(call));
-        const auto work = boost::asio::make_work_guard(early_loop_);
-        while (!early_loop_.stopped()) {
-            is_tracking = is_tracking || (!connection.connect() && !connection.track());
-            early_loop_.run_for(connect_interval);
-        }
+// The second thread does what the vote thread cannot wait for.
+void vote_thread::worker::run_second() {
+    watch_early_rings();
+    if (counters_.is_registered) {
+        const settings_watch settings(settings_loop_, [this](const device_options& in_force) {
+            call_listener([&] { listener_.on_settings(in_force); });
+        });
+        const auto work = boost::asio::make_work_guard(settings_loop_);
+        settings_loop_.run();
     }
     {
         const std::lock_guard lock(mutex_);
         is_watching_ = false;
     }
     ended_.notify_all();
+}
+
+// Reports Corosync's memberships until the device is registered. Requests to cmap and the
+// registration can block for a whole sync phase, and that phase can be waiting for this node to
+// join a ballot.
+void vote_thread::worker::watch_early_rings() {
+    bool is_tracking = false;
+    corosync::votequorum::handlers call;
+    call.on_nodelist = [this](const corosync::membership_id& ring, auto) {
+        call_listener([&] { listener_.on_early_ring({ring.node_id, ring.sequence}); });
+    };
+    call.on_lost = [&](const error_code&) { is_tracking = false; };
+    corosync::votequorum connection(early_loop_, std::move(call));
+    const auto work = boost::asio::make_work_guard(early_loop_);
+    while (!early_loop_.stopped()) {
+        is_tracking = is_tracking || (!connection.connect() && !connection.track());
+        early_loop_.run_for(connect_interval);
+    }
 }
 
 // --- Called on the vote thread.
@@ -180,15 +198,15 @@ void vote_thread::worker::connect() {
         connect_later(*failure);
         return;
     }
-    early_loop_.stop();
     counters_.is_connected = true;
     counters_.is_registered = true;
-    check_settings();
+    early_loop_.stop();
+    send_word();
     drive(time_has_passed{});
 }
 
 void vote_thread::worker::connect_later(const session_failure& failure) {
-    const std::uint64_t end_ns = started_ns_ + in_ns(options_.registration_timeout);
+    const std::uint64_t end_ns = started_ns_ + to_ns(options_.registration_timeout);
     if (!failure.may_pass || clock_->now_ns() >= end_ns) {
         fail(failure.what);
         return;
@@ -258,25 +276,27 @@ void vote_thread::worker::notify_quorum() {
     if (const result<quorum_news> news = read_news()) {
         follow_withdrawal(vote_flag_was_seen{news->has_device_vote});
         call_listener([&] { listener_.on_quorum(*news); });
+        if (is_voting_ && !news->has_device_vote) {
+            drive(vote_was_undone{});
+        }
     }
 }
 
-void vote_thread::worker::check_settings_soon() {
-    settings_timer_.expires_after(settings_pause);
-    settings_timer_.async_wait([this](const error_code& error) {
-        if (!error && session_.is_registered()) {
-            check_settings();
+void vote_thread::worker::send_word() {
+    volume_word word;
+    {
+        const std::lock_guard lock(mutex_);
+        word = word_;
+    }
+    if (!session_.is_registered() || session_.tell(word)) {
+        return;
+    }
+    word_timer_.expires_after(marker_retry);
+    word_timer_.async_wait([this](const error_code& error) {
+        if (!error) {
+            send_word();
         }
     });
-}
-
-void vote_thread::worker::check_settings() {
-    if (const result<device_options> settings = session_.settings()) {
-        call_listener([&] { listener_.on_settings(*settings); });
-    } else {
-        // Retry. If the connection was lost, on_lost reports that.
-        check_settings_soon();
-    }
 }
 
 // Sends at most one poll, so that events that have arrived in the meantime are handled before the
@@ -397,7 +417,7 @@ void vote_thread::worker::count(const poll_request& request, bool was_accepted) 
 void vote_thread::worker::arm(std::uint64_t wake_ns) {
     const std::uint64_t now_ns = clock_->now_ns();
     const std::uint64_t wait_ns =
-        std::min(wake_ns - std::min(wake_ns, now_ns), in_ns(wake_interval_max));
+        std::min(wake_ns - std::min(wake_ns, now_ns), to_ns(wake_interval_max));
     timer_.expires_after(std::chrono::nanoseconds(wait_ns));
     timer_.async_wait([this](const error_code& error) {
         if (!error) {
@@ -427,7 +447,8 @@ void vote_thread::worker::end() {
     counters_.is_connected = false;
     counters_.is_registered = false;
     timer_.cancel();
-    settings_timer_.cancel();
+    word_timer_.cancel();
+    settings_loop_.stop();
     marker_timer_.cancel();
     work_.reset();
     loop_.stop();

@@ -27,11 +27,13 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
 
     // Callable from any thread.
     void follow(const vote_order& order);
+    void tell(const volume_word& word);
     std::uint64_t in_call_since_ns() const noexcept { return meter_.since_ns(); }
     const vote_counters& counters() const noexcept { return counters_; }
 
   private:
     void run();
+    void run_second();
     void watch_early_rings();
     void connect();
     void connect_later(const session_failure& failure);
@@ -39,8 +41,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     void notify_ring(const membership_id& ring, const std::vector<std::uint32_t>& members);
     result<quorum_news> read_news();
     void notify_quorum();
-    void check_settings_soon();
-    void check_settings();
+    void send_word();
     void drive(const poll_input& input);
     void poll(const poll_request& request);
     void count(const poll_request& request, bool was_accepted);
@@ -61,10 +62,11 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     vote_counters counters_;  // readable from any thread
 
     boost::asio::io_context early_loop_;  // run by watch_early_rings(); any thread may stop it
+    boost::asio::io_context settings_loop_;  // run after early_loop_, likewise
     boost::asio::io_context loop_;        // any thread may post
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     boost::asio::steady_timer timer_;
-    boost::asio::steady_timer settings_timer_;
+    boost::asio::steady_timer word_timer_;
     boost::asio::steady_timer marker_timer_;
     vote_session session_;
     poll_plan plan_;
@@ -81,10 +83,11 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     std::mutex mutex_;    // guards the members below; never held during a call to Corosync
     std::condition_variable ended_;
     vote_order order_;
+    volume_word word_;
     bool is_order_new_ = false;  // drive() has been posted for order_
     bool is_stopping_ = false;
     bool has_ended_ = true;     // the thread has exited, or has not been started
-    bool is_watching_ = false;  // the thread of watch_early_rings() is running
+    bool is_watching_ = false;  // the thread of run_second() is running
 
     std::mutex listener_mutex_;  // held while the listener is called
     bool is_silenced_ = false;

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Simulates the quorum lease: many nodes, volumes and votequorum in one process.
-add_executable(quorum_sim main.cpp machine.cpp machine_io.cpp machine_volumes.cpp world.cpp
-    world_change.cpp world_faults.cpp world_heal.cpp world_network.cpp world_volumes.cpp)
-each_by_itself(machine.cpp world.cpp world_change.cpp world_faults.cpp)
+add_executable(quorum_sim main.cpp machine.cpp machine_io.cpp machine_volumes.cpp trial.cpp
+    world.cpp world_change.cpp world_faults.cpp world_heal.cpp world_network.cpp world_volumes.cpp)
+each_by_itself(machine.cpp trial.cpp world.cpp world_change.cpp world_faults.cpp)
 use_headers(diskhb_library_headers quorum_sim)
 target_link_libraries(quorum_sim PRIVATE diskhb_quorumd_lease diskhb_test_support CLI11::CLI11)
 
@@ -21,7 +21,7 @@ set_tests_properties(quorum_sim.seeds quorum_sim.replay PROPERTIES
 # the faults that end votes before the timeouts matter.
 if(NOT DISKHB_SANITIZE)
     add_test(NAME quorum_sim.finds_a_wrong_timeout
-        COMMAND quorum_sim --seeds 2000 --wrong-timeout --until-violation
+        COMMAND quorum_sim --seeds 2000 --wrong-timeout --until-violation --only chaos
             --without clock_stops clock_jumps volume_formatted device_replaced block_reverted
                       node_list timings_differ volumes_differ volumes_changed)
     set_tests_properties(quorum_sim.finds_a_wrong_timeout PROPERTIES

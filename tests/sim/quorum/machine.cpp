@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 namespace diskhb::quorum_sim {
 
@@ -33,13 +34,20 @@ machine::machine(unsigned index, const settings& own, const node_clock& clock,
       ports_(std::move(ports)),
       random_(seed),
       trace_(std::move(trace)),
-      corosync_(in_ns(own.device_timeout), in_ns(own.times.sync_timeout)) {}
+      corosync_(fresh_corosync()) {}
+
+votequorum_stand_in machine::fresh_corosync() const {
+    const auto slewed_ns = [this](milliseconds duration) {
+        return in_ns(duration) / static_cast<std::uint64_t>(1'000'000 + own_.slew_ppm) * 1'000'000;
+    };
+    return {slewed_ns(own_.device_timeout), slewed_ns(own_.times.sync_timeout)};
+}
 
 std::uint64_t machine::next_event_ns() const noexcept {
     if (!is_running()) {
         return never_ns;
     }
-    std::uint64_t next_ns = corosync_.next_event_ns();
+    std::uint64_t next_ns = corosync_hangs_ ? never_ns : corosync_.next_event_ns();
     if (daemon_) {
         if (!daemon_->main_hangs) {
             next_ns = std::min(next_ns, daemon_->wake_ns);
@@ -48,13 +56,13 @@ std::uint64_t machine::next_event_ns() const noexcept {
             }
         }
         if (daemon_->call) {
-            next_ns = std::min(next_ns, daemon_->call_ends_ns);
+            next_ns = std::min(next_ns, corosync_hangs_ ? never_ns : daemon_->call_ends_ns);
         } else if (!daemon_->votes_hang) {
             next_ns = std::min(next_ns, daemon_->next_poll_ns);
             next_ns = std::min(next_ns, daemon_->news ? daemon_->news_ns : never_ns);
             next_ns = std::min(next_ns, daemon_->proof_wake_ns);
             next_ns = std::min(next_ns, daemon_->devices_ns);
-            if (daemon_->polls_again || corosync_.has_returned_marker()) {
+            if (daemon_->polls_again || corosync_.has_returned_marker() || is_undone()) {
                 next_ns = 0;
             }
         }
@@ -67,11 +75,13 @@ void machine::run(std::uint64_t now_ns) {
         return;
     }
     const std::uint64_t local_ns = clock_.local(now_ns);
-    corosync_.run(local_ns, rotation_ns());
+    if (!corosync_hangs_) {
+        corosync_.run(local_ns, rotation_ns());
+    }
     if (daemon_ && !daemon_->main_hangs) {
         run_main(local_ns);
     }
-    if (daemon_ && daemon_->call && local_ns >= daemon_->call_ends_ns) {
+    if (daemon_ && daemon_->call && !corosync_hangs_ && local_ns >= daemon_->call_ends_ns) {
         end_call(local_ns);
     }
     if (daemon_ && !daemon_->votes_hang && !daemon_->call) {
@@ -94,25 +104,24 @@ void machine::run_main(std::uint64_t local_ns) {
         step(quorumd::stop_was_asked{}, local_ns);
     }
     if (daemon_ && local_ns >= daemon_->wake_ns) {
-        step(quorumd::time_has_passed{}, local_ns);
+        step(quorumd::corosync_was_checked{daemon_->call ? daemon_->call_issued_ns : 0}, local_ns);
     }
 }
 
 void machine::step(const quorumd::lease_input& input, std::uint64_t local_ns) {
     const quorumd::lease_actions& actions = daemon_->logic.step(input, local_ns);
     kept_ = daemon_->logic.kept();
+    mismatch_ = daemon_->logic.volumes().mismatch();
     for (const auto event : actions.events) {
         grants_continued_ += event == quorumd::lease_event::grant_continued ? 1 : 0;
         trace(quorumd::name_of(event), daemon_->logic.block().joined.number);
-        if (event == quorumd::lease_event::joined_table) {
-            daemon_->is_registered = true;
-        }
-        if (event == quorumd::lease_event::joined_table && corosync_.ring().known()) {
-            // The daemon registers with Corosync, which reports the ring.
-            daemon_->inbox.push_back(quorumd::early_ring_was_seen{corosync_.ring()});
-            daemon_->news = quorumd::ring_has_changed{corosync_.ring(), members_, false};
-            daemon_->news_ns = local_ns + 1'000'000;
-        }
+    }
+    if (actions.can_write && !std::exchange(daemon_->is_registered, true) &&
+        corosync_.ring().known()) {
+        // The daemon registers with Corosync, which reports the ring.
+        daemon_->inbox.push_back(quorumd::early_ring_was_seen{corosync_.ring()});
+        daemon_->news = quorumd::ring_has_changed{corosync_.ring(), members_, false};
+        daemon_->news_ns = local_ns + 1'000'000;
     }
     for (const unsigned volume : actions.writes) {
         submit(volume, true, local_ns);
@@ -185,6 +194,9 @@ void machine::run_votes(std::uint64_t local_ns) {
         follow_withdrawal(quorumd::vote_flag_was_seen{corosync_.is_vote_set()}, local_ns);
         drive(quorumd::ring_was_seen{news.ring, false, corosync_.is_device_alive()}, local_ns);
         tell_devices(local_ns);
+    } else if (is_undone()) {
+        each.is_voting = false;
+        drive(quorumd::vote_was_undone{}, local_ns);
     } else if (local_ns >= each.devices_ns) {
         tell_devices(local_ns);
     } else if (local_ns >= each.next_poll_ns) {
@@ -205,7 +217,8 @@ void machine::follow_withdrawal(const quorumd::withdrawal_input& input, std::uin
         each.wake_ns = local_ns;
     }
     each.polls_again = each.polls_again || actions.poll_again;
-    if (actions.send && corosync_.send_marker(*actions.send, local_ns, rotation_ns())) {
+    if (actions.send && !corosync_hangs_ &&
+ corosync_.send_marker(*actions.send, local_ns, rotation_ns())) {
         actions = each.proof.step(quorumd::marker_was_sent{*actions.send}, local_ns);
     }
     each.proof_wake_ns = actions.wake_ns;
@@ -233,6 +246,7 @@ void machine::end_call(std::uint64_t local_ns) {
         each.wake_ns = local_ns;
     }
     if (accepted) {
+        each.is_voting = request.cast_vote;
         tell_devices(local_ns);
     }
     follow_withdrawal(answer, local_ns);
@@ -337,6 +351,7 @@ void machine::end_daemon() {
 void machine::crash(std::uint64_t now_ns) {
     is_up_ = false;
     is_frozen_ = false;
+    corosync_hangs_ = false;
     if (clock_.is_stopped()) {
         clock_.go_on(now_ns);
     }
@@ -348,7 +363,7 @@ void machine::crash(std::uint64_t now_ns) {
 
 void machine::kill_daemon(std::uint64_t now_ns) {
     // Corosync still executes a call that was already sent.
-    if (daemon_ && daemon_->call) {
+    if (daemon_ && daemon_->call && !corosync_hangs_) {
         end_call(clock_.local(now_ns));
     }
     end_daemon();
@@ -356,7 +371,7 @@ void machine::kill_daemon(std::uint64_t now_ns) {
 
 void machine::boot(std::uint64_t now_ns, bool with_daemon) {
     is_up_ = true;
-    corosync_ = votequorum_stand_in(in_ns(own_.device_timeout), in_ns(own_.times.sync_timeout));
+    corosync_ = fresh_corosync();
     members_ = {};
     trace("boot", 0);
     if (with_daemon) {
@@ -370,7 +385,9 @@ void machine::thaw(std::uint64_t now_ns) {
     resumed_ns_ = clock_.local(now_ns);
     has_old_vote_ = true;
     // After a freeze, Corosync's main loop first handles the timers that have expired.
-    corosync_.run(clock_.local(now_ns), rotation_ns());
+    if (!corosync_hangs_) {
+        corosync_.run(clock_.local(now_ns), rotation_ns());
+    }
 }
 
 void machine::pause(std::uint64_t now_ns) {
@@ -403,6 +420,7 @@ void machine::start_daemon(std::uint64_t now_ns) {
     options.ties = own_.ties;
     options.score = 1;
     options.former = kept_;
+    options.mismatch = mismatch_;
     std::vector<unsigned> places;
     for (const quorumd::volume_mask named : {file_.in_force, file_.to_come & ~file_.in_force}) {
         for (unsigned place = 0; place < ports_.size(); ++place) {
@@ -446,6 +464,17 @@ void machine::stop_daemon(std::uint64_t now_ns) {
 void machine::hang_main(bool hangs) noexcept {
     if (daemon_) {
         daemon_->main_hangs = hangs;
+    }
+}
+
+void machine::hang_corosync(bool hangs, std::uint64_t now_ns) {
+    if (std::exchange(corosync_hangs_, hangs) == hangs) {
+        return;
+    }
+    trace(hangs ? "Corosync hangs" : "Corosync goes on", 0);
+    if (!hangs) {
+        resumed_ns_ = clock_.local(now_ns);
+        has_old_vote_ = true;
     }
 }
 

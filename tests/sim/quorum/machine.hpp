@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,6 +27,8 @@ namespace diskhb::quorum_sim {
 using quorumd::milliseconds;
 
 inline constexpr const char* cluster_name = "simulated";
+// The default of chrony's maxslewrate.
+inline constexpr std::int64_t slew_ppm_max = 83'333;
 
 // Configuration of one node's daemon and Corosync.
 struct settings {
@@ -37,6 +40,7 @@ struct settings {
     std::uint64_t token_loss_ns = 0;    // longest loss of the token without a new membership
     std::uint64_t rotation_max_ns = 0;  // longest rotation of the token while it is not lost
     bool compares_volumes = false;      // the daemon compares its volumes with those of other nodes
+    std::int64_t slew_ppm = 0;          // by how much NTP makes Corosync's timers run fast
 };
 
 // The volumes in a daemon's configuration file, as bit masks: bit i is volume i of the world.
@@ -66,7 +70,13 @@ class machine {
     bool has_token() const noexcept { return corosync_.has_token(); }
     // Whether the node is neither down, frozen nor paused.
     bool is_running() const noexcept { return is_up_ && !is_frozen_ && !clock_.is_stopped(); }
-    bool has_vote() const noexcept { return is_running() && corosync_.counts_vote(); }
+    // Whether its Corosync takes part in memberships.
+    bool has_corosync() const noexcept { return is_running() && !corosync_hangs_; }
+    bool has_vote() const noexcept { return has_corosync() && corosync_.counts_vote(); }
+    // Whether the node's ring is quorate by its nodes alone.
+    bool is_in_full_ring() const noexcept { return members_.count() == own_.slots; }
+    // Whether Corosync's sync phase waits for this node's device.
+    bool is_waiting() const noexcept { return corosync_.is_waiting(); }
     // Whether the lease allows a vote in the current ring now.
     bool may_vote(std::uint64_t now_ns) const noexcept;
     // Number of withdrawn votes that still counted for a while because the token was lost.
@@ -111,6 +121,8 @@ class machine {
     void stop_daemon(std::uint64_t now_ns);
     void hang_main(bool hangs) noexcept;
     void hang_votes(bool hangs) noexcept;
+    // Stops or continues Corosync alone, like SIGSTOP and SIGCONT.
+    void hang_corosync(bool hangs, std::uint64_t now_ns);
     const quorumd::lease* lease() const noexcept { return daemon_ ? &daemon_->logic : nullptr; }
 
     // The node's configuration file (machine_volumes.cpp). The daemon reads it only at its start.
@@ -121,7 +133,7 @@ class machine {
     // Whether the node's daemon is changing its volumes, so that its votes need majorities of both
     // the old and the new set.
     bool is_changing() const;
-    // Whether the node's daemon has written its first block.
+    // Whether the node's daemon has registered with Corosync.
     bool takes_part() const noexcept { return daemon_ && daemon_->is_registered; }
     // The commands of `diskhb quorum volumes`.
     void begin_change(quorumd::volume_mask to_come, std::uint64_t now_ns);
@@ -136,8 +148,11 @@ class machine {
     void forget_changed_to() noexcept { changed_to_ = {}; }
     bool has_live_device() const noexcept { return corosync_.is_device_alive(); }
     // Sets the members of the node's ring whose quorum device is alive, as Corosync now reports
-    // them.
-    void see_devices(const quorumd::slot_set& with_device, std::uint64_t now_ns);
+    // them, and the words of their daemons.
+    using words = std::map<std::uint32_t, quorumd::volume_word>;
+    void see_devices(const quorumd::slot_set& with_device, const words& told, std::uint64_t now_ns);
+    // Adds what the node's daemon tells the other members.
+    void add_word(words& told) const;
 
   private:
     struct volume_io {
@@ -172,7 +187,8 @@ class machine {
         std::vector<std::unique_ptr<volume_io>> volumes;  // by the lease's index
         std::shared_ptr<quorumd::volume_claims> claims =
             std::make_shared<quorumd::volume_claims>(quorumd::volumes_max);
-        bool is_registered = false;  // has written its first block and registered with Corosync
+        bool is_registered = false;  // its first block is confirmed, and it has registered
+        bool is_voting = false;  // the last accepted poll included the vote
         std::uint64_t wake_ns = 0;   // by the node's clock
         bool main_hangs = false;
         bool votes_hang = false;
@@ -202,6 +218,8 @@ class machine {
     void follow_withdrawal(const quorumd::withdrawal_input& input, std::uint64_t local_ns);
     void end_call(std::uint64_t local_ns);
     void end_daemon();
+    bool is_undone() const noexcept { return daemon_->is_voting && !corosync_.is_vote_set(); }
+    votequorum_stand_in fresh_corosync() const;
     void step(const quorumd::lease_input& input, std::uint64_t local_ns);
     std::uint64_t rotation_ns() { return random_.between(100'000, own_.rotation_max_ns); }
     void trace(const char* what, std::uint64_t detail) { trace_(index_, what, detail); }
@@ -235,11 +253,13 @@ class machine {
     tracer trace_;
     bool is_up_ = false;
     bool is_frozen_ = false;
+    bool corosync_hangs_ = false;
     votequorum_stand_in corosync_;
     quorumd::slot_set members_;
     std::unique_ptr<daemon> daemon_;
     // Survives the end of the daemon, but not a crash of the node.
     std::optional<quorumd::kept_grant> kept_;
+    quorumd::volume_mismatch mismatch_;  // survives a crash as well
     std::uint64_t grants_continued_ = 0;
     bool stop_is_pending_ = false;
     std::uint64_t late_withdrawals_ = 0;
@@ -250,15 +270,21 @@ class machine {
     bool had_to_end_ = false;
     format::volume_set changed_to_;
     quorumd::slot_set with_device_;
+    words told_;
     // By volume: the nodes whose blocks have been read from it since the last pause; empty if this
     // daemon was never paused.
     std::vector<quorumd::slot_set> seen_since_;
     std::string breach_;
 };
 
+void exchange_devices(std::span<const std::unique_ptr<machine>> machines, std::vector<bool>& live,
+                      std::uint64_t now_ns);
+
 // superblock_of() returns a superblock with this uuid for the simulated volumes. copy_place()
 // returns the offset of the superblock's copy on the simulated devices, which have no logs.
 format::superblock superblock_of(std::uint16_t slots, std::uint8_t uuid);
 std::uint64_t copy_place(const format::geometry& geometry) noexcept;
+void write_superblocks(test::sim_volume& volume, std::uint16_t slots, std::uint8_t uuid,
+                       const char* name);
 
 }  // namespace diskhb::quorum_sim

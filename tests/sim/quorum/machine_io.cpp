@@ -30,6 +30,17 @@ std::uint64_t copy_place(const format::geometry& geometry) noexcept {
     return geometry.quorum_offset() + geometry.table_bytes();
 }
 
+void write_superblocks(test::sim_volume& volume, std::uint16_t slots, std::uint8_t uuid,
+                       const char* name) {
+    const auto bytes = volume.bytes();
+    format::superblock content = superblock_of(slots, uuid);
+    const format::geometry& geometry = content.geometry;
+    content.cluster_name = name;
+    format::encode_superblock(bytes.first(geometry.block_bytes), content, 0);
+    format::encode_superblock(bytes.subspan(copy_place(geometry), geometry.block_bytes), content,
+                              geometry.superblock_copy_offset());
+}
+
 void machine::submit(unsigned index, bool is_write, std::uint64_t local_ns) {
     volume_io& volume = *daemon_->volumes[index];
     volume.is_busy = true;

@@ -123,11 +123,19 @@ void machine::take_back_change(std::uint64_t now_ns) {
     }
 }
 
-void machine::see_devices(const quorumd::slot_set& with_device, std::uint64_t now_ns) {
-    if (with_device == with_device_) {
+void machine::add_word(words& told) const {
+    if (takes_part() && is_running()) {
+        told[index_ + 1] = daemon_->logic.volumes().word();
+    }
+}
+
+void machine::see_devices(const quorumd::slot_set& with_device, const words& told,
+                          std::uint64_t now_ns) {
+    if (with_device == with_device_ && told == told_) {
         return;
     }
     with_device_ = with_device;
+    told_ = told;
     if (daemon_) {
         daemon_->devices_ns = clock_.local(now_ns) + random_.between(100'000, 20'000'000);
     }
@@ -137,10 +145,39 @@ void machine::see_devices(const quorumd::slot_set& with_device, std::uint64_t no
 // been told of the current ring, or our own device has not been announced.
 void machine::tell_devices(std::uint64_t local_ns) {
     daemon_->devices_ns = never_ns;
-    if (own_.compares_volumes && daemon_->is_registered && !daemon_->news &&
-        daemon_->plan.is_announced()) {
-        daemon_->inbox.push_back(quorumd::devices_were_counted{corosync_.ring(), with_device_});
-        daemon_->wake_ns = local_ns;
+    if (!daemon_->is_registered || daemon_->news || !daemon_->plan.is_announced()) {
+        return;
+    }
+    daemon_->inbox.push_back(quorumd::votes_were_counted{corosync_.ring(), is_in_full_ring()});
+    if (own_.compares_volumes) {
+        daemon_->inbox.push_back(
+            quorumd::devices_were_counted{corosync_.ring(), with_device_, told_});
+    }
+    daemon_->wake_ns = local_ns;
+}
+
+// Reports to each node which members of its ring have a live device, as votequorum does, and what
+// their daemons say. `live`: by node, whether its membership was told that its device is alive.
+void exchange_devices(std::span<const std::unique_ptr<machine>> machines, std::vector<bool>& live,
+                      std::uint64_t now_ns) {
+    const auto is_heard = [](const machine& each) { return each.has_corosync() && each.has_token(); };
+    for (unsigned node = 0; node < machines.size(); ++node) {
+        const machine& each = *machines[node];
+        live[node] = is_heard(each) ? each.has_live_device() : live[node] && each.is_up();
+    }
+    for (const auto& each : machines) {
+        if (!is_heard(*each)) {
+            continue;
+        }
+        quorumd::slot_set with_device;
+        machine::words told;
+        for (format::slot_index other = 0; other < machines.size(); ++other) {
+            if (each->members().test(other) && live[other]) {
+                with_device.set(other);
+                machines[other]->add_word(told);
+            }
+        }
+        each->see_devices(with_device, told, now_ns);
     }
 }
 

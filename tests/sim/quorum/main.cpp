@@ -14,11 +14,22 @@
 #include <mutex>
 #include <thread>
 
+#include "trial.hpp"
 #include "world.hpp"
 
 namespace {
 
 using namespace diskhb::quorum_sim;
+
+// Each seed runs the chaos of `world`, which asks "never two?", and the single faults of `trial`,
+// which also ask "always one?".
+run_result run_seed(const run_options& how) {
+    run_result result = how.only == "trial" ? run_result() : world(how).run();
+    if (how.only != "chaos" && result.violation.empty()) {
+        run_trial(how, result);
+    }
+    return result;
+}
 
 struct totals {
     std::uint64_t runs = 0;
@@ -35,6 +46,7 @@ struct totals {
     double highest_share = 0;  // longest healing time, relative to the bound of its run
     std::array<std::uint64_t, world_fault_count> world_faults{};
     std::array<std::uint64_t, world_fault_count> seeds_on{};
+    std::map<std::string, std::uint64_t> trial_faults;
     std::array<std::uint64_t, diskhb::test::sim_fault_count> device_faults{};
 
     void add(const run_result& result) {
@@ -56,6 +68,9 @@ struct totals {
         for (std::size_t i = 0; i < world_faults.size(); ++i) {
             world_faults[i] += result.world_faults[i];
             seeds_on[i] += result.faults_on[i] ? 1 : 0;
+        }
+        for (const auto& [name, times] : result.trial_faults) {
+            trial_faults[name] += times;
         }
         for (std::size_t i = 0; i < device_faults.size(); ++i) {
             device_faults[i] += result.device_faults[i];
@@ -93,6 +108,10 @@ struct totals {
                 all = all && 3 * seeds_on[i] >= runs;
             }
         }
+        fmt::print("single faults after which one partition had the vote in time:\n");
+        for (const auto& [name, times] : trial_faults) {
+            line(name.c_str(), times);
+        }
         fmt::print("hash of all traces {:016x}\n", hash);
         return all;
     }
@@ -109,7 +128,7 @@ totals run_all(std::uint64_t first, std::uint64_t count, const run_options& how,
             for (std::uint64_t seed = next++; seed < first + count; seed = next++) {
                 run_options options = how;
                 options.seed = seed;
-                const run_result result = world(options).run();
+                const run_result result = run_seed(options);
                 const std::lock_guard guard(lock);
                 sum.add(result);
                 if (!result.violation.empty() && sum.violations <= 20) {
@@ -147,6 +166,8 @@ int main(int argc, char** argv) {
                  "that is found out");
     app.add_flag("--all-faults", needs_all_faults, "fail unless every kind of fault happened");
     app.add_option("--without", without, "kinds of faults that shall not happen");
+    app.add_option("--only", how.only, "only overlapping faults, or only single ones")
+        ->check(CLI::IsMember({"chaos", "trial"}));
     app.add_flag("--until-violation", until_violation, "end at the first one");
     CLI11_PARSE(app, argc, argv);
     if (soak_seeds != 0 && std::getenv("DISKHB_SOAK") != nullptr) {
@@ -159,9 +180,9 @@ int main(int argc, char** argv) {
 
     if (single >= 0) {
         how.seed = static_cast<std::uint64_t>(single);
-        const run_result result = world(how).run();
+        const run_result result = run_seed(how);
         how.prints_trace = false;
-        const bool is_same = world(how).run().trace_hash == result.trace_hash;
+        const bool is_same = run_seed(how).trace_hash == result.trace_hash;
         fmt::print("seed {}: trace {:016x}{}, healed after {} ms: {}\n", how.seed,
                    result.trace_hash, is_same ? "" : " BUT ANOTHER ONE THE SECOND TIME",
                    result.healed_after_ns / 1'000'000,

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <utility>
 
 #include "node_clock.hpp"
 #include "plugin/quorumd/lease/lease.hpp"
@@ -27,8 +28,11 @@ class votequorum_stand_in {
         : timeout_ns_(timeout_ns), sync_timeout_ns_(sync_timeout_ns) {}
 
     // Begins the sync phase of a new ring, which waits for the device if it is alive. The messages
-    // of the previous ring are delivered first; the vote is counted when the phase ends.
+    // of the previous ring are delivered first; the vote is counted when the phase ends. But totem
+    // holds back what waited for a lost token until that phase is over, so a "no" then undoes the
+    // answer. (The same for a "yes" is a stated limit, and is not simulated.)
     void change_ring(const quorumd::membership_id& ring, std::uint64_t now_ns, bool drops_markers) {
+        has_late_no_ = has_late_no_ || (!has_token_ && std::ranges::any_of(sent_, is_no));
         has_token_ = true;
         if (drops_markers) {
             std::erase_if(sent_, [](const message& each) { return each.marker.has_value(); });
@@ -36,6 +40,7 @@ class votequorum_stand_in {
         deliver_all();
         ring_ = ring;
         is_waiting_ = is_alive_;
+        has_late_no_ = has_late_no_ && is_waiting_;
         is_counted_ = false;
         if (is_alive_) {
             timer_ns_ = now_ns + sync_timeout_ns_;
@@ -58,6 +63,9 @@ class votequorum_stand_in {
         if (is_waiting_) {
             is_waiting_ = false;
             is_counted_ = is_cast_;
+        }
+        if (std::exchange(has_late_no_, false) && casts) {
+            send({now_ns + rotation_ns, true, false, std::nullopt});
         }
         return true;
     }
@@ -140,6 +148,7 @@ class votequorum_stand_in {
         std::optional<std::uint64_t> marker;  // if set, the message carries no flags
     };
 
+    static bool is_no(const message& each) noexcept { return !each.marker && !each.is_cast; }
     void send(message what) {
         what.due_ns = sent_.empty() ? what.due_ns : std::max(what.due_ns, sent_.back().due_ns);
         sent_.push_back(what);
@@ -170,6 +179,7 @@ class votequorum_stand_in {
     bool is_counted_ = false;  // the vote was included in the last count
     bool is_waiting_ = false;
     bool has_token_ = true;
+    bool has_late_no_ = false;
     std::deque<message> sent_;
     std::deque<std::uint64_t> returned_;  // markers that the daemon has not read yet
     std::uint64_t timer_ns_ = never_ns;

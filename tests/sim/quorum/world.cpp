@@ -51,7 +51,9 @@ void world::choose_settings() {
     times.device_timeout = milliseconds(random_.between(800, 2000));
     times.sync_timeout = milliseconds(random_.between(2000, 6000));
     common_.token_loss_ns = detection_ns() + late_ring_ns;
-    times.detection = milliseconds(common_.token_loss_ns / ms);
+    // On a slow clock, the token stays lost for longer than its configured time.
+    const bool is_slewed = draws(world_fault::clock_slewed);
+    times.detection = milliseconds(common_.token_loss_ns / ms * (is_slewed ? 11 : 12) / 12);
     common_.poll_slow_ns = 150 * ms;
     common_.rotation_max_ns = 5 * ms;
     common_.ties.by = static_cast<quorumd::tie_breaker::rule>(random_.below(3));
@@ -73,6 +75,10 @@ settings world::settings_of_node() {
         times.device_timeout = milliseconds(random_.between(800, 2000));
         times.settle = milliseconds(random_.between(0, 600));
     }
+    if (draws(world_fault::clock_slewed)) {
+        count(world_fault::clock_slewed);
+        own.slew_ppm = random_.chance(0.5) ? slew_ppm_max : -slew_ppm_max;
+    }
     own.device_timeout = times.device_timeout;
     slowest_.interval = std::max(slowest_.interval, times.interval);
     slowest_.drop = std::max(slowest_.drop, times.drop);
@@ -86,12 +92,7 @@ settings world::settings_of_node() {
 }
 
 void world::write_superblocks(test::sim_volume& volume, std::uint8_t uuid, const char* name) const {
-    const auto bytes = volume.bytes();
-    format::superblock content = superblock_of(common_.slots, uuid);
-    content.cluster_name = name;
-    format::encode_superblock(bytes.first(geometry_.block_bytes), content, 0);
-    format::encode_superblock(bytes.subspan(copy_place(geometry_), geometry_.block_bytes), content,
-                              geometry_.superblock_copy_offset());
+    quorum_sim::write_superblocks(volume, common_.slots, uuid, name);
 }
 
 void world::build() {
@@ -316,7 +317,10 @@ bool world::check_pair(const machine& first, const machine& other) {
         return false;
     }
     const bool is_left_over = first.may_have_old_vote(now_ns) || other.may_have_old_vote(now_ns);
-    if (first.has_vote() && other.has_vote() && !is_left_over) {
+    // A ring of all nodes is quorate without the device, so a vote there adds nothing.
+    const bool do_both_count = first.has_vote() && !first.is_in_full_ring() && other.has_vote() &&
+                               !other.is_in_full_ring();
+    if (do_both_count && !is_left_over) {
         fail(fmt::format("two rings have the vote, {} and {}, at {} ns", first.ring().sequence,
                          other.ring().sequence, now_ns));
     }
@@ -325,7 +329,7 @@ bool world::check_pair(const machine& first, const machine& other) {
         fail(fmt::format("two rings may vote, {} and {}, at {} ns", first.ring().sequence,
                          other.ring().sequence, now_ns));
     }
-    return first.has_vote() && other.has_vote();
+    return do_both_count;
 }
 
 void world::fail(const std::string& violation) {
@@ -344,7 +348,7 @@ void world::handle(const event& what) {
             form_rings(what.tries);
             break;
         case event_kind::change_ring:
-            if (node.is_running() && what.ring.sequence > node.ring().sequence) {
+            if (node.has_corosync() && what.ring.sequence > node.ring().sequence) {
                 node.change_ring(what.ring, what.members, clock_.now_ns());
                 token_lost_ns_[what.node] = 0;
                 update_tokens();
@@ -371,6 +375,10 @@ void world::handle(const event& what) {
         case event_kind::unhang:
             node.hang_main(false);
             node.hang_votes(false);
+            break;
+        case event_kind::corosync_back:
+            node.hang_corosync(false, clock_.now_ns());
+            note_membership();
             break;
         case event_kind::path_back:
             set_path(what.node, what.volume, false);

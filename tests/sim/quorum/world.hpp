@@ -51,6 +51,9 @@ enum class world_fault : std::size_t {
     volume_formatted,  // a volume is formatted while the nodes run
     node_list,         // a node is added or leaves
     block_reverted,    // blocks return to an earlier state
+    corosync_hangs,  // while the daemon runs
+    writes_fail,  // a node reads a volume, but cannot write to it
+    clock_slewed,  // NTP makes the timers of Corosync run fast or slow
     last_killed,       // the daemon of the last running node is killed and soon restarted
     volumes_differ,    // a daemon starts with volumes that differ from the others'
     volumes_changed,   // the volumes are changed node by node, while the daemons run
@@ -65,6 +68,7 @@ struct run_options {
     bool prints_trace = false;
     std::array<bool, world_fault_count> without{};  // faults that are disabled
     bool lies_about_timeout = false;                // the lease gets timeouts that are too short
+    std::string only;                               // "chaos" or "trial"; empty: both
 };
 
 struct run_result {
@@ -82,6 +86,7 @@ struct run_result {
     std::array<std::uint64_t, world_fault_count> world_faults{};
     std::array<bool, world_fault_count> faults_on{};
     std::array<std::uint64_t, test::sim_fault_count> device_faults{};
+    std::map<std::string, std::uint64_t> trial_faults;  // how often each occurred
 };
 
 class world {
@@ -108,6 +113,7 @@ class world {
         restart,
         start_daemon,
         unhang,
+        corosync_back,
         path_back,
         release,
         resume,
@@ -174,7 +180,6 @@ class world {
     void write_right_file(unsigned node);
     void note_daemons();
     void watch_volumes();
-    void tell_devices();
     void note_path(unsigned node, unsigned volume, bool is_lost);
     bool can_compare(unsigned node, unsigned other) const;
     bool can_compare_with_all(unsigned node) const;

@@ -14,7 +14,7 @@ const char* name_of(world_fault which) noexcept {
         "daemon_killed",  "daemon_stopped",    "main_hangs",      "votes_hang",       "path_lost",
         "volume_lost",    "majority_lost",     "clock_wrong",     "clock_stops",      "clock_jumps",
         "vote_late",      "timings_differ",    "device_replaced", "volume_formatted", "node_list",
-        "block_reverted", "last_killed",       "volumes_differ",  "volumes_changed"};
+        "block_reverted", "corosync_hangs", "writes_fail", "clock_slewed", "last_killed",       "volumes_differ",  "volumes_changed"};
     static_assert(std::size(names) == world_fault_count);
     return names[static_cast<std::size_t>(which)];
 }
@@ -67,6 +67,7 @@ void world::strike(world_fault which) {
             return;
         case world_fault::crash:
         case world_fault::freeze:
+        case world_fault::corosync_hangs:
             strike_node(which, later, long_ns);
             return;
         case world_fault::clock_stops:
@@ -83,6 +84,14 @@ void world::strike(world_fault which) {
         case world_fault::volume_lost:
         case world_fault::majority_lost:
             strike_path(which, later, long_ns);
+            return;
+        case world_fault::writes_fail:
+            count(which);
+            trace(later.node, name_of(which), later.volume);
+            note_path(later.node, later.volume, true);
+            ports_[later.node][later.volume]->set_rate(sim_fault::write_error, 1);
+            later.kind = event_kind::path_back;
+            schedule(long_ns, later);
             return;
         case world_fault::vote_late:
             lose_token();
@@ -119,6 +128,10 @@ void world::strike_node(world_fault which, event later, std::uint64_t long_ns) {
     if (which == world_fault::crash) {
         node.crash(clock_.now_ns());
         later.kind = event_kind::restart;
+    } else if (which == world_fault::corosync_hangs) {
+        node.hang_corosync(true, clock_.now_ns());
+        later.kind = event_kind::corosync_back;
+        long_ns *= 2;
     } else {
         node.freeze();
         trace(later.node, "freeze", long_ns);

@@ -62,6 +62,7 @@ void world::heal() {
             // A daemon that refuses a formatted volume asks the administrator for this restart.
             each.kill_daemon(clock_.now_ns());
         }
+        each.hang_corosync(false, clock_.now_ns());
         each.hang_main(false);
         each.hang_votes(false);
     }

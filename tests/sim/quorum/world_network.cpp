@@ -72,7 +72,7 @@ void world::form_rings(unsigned tries) {
         quorumd::slot_set members;
         bool is_new = false;
         for (unsigned node = 0; node < nodes_; ++node) {
-            if (component_[node] == part && machines_[node]->is_running()) {
+            if (component_[node] == part && machines_[node]->has_corosync()) {
                 members.set(static_cast<format::slot_index>(node));
             }
         }
@@ -120,7 +120,7 @@ bool world::can_pass_token(unsigned node) const {
     for (unsigned other = 0; other < nodes_; ++other) {
         const machine& next = *machines_[other];
         if (each.members().test(static_cast<format::slot_index>(other)) &&
-            (!next.is_running() || next.ring() != each.ring() ||
+            (!next.has_corosync() || next.ring() != each.ring() ||
              component_[other] != component_[node])) {
             return false;
         }
@@ -137,7 +137,7 @@ void world::update_tokens() {
     }
     for (unsigned node = 0; node < nodes_; ++node) {
         machine& each = *machines_[node];
-        if (!each.is_running() || token_lost_ns_[node] != 0 || can_pass_token(node)) {
+        if (!each.has_corosync() || token_lost_ns_[node] != 0 || can_pass_token(node)) {
             continue;
         }
         token_lost_ns_[node] = clock_.now_ns();

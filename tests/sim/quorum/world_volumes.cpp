@@ -122,7 +122,7 @@ void world::watch_volumes() {
         return;
     }
     note_daemons();
-    tell_devices();
+    exchange_devices(machines_, live_devices_, clock_.now_ns());
     if (differing_ && machines_[*differing_]->has_daemon() && !has_compared(*differing_)) {
         event now;
         now.node = *differing_;
@@ -193,31 +193,6 @@ void world::part_from(unsigned node) {
     part_storage(part, has.in_force, has.to_come != 0 ? has.to_come : in_force_);
 }
 
-// Reports to each node which members of its ring have a live device, as votequorum does.
-void world::tell_devices() {
-    for (unsigned node = 0; node < nodes_; ++node) {
-        const machine& each = *machines_[node];
-        if (!each.is_up()) {
-            live_devices_[node] = false;
-        } else if (each.is_running() && each.has_token()) {
-            live_devices_[node] = each.has_live_device();
-        }
-    }
-    for (unsigned node = 0; node < nodes_; ++node) {
-        machine& each = *machines_[node];
-        quorumd::slot_set with_device;
-        for (unsigned other = 0; other < nodes_; ++other) {
-            const auto slot = static_cast<format::slot_index>(other);
-            if (each.members().test(slot) && live_devices_[other]) {
-                with_device.set(slot);
-            }
-        }
-        if (each.is_running() && each.has_token()) {
-            each.see_devices(with_device, clock_.now_ns());
-        }
-    }
-}
-
 void world::note_path(unsigned node, unsigned volume, bool is_lost) {
     const volume_mask bit = volume_mask{1} << volume;
     lost_volumes_[node] = is_lost ? lost_volumes_[node] | bit : lost_volumes_[node] & ~bit;
@@ -228,7 +203,7 @@ bool world::can_compare(unsigned node, unsigned other) const {
     const machine& one = *machines_[node];
     const machine& two = *machines_[other];
     const bool share_ring = one.ring() == two.ring() || !one.ring().known() || !two.ring().known();
-    if (one.is_running() && two.is_running() && component_[node] == component_[other] &&
+    if (one.has_corosync() && two.has_corosync() && component_[node] == component_[other] &&
         share_ring) {
         return true;
     }

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Rule: everything that this node may do rests on its newest block that was read back from a
+// majority of the volumes, and ends `drop` after that block was made. No I/O; not thread-safe.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <span>
+
+#include "plugin/quorumd/lease/lease_context.hpp"
+#include "plugin/quorumd/lease/own_blocks.hpp"
+
+namespace diskhb::quorumd {
+
+class block_chain {
+  public:
+    // What a read has shown in our slot.
+    struct reading {
+        std::uint64_t sequence = 0;  // of our block; 0 if there was none
+        bool has_lost = false;       // the volume has lost a block that it returned before
+    };
+
+    explicit block_chain(lease_context& context)
+        : context_(context), published_(context.options.slots) {}
+
+    // When our newest confirmed block expires; 0 if there is none.
+    std::uint64_t end_ns() const noexcept;
+    bool holds() const noexcept { return context_.now_ns < end_ns(); }
+    // Start of the current series of confirmed blocks without a gap longer than `drop`; 0 if none.
+    std::uint64_t since_ns() const noexcept { return since_ns_; }
+    std::uint64_t confirmed_sequence() const noexcept { return own_.confirmed_sequence(); }
+    std::uint64_t last_sequence() const noexcept { return last_sequence_; }
+    std::uint64_t next_sequence() const noexcept { return last_sequence_ + 1; }
+    // When we made the block that another node acknowledges; 0 if it is none of our recent ones.
+    std::uint64_t made_ns(const format::quorum_echo& echo) const noexcept;
+    // Whether a block younger than half of `drop` is on this majority of the volumes.
+    bool is_fresh_on(const volume_majority& majority) const noexcept;
+
+    reading show(const volume_was_read& done);
+    // Discards all blocks made so far, as if `drop` had passed.
+    void start_over();
+    void forget_volume(unsigned volume) noexcept { own_.forget_volume(volume); }
+    // Repeats the acknowledgements of our previous incarnation until we have our own.
+    void inherit(const format::quorum_block& former);
+    // Gives the block its sequence and acknowledgements, and records it.
+    void add(format::quorum_block& block, std::span<const neighbour> seen);
+
+  private:
+    void confirm() noexcept;
+
+    lease_context& context_;
+    own_blocks own_;
+    // Per volume: when our slot became unreadable; 0 if the last read could decode the slot.
+    std::array<std::uint64_t, volumes_max> torn_since_ns_{};
+    echoes published_;
+    std::uint64_t last_sequence_ = 0;
+    std::uint64_t confirmed_ns_ = 0;  // creation time of our newest confirmed block; 0 if none
+    std::uint64_t since_ns_ = 0;
+};
+
+}  // namespace diskhb::quorumd

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Single faults in a cluster whose volumes and Corosync otherwise keep their times, as a seed draws
+// them. Judged by Corosync's quorum notifications, in mode last-man-standing:
+//   - a majority of the nodes that work never loses quorum, not for a moment;
+//   - one partition has the vote within recovery_max(), and no other is quorate beside it;
+//   - after a death in a full membership, the sync phase lasts no longer than a ballot.
+#pragma once
+
+#include "world.hpp"
+
+namespace diskhb::quorum_sim {
+
+// Sets result.violation if a rule is broken, and counts the faults.
+void run_trial(const run_options& options, run_result& result);
+
+}  // namespace diskhb::quorum_sim
