@@ -131,8 +131,8 @@ inline constexpr std::size_t quorum_echo_bytes = 16;
 // sequence u64, 192 grant members (16 bytes), 208 renewal u64, 216 successor ring node u32, 220
 // linger_ms u32, 224 successor ring sequence u64, 232 vote epoch u64, 240 clock_ns u64, 248
 // granted_at_ns u64, 256 device domain u64, 264 device value u64, 272 node statement
-// (node_statement.hpp), 304 extension bytes u32, 308 brief_take_ms u32, 312 reserved (72 bytes), 384 echoes (one per
-// slot), then the extension (records, see extension.hpp) and zeros.
+// (node_statement.hpp), 304 extension bytes u32, 308 brief_take_ms u32, 312 reserved (72 bytes),
+// 384 echoes (one per slot), then the extension (records, see extension.hpp) and zeros.
 inline constexpr std::size_t quorum_fixed_bytes = 384;
 
 struct quorum_block {

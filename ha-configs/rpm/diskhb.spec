@@ -20,7 +20,7 @@
 %global reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 Name:           diskhb
-Version:        0.1.0
+Version:        0.2.0
 Release:        1%{?dist}
 Summary:        Corosync links and a quorum device over a shared disk
 License:        BSD-3-Clause
@@ -219,5 +219,8 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %doc %{documents}/examples/talk.cpp
 
 %changelog
+* Mon Dec 28 2026 diskhb maintainers <diskhb@example.org> - 0.2.0-1
+- See CHANGELOG.md in the manual.
+
 * Mon Nov 23 2026 diskhb maintainers <diskhb@example.org> - 0.1.0-1
 - First packages.

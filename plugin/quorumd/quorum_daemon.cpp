@@ -161,7 +161,7 @@ void quorum_daemon::carry_out(const lease_actions& actions, std::uint64_t now_ns
         end("stopped");
     } else if (actions.has_stopped) {
         end(lease_.block().sequence != 0 ? "stopped: the grant and the vote have been released"
-                           : "stopped: nothing was written");
+                                         : "stopped: nothing was written");
     } else if (actions.must_end && !is_stopping_) {
         boost::asio::post(loop_, [this] { begin_stop(exit_unsafe); });
     }

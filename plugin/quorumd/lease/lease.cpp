@@ -63,7 +63,10 @@ const char* name_of(lease_event event) noexcept {
 }
 
 lease::lease(const lease_options& options)
-    : safety_(std::make_unique<lease_safety>(options)), policy_(options), volumes_(volumes_max), score_(options.score) {}
+    : safety_(std::make_unique<lease_safety>(options)),
+      policy_(options),
+      volumes_(volumes_max),
+      score_(options.score) {}
 
 const lease_actions& lease::step(const lease_input& input, std::uint64_t now_ns) {
     actions_.writes.clear();
@@ -271,8 +274,8 @@ void lease::publish() {
     const bool is_due = safety_->has_news() || safety_->now_ns() >= next_block_ns_;
     bool any_idle = false;
     for (unsigned index = 0; index < volumes_.size(); ++index) {
-        any_idle =
-            any_idle || (has_volume(safety_->change().volumes_in_use(), index) && !volumes_[index].busy);
+        any_idle = any_idle ||
+                   (has_volume(safety_->change().volumes_in_use(), index) && !volumes_[index].busy);
     }
     if (is_due && any_idle && phase_ != phase::stopped) {
         safety_->make_block(score_, heuristics_);

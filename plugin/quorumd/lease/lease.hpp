@@ -36,7 +36,9 @@ class lease {
     // Which node has which slot.
     const format::slot_map& slots() const noexcept { return slots_; }
     // Whether our blocks are reaching a majority of the volumes in time.
-    bool is_ready(std::uint64_t now_ns) const noexcept { return now_ns < safety_->chain().end_ns(); }
+    bool is_ready(std::uint64_t now_ns) const noexcept {
+        return now_ns < safety_->chain().end_ns();
+    }
     // Slot of the node that holds the grant, as far as this node knows. It may be this node's own
     // slot.
     std::optional<slot_index> holder(std::uint64_t now_ns) const noexcept;

@@ -123,8 +123,8 @@ const quorum_block* newest_revoked(const lease_safety& safety) noexcept {
 
 // Whether another membership has the grant, so that it is pointless to wait for a vote. A grant
 // counts only if its holder already knows about the latest change in our membership: the grant is
-// newer than this change, or the holder has kept the grant for `settle` since the change. A grant for
-// the membership that we have left decides nothing: its holder has yet to notice the change.
+// newer than this change, or the holder has kept the grant for `settle` since the change. A grant
+// for the membership that we have left decides nothing: its holder has yet to notice the change.
 bool is_decided_against(const lease_safety& safety) noexcept {
     for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
         const quorum_block* const block = newest(safety, slot);
@@ -332,7 +332,8 @@ lease_decision lease_policy::choose_beside(const lease_safety& safety, slot_inde
     const unsigned before_us = rank - (rank > 0 && holder < safety.options().slot ? 1 : 0);
     // If the holder is in our own membership and is silent, we can take over immediately, because
     // no votes in other memberships have to expire first.
-    if (newest(safety, holder)->value.ring == safety.ring() && !has_joined_open_ballot(safety, safety.ring()) &&
+    if (newest(safety, holder)->value.ring == safety.ring() &&
+        !has_joined_open_ballot(safety, safety.ring()) &&
         safety.now_ns() >= safety.seen(holder).sighted_ns() + safety.times().drop_ns / 2 +
                                before_us * safety.times().interval_ns) {
         return ballot_is_wanted{};
@@ -359,7 +360,8 @@ lease_decision lease_policy::choose_without_holder(const lease_safety& safety) {
     }
     const std::uint64_t waited_ns = now_ns - free_since_ns_;
     const auto best = best_partition(all, ties_);
-    if (has_joined_open_ballot(safety, safety.ring()) || has_joined_open_ballot(safety, best->ring)) {
+    if (has_joined_open_ballot(safety, safety.ring()) ||
+        has_joined_open_ballot(safety, best->ring)) {
         return {};
     }
     const quorum_block* const revoked = newest_revoked(safety);

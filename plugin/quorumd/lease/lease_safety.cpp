@@ -475,8 +475,8 @@ void lease_safety::extend_vote() {
 
 void lease_safety::order_vote(bool waits) {
     const bool may_vote = takes_part_ && ring().known();
-    const bool may_wait = now_ns() < silent_until_ns_ ||
-                          (waits && agreement_.may_wait() && now_ns() < answer_by_ns_);
+    const bool may_wait =
+        now_ns() < silent_until_ns_ || (waits && agreement_.may_wait() && now_ns() < answer_by_ns_);
     vote_state wanted = vote_state::no;
     if (may_vote && vote_.is_valid()) {
         wanted = vote_state::yes;

@@ -162,8 +162,9 @@ struct time_has_passed {};
 using lease_input =
     std::variant<time_has_passed, volume_was_read, volume_was_written, ring_has_changed,
                  early_ring_was_seen, poll_was_accepted, withdrawal_took_effect,
-                 devices_were_counted, votes_were_counted, corosync_was_checked, change_was_begun, change_was_finished, change_was_taken_back,
-                 score_has_changed, times_were_raised, slots_have_changed, stop_was_asked>;
+                 devices_were_counted, votes_were_counted, corosync_was_checked, change_was_begun,
+                 change_was_finished, change_was_taken_back, score_has_changed, times_were_raised,
+                 slots_have_changed, stop_was_asked>;
 
 // What to report to votequorum until the next order. yes: poll with the vote until valid_until_ns,
 // and without the vote after that, even if the lease gives no further order. no: poll without the

@@ -20,7 +20,8 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
         at.last.block = nullptr;
         at.unchanged_ns = 0;
         at.repeats = 0;
-        const bool is_full = shown.what == sighting::kind::intact && shown.block->brief_take_ms != 0;
+        const bool is_full =
+            shown.what == sighting::kind::intact && shown.block->brief_take_ms != 0;
         at.full_ring = is_full ? shown.block->ring : membership_id{};
         sighted_ns_ = completed_ns;
     }

@@ -52,8 +52,8 @@ struct poll_was_answered {
 };
 // A poll without the vote has been delivered to all members (withdrawal.hpp).
 struct poll_was_delivered {};
-// votequorum's flag shows no vote, although it has accepted our "yes": a message with earlier flags,
-// which waited for the token, has arrived after the poll.
+// votequorum's flag shows no vote, although it has accepted our "yes": a message with earlier
+// flags, which waited for the token, has arrived after the poll.
 struct vote_was_undone {};
 using poll_input = std::variant<time_has_passed, vote_order, ring_was_seen, poll_was_answered,
                                 poll_was_delivered, vote_was_undone>;

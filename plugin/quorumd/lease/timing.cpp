@@ -86,9 +86,9 @@ void check_take(const timings& times, timing_diagnostics& report) {
         return fmt::format(
             "take = {} ms is too short: a vote can last for drop {} + quorum.device.timeout {} + "
             "token and consensus {} = {} ms ({} ms on a clock that NTP slews) + margin {} = {} ms",
-            take.count(), times.drop.count(), times.device_timeout.count(),
-            times.detection.count(), linger(times).count(), slewed(linger(times)).count(),
-            times.margin.count(), least.count());
+            take.count(), times.drop.count(), times.device_timeout.count(), times.detection.count(),
+            linger(times).count(), slewed(linger(times)).count(), times.margin.count(),
+            least.count());
     };
     if (times.take < least) {
         report.errors.push_back(text(times.take));

@@ -394,8 +394,8 @@ void volume_agreement::update_mismatch(const situation& now) {
         }
         const node_view& node = nodes_[slot];
         const neighbour& seen = now.seen[slot];
-        const bool writes_here = node.relation == volume_relation::same &&
-                                 seen.is_alive(now.now_ns, options_.drop_ns);
+        const bool writes_here =
+            node.relation == volume_relation::same && seen.is_alive(now.now_ns, options_.drop_ns);
         const bool has_stopped = node.relation == volume_relation::other && seen.has_left();
         return node.told == volume_relation::same || writes_here || has_stopped;
     });
@@ -422,7 +422,8 @@ bool volume_agreement::is_rival(const node_view& node) const noexcept {
 void volume_agreement::hear(node_view& node, slot_index slot, bool has_device) const {
     const auto word = has_device ? devices_.words.find(slots_.node_of(slot)) : devices_.words.end();
     const bool has_told = word != devices_.words.end();
-    node.told = has_told ? relation_of(statement_, word->second.volumes) : volume_relation::unstated;
+    node.told =
+        has_told ? relation_of(statement_, word->second.volumes) : volume_relation::unstated;
     node.has_voted = has_told && word->second.has_voted;
 }
 

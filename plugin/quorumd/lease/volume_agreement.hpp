@@ -192,14 +192,14 @@ class volume_agreement {
     // than the generation that we publish, which belongs to the set in force and tells other nodes
     // how old that set is.
     std::uint64_t base_generation_ = 0;
-    bool gave_way_ = false;                           // give_way() was called during this change
-    format::volume_set joint_;                        // our set as it was in the joint phase
-    std::vector<std::optional<format::uuid>> uuids_;  // indexed by volume; unset until read
+    bool gave_way_ = false;                             // give_way() was called during this change
+    format::volume_set joint_;                          // our set as it was in the joint phase
+    std::vector<std::optional<format::uuid>> uuids_;    // indexed by volume; unset until read
     std::vector<std::optional<format::uuid>> offered_;  // as uuids_, but also if not accepted
     format::volume_set adopted_;  // the set in force, if we have it from blocks; else not stated
-    std::optional<unsigned> foreign_;                 // see foreign_volume()
-    std::optional<unsigned> used_;                    // see used_volume()
-    std::optional<std::uint64_t> first_ns_;           // when the first volume was read
+    std::optional<unsigned> foreign_;        // see foreign_volume()
+    std::optional<unsigned> used_;           // see used_volume()
+    std::optional<std::uint64_t> first_ns_;  // when the first volume was read
     std::optional<std::uint64_t> begun_ns_;  // when we began to base our blocks on the set in force
     std::vector<node_view> nodes_;
     format::volume_set statement_;

@@ -97,7 +97,8 @@ void volume_change::catch_up() {
     }
     for (slot_index slot = 0; slot < context_.options.slots; ++slot) {
         const quorum_block* const block = others_[slot].newest();
-        if (slot != context_.options.slot && block != nullptr && agreement_.catch_up(block->volumes)) {
+        if (slot != context_.options.slot && block != nullptr &&
+            agreement_.catch_up(block->volumes)) {
             context_.has_news = true;
         }
     }
@@ -135,7 +136,8 @@ void volume_change::begin_leaving() {
         const quorum_block* const block = others_[slot].newest();
         const bool may_live = block != nullptr && block->state != quorum_state::stopped &&
                               context_.now_ns < others_[slot].sighted_ns() + others_.take_ns(slot);
-        if (slot != context_.options.slot && may_live && !agreement_.may_go(block->volumes, towards)) {
+        if (slot != context_.options.slot && may_live &&
+            !agreement_.may_go(block->volumes, towards)) {
             waits_for_.set(slot);
         }
     }
@@ -159,7 +161,8 @@ void volume_change::finish_leaving() {
         give_up_leaving();
         return;
     }
-    if (chain_.confirmed_sequence() < leaving_.sequence() || context_.majority.reached(leaving_read_) == 0) {
+    if (chain_.confirmed_sequence() < leaving_.sequence() ||
+        context_.majority.reached(leaving_read_) == 0) {
         return;
     }
     const volume_direction towards = agreement_.leaving_towards();
@@ -192,7 +195,8 @@ bool volume_change::is_beyond(slot_index slot, volume_direction towards) const n
 bool volume_change::is_opposed() const noexcept {
     for (slot_index slot = 0; slot < context_.options.slots; ++slot) {
         const quorum_block* const block = others_[slot].newest();
-        if (slot != context_.options.slot && block != nullptr && agreement_.opposes(block->volumes)) {
+        if (slot != context_.options.slot && block != nullptr &&
+            agreement_.opposes(block->volumes)) {
             return true;
         }
     }

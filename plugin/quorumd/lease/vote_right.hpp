@@ -21,7 +21,8 @@ class vote_right {
     std::uint64_t epoch() const noexcept { return epoch_; }
     // Whether a holder has renewed the vote within `drop`.
     bool is_renewed() const noexcept { return is_valid() && context_.now_ns < renewed_until_ns_; }
-    // Until when the grant in the newest block of `holder` lets us vote in `ring`; 0 if it does not.
+    // Until when the grant in the newest block of `holder` lets us vote in `ring`; 0 if it does
+    // not.
     std::uint64_t offered_by(const neighbour& holder, const membership_id& ring) const noexcept;
 
     // Takes a vote that a grant offers until `until_ns`, unless a promise forbids it. Returns

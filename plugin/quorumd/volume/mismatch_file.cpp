@@ -36,8 +36,8 @@ std::error_code mismatch_file::keep(const volume_mismatch& mismatch) {
         fmt::format("{:016x} {}\n", mismatch.digest, fmt::join(mismatch.node_ids, " "));
     const std::string fresh = path_ + ".new";
     std::filesystem::create_directory(std::filesystem::path(path_).parent_path(), error);
-    const owned_fd file(
-        ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_SYNC | O_NOFOLLOW | O_CLOEXEC, 0644));
+    const owned_fd file(::open(
+        fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_SYNC | O_NOFOLLOW | O_CLOEXEC, 0644));
     if (file.get() < 0 || ::write(file.get(), line.data(), line.size()) != std::ssize(line)) {
         return {errno, std::generic_category()};
     }

@@ -61,8 +61,8 @@ class vote_session {
     struct handlers {
         std::function<void(const membership_id&, std::span<const std::uint32_t> node_ids)>
             on_nodelist;
-        std::function<void()> on_quorum;    // the votes were recounted
-        std::function<void()> on_words;  // the group, or the word of a member, has changed
+        std::function<void()> on_quorum;  // the votes were recounted
+        std::function<void()> on_words;   // the group, or the word of a member, has changed
         std::function<void(std::uint64_t number)> on_marker;  // our marker message has come back
         std::function<void(const std::string&)> on_lost;      // the connection was lost
     };
@@ -111,7 +111,7 @@ class vote_session {
     bool has_joined_ = false;         // whether we are in the process group for markers
     bool is_queue_empty_ = false;     // our first marker has come back
     word_exchange words_;
-    membership_id ring_;              // the last membership reported by Corosync
+    membership_id ring_;  // the last membership reported by Corosync
     std::vector<std::uint32_t> members_;
     bool is_registered_ = false;
     // Members seen before registration; unchanged since joined_since_ns_.

@@ -96,9 +96,7 @@ vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const c
 void vote_thread::worker::start() {
     has_ended_ = false;
     is_watching_ = true;
-    start_with_stack(stack_bytes, [self = shared_from_this()] {
-        self->run_second();
-    }).detach();
+    start_with_stack(stack_bytes, [self = shared_from_this()] { self->run_second(); }).detach();
     thread_ = start_with_stack(stack_bytes, [self = shared_from_this()] { self->run(); });
 }
 

@@ -61,9 +61,9 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     call_meter meter_;        // readable from any thread
     vote_counters counters_;  // readable from any thread
 
-    boost::asio::io_context early_loop_;  // run by watch_early_rings(); any thread may stop it
+    boost::asio::io_context early_loop_;     // run by watch_early_rings(); any thread may stop it
     boost::asio::io_context settings_loop_;  // run after early_loop_, likewise
-    boost::asio::io_context loop_;        // any thread may post
+    boost::asio::io_context loop_;           // any thread may post
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     boost::asio::steady_timer timer_;
     boost::asio::steady_timer word_timer_;

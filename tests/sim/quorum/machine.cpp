@@ -218,7 +218,7 @@ void machine::follow_withdrawal(const quorumd::withdrawal_input& input, std::uin
     }
     each.polls_again = each.polls_again || actions.poll_again;
     if (actions.send && !corosync_hangs_ &&
- corosync_.send_marker(*actions.send, local_ns, rotation_ns())) {
+        corosync_.send_marker(*actions.send, local_ns, rotation_ns())) {
         actions = each.proof.step(quorumd::marker_was_sent{*actions.send}, local_ns);
     }
     each.proof_wake_ns = actions.wake_ns;

@@ -188,7 +188,7 @@ class machine {
         std::shared_ptr<quorumd::volume_claims> claims =
             std::make_shared<quorumd::volume_claims>(quorumd::volumes_max);
         bool is_registered = false;  // its first block is confirmed, and it has registered
-        bool is_voting = false;  // the last accepted poll included the vote
+        bool is_voting = false;      // the last accepted poll included the vote
         std::uint64_t wake_ns = 0;   // by the node's clock
         bool main_hangs = false;
         bool votes_hang = false;

@@ -160,7 +160,9 @@ void machine::tell_devices(std::uint64_t local_ns) {
 // their daemons say. `live`: by node, whether its membership was told that its device is alive.
 void exchange_devices(std::span<const std::unique_ptr<machine>> machines, std::vector<bool>& live,
                       std::uint64_t now_ns) {
-    const auto is_heard = [](const machine& each) { return each.has_corosync() && each.has_token(); };
+    const auto is_heard = [](const machine& each) {
+        return each.has_corosync() && each.has_token();
+    };
     for (unsigned node = 0; node < machines.size(); ++node) {
         const machine& each = *machines[node];
         live[node] = is_heard(each) ? each.has_live_device() : live[node] && each.is_up();

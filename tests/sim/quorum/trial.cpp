@@ -135,16 +135,15 @@ void trial::build() {
 void trial::run() {
     // The first faults leave fewer nodes for the next; the others need a full membership.
     constexpr unsigned repeatable = 4;
-    static constexpr std::array faults{
-        fault{"death", &trial::die},
-        fault{"cut", &trial::cut},
-        fault{"Corosync hangs", &trial::hang_corosync},
-        fault{"volume returns", &trial::die_with_volume},
-        fault{"cut and freeze", &trial::cut_and_freeze},
-        fault{"cannot write", &trial::join_read_only},
-        fault{"daemon restarts", &trial::restart_daemon},
-        fault{"path and restart", &trial::restart_beside_lost_path},
-        fault{"other volume", &trial::restart_with_other_volume}};
+    static constexpr std::array faults{fault{"death", &trial::die},
+                                       fault{"cut", &trial::cut},
+                                       fault{"Corosync hangs", &trial::hang_corosync},
+                                       fault{"volume returns", &trial::die_with_volume},
+                                       fault{"cut and freeze", &trial::cut_and_freeze},
+                                       fault{"cannot write", &trial::join_read_only},
+                                       fault{"daemon restarts", &trial::restart_daemon},
+                                       fault{"path and restart", &trial::restart_beside_lost_path},
+                                       fault{"other volume", &trial::restart_with_other_volume}};
     for (const fault& each : faults) {
         result_.trial_faults[each.name] += 0;
     }

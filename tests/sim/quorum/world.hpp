@@ -51,9 +51,9 @@ enum class world_fault : std::size_t {
     volume_formatted,  // a volume is formatted while the nodes run
     node_list,         // a node is added or leaves
     block_reverted,    // blocks return to an earlier state
-    corosync_hangs,  // while the daemon runs
-    writes_fail,  // a node reads a volume, but cannot write to it
-    clock_slewed,  // NTP makes the timers of Corosync run fast or slow
+    corosync_hangs,    // while the daemon runs
+    writes_fail,       // a node reads a volume, but cannot write to it
+    clock_slewed,      // NTP makes the timers of Corosync run fast or slow
     last_killed,       // the daemon of the last running node is killed and soon restarted
     volumes_differ,    // a daemon starts with volumes that differ from the others'
     volumes_changed,   // the volumes are changed node by node, while the daemons run

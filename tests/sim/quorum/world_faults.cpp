@@ -14,7 +14,8 @@ const char* name_of(world_fault which) noexcept {
         "daemon_killed",  "daemon_stopped",    "main_hangs",      "votes_hang",       "path_lost",
         "volume_lost",    "majority_lost",     "clock_wrong",     "clock_stops",      "clock_jumps",
         "vote_late",      "timings_differ",    "device_replaced", "volume_formatted", "node_list",
-        "block_reverted", "corosync_hangs", "writes_fail", "clock_slewed", "last_killed",       "volumes_differ",  "volumes_changed"};
+        "block_reverted", "corosync_hangs",    "writes_fail",     "clock_slewed",     "last_killed",
+        "volumes_differ", "volumes_changed"};
     static_assert(std::size(names) == world_fault_count);
     return names[static_cast<std::size_t>(which)];
 }

@@ -110,7 +110,7 @@ class agreement : public testing::Test {
     }
     void begin(const slot_set& with_device = {}) {
         takes_part_ = true;
-        ours_->count_devices(ring, with_device);
+        ours_->count_devices({ring, with_device});
         read();
     }
     reason why() const { return ours_->objection().why; }
@@ -302,10 +302,10 @@ TEST_F(agreement, waits_for_the_device_list_before_its_first_vote) {
     read(take_ns);
     EXPECT_FALSE(ours_->may_vote());
     EXPECT_EQ(why(), reason::devices_not_seen);
-    ours_->count_devices({1, 9}, {});
+    ours_->count_devices({{1, 9}, {}});
     read();
     EXPECT_FALSE(ours_->may_vote());
-    ours_->count_devices(ring, nodes({0}));
+    ours_->count_devices({ring, nodes({0})});
     read();
     EXPECT_TRUE(ours_->may_vote());
     EXPECT_EQ(ours_->without_device(), nodes({1, 2}));
@@ -342,7 +342,7 @@ TEST_F(agreement, gives_a_new_member_time_and_then_withdraws) {
     start_with({b});
     begin(nodes({0}));
     ours_->note_vote();
-    ours_->count_devices(ring, nodes({0, 1}));
+    ours_->count_devices({ring, nodes({0, 1})});
     read(take_ns - 200 * ms);
     EXPECT_TRUE(ours_->may_vote());
     read(300 * ms);
