@@ -43,7 +43,7 @@ namespace diskhb {
     X(rejected_other_version, "blocks rejected: different format version")                   \
     X(rejected_truncated, "blocks rejected: shorter than their length field states")         \
     X(rejected_torn, "blocks rejected: half-written or damaged")                             \
-    X(rejected_foreign, "blocks rejected: from another cluster")                             \
+    X(rejected_foreign, "blocks rejected: from another volume")                              \
     X(rejected_misplaced, "blocks rejected: written for another slot or offset")             \
     X(rejected_malformed, "blocks rejected: a field is out of range")                        \
     X(rejected_stale,                                                                        \
