@@ -163,6 +163,20 @@ add_lab_test(quorum_freeze 1200 quorum/test_freeze.py)
 add_lab_test(quorum_ring_apart 900 quorum/test_ring.py apart)
 add_lab_test(quorum_ring_same 900 quorum/test_ring.py same)
 add_lab_test(quorum_partly_connected 300 quorum/test_partly_connected.py)
+add_lab_test(quorum_change_refusals 300 quorum/test_change.py refusals)
+foreach(nodes 2 3 5)
+    add_lab_test(quorum_survivors_${nodes} 1500 quorum/test_survivors.py ${nodes})
+    add_lab_test(quorum_survivors_${nodes}_setup 2400 quorum/test_survivors.py ${nodes} setup)
+    side_by_side(STREAMS quorum_survivors_${nodes} quorum_survivors_${nodes}_setup)
+    long_run_only(quorum_survivors_${nodes}_setup)
+endforeach()
+set(half_broken volume_returns mismatch_is_kept member_cannot_write start_beside_lost_path
+    failed_volume_is_replaced crash_without_a_volume restart_without_token settings_change_at_sync)
+foreach(name ${half_broken})
+    add_lab_test(quorum_${name} 300 quorum/test_half_broken.py ${name})
+endforeach()
+list(TRANSFORM half_broken PREPEND quorum_)
+side_by_side(WAITS ${half_broken} quorum_change_refusals)
 side_by_side(WAITS quorum_verdict judging vote_thread quorum_split_control quorum_split_lowest
     quorum_split_highest quorum_split_three quorum_split_last-man-standing quorum_node_death
     quorum_defaults quorum_last_man quorum_last_daemon quorum_volume_lost
@@ -246,6 +260,8 @@ set(quick
     # Never two votes.
     quorum_split_lowest quorum_split_last-man-standing quorum_node_death quorum_last_man quorum_daemon
     quorum_withdrawal quorum_freeze quorum_volume_lost quorum_sets quorum_change quorumd
+    # Always one.
+    quorum_survivors_2 quorum_survivors_3 ${half_broken} quorum_change_refusals
     # No message lost, doubled, reordered or damaged.
     cuts_3_nodes node_death channel
     # No write outside a node's own blocks.

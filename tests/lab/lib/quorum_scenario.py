@@ -118,6 +118,21 @@ class Case:
         for node in losers:
             check(not self.watch.state(node).quorate, f"{node.name} is quorate")
 
+    def check_always_quorate(self, nodes, since_ns):
+        """Checks that Corosync has reported no loss of quorum to these nodes."""
+        self._check_always(nodes, since_ns, lambda state: state.quorate, "quorum")
+
+    def check_always_voting(self, nodes, since_ns):
+        """Checks that these nodes have had quorum and the device's vote all the time."""
+        self._check_always(nodes, since_ns, lambda state: state.quorate and state.votes, "vote or quorum")
+
+    def _check_always(self, nodes, since_ns, holds, what):
+        for node in nodes:
+            wrong = [state for state in self.watch.history(node) if state.at_ns >= since_ns and not holds(state)]
+            if wrong:
+                self.report.check(False, f"{node.name} was without {what} after "
+                                         f"{(wrong[0].at_ns - since_ns) / 1e6:.0f} ms: {wrong[0]}")
+
     def check_one_quorate(self, since_ns, until_ns=None, noticed_ns=None, syncing_ms=SYNCING_MS):
         """Checks that no two partitions were quorate at one instant after the split at since_ns.
 

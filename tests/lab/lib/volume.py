@@ -13,7 +13,7 @@ import subprocess
 from sandbox import Holder, LabError, wait_until
 
 KINDS = ("file", "tmpfs", "loop", "loop4k", "nbd")
-FAULTS = ("eio", "hang", "heal")
+FAULTS = ("eio", "read-only", "hang", "heal")
 
 
 class Volume:
@@ -52,7 +52,8 @@ class Volume:
             self._socket(node.name), "--filter=pause", "--filter=error", "nbd",
             f"socket={self._socket('array')}", "shared=true",
             f"pause-control={self._socket(node.name, 'pause')}",
-            "error=EIO", "error-rate=100%", f"error-file={self._error_file(node)}")
+            "error=EIO", "error-rate=100%", f"error-file={self._error_file(node)}",
+            f"error-pwrite-file={self._error_file(node)}-writes")
         self.mount(node)
 
     def mount(self, node):
@@ -64,19 +65,22 @@ class Volume:
                    f"nbdfuse on {node.name}")
 
     def fault(self, node, fault):
-        """Makes a node's requests fail (eio) or wait (hang), or ends both faults (heal)."""
+        """Makes a node's requests fail (eio), its writes fail (read-only), or its requests wait
+        (hang); or ends these faults (heal)."""
         if self.kind != "nbd":
             raise LabError(f"a volume of kind {self.kind} has no faults; use --volume nbd")
         if fault not in FAULTS:
             raise LabError(f"the fault '{fault}' is not known; there are: {', '.join(FAULTS)}")
-        if fault == "eio":
-            with open(self._error_file(node), "w", encoding="ascii"):
-                pass
+        files = [self._error_file(node) + "-writes", self._error_file(node)]
+        if fault in ("eio", "read-only"):
+            for path in files if fault == "eio" else files[:1]:
+                with open(path, "w", encoding="ascii"):
+                    pass
         elif fault == "hang":
             self._pause(node, b"p")
         else:
-            if os.path.exists(self._error_file(node)):
-                os.unlink(self._error_file(node))
+            for path in filter(os.path.exists, files):
+                os.unlink(path)
             self._pause(node, b"r")
 
     def _socket(self, *words):

@@ -150,7 +150,7 @@ class Watch:
             node.start_process("quorum_watch", [lab.binary(PROGRAM)])
         # Waits for the states that quorum_watch reports at its start, so that they do not count as
         # changes later.
-        wait_until(lambda: all(self.state(node).quorate and self.state(node).alive
+        wait_until(lambda: all(self.state(node).quorate and (self.state(node).alive or not lab.quorum)
                                for node in lab.nodes), 10, "the watch to see all nodes quorate")
 
     def history(self, node):

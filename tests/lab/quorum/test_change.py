@@ -8,8 +8,6 @@ device's vote.
     test_change.py refusals   finish and take-back succeed only if the volumes that they mean are
                               in force on all live nodes
 """
-import json
-import os
 import sys
 import time
 
@@ -18,42 +16,19 @@ from quorum_scenario import hold, names, run_quorum
 from sandbox import wait_until
 from stream import Stream
 from volume import Volume
+from volume_sets import another_volume, change_step, write_volumes
 
 EXIT_FAILED, EXIT_UNSAFE = 1, 10
 END_S = 30
 
 
 class Change:
-    """The volumes of the lab, and the configuration files of the nodes."""
+    """The volumes of the lab, and checks of the commands."""
 
     def __init__(self, case):
         self.case = case
         self.lab = case.lab
-        self.volumes = [self.lab.quorum.volumes[0]]
-        for number in (1, 2):
-            volume = Volume(self.lab, "tmpfs", SIZE_BYTES, f"more{number}")
-            volume.create()
-            self.lab.format_volume(volume, ["--ring-size", "256K"])
-            self.volumes.append(volume)
-
-    def write(self, node, volumes, new_volumes=()):
-        """Writes the keys `volumes` and `new_volumes` into the node's diskhb.toml."""
-        path = os.path.join(node.dir, "etc/diskhb/diskhb.toml")
-        with open(path, encoding="utf-8") as file:
-            lines = [line for line in file.read().splitlines()
-                     if not line.startswith(("volumes = ", "new_volumes = "))]
-        keys = [("volumes", volumes)] + ([("new_volumes", new_volumes)] if new_volumes else [])
-        at = lines.index("[quorum]") + 1
-        lines[at:at] = [f"{key} = [" + ", ".join(f'"{each.path(node)}"' for each in which) + "]"
-                        for key, which in keys]
-        with open(path, "w", encoding="utf-8") as file:
-            file.write("\n".join(lines) + "\n")
-
-    def run(self, node, step):
-        """Runs diskhb quorum volumes STEP; returns its JSON."""
-        done = node.run([self.lab.binary("bin/diskhb"), "quorum", "volumes", step,
-                         "--json"], timeout_s=90)
-        return json.loads(done.stdout)
+        self.volumes = [self.lab.quorum.volumes[0], *(another_volume(self.lab, f"more{n}") for n in (1, 2))]
 
     def expect(self, node, words, code, *texts):
         """Runs diskhb quorum volumes WORDS, and checks its exit code and what it prints."""
@@ -85,71 +60,63 @@ def cut_off(case, node):
     case.check_one_quorate(since_ns)
 
 
-def check_votes_stood(case, nodes, since_ns):
-    """Checks that these nodes have had quorum and the device's vote all the time."""
-    for node in nodes:
-        wrong = [state for state in case.watch.history(node)
-                 if state.at_ns >= since_ns and not (state.votes and state.quorate)]
-        case.report.check(not wrong, f"{node.name} was without vote or quorum: {wrong[:3]}")
-
-
-def change(case, sets, old, new, cut):
+def change(case, old, new, cut):
     nodes = case.lab.nodes
     stream = Stream(case.lab, rate=200, size=512).start()
     since_ns = time.monotonic_ns()
     for node in nodes:
-        sets.write(node, old, new)
-        shown = sets.run(node, "change")
+        write_volumes(node, old, new)
+        shown = change_step(node, "change")
         case.report.check(shown["volume_set"]["phase"] == "joint", f"{node.name}: {shown}")
         case.report.step(f"{node.name} is joint; next: {shown['next']}")
         hold(1)
-    check_votes_stood(case, nodes, since_ns)
+    case.check_always_voting(nodes, since_ns)
     if cut:
         cut_off(case, nodes[2])
         case.lab.wait_whole(60)
         wait_until(lambda: all(node.device().votes for node in nodes), 30, "all votes", 0.2)
     since_ns = time.monotonic_ns()
-    sets.run(nodes[1], "finish")
+    change_step(nodes[1], "finish")
     for node in nodes:
         wait_until(lambda node=node: node.quorumd_status()["volume_set"]["phase"] == "stable", 30,
                    f"{node.name} to be through", 0.1)
         used = {each["path"] for each in node.quorumd_status()["volumes"]}
         case.report.check(used == {each.path(node) for each in new}, f"{node.name} uses {used}")
     hold(2)
-    check_votes_stood(case, nodes, since_ns)
+    case.check_always_voting(nodes, since_ns)
     for node in nodes:
-        sets.write(node, new)
+        write_volumes(node, new)
     verdict = stream.stop()
     for key in ("duplicated", "reordered", "corrupt") + (() if cut else ("lost",)):
-        case.report.check(verdict[key] == 0, f"the stream: {key} {verdict[key]}")
+        case.report.check_law(verdict[key] == 0, f"the stream: {key} {verdict[key]}")
     case.report.step(f"changed from {[each.name for each in old]} to {[each.name for each in new]}")
 
 
-def late_node(case, sets, old):
+def late_node(case, old):
     """Starts a daemon that was down during a change: it must end, and no other node may lose its
     vote."""
     one, two, three = case.lab.nodes
-    sets.write(three, old)
+    write_volumes(three, old)
     since_ns = time.monotonic_ns()
     three.start_quorumd()
     wait_until(lambda: not three.is_up("diskhb-quorumd"), END_S, "the late daemon to end", 0.1)
     code = three.exit_code("diskhb-quorumd")
     case.report.check(code == EXIT_UNSAFE, f"exit code {code}")
-    check_votes_stood(case, [one, two], since_ns)
+    case.check_always_voting([one, two], since_ns)
     case.report.check(not three.device().votes, "the late node has the vote")
 
 
 def body(case):
     sets = Change(case)
     first, second, third = sets.volumes
-    change(case, sets, [first], [first, second, third], False)
-    change(case, sets, [first, second, third], [second], True)
+    change(case, [first], [first, second, third], False)
+    change(case, [first, second, third], [second], True)
     cut_off(case, case.lab.nodes[0])
     case.report.step("a node that was down comes back with the volumes of before")
     three = case.lab.nodes[2]
     three.end_process("diskhb-quorumd")
-    late_node(case, sets, [first, second, third])
-    sets.write(three, [second])
+    late_node(case, [first, second, third])
+    write_volumes(three, [second])
     three.start_quorumd()
     case.lab.wait_whole(60)
 
@@ -164,9 +131,9 @@ def refusals(case):
     since_ns = time.monotonic_ns()
 
     case.report.step("take-back on a node that could not begin, while another one is joint")
-    sets.write(one, [old], [new])
+    write_volumes(one, [old], [new])
     sets.expect(one, "change", 0)
-    sets.write(two, [old], [absent])
+    write_volumes(two, [old], [absent])
     sets.expect(two, "change --timeout 1", EXIT_FAILED)
     sets.expect(two, "take-back", EXIT_UNSAFE, f"node {one.id} ", "take-back there")
     sets.expect(one, "take-back", 0, old_path)
@@ -176,12 +143,12 @@ def refusals(case):
     for node in (one, two):
         sets.expect(node, "finish", EXIT_UNSAFE, old_path)
         sets.expect(node, "take-back", 0, old_path)
-    sets.write(one, [old])
+    write_volumes(one, [old])
     sets.expect(one, "finish", EXIT_UNSAFE, old_path)
 
     case.report.step("take-back after a finish")
     for node in nodes:
-        sets.write(node, [old], [new])
+        write_volumes(node, [old], [new])
         sets.expect(node, "change", 0)
     sets.expect(one, "finish", 0, new_path)
     sets.check_stable(new)
@@ -189,23 +156,23 @@ def refusals(case):
         sets.expect(node, "take-back", EXIT_UNSAFE, new_path)
         sets.expect(node, "finish", 0, new_path)
     for node in nodes:
-        sets.write(node, [new])
+        write_volumes(node, [new])
     sets.expect(two, "finish", 0, new_path)
     sets.expect(two, "finish --config /nonexistent.toml", EXIT_UNSAFE, new_path, "/nonexistent.toml")
 
     case.report.step("finish after a second change that could not begin")
-    sets.write(one, [new], [absent])
+    write_volumes(one, [new], [absent])
     sets.expect(one, "change --timeout 1", EXIT_FAILED)
     sets.expect(one, "finish", EXIT_UNSAFE, new_path, absent.path(one))
     sets.expect(one, "take-back", 0, new_path)
     sets.check_stable(new)
-    check_votes_stood(case, nodes, since_ns)
+    case.check_always_voting(nodes, since_ns)
 
     case.report.step("change beside a dead node")
     three.kill()
     wait_until(lambda: one.quorumd_status()["nodes"][2]["state"] == "silent", 30, "n3 to be silent", 0.2)
-    sets.write(one, [new], [third])
-    shown = sets.run(one, "change")
+    write_volumes(one, [new], [third])
+    shown = change_step(one, "change")
     states = [each["state"] for each in shown["nodes"]]
     case.report.check(states == ["running", "running", "silent"], f"{states}; next: {shown['next']}")
 

@@ -5,13 +5,11 @@ vote.
     test_sets.py     n2 is restarted with volumes of which n1 lacks some or all; then both
                             start at once with different volumes
 """
-import os
 import time
 
-from quorum import SIZE_BYTES
 from quorum_scenario import hold, run_quorum
 from sandbox import wait_until
-from volume import Volume
+from volume_sets import another_volume, write_volumes
 
 EXIT_UNSAFE = 10
 END_S = 30
@@ -24,21 +22,7 @@ class Sets:
         self.case = case
         self.lab = case.lab
         self.first = self.lab.quorum.volumes[0]
-        self.more = [Volume(self.lab, "tmpfs", SIZE_BYTES, f"more{number}") for number in (1, 2)]
-        for volume in self.more:
-            volume.create()
-            self.lab.format_volume(volume, ["--ring-size", "256K"])
-
-    def write(self, node, volumes):
-        """Writes the node's configuration with these volumes."""
-        path = os.path.join(node.dir, "etc/diskhb/diskhb.toml")
-        with open(path, encoding="utf-8") as file:
-            lines = file.read().splitlines()
-        paths = ", ".join(f'"{volume.path(node)}"' for volume in volumes)
-        lines = [f"volumes = [{paths}]" if line.startswith("volumes = ") else line
-                 for line in lines]
-        with open(path, "w", encoding="utf-8") as file:
-            file.write("\n".join(lines) + "\n")
+        self.more = [another_volume(self.lab, f"more{number}") for number in (1, 2)]
 
     def stop(self, *nodes):
         for node in nodes:
@@ -59,7 +43,7 @@ def late_comer(case, sets, volumes, says):
     one, two = case.lab.nodes
     case.report.step(f"{two.name} is started with {[each.name for each in volumes]}")
     sets.stop(two)
-    sets.write(two, volumes)
+    write_volumes(two, volumes)
     since_ns = time.monotonic_ns()
     two.start_quorumd()
     sets.wait_end(two, says)
@@ -69,7 +53,7 @@ def late_comer(case, sets, volumes, says):
                  if state.at_ns >= since_ns and state.votes != allowed]
         check(not votes, f"{node.name}: {votes}")
     case.report.check(one.device().votes, f"{one.name} has lost its vote")
-    sets.write(two, [sets.first])
+    write_volumes(two, [sets.first])
     two.start_quorumd()
     case.lab.wait_whole(60)
 
@@ -78,7 +62,7 @@ def at_once(case, sets, volumes):
     one, two = case.lab.nodes
     case.report.step(f"both start at once, {two.name} with {[each.name for each in volumes]}")
     sets.stop(one, two)
-    sets.write(two, volumes)
+    write_volumes(two, volumes)
     hold(1)
     since_ns = time.monotonic_ns()
     for node in (one, two):
@@ -89,7 +73,7 @@ def at_once(case, sets, volumes):
     case.report.check_law(len(voted) < 2, "both have voted")
     case.report.step(f"voted: {voted or 'none'}")
     sets.stop(one, two)
-    sets.write(two, [sets.first])
+    write_volumes(two, [sets.first])
     for node in (one, two):
         node.start_quorumd()
     case.lab.wait_whole(60)

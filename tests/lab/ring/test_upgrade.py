@@ -192,7 +192,7 @@ if which == "feature":
     parts = "", os.path.join(build_dir(), "test_feature"), ((RING, []),
                                                             ([*RING, FEATURE], [FEATURE]))
 else:
-    parts = reference(), build_dir(), ((["daemon_messages"], []), (RING, []))
+    parts = reference(), build_dir(), ((RING, []), (RING, []))
     if parts[0] is None:
         print("the programs of the reference commit are not in the cache: skipped")
         sys.exit(77)
