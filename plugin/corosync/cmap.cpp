@@ -33,10 +33,10 @@ result<std::uint64_t> get_as(cmap_handle_t handle, const char* key,
 cmap::cmap(boost::asio::io_context& context, handlers call)
     : handlers_(std::move(call)), dispatcher_(context) {}
 
-error_code cmap::connect() {
+error_code cmap::connect(cmap_map_t map) {
     close();
     cmap_handle_t handle = 0;
-    if (const cs_error_t error = ::cmap_initialize(&handle); error != CS_OK) {
+    if (const cs_error_t error = ::cmap_initialize_map(&handle, map); error != CS_OK) {
         return to_error(error);
     }
     handle_ = handle;

@@ -37,7 +37,7 @@ class cmap {
     cmap(const cmap&) = delete;
     cmap& operator=(const cmap&) = delete;
 
-    error_code connect();
+    error_code connect(cmap_map_t map = CMAP_MAP_ICMAP);
     void close();
 
     // CS_ERR_NOT_EXIST: no such key; CS_ERR_INVALID_PARAM: the value has a different type.

@@ -26,7 +26,7 @@ add_library(diskhb_quorumd STATIC
     heuristics.cpp quorum_daemon.cpp quorum_daemon_change.cpp quorum_daemon_corosync.cpp
     quorum_daemon_reload.cpp quorum_daemon_start.cpp quorum_daemon_watch.cpp volume_check.cpp
     volume/disk_thread.cpp volume/disk_volume.cpp volume/grant_memory.cpp volume/mismatch_file.cpp
-    vote/process_watch.cpp vote/settings_watch.cpp vote/vote_session.cpp vote/vote_thread.cpp
+    vote/process_watch.cpp vote/gather_watch.cpp vote/settings_watch.cpp vote/vote_session.cpp vote/vote_thread.cpp
     vote/vote_worker.cpp vote/word_exchange.cpp)
 target_link_libraries(diskhb_quorumd PUBLIC diskhb_quorumd_config diskhb_corosync)
 

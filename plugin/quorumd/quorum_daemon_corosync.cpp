@@ -39,6 +39,9 @@ std::unique_ptr<vote_thread> quorum_daemon::make_vote_thread() {
     listener.on_settings = [this](const device_options& in_force) {
         boost::asio::post(loop_, [=, this] { handle_options(in_force); });
     };
+    listener.on_gather = [this](std::uint64_t due_ns) {
+        boost::asio::post(loop_, [=, this] { step(gather_has_begun{due_ns}); });
+    };
     listener.on_failure = [this](const std::string& what, bool is_final) {
         boost::asio::post(loop_, [=, this] { handle_corosync_failure(what, is_final); });
     };

@@ -3,8 +3,10 @@
 // hangs"). Holds the membership that Corosync has reported. No I/O; not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
+#include "base/clock.hpp"
 #include "plugin/quorumd/lease/lease_context.hpp"
 
 namespace diskhb::quorumd {
@@ -24,6 +26,8 @@ class corosync_view {
     bool hangs() const noexcept { return hangs_; }
     // Whether the reported membership is quorate by its nodes alone.
     bool is_full() const noexcept { return is_full_; }
+    // Call before change_ring(): when the nodes that have left may have begun their sync phase.
+    std::uint64_t end_ns() const noexcept { return std::min(context_.now_ns, due_ns_); }
 
     void change_ring(const membership_id& ring, const slot_set& members) noexcept {
         members_ = members;
@@ -31,6 +35,7 @@ class corosync_view {
             last_ring_ = reported_;
             reported_ = ring;
             since_ns_ = context_.now_ns;
+            due_ns_ = never_ns;
             is_full_ = false;
             hangs_ = false;
             hear_answer();
@@ -40,6 +45,9 @@ class corosync_view {
         if (votes.ring == reported_ && reported_.known()) {
             is_full_ = votes.nodes_suffice;
         }
+    }
+    void begin_gather(const gather_has_begun& gather) noexcept {
+        due_ns_ = std::min(due_ns_, gather.due_ns);
     }
     void hear_answer() noexcept { answered_ns_ = context_.now_ns; }
     // Corosync hangs when votequorum would have dropped our vote anyway, so a shorter stall costs
@@ -57,6 +65,7 @@ class corosync_view {
     slot_set members_;
     membership_id last_ring_;
     std::uint64_t since_ns_ = 0;
+    std::uint64_t due_ns_ = never_ns;
     std::uint64_t answered_ns_ = 0;  // when Corosync last accepted a poll or reported a membership
     bool hangs_ = false;
     bool is_full_ = false;

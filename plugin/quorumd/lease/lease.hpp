@@ -80,6 +80,7 @@ class lease {
     void handle(const withdrawal_took_effect& proof) { safety_->withdrawal_took_effect(proof); }
     void handle(const devices_were_counted& devices) { safety_->count_devices(devices); }
     void handle(const votes_were_counted& votes) { safety_->count_votes(votes); }
+    void handle(const gather_has_begun& gather) { safety_->begin_gather(gather); }
     void handle(const corosync_was_checked& checked) { safety_->check_corosync(checked); }
     void handle(const change_was_begun& change);
     void handle(const change_was_finished&) { safety_->finish_change(); }

@@ -224,7 +224,7 @@ void lease_safety::change_ring(const ring_has_changed& change) {
     const slot_set members = is_ours ? change.members : slot_set{};
     const membership_id before = corosync_.reported();
     if (next != before) {
-        others_.change_ring(before, corosync_.reported_members(), members);
+        others_.change_ring(before, corosync_.reported_members(), members, corosync_.end_ns());
     }
     corosync_.change_ring(next, members);
     if (next == before) {
@@ -573,7 +573,8 @@ void lease_safety::make_block(std::uint32_t score, format::heuristics_result heu
     block_.heuristics = heuristics;
     block_.ring = ring();
     block_.ring_members = corosync_.members();
-    const bool is_full = ring().known() && corosync_.is_full();
+    // Only a "yes" expires by itself if this thread hangs (poll_plan::patience_end_ns()).
+    const bool is_full = corosync_.is_full() && order().vote == vote_state::yes;
     block_.brief_take_ms =
         is_full ? static_cast<std::uint32_t>(times().brief_take_ns / 1'000'000) : 0;
     block_.joined = promises_.joined();

@@ -88,6 +88,7 @@ class lease_safety {
     void see_early_ring(const membership_id& ring);
     void count_votes(const votes_were_counted& votes);
     void check_corosync(const corosync_was_checked& checked);
+    void begin_gather(const gather_has_begun& gather) { corosync_.begin_gather(gather); }
     void poll_was_accepted(std::uint64_t generation);
     void withdrawal_took_effect(const quorumd::withdrawal_took_effect& proof);
     // Changing from one set of volumes to another. begin_change() returns the indices of the added

@@ -133,6 +133,11 @@ struct votes_were_counted {
 struct corosync_was_checked {
     std::uint64_t in_call_since_ns = 0;
 };
+// Corosync has begun to form a new membership, and reports it by due_ns if one round of consensus
+// is enough. A node that was cut off may need only one, however many we need.
+struct gather_has_begun {
+    std::uint64_t due_ns = 0;
+};
 // The administrator has requested a change from the current volumes to `new_volumes`
 // (volume_change.hpp). Each added volume has an index that was not in use before.
 struct change_was_begun {
@@ -162,9 +167,9 @@ struct time_has_passed {};
 using lease_input =
     std::variant<time_has_passed, volume_was_read, volume_was_written, ring_has_changed,
                  early_ring_was_seen, poll_was_accepted, withdrawal_took_effect,
-                 devices_were_counted, votes_were_counted, corosync_was_checked, change_was_begun,
-                 change_was_finished, change_was_taken_back, score_has_changed, times_were_raised,
-                 slots_have_changed, stop_was_asked>;
+                 devices_were_counted, votes_were_counted, corosync_was_checked, gather_has_begun,
+                 change_was_begun, change_was_finished, change_was_taken_back, score_has_changed,
+                 times_were_raised, slots_have_changed, stop_was_asked>;
 
 // What to report to votequorum until the next order. yes: poll with the vote until valid_until_ns,
 // and without the vote after that, even if the lease gives no further order. no: poll without the

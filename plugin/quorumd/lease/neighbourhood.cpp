@@ -84,12 +84,12 @@ std::uint64_t neighbourhood::show(const volume_was_read& done, const block_chain
 }
 
 void neighbourhood::change_ring(const membership_id& before, const slot_set& were,
-                                const slot_set& are) {
+                                const slot_set& are, std::uint64_t at_ns) {
     for (slot_index slot = 0; slot < context_.options.slots; ++slot) {
         if (are.test(slot)) {
             partings_[slot] = {};
         } else if (were.test(slot)) {
-            partings_[slot] = {before, context_.now_ns};
+            partings_[slot] = {before, at_ns};
         }
     }
 }

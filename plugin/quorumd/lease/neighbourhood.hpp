@@ -33,15 +33,16 @@ class neighbourhood {
 
     // Processes a table. Returns for how long our clock was stopped, as its blocks show.
     std::uint64_t show(const volume_was_read& done, const block_chain& chain);
-    // Call when Corosync has replaced our membership `before`.
-    void change_ring(const membership_id& before, const slot_set& were, const slot_set& are);
+    // Call when Corosync has replaced our membership `before`. at_ns: corosync_view::end_ns().
+    void change_ring(const membership_id& before, const slot_set& were, const slot_set& are,
+                     std::uint64_t at_ns);
     // Call if we did not read for `missed_ns`. This period does not count as silence.
     void defer(std::uint64_t missed_ns) noexcept;
     void forget_volume(unsigned volume) noexcept;
     void forget_clocks() noexcept;
 
   private:
-    // The membership that a node has left, and when our Corosync reported that.
+    // The membership that a node has left, and when its Corosync may have reported that.
     struct parting {
         membership_id ring;
         std::uint64_t at_ns = 0;

@@ -63,10 +63,17 @@ std::optional<poll_request> poll_plan::wanted(std::uint64_t now_ns) const {
     }
     // The lease has not decided yet. Its order for a previous membership no longer matters:
     // votequorum does not count that vote in the new membership.
-    if (!waits_for_orders_ || now_ns - ring_since_ns_ >= options_.answer_ns) {
+    if (!waits_for_orders_ || now_ns >= patience_end_ns()) {
         return poll_request{ring_, false, std::nullopt};
     }
     return std::nullopt;
+}
+
+// The lease replaces its order as soon as it hears of a new membership. If it lets a "yes" expire
+// instead, it hangs: the other nodes take this node for dead, so Corosync must not keep its quorum.
+std::uint64_t poll_plan::patience_end_ns() const {
+    const std::uint64_t end_ns = ring_since_ns_ + options_.answer_ns;
+    return order_.vote == vote_state::yes ? std::min(end_ns, order_.valid_until_ns) : end_ns;
 }
 
 // When to send this poll: immediately if it differs from the last one.
@@ -87,7 +94,7 @@ std::uint64_t poll_plan::next_change_ns(std::uint64_t now_ns) const {
         const bool ends = order_.vote == vote_state::yes && now_ns < order_.valid_until_ns;
         return ends ? order_.valid_until_ns : never_ns;
     }
-    const std::uint64_t end_ns = ring_since_ns_ + options_.answer_ns;
+    const std::uint64_t end_ns = patience_end_ns();
     return now_ns < end_ns ? end_ns : never_ns;
 }
 

@@ -94,6 +94,7 @@ class poll_plan {
     void take(const poll_was_delivered&, std::uint64_t) { is_announced_ = true; }
     void take(const vote_was_undone&, std::uint64_t) { last_.reset(); }
     std::optional<poll_request> wanted(std::uint64_t now_ns) const;
+    std::uint64_t patience_end_ns() const;
     std::uint64_t due_ns(const poll_request& request) const;
     std::uint64_t next_change_ns(std::uint64_t now_ns) const;
 

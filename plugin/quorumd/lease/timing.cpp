@@ -148,7 +148,7 @@ milliseconds take_min(milliseconds lingering, milliseconds margin) noexcept {
 }
 
 // A daemon that froze must have lost its grant, and its device must have timed out before its
-// Corosync began a sync phase. That may have been one round of consensus before ours.
+// Corosync began a sync phase. The share of `detection` allows for token timers that differ.
 milliseconds brief_take(const timings& times) noexcept {
     return std::max({take_min(times.drop, times.margin),
                      times.device_timeout + times.interval + times.margin,

@@ -47,16 +47,15 @@ result<device_options> read_device_options(corosync::cmap& map, std::uint32_t vo
         return found ? error_code() : found.error();
     };
     milliseconds token{0};
-    milliseconds consensus{0};
-    for (const error_code& error :
-         {take(device_prefix, "timeout", settings.timeout),
-          take(device_prefix, "sync_timeout", settings.sync_timeout),
-          take(totem_prefix, "token", token), take(totem_prefix, "consensus", consensus)}) {
+    for (const error_code& error : {take(device_prefix, "timeout", settings.timeout),
+                                    take(device_prefix, "sync_timeout", settings.sync_timeout),
+                                    take(totem_prefix, "token", token),
+                                    take(totem_prefix, "consensus", settings.consensus)}) {
         if (error) {
             return error;
         }
     }
-    settings.detection = token + consensus;
+    settings.detection = token + settings.consensus;
     return settings;
 }
 

@@ -29,6 +29,7 @@ struct device_options {
     milliseconds timeout{10000};
     milliseconds sync_timeout{30000};
     milliseconds detection{0};  // token + consensus
+    milliseconds consensus{0};
 };
 // Describes the first difference that prevents the device from working; empty if there is none.
 std::string difference(const device_options& in_force, const device_options& expected);
@@ -86,6 +87,8 @@ struct vote_listener {
     // Called on the second thread: after the registration, and when a reload of corosync.conf has
     // changed the nodelist or a setting. The vote thread itself does not react to the change.
     std::function<void(const device_options& in_force)> on_settings;
+    // Called on the second thread: see gather_has_begun. May be left unset.
+    std::function<void(std::uint64_t due_ns)> on_gather;
     // is_final: whether the vote thread has given up. If so, Corosync has no vote from this node,
     // has exited, or drops the vote after quorum.device.timeout. Otherwise, the thread keeps
     // retrying. `what` is a one-line message for the administrator.

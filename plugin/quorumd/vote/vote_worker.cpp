@@ -8,6 +8,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "plugin/quorumd/vote/gather_watch.hpp"
 #include "plugin/quorumd/vote/settings_watch.hpp"
 
 namespace diskhb::quorumd {
@@ -145,7 +146,13 @@ bool vote_thread::worker::stop() {
 void vote_thread::worker::run_second() {
     watch_early_rings();
     if (counters_.is_registered) {
-        const settings_watch settings(settings_loop_, [this](const device_options& in_force) {
+        gather_watch gathers(settings_loop_, *clock_, [this](std::uint64_t due_ns) {
+            if (listener_.on_gather) {
+                call_listener([&] { listener_.on_gather(due_ns); });
+            }
+        });
+        const settings_watch settings(settings_loop_, [&](const device_options& in_force) {
+            gathers.set_consensus(in_force.consensus);
             call_listener([&] { listener_.on_settings(in_force); });
         });
         const auto work = boost::asio::make_work_guard(settings_loop_);

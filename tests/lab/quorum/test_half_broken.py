@@ -195,6 +195,21 @@ def settings_change_at_sync(case):
     case.check_always_quorate([one], since_ns)
 
 
+def late_consensus(case):
+    """A node is cut off, and its daemon freezes so late that its Corosync waits for it, still quorate.
+    A death makes the others need a second round of consensus, so that the node looks long dead."""
+    one, two, three, four = case.lab.nodes
+    hold(case.take_ms / 1000)
+    since_ns = time.monotonic_ns()
+    case.lab.cut("n1,n2,n3|n4")
+    hold(6.3)  # of 7.8 s of token and consensus
+    four.send_signal(DAEMON, signal.SIGSTOP)
+    three.kill()
+    case.wait_winner([one, two], since_ns, extra_ms=6300)
+    case.wait_loser([four], since_ns)
+    case.check_one_quorate(since_ns)
+
+
 ONE, THREE = {"kind": "nbd"}, {"kind": "nbd", "volumes": 3}
 CASES = {
     "volume_returns": (volume_returns, {"nodes": 3, "quorum": THREE}),
@@ -207,6 +222,8 @@ CASES = {
     "restart_without_token": (restart_without_token, {"nodes": 2, "quorum": ONE, "timers": {"token": 5000}}),
     "settings_change_at_sync": (settings_change_at_sync,
                                 {"nodes": 2, "quorum": {"timings": {**TIMINGS, "sync_timeout": 30000}}}),
+    "late_consensus": (late_consensus, {"nodes": 4, "timers": {"token": 1500, "consensus": 5000},
+                                        "quorum": {"timings": {**TIMINGS, "timeout": 4000, "sync_timeout": 12000}}}),
 }
 scenario, options = CASES[sys.argv[1]]
 run_quorum(f"quorum_{sys.argv[1]}", scenario, **options)
