@@ -23,8 +23,11 @@ std::string page(const std::string& name) {
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
-milliseconds token_of(unsigned nodes) {
-    std::string conf = "totem {\ncluster_name: x\n}\nnodelist {\n";
+// The token timeout in force, which grows with the number of nodes. token_ms 0: the default.
+milliseconds token_of(unsigned nodes, int token_ms = 0) {
+    std::string conf = "totem {\ncluster_name: x\n";
+    conf += token_ms == 0 ? "" : fmt::format("token: {}\n", token_ms);
+    conf += "}\nnodelist {\n";
     for (unsigned node = 1; node <= nodes; ++node) {
         conf +=
             fmt::format("node {{\nnodeid: {0}\nname: n{0}\nring0_addr: 192.0.2.{0}\n}}\n", node);
@@ -32,19 +35,39 @@ milliseconds token_of(unsigned nodes) {
     return milliseconds(corosync::parse_corosync_conf(conf + "}\n", "x").totem.token_ms);
 }
 // The token timeout plus the consensus timeout, which is 1.2 times as long.
-milliseconds detection_of(unsigned nodes) { return token_of(nodes) * 22 / 10; }
+milliseconds detection_of(unsigned nodes, int token_ms = 0) {
+    return token_of(nodes, token_ms) * 22 / 10;
+}
+
+// Returns the number that follows `prefix` in a file of ha-configs.
+long configured(const std::string& name, const std::string& prefix) {
+    std::ifstream file(source_path("ha-configs/" + name));
+    const std::regex setting(" *" + prefix + "(\\d+)");
+    for (std::string line; std::getline(file, line);) {
+        std::smatch parts;
+        if (std::regex_match(line, parts, setting)) {
+            return std::stol(parts[1]);
+        }
+    }
+    ADD_FAILURE() << name << ": " << prefix;
+    return 0;
+}
 
 timings defaults() {
     timings times;
     times.detection = detection_of(2);
     return complete(times);
 }
-timings quick(unsigned nodes = 2) {
+timings example(const std::string& name = "corosync-quorum.conf", int token_ms = 0) {
     timings times;
-    times.device_timeout = milliseconds(5000);
-    times.sync_timeout = milliseconds(15000);
-    times.detection = detection_of(nodes);
+    times.device_timeout = milliseconds(configured(name, "timeout: "));
+    times.sync_timeout = milliseconds(configured(name, "sync_timeout: "));
+    times.detection = detection_of(2, token_ms);
     return complete(times);
+}
+
+std::string in_seconds(milliseconds time) {
+    return fmt::format("{:.1f} s", static_cast<double>(time.count()) / 1000);
 }
 
 void expect_line(const std::string& line) {
@@ -71,15 +94,45 @@ TEST(timeouts_doc, has_a_row_for_every_time_with_its_default) {
 TEST(timeouts_doc, compares_two_sets_of_times_as_the_code_computes_them) {
     const auto row = [](const char* name, const auto& compute) {
         expect_line(fmt::format("\n| {} | {} ms | {} ms |\n", name, compute(defaults()).count(),
-                                compute(quick()).count()));
+                                compute(example()).count()));
     };
     row("a vote outlives its block by at most (linger)", linger);
     row("take", [](const timings& times) { return times.take; });
+    row("brief take", brief_take);
     row("answer", [](const timings& times) { return times.answer; });
-    row("after a death another partition has the vote within", recovery_max);
+    row("recovery time: after a fault, a working partition has the vote within", recovery_max);
+    expect_line(fmt::format("| example: timeout {}, sync_timeout {} |",
+                            example().device_timeout.count(), example().sync_timeout.count()));
     EXPECT_TRUE(check(defaults()).safe());
-    EXPECT_TRUE(check(quick()).safe());
-    EXPECT_TRUE(check(quick()).warnings.empty());
+}
+
+TEST(timeouts_doc, has_examples_without_a_warning_in_which_a_death_does_not_cost_take) {
+    const std::string sbd = "corosync-beside-sbd.conf";
+    timings beside_sbd = example(sbd, static_cast<int>(configured(sbd, "token: ")));
+    beside_sbd.watchdog =
+        std::chrono::seconds(configured("beside-sbd.default", "SBD_WATCHDOG_TIMEOUT="));
+    for (const timings& times : {example(), beside_sbd}) {
+        EXPECT_TRUE(check(times).safe());
+        EXPECT_TRUE(check(times).warnings.empty());
+        EXPECT_LE(times.device_timeout, device_timeout_max(times));
+    }
+}
+
+TEST(timeouts_doc, lists_the_timeouts_that_suit_each_cluster) {
+    for (const int token_ms : {3000, 5000}) {
+        for (const unsigned nodes : {2U, 3U, 5U, 16U}) {
+            const auto with = [&](int timeout_ms) {
+                timings times;
+                times.device_timeout = milliseconds(timeout_ms);
+                times.detection = detection_of(nodes, token_ms);
+                return complete(times);
+            };
+            expect_line(fmt::format("\n| {} | {} | {} | {} | {} |\n", nodes, token_ms,
+                                    device_timeout_max(with(4000)).count(),
+                                    sync_timeout_min(with(4000)).count(),
+                                    sync_timeout_min(with(5000)).count()));
+        }
+    }
 }
 
 TEST(timeouts_doc, names_the_relations_with_the_constants_of_the_code) {
@@ -116,29 +169,40 @@ std::vector<long> tenths(const std::vector<milliseconds>& times) {
     return rounded;
 }
 
+// Returns the value of a key in the example systemd unit, where it is given in seconds.
+milliseconds unit_time(const std::string& key) {
+    return std::chrono::seconds(configured("diskhb-quorumd.service", key + "="));
+}
+
 TEST(timeouts_doc, draws_time_lines_with_the_times_of_the_code) {
-    const timings times = defaults();
+    const timings times = example();
     const milliseconds zero(0);
-    // The time at which a node has been silent for `take`, measured by the slowest clock from the
-    // read of the node's last block.
-    const milliseconds silent = take_min(times.take, times.interval);
+    // Silence counts from the read of the node's last block.
+    const milliseconds silent = times.interval + times.take;
     const milliseconds taken_over = times.interval + times.drop / 2;
     const milliseconds decision = times.margin + 2 * times.interval;
     const milliseconds agreed = 2 * times.settle + decision + times.interval;
+    const milliseconds timeout = times.device_timeout;
     const milliseconds thaw(30000);
     const std::map<std::string, std::vector<milliseconds>> expected = {
-        {"A node is killed",
-         {zero, times.interval, taken_over, times.drop, times.detection,
-          times.detection + times.settle, silent, recovery_max(times),
-          times.detection + times.answer, times.detection + times.sync_timeout}},
-        {"The daemon is killed", {zero, taken_over, times.device_timeout, silent}},
+        {"A node dies in a full membership",
+         {zero, taken_over, times.interval + brief_take(times), times.detection,
+          times.detection + agreed}},
+        {"A node dies in any other membership",
+         {zero, times.detection, silent, recovery_max(times), times.detection + times.answer,
+          times.detection + times.sync_timeout}},
+        {"Corosync hangs",
+         {zero, timeout, times.detection, times.detection + agreed, recovery_max(times) - agreed,
+          recovery_max(times)}},
+        {"The daemon is killed", {zero, taken_over, timeout, silent}},
         {"The daemon starts", {zero, times.drop, times.drop + 4 * times.interval, times.take}},
         {"The daemon is frozen",
-         {zero, times.drop, times.device_timeout, silent, zero, times.detection,
-          recovery_max(times), times.detection + times.sync_timeout}},
+         {zero, times.drop, timeout, silent, zero, timeout, times.detection,
+          timeout + cli::unit_restart + times.drop, timeout + times.take,
+          times.detection + times.sync_timeout}},
         {"A disk hangs", {times.drop, silent}},
-        {"A whole node is frozen, and goes on after 30 s",
-         {zero, times.detection, recovery_max(times), thaw, thaw + token_of(2),
+        {"A whole node is frozen",
+         {zero, times.detection, times.detection + agreed, thaw, thaw + token_of(2),
           thaw + detection_of(2)}},
         {"The volume is lost", {zero, times.drop}},
         {"The cluster splits in two halves",
@@ -151,22 +215,9 @@ TEST(timeouts_doc, draws_time_lines_with_the_times_of_the_code) {
         ASSERT_EQ(found.count(heading), 1U) << heading;
         EXPECT_EQ(found.at(heading), tenths(list)) << heading;
     }
-    expect_line(fmt::format("polled up to {:.1f} s ago",
-                            static_cast<double>(times.device_timeout.count()) / 2000));
-}
-
-// Returns the value of a key in the example systemd unit, where it is given in seconds.
-milliseconds unit_time(const std::string& key) {
-    std::ifstream file(source_path("ha-configs/diskhb-quorumd.service"));
-    const std::regex setting(key + "=(\\d+)");
-    for (std::string line; std::getline(file, line);) {
-        std::smatch parts;
-        if (std::regex_match(line, parts, setting)) {
-            return std::chrono::seconds(std::stol(parts[1]));
-        }
-    }
-    ADD_FAILURE() << key;
-    return milliseconds(0);
+    expect_line("polled up to " + in_seconds(timeout / 2) + " ago");
+    expect_line("half of timeout, " + in_seconds(timeout / 2));
+    expect_line("plus " + in_seconds(times.interval + agreed) + " for reading");
 }
 
 // Whether the example systemd unit contains this line.
@@ -191,19 +242,21 @@ TEST(timeouts_doc, lets_systemd_kill_a_hung_daemon_before_take_expires) {
     expect_line(fmt::format("({} + {} + {} s)", watchdog.count() / 1000, restart.count() / 1000,
                             defaults().drop.count() / 1000));
     EXPECT_LT(watchdog + restart + defaults().drop, defaults().take);
-    EXPECT_LT(watchdog + restart + quick().drop, quick().take);
+    EXPECT_LT(watchdog + restart + example().drop, example().take);
 }
 
 // How long the last remaining node may be without quorum after its daemon was killed: from the time
 // when votequorum drops the vote of the killed daemon until the restarted daemon has a vote.
 TEST(timeouts_doc, states_how_long_a_killed_daemon_costs_the_last_node_its_quorum) {
-    const auto without_quorum = [](const timings& times) {
-        return unit_time("RestartSec") + times.take + times.margin + 2 * times.interval -
-               times.device_timeout / 2;
-    };
-    expect_line(fmt::format("{:.1f} s, with the second set for up to {:.1f} s",
-                            static_cast<double>(without_quorum(defaults()).count()) / 1000,
-                            static_cast<double>(without_quorum(quick()).count()) / 1000));
+    const timings times = example();
+    expect_line("lack quorum for up to\n" +
+                in_seconds(unit_time("RestartSec") + times.take + times.margin +
+                           2 * times.interval - times.device_timeout / 2));
+}
+
+TEST(quorum_doc, states_the_recovery_time_of_the_example) {
+    const std::string stated = in_seconds(recovery_max(example())) + " after the fault";
+    EXPECT_NE(page("quorum.md").find(stated), std::string::npos) << stated;
 }
 
 TEST(quorum_doc, has_the_votes_of_both_modes_for_every_number_of_nodes) {
