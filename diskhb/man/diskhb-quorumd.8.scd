@@ -26,13 +26,16 @@ _timeouts.md_ describes all times, with a timeline for each kind of failure.
 
 In short:
 
-- A node casts the device's vote only while the volumes hold a fresh grant that names its current
-  membership and the node itself.
+- A node begins to cast the device's vote when the volumes hold a fresh grant that names its current
+  membership and the node itself. The vote lasts while the node's own blocks reach the volumes.
+- If exactly one partition has working nodes that reach the volumes, it gets the vote within the time that
+  *diskhb quorum check* prints. A majority of such nodes keeps its quorum meanwhile.
+- A node whose Corosync has not answered for _quorum.device.timeout_ leaves grant and vote to the others.
 - A node that cannot write or read a majority of the volumes in time, that hangs, or that is stopped, withdraws
   its vote by its own clock. If the daemon is dead, Corosync discards its vote after
   _quorum.device.timeout_.
 - Another partition gets the vote when the nodes of the first have released it on the volume, or have been
-  silent for so long that none of their votes can still be valid.
+  silent for so long that none of their votes can still matter.
 - The partition with more nodes wins, then the one with the higher score, then the one that the
   tie-breaker selects. Only nodes that reach the volumes count.
 - A quorum device does not replace fencing. See *LIMITS*.
@@ -45,7 +48,7 @@ quorum {
     device {
         model: disk
         votes: 1
-        timeout: 5000
+        timeout: 4000
         sync_timeout: 15000
     }
 }
@@ -56,12 +59,13 @@ quorum {
 	are refused. Corosync's default is N - 1.
 
 *timeout*
-	In ms; default 10000. How long Corosync keeps the last vote of a daemon that has stopped responding. After
-	the death of a node the others may need this time plus 15 s (two nodes, default token) until they are
-	quorate again.
+	In ms; default 10000. How long Corosync keeps the last vote of a daemon that has stopped responding. If it is
+	short enough (4440 with two nodes and the default token), a death in a membership that is quorate without the device costs
+	only a ballot. Otherwise the others wait for _take_ms_.
 
 *sync_timeout*
-	In ms; default 30000. How long Corosync waits for the device after a change of the membership. Must
+	In ms; default 30000. How long Corosync waits for the device after a change of the membership. If it is
+	too short, the survivors of a failure can lose quorum for a while; *diskhb quorum check* names the value. Must
 	not exceed SBD's watchdog timeout if SBD is used. That is 5 s by default: set it to 20 s with the values
 	above. If SBD has a device, the timeout on the device (_sbd -1_) overrides SBD_WATCHDOG_TIMEOUT, and only
 	*diskhb quorum check* compares it.
@@ -99,21 +103,24 @@ the last node may not be able to continue alone.
 
 The daemon casts no vote, and ends with a one-line error and an exit code, if it finds:
 
-- a configuration that violates one of the relations in _timeouts.md_, votes that do not fit the mode, or an
-  even number of volumes;
+- a configuration that violates one of the relations in _timeouts.md_ (but a _take_ms_ that is too short is raised),
+  votes that do not fit the mode, or an even number of volumes;
 - a volume of another cluster or without a slot for this node, a device that is not a diskhb volume, a read-only
   device;
 - two volumes with the same uuid, one device under two names, a DRBD or md device;
 - a copy of a volume, such as a replica: its blocks show that a node that has not stopped writes to another
-  device. (A host identifies a device by its WWID, or a file by its inode number while it runs. If it cannot
+  device. (A host identifies a device by its WWID or serial, or a file by its inode number while it runs. If it cannot
   identify the device, it does not refuse it.) A volume that was moved to another device with its contents is also
   refused, unless all daemons were stopped before the move: stop them all, and format the volume again;
 - a second daemon on the node, or a second host that writes to the same slot;
-- other volumes, or another mode, than those of a running node. The daemon detects this on a volume, or because
-  a member of the cluster has a quorum device but writes nothing to this node's volumes. Exit code
-  10: the running nodes keep their votes. Set _volumes_ and _mode_ of _[quorum]_ to the values of these nodes;
-  systemd then starts the daemon automatically. If both were already running, both withdraw their votes and
-  run without them (*diskhb quorum status* shows the reason) until one of the two daemons is stopped.
+- other volumes, or another mode, than those of a running node. The daemon detects this on a volume, or the other
+  daemon tells it through Corosync. Exit code 10: the running nodes keep their votes. Set _volumes_ and _mode_ of
+  _[quorum]_ to the values of these nodes; systemd then starts the daemon automatically. If both have voted already,
+  both withdraw their votes and keep running; *diskhb quorum status* shows the reason.
+
+The daemon records such a node in _/var/lib/diskhb/quorum-mismatch_. It then casts no vote, even after a restart, until its
+own volumes have changed, or that node is seen to use the same ones or to have stopped. If that node cannot come back,
+switch it off; then stop the daemon, delete the file, and start the daemon.
 
 If a running daemon detects that a volume is such a copy, or has been replaced by another one, it treats the volume as
 lost.
@@ -121,7 +128,7 @@ lost.
 A volume that is missing, does not answer or fails does not end the daemon. Without a majority of the volumes it
 has no vote, logs that, and retries at every interval. The log and *diskhb quorum status* show the error of the device (a
 SCSI reservation, no space, read-only ...) and what to do; the metrics show the error. A volume that can be read but fails
-every write also counts as lost.
+every write also counts as lost. The daemon registers its device only after its first block has reached the volumes.
 
 # HEURISTICS
 
@@ -172,7 +179,7 @@ After exit codes 2 and 3 the daemon stays down until it is started manually; aft
 every second. If Corosync ends, the daemon also ends, is restarted, and waits for Corosync.
 
 Restart the daemon only while all nodes are members. Otherwise the node may need the device's votes, and the restart costs
-it its quorum: for a moment if other nodes are present, but for _take_ms_, 15 to 20 s, on the last remaining node. On that
+it its quorum: for a moment if other nodes are present, but for _take_ms_, 15 s or more, on the last remaining node. On that
 node use *systemctl kill -s KILL diskhb-quorumd*: systemd restarts the daemon, and it continues with its vote. Do this only
 while *diskhb quorum status* shows the grant as _kept_.
 
@@ -186,12 +193,15 @@ but *crm cluster join* and *remove* set _two_node_: remove it again. *diskhb set
 
 # LIMITS
 
+- The time until a partition has the vote holds for one fault at a time.
+- If two nodes cannot reach each other, but both reach a third, the excluded node stays quorate for up to _sync_timeout_
+  longer than without a quorum device.
 - A node that freezes completely keeps its quorum until it resumes and its Corosync has run into its token and
   consensus timeouts. A poll that its daemon sent before the freeze may still take effect then. By that time
   another partition may be quorate. Only fencing protects against this.
 - A daemon that hangs exactly when the membership changes delays Corosync's sync phase by up to _sync_timeout_, and
   Corosync reports its partition as quorate meanwhile. systemd's watchdog ends this before another partition gets the
-  vote if WatchdogSec + RestartSec + _drop_ms_ are less than _take_ms_.
+  vote if WatchdogSec + RestartSec + _drop_ms_ are less than _take_ms_; _quorum.md_ names one exception.
 - Applications on a frozen node continue when the node resumes. Only fencing protects against this.
 - A volume that returns old data for longer than _margin_ms_, such as a replicated copy that shows the
   WWID of the original, can give the vote to two partitions. Never put a quorum volume on replicated storage.
@@ -239,6 +249,10 @@ _/run/diskhb/diskhb-quorumd.sock_
 
 _/run/diskhb/diskhb-quorumd.sock.grant_
 	The grant, for a daemon that restarts after a crash.
+
+_/var/lib/diskhb/quorum-mismatch_
+	The nodes that were found to use other volumes: a digest of this node's volumes, then their ids. Exists only
+	while there are any.
 
 # SEE ALSO
 

@@ -544,7 +544,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--quorum*
 		Also sets up a quorum device on the volume, in mode last-man-standing: see diskhb-quorumd(8). Refused if *quorum check*
-		would find an error in the result, for example a watchdog timeout of SBD below 15 s, or if _auto_tie_breaker_,
+		would find an error in the result, for example a watchdog timeout of SBD below _sync_timeout_ (15 s or more), or if _auto_tie_breaker_,
 		_last_man_standing_ or _allow_downscale_ is set: a running Corosync cannot turn these off.
 
 	*--network* _NETWORK_
@@ -617,7 +617,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	that was down meanwhile, do this before you start its daemon; with the old file the daemon ends with exit code 10.
 
 	These commands change no file. They wait until the step is complete, for at most *--timeout* (60 s), and then print the
-	next step. Exit code 1: the step was not complete in time and continues; 10: the daemon refuses, with the reason.
+	next step. *finish* and *take-back* succeed only when all live nodes use the volumes that the step is to keep. Exit code 1:
+	the step was not complete in time and continues; 10: it is refused, with the reason and the volumes in force.
 
 	They need a majority of the old volumes. If that is lost, see _emergency.md_ of the documentation.
 

@@ -341,8 +341,8 @@ a healthy ring drop packets, or cost a node its vote. After a change, run the da
 ## In [quorum]
 
 _timeouts.md_ of the documentation describes the purpose of each time, the relations between them, and their
-consequences. *diskhb-quorumd --check* prints the relations with the current values; the daemon refuses to start if one
-is violated. No time may exceed 600000.
+consequences. *diskhb-quorumd --check* prints the relations with the current values; the daemon raises a _take_ms_
+that is too short, and refuses to start if another relation is violated. No time may exceed 600000.
 
 *interval_ms* = _100..10000_ (expert)
 	Interval at which every node writes its block. Default: 500.
@@ -353,7 +353,8 @@ is violated. No time may exceed 600000.
 
 *take_ms* (expert)
 	A node that has given no sign of life for this time has no vote any more. Default: the lowest safe value,
-	(drop_ms + _quorum.device.timeout_ + _token_ + _consensus_) x 101/99 + margin_ms. Lower values are refused.
+	(drop_ms + _quorum.device.timeout_ + _token_ + _consensus_) x 10/9 + margin_ms. A lower value is raised to that,
+	with a warning.
 
 *settle_ms* (expert)
 	Time for partitions to form before the holder of the grant decides between them. Default: 1000.
