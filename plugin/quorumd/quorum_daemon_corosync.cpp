@@ -51,7 +51,7 @@ std::unique_ptr<vote_thread> quorum_daemon::make_vote_thread() {
 void quorum_daemon::handle_ring(const membership_id& ring,
                                 const std::vector<std::uint32_t>& members, bool is_waiting) {
     log_.info("Corosync: ring {} with nodes {}{}", ring_text(ring), fmt::join(members, ", "),
-              is_waiting ? ", waiting for this node's vote" : "");
+              is_waiting && corosync_.ring.known() ? ", waiting for this node's vote" : "");
     if (!corosync_.ring.known()) {
         (void)corosync_process_.follow(corosync_pid_file, "corosync");
     }

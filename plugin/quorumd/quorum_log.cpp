@@ -140,8 +140,9 @@ std::string describe(const volume_objection& objection, const lease& state) {
                 node_id, volume_words(state.volumes().statement()));
         case reason::differed_before:
             return fmt::format(
-                "node {0} used other volumes than this node ({1}) when they last met, and may be "
-                "voting with those; set the same 'volumes' in [quorum] on both nodes; if node {0} "
+                "node {0} used other volumes when they last met, and may be voting with those; "
+                "this "
+                "node has {1}; set the same 'volumes' in [quorum] on both nodes; if node {0} "
                 "is off, delete {2} and restart diskhb-quorumd",
                 node_id, volume_words(state.volumes().statement()), mismatch_path);
     }

@@ -76,7 +76,7 @@ DEVICE = """    device {
         model: disk
         votes: 1
         timeout: 5000
-        sync_timeout: 15000
+        sync_timeout: 17000
     }
 """
 

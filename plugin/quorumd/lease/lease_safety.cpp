@@ -236,7 +236,10 @@ void lease_safety::change_ring(const ring_has_changed& change) {
         return;
     }
     standing_.confine_to(next);
-    answer_by_ns_ = change.is_waiting ? now_ns() + times().answer_ns : 0;
+    // Our first membership may have no sync phase, and then the device soon times out.
+    const std::uint64_t wait_ns =
+        before.known() ? times().answer_ns : std::min(times().answer_ns, times().drop_ns);
+    answer_by_ns_ = change.is_waiting ? now_ns() + wait_ns : 0;
     speak_for_ring();
 }
 

@@ -86,7 +86,9 @@ struct volume_was_written {
 struct ring_has_changed {
     membership_id ring;
     slot_set members;
-    bool is_waiting = false;  // Corosync's sync phase is waiting for our poll
+    // Corosync's sync phase is waiting for our poll. In the first membership: votequorum still has
+    // the vote of our previous incarnation.
+    bool is_waiting = false;
 };
 // Corosync has been in this membership since the daemon started. Reported before the device is
 // registered, because Corosync may be waiting for a ballot that needs this node. The report may

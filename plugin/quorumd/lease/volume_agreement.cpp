@@ -378,15 +378,14 @@ void volume_agreement::remember(slot_index slot) {
     mismatch_.node_ids.insert(slots_.node_of(slot));
 }
 
-// A mismatch holds until our own set changes, or that node is seen to use our set or to have
-// stopped. Its absence settles nothing: it may be voting in another partition.
+// A mismatch holds until that node is seen to use our set or to have stopped, or until we are
+// moved to volumes that it has used. Its absence settles nothing: it may be voting in another
+// partition.
 void volume_agreement::update_mismatch(const situation& now) {
     if (!is_known() || must_end_) {
         return;
     }
-    if (!needs(statement_, mismatch_.digest)) {
-        mismatch_.node_ids.clear();
-    }
+    const bool has_moved = !needs(statement_, mismatch_.digest);
     std::erase_if(mismatch_.node_ids, [&](std::uint32_t node_id) {
         const slot_index slot = slots_.slot_of(node_id);
         if (slot >= options_.slots) {
@@ -394,8 +393,8 @@ void volume_agreement::update_mismatch(const situation& now) {
         }
         const node_view& node = nodes_[slot];
         const neighbour& seen = now.seen[slot];
-        const bool writes_here =
-            node.relation == volume_relation::same && seen.is_alive(now.now_ns, options_.drop_ns);
+        const bool writes_here = node.relation == volume_relation::same &&
+                                 (has_moved || seen.is_alive(now.now_ns, options_.drop_ns));
         const bool has_stopped = node.relation == volume_relation::other && seen.has_left();
         return node.told == volume_relation::same || writes_here || has_stopped;
     });

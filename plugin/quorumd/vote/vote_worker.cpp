@@ -255,10 +255,11 @@ void vote_thread::worker::notify_ring(const membership_id& ring,
     const result<quorum_news> news = read_news();
     // votequorum_sync_init waits for a poll only if the device is alive, which depends only on
     // whether we have been polling. The first membership is reported by trackstart, not
-    // necessarily during a sync phase.
-    const bool is_waiting =
-        std::exchange(has_ring_, true) && news && news->is_device_alive && plan_.waits_for_orders();
-    is_in_sync_ = is_in_sync_ || is_waiting;
+    // necessarily during a sync phase; there, a hasty "no" would end an earlier daemon's vote.
+    const bool is_first = !std::exchange(has_ring_, true);
+    const bool is_waiting = news && news->is_device_alive && plan_.waits_for_orders() &&
+                            (!is_first || news->has_device_vote);
+    is_in_sync_ = is_in_sync_ || (is_waiting && !is_first);
     call_listener([&] { listener_.on_ring(ring, members, is_waiting); });
     // Report the vote count last, so that it does not delay our vote in the sync phase.
     if (news) {

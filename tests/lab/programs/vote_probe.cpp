@@ -100,6 +100,7 @@ class probe {
                           {{"votes", in_force.votes}, {"timeout_ms", in_force.timeout.count()}});
                 });
             },
+            {},
             [=, this](const std::string& what, bool is_final) {
                 hand_over([=, this] { print("failure", {{"what", what}, {"final", is_final}}); });
             }};

@@ -87,6 +87,12 @@ def mismatch_is_kept(case):
     case.check_one_quorate(since_ns)
     case.report.check("when they last met" in two.log_text(LOG), "the daemon does not say why it has no vote")
 
+    case.report.step("the configuration is changed, and still wrong")
+    write_volumes(two, [another_volume(case.lab, "third")])
+    restart(two)
+    hold(8)
+    case.check_states([one], [two])
+
     case.report.step("the configuration is corrected")
     write_volumes(two, case.lab.quorum.volumes)
     restart(two)
@@ -164,6 +170,18 @@ def crash_without_a_volume(case):
     case.lab.quorum.fault("heal", [last])
 
 
+def crash_in_sync_phase(case):
+    """After a death, a survivor's daemon is killed while Corosync waits for its answer."""
+    one, two, three = case.lab.nodes
+    hold(case.take_ms / 1000)
+    since_ns = time.monotonic_ns()
+    two.kill()
+    case.watch.wait(one, lambda state: state.is_syncing(), since_ns, 30, "a sync phase")
+    restart(one, signal.SIGKILL)
+    case.wait_winner([one, three], since_ns)
+    case.check_always_quorate([one, three], since_ns)
+
+
 def restart_without_token(case):
     """A daemon without a vote is stopped and started while Corosync waits for the lost token."""
     _, two = case.lab.nodes
@@ -219,6 +237,7 @@ CASES = {
     "failed_volume_is_replaced": (failed_volume_is_replaced, {"nodes": 2, "quorum": THREE}),
     "crash_without_a_volume": (crash_without_a_volume,
                                {"nodes": 2, "quorum": {**THREE, "timings": {"timeout": 5000, "sync_timeout": 15000}}}),
+    "crash_in_sync_phase": (crash_in_sync_phase, {"nodes": 3, "quorum": {}}),
     "restart_without_token": (restart_without_token, {"nodes": 2, "quorum": ONE, "timers": {"token": 5000}}),
     "settings_change_at_sync": (settings_change_at_sync,
                                 {"nodes": 2, "quorum": {"timings": {**TIMINGS, "sync_timeout": 30000}}}),

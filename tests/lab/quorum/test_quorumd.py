@@ -8,6 +8,7 @@ Corosync has the correct ones.
 """
 import os
 import re
+import re
 import shutil
 import subprocess
 import time
@@ -130,9 +131,6 @@ def of_the_files(refusals):
               conf=(("        nodeid: 2\n", "        nodeid: 2\n        quorum_votes: 2\n"),)),
         Wrong("a tie-breaker of an odd number", EXIT_CONFIG, "even number of nodes",
               conf=(("nodelist {\n", "nodelist {\n" + third),)),
-        Wrong("take too short", EXIT_CONFIG, "take = 3000 ms is too short", "take_ms = 3000"),
-        Wrong("a timeout too long for take", EXIT_CONFIG, "is too short", "take_ms = 3600",
-              conf=(("timeout: 2000", "timeout: 5000"),)),
         Wrong("drop of too few intervals", EXIT_CONFIG, "intervals", "interval_ms = 300"),
         Wrong("a sync_timeout in which none can decide", EXIT_CONFIG, "sync_timeout",
               conf=(("sync_timeout: 6000", "sync_timeout: 900"),)),
@@ -192,6 +190,17 @@ def copy(refusals):
                   check_sees_it=False)]
 
 
+def short_take(refusals):
+    """A take_ms that is too short is raised, with a warning."""
+    for wrong in (Wrong("take too short", 0, "take = 3000 ms is too short", "take_ms = 3000"),
+                  Wrong("a timeout too long for take", 0, "take = 16056 ms is too short", "take_ms = 16056",
+                        conf=(("timeout: 2000", "timeout: 5000"),))):
+        code, output = refusals.start(refusals.write(wrong), "--check")
+        least, used = re.search(r"margin 500 = (\d+) ms", output), re.search(r"take (\d+) ms >=", output)
+        refusals.case.report.check(code == 0 and wrong.says in output and least and used and least[1] == used[1],
+                                   f"{wrong.what}: exit code {code}: {output}")
+
+
 def second_daemon(refusals):
     """Two daemons on one node: detected by their socket, and by their slot."""
     case = refusals.case
@@ -220,6 +229,7 @@ def refuse_all(lab, report):
     report.check_law(not cast, f"a vote was cast: {cast}")
     report.check_law(not refusals.node.device().votes, "a vote stands")
     report.step("no vote was cast")
+    short_take(refusals)
     second_daemon(refusals)
 
 

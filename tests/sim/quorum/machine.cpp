@@ -120,7 +120,8 @@ void machine::step(const quorumd::lease_input& input, std::uint64_t local_ns) {
         corosync_.ring().known()) {
         // The daemon registers with Corosync, which reports the ring.
         daemon_->inbox.push_back(quorumd::early_ring_was_seen{corosync_.ring()});
-        daemon_->news = quorumd::ring_has_changed{corosync_.ring(), members_, false};
+        daemon_->news =
+            quorumd::ring_has_changed{corosync_.ring(), members_, corosync_.is_vote_set()};
         daemon_->news_ns = local_ns + 1'000'000;
     }
     for (const unsigned volume : actions.writes) {

@@ -92,7 +92,7 @@ class machine {
     // Whether a vote from before a pause or a freeze may remain, in votequorum or in a poll under
     // way. Such a vote remains until the node has read the volumes and its withdrawal is in force,
     // but not longer than the vote of a daemon that hangs. Only fencing protects against such a
-    // vote (doc/design/quorum.md, "What it cannot do").
+    // vote (doc/design/quorum.md, "Limits").
     bool may_have_old_vote(std::uint64_t now_ns) const noexcept;
     // Describes a violation: the node still votes although it has read a grant for another ring
     // with a higher epoch than its vote's. Empty if there was no violation.
