@@ -1,21 +1,24 @@
 // SPDX-License-Identifier: BSD-3-Clause
 /* Spin model of the quorum lease (diskhb/doc/design/quorum.md, plugin/quorumd/lease/). It verifies that
- * two rings never have the vote at the same instant, whatever is slow, stalls, crashes, is lost,
- * torn or stale, and whichever node starts a ballot at any time.
+ * two rings that need the vote never have it at the same instant, whatever is slow, stalls, crashes,
+ * is lost, torn or stale, and whichever node starts a ballot at any time.
  *
  * All clocks advance together in ticks. Between two ticks anything may happen, in any order, any
  * number of times or not at all. So a stall, a slow device, a dead node and a lost volume are runs
- * in which nothing happens at that node or volume for a while, or ever again. What the code decides
- * by policy (which node starts, joins or revokes a ballot and when, when to write and read) is
- * free: the model tries each choice. The rest works as in the code, or allows more than the code,
- * never less:
+ * in which nothing happens at that node or volume for a while, or ever again. A node that reads but
+ * cannot write is one whose blocks do not land. What the code decides by policy (which node starts,
+ * joins or revokes a ballot and when, when to write and read) is free: the model tries each choice.
+ * The rest works as in the code, or allows more than the code, never less:
  *   - a node knows a fact that allows a vote or a grant as soon as the block with it has landed. It
- *     learns only one fact that forbids them, because the safety proof relies on it: that another
- *     node was not silent. That node's blocks show this, or the acknowledgements in the block with
- *     which a third node joins;
+ *     learns only the facts that forbid them on which the safety proof relies: that another node was
+ *     not silent, and that it has gone on to a later ballot. That node's blocks show this; the
+ *     acknowledgements in the block with which a third node joins also show the former;
  *   - the age of a block counts from its landing, not from its creation (except with -DSLOW), so a
  *     vote that rests on it ends later than in the code;
  *   - a node may poll votequorum with `yes` up to the last moment in which it has the vote;
+ *   - a vote carries on from the first block that lands after it began, even an unconfirmed one;
+ *   - BRIEF replaces TAKE whenever a node's last block was made in a full ring. The code also asks
+ *     when Corosync dropped the node, which only bounds an old quorum (timeline.pml);
  *   - a holder's blocks are in time if a majority of the volumes got one in time, even if the
  *     holder has not read them back;
  *   - a holder acknowledges a block that has landed on any volume at once, without waiting until a
@@ -39,22 +42,16 @@
  * since.
  * -DLATE= delay in ticks until a `no`, or the end of a poll, takes effect in votequorum, because
  * the token is lost.
+ * -DSLEW= ticks by which Corosync's timers run late, because NTP slews their clock.
+ * -DFULL (1 volume): ring 0 is quorate by its nodes alone, so its votes add nothing.
+ * -DHANGS= number of times that a Corosync hangs while its daemon runs (1 volume). Its vote counts
+ * until it has run out.
  * -DPAUSES= number of pauses in total (1 volume): neither the node nor its clock runs. From the
  * resume to its next read the node is blind, and its vote does not count: only fencing covers that
  * time. The read shows a later grant for another ring, and blocks of other nodes that landed
  * meanwhile.
  *
- * Mistakes that Spin must find: -DTAKE=DROP, -DTAKE=2 (no margin), -DIMPATIENT (a silence counts as
- * soon as the node has read its ballot back), -DFORGETS_PROMISE (a later ballot cancels the promise
- * to an earlier one), -DTRUSTS_FORMER_LIFE (a node that has joined still counts as joined after its
- * daemon restarts), -DFORGETFUL (a restarted daemon takes part at once, and does not know its
- * former vote), -DSEES_NOTHING (with KEEPS: a restarted daemon continues with its grant even if
- * other nodes have written), -DSEES_LATER (the same, unless a ballot with a higher number has
- * begun), -DTRUSTS_OK (an accepted `no` counts as in force), -DTAKE=DROP+TIMEOUT+MARGIN with LATE,
- * -DNO_WITNESS (blocks that other nodes wrote during a pause do not end a vote), -DOBEYS_NO_GRANT
- * (neither such blocks nor a later grant end a vote), -DCOUNTS_GAPS (a node counts a silence
- * although its own blocks had a gap), -DFORGETS_GRANT (a restarted daemon joins a ballot that is
- * lower than a grant of its previous incarnation).
+ * All other definitions are mistakes that Spin must find; README.md lists them.
  */
 #ifndef NODES
 #define NODES 3
@@ -80,9 +77,21 @@
 #ifndef PAUSES
 #define PAUSES 0
 #endif
-#define STANDS (TIMEOUT + LATE) /* ticks for which votequorum counts the last poll */
+#ifndef HANGS
+#define HANGS 0
+#endif
+#ifndef SLEW
+#define SLEW 0
+#endif
+#define STANDS (TIMEOUT + LATE + SLEW) /* ticks for which votequorum counts the last poll */
 #ifndef TAKE
 #define TAKE (DROP + STANDS + MARGIN) /* ticks of silence after which a node is out */
+#endif
+#ifndef BRIEF
+#define BRIEF (DROP + MARGIN) /* the same, if its last block was made in a full ring */
+#endif
+#if VOLUMES > 1 && (defined(FULL) || HANGS > 0 || RESTARTS > 0 || PAUSES > 0 || defined(SLOW))
+#error "this needs VOLUMES=1"
 #endif
 
 /* Ages are in ticks, and are capped where a higher value makes no difference. */
@@ -118,7 +127,9 @@ bit fresh[NODES * VOLUMES];      /* ... in this tick, after a silence: a stale r
 /* A ballot: its ring, the nodes that have joined it, and, per member, the age of the newest block
  * that its holder has acknowledged. */
 byte ring_of[BALLOTS + 1];
-bit has_joined[(BALLOTS + 1) * NODES]; /* only while the ballot is a claim */
+/* Only while the ballot is a claim. 2: a block that names a later ballot has landed in this tick,
+ * so a stale read still shows the promise. */
+byte has_joined[(BALLOTS + 1) * NODES];
 byte echo[(BALLOTS + 1) * NODES];
 #if VOLUMES == 1
 #define ECHO_GONE GONE
@@ -205,6 +216,43 @@ byte steady[NODES];  /* ticks for which its blocks have come without a gap */
 #define IS_STEADY(n) true
 #endif
 
+#ifdef FULL
+bit says_full[NODES]; /* its last block was made in ring 0 */
+#define IS_FULL(r) ((r) == 0)
+#ifdef ALWAYS_BRIEF
+#define SILENCE(n) BRIEF
+#else
+#define SILENCE(n) (says_full[n] -> BRIEF : TAKE)
+#endif
+#else
+#define IS_FULL(r) false
+#define SILENCE(n) TAKE
+#endif
+#if defined(FULL) && !defined(HIDES_RING)
+#define HAS_NAMED_RING(n) (ring[n] == 0 || !says_full[n])
+#else
+#define HAS_NAMED_RING(n) true
+#endif
+
+#if HANGS > 0
+byte hangs;
+bit hung[NODES]; /* the daemon has found that its Corosync does not answer */
+#define ANSWERS(n) (!hung[n])
+#else
+#define ANSWERS(n) true
+#endif
+
+#if HANGS > 0 || RESTARTS > 0 || defined(TRUSTS_OK)
+bit ended[NODES]; /* the daemon ended its vote in this tick; only its last poll stands */
+#define IS_VALID(n) (MAY_POLL(n) && !ended[n])
+#define STOP_POLLING(n) \
+    vote[n] = MIN(vote[n], STANDS + 1); ended[n] = MAY_POLL(n); last[n] = 0; exempt[n] = 0
+#define NOT_ENDED(n) ended[n] = 0
+#else
+#define IS_VALID(n) MAY_POLL(n)
+#define NOT_ENDED(n) skip
+#endif
+
 #ifdef SLOW
 bit busy[NODES]; /* a block of this holder is in flight */
 byte w_ballot[NODES];
@@ -216,6 +264,7 @@ byte w_echo[NODES * NODES];
 
 /* Scratch variables, always reset to 0. */
 byte i, j, k, x;
+hidden byte one_vote; /* names the assertion for `run` */
 
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
@@ -292,7 +341,7 @@ inline drop(n) {
 #endif
 /* An acknowledgement is not kept if it can no longer give m a vote, or has already given it. */
 #if VOLUMES == 1
-#define IS_CAST(m, b) (b == joined[m] && ring_of[b] == ring[m])
+#define IS_CAST(m, b) (b == joined[m] && ring_of[b] == ring[m] && ANSWERS(m) && HAS_NAMED_RING(m))
 #else
 #define IS_CAST(m, b) false
 #endif
@@ -357,7 +406,7 @@ inline not_fresh(n, v) {
     fi; \
     x = 0
 
-inline end_vote(n) { vote[n] = 0; last[n] = 0; exempt[n] = 0 }
+inline end_vote(n) { vote[n] = 0; last[n] = 0; exempt[n] = 0; NOT_ENDED(n) }
 
 /* Age of the block that a vote of n under b would rest on. */
 #define OWN(n, b) (granting[n] == GRANTED && joined[n] == b)
@@ -366,11 +415,18 @@ inline end_vote(n) { vote[n] = 0; last[n] = 0; exempt[n] = 0 }
 #else
 #define RESTS_ON(n, b) MAX(CHAIN(n), (OWN(n, b) -> CHAIN(n) : echo[BY(b, n)]))
 #endif
+/* A vote under b on a block of this age would last longer, or let n take over as holder. */
+#define GAINS(n, b, of_age) \
+    (VOTE(of_age) > vote[n] || !IS_VALID(n) || b > joined[n] || \
+     b == joined[n] && !last[n] && BALLOTS_LEFT)
 #define MAY_VOTE(n, b) \
-    (SEES(n) && ring_of[b] == ring[n] && RESTS_ON(n, b) <= DROP && VOTE(RESTS_ON(n, b)) > vote[n] && \
+    (SEES(n) && ANSWERS(n) && HAS_NAMED_RING(n) && ring_of[b] == ring[n] && \
+     RESTS_ON(n, b) <= DROP && GAINS(n, b, RESTS_ON(n, b)) && \
      (b >= joined[n] || ring_of[joined[n]] == ring[n]) && b >= floor[n])
 
-/* The invariant: no two rings have the vote. Paused and blind nodes do not count. */
+/* The invariant: no two rings have the vote. Paused and blind nodes do not count, nor does a ring
+ * that is quorate without the vote. */
+#define COUNTS(n) (vote[n] > 0 && SEES(n) && !IS_FULL(ring[n]))
 inline check() {
     i = 0;
     do
@@ -378,7 +434,8 @@ inline check() {
         j = 0;
         do
         :: j < i ->
-            assert(vote[i] == 0 || vote[j] == 0 || ring[i] == ring[j] || !SEES(i) || !SEES(j));
+            one_vote = (!COUNTS(i) || !COUNTS(j) || ring[i] == ring[j]);
+            assert(one_vote);
             j++
         :: else -> break
         od;
@@ -390,7 +447,12 @@ inline check() {
 
 inline cast_vote(n, b) {
     printf("node %d: votes in ring %d under %d\n", n, ring[n], b);
-    vote[n] = VOTE(RESTS_ON(n, b));
+#ifdef CARRIES_AT_ONCE
+    vote[n] = MAX(vote[n], VOTE(CHAIN(n)));
+#else
+    vote[n] = MAX(vote[n], VOTE(RESTS_ON(n, b)));
+#endif
+    NOT_ENDED(n);
     if
     :: b > joined[n] -> drop(n); FORGET_GRANT(n); promise(n, b)
     :: else
@@ -409,6 +471,25 @@ inline vote_as_promised(n) {
     FORGET_USELESS(n)
 }
 
+/* A block of n that names ballot b has landed: n no longer counts as joined to a lower one. */
+#if VOLUMES == 1 && !defined(KEEPS_CONSENT)
+#define TAKE_BACK_CONSENT(n, b) ALL(b, i, has_joined[BY(i, n)] = (has_joined[BY(i, n)] -> 2 : 0))
+#else
+#define TAKE_BACK_CONSENT(n, b) skip
+#endif
+
+/* Call when a block of n has landed. Its vote then needs no holder. */
+inline carry_on(n) {
+    if
+#ifdef CARRIES_OVER_GAP
+    :: ring_of[joined[n]] == ring[n] && ring[n] == 0 -> vote[n] = VOTE(0); check()
+#else
+    :: IS_VALID(n) && CHAIN(n) <= DROP -> vote[n] = MAX(vote[n], VOTE(CHAIN(n)))
+#endif
+    :: else
+    fi
+}
+
 inline land(n, v) {
     /* `fresh` matters only to nodes that look for a silence. */
     x = 0;
@@ -423,8 +504,12 @@ inline land(n, v) {
 #ifdef IMPATIENT
     x = 1;
 #endif
-    fresh[AT(n, v)] = (x && (fresh[AT(n, v)] || age[AT(n, v)] >= TAKE));
+    fresh[AT(n, v)] = (x && (fresh[AT(n, v)] || age[AT(n, v)] >= SILENCE(n)));
     x = 0;
+#ifdef FULL
+    says_full[n] = (ring[n] == 0 && ANSWERS(n));
+#endif
+    TAKE_BACK_CONSENT(n, joined[n]);
 #if RESTARTS > 0
     if
     :: unborn[n] -> unborn[n] = 0; old_life[n] = 1
@@ -452,6 +537,7 @@ inline land(n, v) {
         od;
         i = 0
     fi;
+    carry_on(n);
     vote_as_promised(n)
 }
 
@@ -475,9 +561,11 @@ inline end_write(n, v, lands) {
     printf("node %d: write ends %d\n", n, lands);
     if
     :: lands ->
-        fresh[AT(n, v)] = (fresh[AT(n, v)] || age[AT(n, v)] >= TAKE);
+        fresh[AT(n, v)] = (fresh[AT(n, v)] || age[AT(n, v)] >= SILENCE(n));
         age[AT(n, v)] = 0;
         NOTE_BLOCK(n);
+        TAKE_BACK_CONSENT(n, w_ballot[n]);
+        carry_on(n);
         k = 0;
         do
         :: k < NODES ->
@@ -521,7 +609,8 @@ inline claim(n, b) {
  * never will have one. */
 #if VOLUMES == 1
 #define OUT(n, m) \
-    (m == n || has_joined[BY(joined[n], m)] || (on[n] == 2 && IS_STEADY(n) && (age[m] >= TAKE || fresh[m])) || \
+    (m == n || has_joined[BY(joined[n], m)] || \
+     (on[n] == 2 && IS_STEADY(n) && (age[m] >= SILENCE(m) || fresh[m])) || \
      (exempt[n] && MAY_POLL(n)))
 #else
 /* n has read the blocks that it has acknowledged, so m was not silent. */
@@ -571,6 +660,12 @@ inline join(n, b) {
     printf("node %d: joins %d\n", n, b);
     drop(n); FORGET_GRANT(n);
     last[n] = 0; exempt[n] = 0;
+#ifdef TRUSTS_OK
+    if
+    :: ring_of[b] != ring[n] -> STOP_POLLING(n)
+    :: else
+    fi;
+#endif
     promise(n, b)
 }
 
@@ -603,7 +698,8 @@ inline tick() {
         i++
     :: else -> break
     od;
-    ALL((BALLOTS + 1) * NODES, i, echo[i] = MIN(echo[i] + 1, ECHO_GONE));
+    ALL((BALLOTS + 1) * NODES, i,
+        echo[i] = MIN(echo[i] + 1, ECHO_GONE); has_joined[i] = (has_joined[i] == 1));
 #ifdef KEEPS
     ALL(BALLOTS + 1, i, begun[i] = (begun[i] > 0 -> 2 : 0));
     ALL(NODES, i, news[i] = (news[i] > 0 -> 2 : 0));
@@ -616,6 +712,7 @@ inline tick() {
         steady[k] = (age[k] <= DROP -> MIN(steady[k] + 1, TAKE) : 0);
 #endif
         vote[k] = (vote[k] > 0 && RUNS(k) -> vote[k] - 1 : vote[k]);
+        NOT_ENDED(k);
         if
         :: !MAY_POLL(k) -> last[k] = 0; exempt[k] = 0
         :: else
@@ -671,11 +768,11 @@ inline restart(n, writes) {
     printf("node %d: starts again, write landed %d\n", n, writes);
     restarts++;
     drop(n);
-    joined[n] = 0; floor[n] = 0; last[n] = 0; exempt[n] = 0;
+    joined[n] = 0; floor[n] = 0;
 #ifdef KEEPS
     kept[n] = 0;
 #endif
-    vote[n] = MIN(vote[n], STANDS + 1);
+    STOP_POLLING(n);
 #ifndef FORGETFUL
     quarantine[n] = TAKE;
 #endif
@@ -746,11 +843,12 @@ inline observe(n, v) {
 #define CLAIMS(b) (HAS_CLAIMED(0, b) || HAS_CLAIMED(1, b) || HAS_CLAIMED(2, b))
 #endif
 #define LANDING_TELLS(n, v) \
-    ((granting[n] == CLAIMED && !on[AT(n, v)]) || \
+    (!HAS_NAMED_RING(n) || (IS_VALID(n) && VOTE(CHAIN(n)) > vote[n]) || \
+     (granting[n] == CLAIMED && !on[AT(n, v)]) || \
      (granting[n] != CLAIMED && CLAIMS(joined[n]) && !has_joined[BY(joined[n], n)]))
 #define VOUCH(n, m, v) \
     :: d_step { n != m && SEES(n) && granting[n] == GRANTED && !BUSY(n) && !UNBORN(m) && \
-        (!USELESS(m, joined[n]) || IS_CAST(m, joined[n]) && VOTE(age[m]) > vote[m]) && \
+        (!USELESS(m, joined[n]) || IS_CAST(m, joined[n]) && GAINS(m, joined[n], age[m])) && \
         NEWEST(m) < MIN(echo[BY(joined[n], m)], GONE) -> \
         k = NEWEST(m); land(n, v); tell(n, m, v); k = 0; sort_volumes() }
 #ifdef SLOW
@@ -765,12 +863,15 @@ inline observe(n, v) {
 #define NO_VOTE_ELSEWHERE(n, b) true
 #elif defined(FORGETFUL)
 #define NO_VOTE_ELSEWHERE(n, b) (vote[n] == 0 || ring_of[b] == ring[n] || joined[n] == 0)
+#elif defined(HUNG_JOINS_AT_ONCE)
+#define NO_VOTE_ELSEWHERE(n, b) (vote[n] == 0 || ring_of[b] == ring[n] || hung[n])
 #else
-#define NO_VOTE_ELSEWHERE(n, b) (vote[n] == 0 || ring_of[b] == ring[n])
+#define NO_VOTE_ELSEWHERE(n, b) \
+    (vote[n] == 0 || ring_of[b] == ring[n] || !ANSWERS(n) && IS_FULL(ring[n]))
 #endif
 #define BALLOT(n, b) \
     :: d_step { SEES(n) && ring_of[b] == NO_RING && b > joined[n] && CHAIN(n) <= DROP && RESTED(n) && \
-        !UNBORN(n) -> claim(n, b); sort_volumes() } \
+        !UNBORN(n) && ANSWERS(n) -> claim(n, b); sort_volumes() } \
     :: d_step { CLAIMS(b) && b > joined[n] && MAY_JOIN(n, b) && !UNBORN(n) && SEES(n) && \
         (NO_VOTE_ELSEWHERE(n, b)) -> \
         join(n, b); sort_volumes() }
@@ -824,12 +925,23 @@ inline observe(n, v) {
 #define PAUSE(n)
 #endif
 
+#if HANGS > 0
+/* The daemon goes on writing, but speaks for no ring until Corosync answers again. */
+#define HANG(n) \
+    :: d_step { hangs < HANGS && !hung[n] -> printf("node %d: Corosync hangs\n", n); \
+        hangs++; hung[n] = 1; STOP_POLLING(n); drop(n); FORGET_GRANT(n) } \
+    :: d_step { hung[n] -> printf("node %d: Corosync answers\n", n); hung[n] = 0 }
+#else
+#define HANG(n)
+#endif
+
 #define NODE(n) \
     PAUSE(n) \
+    HANG(n) \
     /* A `no` takes effect. Only a node that wants to join a ballot needs this. */ \
     :: d_step { vote[n] > 0 && SEES(n) && WANTS_OUT(n) -> end_vote(n) } \
     /* A new ring ends the vote, since Corosync's sync phase waits for a new poll. */ \
-    :: d_step { RUNS(n) && ring[n] == 0 -> printf("node %d: ring %d\n", n, part[n]); \
+    :: d_step { RUNS(n) && ANSWERS(n) && ring[n] == 0 -> printf("node %d: ring %d\n", n, part[n]); \
         ring[n] = part[n]; end_vote(n); drop(n); FORGET_GRANT(n); vote_as_promised(n); sort_volumes() } \
     IO(n) \
     BALLOTS_OF(n) \
@@ -864,6 +976,9 @@ init {
 #endif
 #ifdef KEEPS
             kept[0] = 1;
+#endif
+#ifdef FULL
+            ALL(NODES, i, says_full[i] = 1);
 #endif
             granting[0] = GRANTED
         }
