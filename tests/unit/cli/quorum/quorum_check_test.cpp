@@ -90,9 +90,9 @@ TEST_F(quorum_check_of, the_example_files_finds_nothing_wrong) {
     EXPECT_TRUE(told(severity::advice).empty()) << told(severity::advice).front();
     EXPECT_TRUE(is_safe(check_quorum(input())));
     // These are the results for the second set of times in doc/design/timeouts.md.
-    EXPECT_EQ(input().config.times.take.count(), 15395);
-    EXPECT_EQ(quorumd::recovery_max(input().config.times).count(), 20207);
-    EXPECT_THAT(to_text(input(), check_quorum(input())), HasSubstr("within 20207 ms"));
+    EXPECT_EQ(input().config.times.take.count(), 16723);
+    EXPECT_EQ(quorumd::recovery_max(input().config.times).count(), 22890);
+    EXPECT_THAT(to_text(input(), check_quorum(input())), HasSubstr("within 22890 ms"));
 }
 
 TEST_F(quorum_check_of, the_example_files_also_reads_commented_out_settings) {
@@ -150,8 +150,11 @@ TEST_F(quorum_check_of, an_sbd_device_is_safe_only_if_its_timeout_is_known_and_l
 }
 
 TEST_F(quorum_check_of, times_gives_errors_if_inconsistent_and_advice_if_slow) {
+    toml_text = replaced(file("diskhb-quorum.toml"), "#score = 0", "drop_ms = 600");
+    EXPECT_THAT(told(severity::error), Contains(HasSubstr("drop = 600 ms is less than")));
     toml_text = replaced(file("diskhb-quorum.toml"), "#score = 0", "take_ms = 7000");
-    EXPECT_THAT(told(severity::error), Contains(HasSubstr("take = 7000 ms is too short")));
+    EXPECT_TRUE(told(severity::error).empty());
+    EXPECT_THAT(told(severity::advice), Contains(HasSubstr("take = 7000 ms is too short")));
     toml_text = file("diskhb-quorum.toml");
     conf_text = replaced(conf_text, "sync_timeout: 15000", "sync_timeout: 6000");
     EXPECT_TRUE(told(severity::error).empty());
@@ -280,7 +283,7 @@ TEST_F(quorum_check_of, mistakes_lists_errors_first_and_reports_them_in_json) {
     EXPECT_FALSE(output.safe);
     ASSERT_FALSE(output.findings.empty());
     EXPECT_EQ(output.findings[0].severity, "error");
-    EXPECT_EQ(output.timings.take_ms, 15395);
+    EXPECT_EQ(output.timings.take_ms, 16723);
     const auto text = to_text(input(), diagnostics);
     EXPECT_THAT(text, HasSubstr("error   "));
     EXPECT_THAT(text, HasSubstr("errors to fix: 1\n"));

@@ -243,9 +243,15 @@ TEST(quorum_config, refuses_expected_votes_that_do_not_add_up) {
                           "7"));
 }
 
+TEST(quorum_config, raises_a_take_that_is_too_short_with_a_warning) {
+    const auto config = parse(std::string(smallest) + "take_ms = 5000\n");
+    EXPECT_EQ(config.times.take, parse().times.take);
+    EXPECT_THAT(check(config).errors, IsEmpty());
+    EXPECT_THAT(check(config).warnings,
+                ElementsAre(HasSubstr("d.toml: [quorum] take = 5000 ms is too short")));
+}
+
 TEST(quorum_config, refuses_inconsistent_times) {
-    EXPECT_THAT(refusal_of(four_nodes, std::string(smallest) + "take_ms = 5000\n"),
-                HasSubstr("d.toml: [quorum] take = 5000 ms is too short"));
     EXPECT_THAT(refusal_of(four_nodes, std::string(smallest) + "drop_ms = 600\n"),
                 HasSubstr("drop = 600 ms is less than 4 intervals"));
 }

@@ -94,13 +94,13 @@ TEST_F(lonely_holder, does_not_mistake_slow_io_for_a_clock_standstill) {
     EXPECT_FALSE(has(lease_event::clock_stood_still));
 }
 
-// If two clocks are 1 % wrong in opposite directions, the same millisecond lasts 1'010'000 ns by
-// one clock and 990'000 ns by the other. Only a larger difference shows that our clock has stopped.
-TEST(clock_witness, allows_for_one_percent_drift_in_opposite_directions) {
+// The clock of another node may measure 1'000'000 ns while ours measures 900'000 ns. Only a larger
+// difference shows that our clock has stopped.
+TEST(clock_witness, allows_for_a_slewed_clock) {
     clock_witness right;
     EXPECT_EQ(right.hear({7, 1'000, 500, 900}, 100), 0U);
-    EXPECT_EQ(right.hear({7, 1'000 + 1'010'000, 0, 500 + 990'000}, 100), 0U);
-    EXPECT_EQ(right.hear({7, 1'000 + 1'010'101, 0, 500 + 990'000}, 100), 99U);
+    EXPECT_EQ(right.hear({7, 1'000 + 1'000'000, 0, 500 + 900'000}, 100), 0U);
+    EXPECT_EQ(right.hear({7, 1'000 + 1'000'110, 0, 500 + 900'000}, 100), 99U);
 }
 
 TEST(clock_witness, accepts_any_clock_value) {

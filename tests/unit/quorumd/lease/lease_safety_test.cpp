@@ -143,7 +143,9 @@ TEST_F(lease_safety_test, assumes_a_vote_of_the_previous_incarnation_stands) {
     start(false);
     lease_->stop();
     EXPECT_FALSE(lease_->leave());
-    live(times_.device_timeout + times_.detection + times_.margin);
+    live(slewed(times_.device_timeout + times_.detection) + times_.margin - milliseconds(100));
+    EXPECT_FALSE(lease_->leave());
+    live(milliseconds(100));
     EXPECT_TRUE(lease_->leave());
 }
 
