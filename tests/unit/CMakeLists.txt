@@ -6,7 +6,7 @@ set(single_threaded
     base/cpu_budget_test.cpp base/latency_test.cpp
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
     cli/cluster/drill_check_test.cpp cli/cluster/page_test.cpp
-    cli/cluster/removal_plan_test.cpp
+    cli/cluster/removal_plan_test.cpp cli/cluster/setup_quorum_test.cpp
     cli/common/copy_lag_test.cpp cli/common/text_test.cpp cli/common/verdict_test.cpp
     cli/common/version_text_test.cpp
     cli/quorum/quorum_check_test.cpp cli/quorum/quorum_report_test.cpp
@@ -38,9 +38,12 @@ set(single_threaded
     quorumd/lease/lease_clock_test.cpp quorumd/lease/lease_former_test.cpp
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
     quorumd/lease/lease_times_test.cpp quorumd/lease/lease_volumes_test.cpp
-    quorumd/lease/node_slots_test.cpp
+    quorumd/lease/lease_repair_test.cpp quorumd/lease/lease_survivor_test.cpp
+    quorumd/lease/neighbourhood_test.cpp quorumd/lease/node_slots_test.cpp
+    quorumd/lease/timing_test.cpp
     quorumd/lease/poll_plan_test.cpp quorumd/lease/timeouts_doc_test.cpp
     quorumd/lease/volume_agreement_test.cpp quorumd/lease/withdrawal_test.cpp
+    quorumd/volume/mismatch_file_test.cpp quorumd/vote/word_exchange_test.cpp
     ringd/config/address_conflict_test.cpp ringd/config/config_test.cpp
     ringd/config/node_list_test.cpp ringd/config/route_config_test.cpp
     ringd/config/volume_roles_test.cpp
@@ -91,7 +94,7 @@ add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
     base/cpu_budget_test.cpp base/realtime_thread_test.cpp
     cli/cluster/page_test.cpp
-    cli/cluster/removal_plan_test.cpp
+    cli/cluster/removal_plan_test.cpp cli/cluster/setup_quorum_test.cpp
     cli/cluster/maintenance_check_test.cpp
     cli/quorum/volume_change_test.cpp
     cli/report/report_test.cpp
@@ -100,6 +103,9 @@ each_by_itself(
     log/clock_watch_test.cpp log/peer_reader_limits_test.cpp
     quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
+    quorumd/lease/lease_repair_test.cpp quorumd/lease/lease_survivor_test.cpp
+    quorumd/lease/neighbourhood_test.cpp quorumd/lease/timing_test.cpp
+    quorumd/volume/mismatch_file_test.cpp
     quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp daemon/firewall_test.cpp)
 # -Og compiles gtest's macros fastest.
 add_headers(diskhb_test_headers ${plugin_headers} <gmock/gmock.h>)

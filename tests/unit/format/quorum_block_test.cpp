@@ -193,6 +193,20 @@ TEST(quorum_block, refuses_an_excessive_linger) {
     EXPECT_EQ(decoded(samples::with(block, 220, ~std::uint32_t{0})), "malformed");
 }
 
+// Earlier versions write zeros there, and ignore what they read.
+TEST(quorum_block, stores_brief_take_at_offset_308) {
+    quorum_block content = samples::quorum();
+    ASSERT_EQ(content.brief_take_ms, 0U);
+    for (const std::uint32_t brief_ms : {0U, 6000U, 0xffffffffU}) {
+        content.brief_take_ms = brief_ms;
+        const bytes block = samples::quorum_block_of(volume, content);
+        EXPECT_EQ(block, samples::with(sample_block(), 308, brief_ms));
+        const auto back = decode_quorum(block, volume, samples::cluster, samples::slot);
+        ASSERT_TRUE(back);
+        EXPECT_EQ(*back, content);
+    }
+}
+
 TEST(quorum_block, skips_and_counts_unknown_records) {
     for (const bool has_volumes : {false, true}) {
         quorum_block content = samples::quorum();

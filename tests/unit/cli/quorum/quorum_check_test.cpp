@@ -16,6 +16,8 @@ namespace {
 using severity = diagnostic::severity;
 using testing::Contains;
 using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
 
 std::string file(const std::string& name) {
     std::ifstream input(source_path("ha-configs/" + name));
@@ -74,6 +76,20 @@ class quorum_check_of : public testing::Test {
             }
         }
         return texts;
+    }
+    // Sets the timeouts of the device, in a cluster of `nodes` nodes with `votes` for the device.
+    void configure(int nodes, int votes, int timeout_ms, int sync_ms) {
+        std::string more = "nodelist {\n";
+        for (int node = 3; node <= nodes; ++node) {
+            const std::string id = std::to_string(node);
+            more += "node {\nname: node" + id + "\nnodeid: " + id + "\nring0_addr: 192.0.2.1" + id +
+                    "\n}\n";
+        }
+        conf_text = replaced(file("corosync-quorum.conf"), "nodelist {", more);
+        conf_text = replaced(conf_text, "votes: 1", "votes: " + std::to_string(votes));
+        conf_text = replaced(conf_text, "timeout: 5000", "timeout: " + std::to_string(timeout_ms));
+        conf_text =
+            replaced(conf_text, "sync_timeout: 15000", "sync_timeout: " + std::to_string(sync_ms));
     }
     quorum_slot_report block_of(unsigned node, std::uint32_t linger_ms) const {
         quorum_slot_report report;
@@ -160,6 +176,35 @@ TEST_F(quorum_check_of, times_gives_errors_if_inconsistent_and_advice_if_slow) {
     EXPECT_TRUE(told(severity::error).empty());
     EXPECT_THAT(told(severity::advice),
                 Contains(HasSubstr("may lack the device's vote for up to")));
+}
+
+TEST_F(quorum_check_of, timeouts_with_which_a_death_costs_the_majority_its_quorum_is_an_error) {
+    configure(3, 2, 10000, 15000);
+    EXPECT_THAT(told(severity::error),
+                testing::ElementsAre(HasSubstr(
+                    "when one node dies, all others lose quorum for a while; lower "
+                    "quorum.device.timeout to 5700 ms, or raise sync_timeout to 26000 ms")));
+    configure(3, 2, 5700, 15000);
+    EXPECT_THAT(told(severity::error), IsEmpty());
+    EXPECT_THAT(told(severity::note), Not(Contains(HasSubstr("after a death"))));
+    configure(3, 2, 10000, 26000);
+    EXPECT_THAT(told(severity::error), IsEmpty());
+    EXPECT_THAT(told(severity::note), Contains(HasSubstr("after a death, the cluster waits")));
+}
+
+TEST_F(quorum_check_of, a_slow_death_is_a_note_if_no_majority_depends_on_the_device) {
+    configure(2, 1, 10000, 15000);
+    EXPECT_THAT(told(severity::error), IsEmpty());
+    EXPECT_THAT(told(severity::note), Contains(HasSubstr("quorum.device.timeout to 4400 ms")));
+    configure(4, 1, 10000, 15000);
+    toml_text = "[quorum]\nvolumes = [\"/dev/q\"]\nmode = \"tie-breaker\"\n";
+    EXPECT_THAT(told(severity::error), IsEmpty());
+    EXPECT_THAT(told(severity::note), Contains(HasSubstr("after a death, the cluster waits")));
+}
+
+TEST_F(quorum_check_of, a_token_too_short_for_any_device_timeout_asks_for_a_longer_one) {
+    conf_text = replaced(conf_text, "totem {", "totem {\n    token: 1000");
+    EXPECT_THAT(told(severity::note), Contains(HasSubstr("to avoid that, raise totem.token")));
 }
 
 TEST_F(quorum_check_of, a_take_shorter_than_the_systemd_watchdog_needs_gives_advice) {

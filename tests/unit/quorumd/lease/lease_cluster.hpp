@@ -81,6 +81,18 @@ class small_cluster {
         nodes_[index].registers = true;
     }
     void hang_disk(unsigned index, bool is_hung) { nodes_[index].disk_hangs = is_hung; }
+    // The volume can be read, but refuses every write.
+    void fail_writes(unsigned index, bool do_fail) { nodes_[index].writes_fail = do_fail; }
+    // Whether the lease has allowed its daemon to register the device.
+    bool can_write(unsigned index) const { return nodes_[index].can_write; }
+    // Corosync stops answering just after a poll, so the next poll does not return.
+    void hang_corosync(unsigned index) {
+        nodes_[index].in_call_since_ns = local_ns(index) + to_ns(times_.device_timeout) / 2;
+    }
+    void resume_corosync(unsigned index) {
+        nodes_[index].in_call_since_ns = 0;
+        step(index, corosync_was_checked{});
+    }
     // While the token is lost, votequorum accepts the quorum device's vote but does not recount the
     // votes.
     void lose_token(unsigned index, bool is_lost) { nodes_[index].token_is_lost = is_lost; }
@@ -115,6 +127,13 @@ class small_cluster {
             if (nodes_[index].decides) {
                 notify_ring(index, ring, slots, is_waiting);
             }
+        }
+    }
+
+    // Corosync reports whether the membership of these nodes is quorate without the device.
+    void count_votes(const std::vector<unsigned>& members, bool nodes_suffice) {
+        for (const unsigned index : members) {
+            step(index, votes_were_counted{nodes_[index].ring, nodes_suffice});
         }
     }
 
@@ -161,6 +180,9 @@ class small_cluster {
         slot_set members;
         bool registers = false;
         bool disk_hangs = false;
+        bool writes_fail = false;
+        bool can_write = false;
+        std::uint64_t in_call_since_ns = 0;  // not 0 while Corosync hangs
         bool token_is_lost = false;
         bool is_paused = false;
         std::uint64_t stood_still_ns = 0;
@@ -187,7 +209,10 @@ class small_cluster {
                 continue;
             }
             const bool is_done = !each.disk_hangs && local_ns(index) >= each.issued_ns + io_ns;
-            if (each.writing && is_done) {
+            if (each.writing && is_done && each.writes_fail) {
+                each.writing.reset();
+                step(index, volume_was_written{0, false});
+            } else if (each.writing && is_done) {
                 const auto content = *std::exchange(each.writing, std::nullopt);
                 const std::size_t at = (content.node_id - 1) * std::size_t{geometry_.block_bytes};
                 format::encode_quorum(std::span(table_).subspan(at, geometry_.block_bytes),
@@ -200,6 +225,12 @@ class small_cluster {
             }
             if (local_ns(index) >= each.wake_ns) {
                 step(index, time_has_passed{});
+            }
+            if (each.in_call_since_ns != 0) {
+                if (local_ns(index) >= each.in_call_since_ns) {
+                    step(index, corosync_was_checked{each.in_call_since_ns});
+                }
+                continue;
             }
             if (each.registers && each.decides->block().sequence != 0) {
                 each.registers = false;
@@ -222,6 +253,7 @@ class small_cluster {
         node& each = nodes_[index];
         const lease_actions& actions = each.decides->step(input, local_ns(index));
         each.kept = each.decides->kept();
+        each.can_write = actions.can_write;
         events_.insert(events_.end(), actions.events.begin(), actions.events.end());
         if (!actions.writes.empty() || !actions.reads.empty()) {
             each.issued_ns = local_ns(index);

@@ -111,6 +111,26 @@ class lease_safety_test : public testing::Test {
         }
         return block;
     }
+    // The other node renews a grant for `ring`, and acknowledges our block `heard`.
+    void renew_grant(const membership_id& ring, const format::quorum_echo& heard) {
+        quorum_block& block = write_other(grant_state::granted);
+        block.ring = block.value.ring = ring;
+        block.value.members.set(own);
+        read();
+        ++block.sequence;
+        block.echoes[own] = heard;
+        read();
+        lease_->extend_vote();
+    }
+    format::quorum_echo last_block() const {
+        return {lease_->block().incarnation, lease_->block().sequence};
+    }
+    void vote_under_other() {
+        start(true);
+        live(milliseconds(100));
+        renew_grant(own_ring, last_block());
+        ASSERT_TRUE(lease_->vote().is_valid());
+    }
 
     const timings times_ = complete(timings{});
     std::optional<lease_safety> lease_;
@@ -354,6 +374,139 @@ TEST_F(lease_safety_test, echoes_a_block_once_its_own_concurrent_block_is_confir
     read();
     write();
     EXPECT_EQ(lease_->block().echoes[other].sequence, 1U);
+}
+
+TEST_F(lease_safety_test, begins_no_vote_under_a_holder_that_does_not_acknowledge_its_blocks) {
+    start(true);
+    live(milliseconds(100));
+    renew_grant(own_ring, {});
+    EXPECT_FALSE(lease_->vote().is_valid());
+}
+
+// The confirmed block may still say that our vote adds nothing in the previous membership.
+TEST_F(lease_safety_test, begins_no_vote_before_a_block_with_the_membership_is_confirmed) {
+    start(true);
+    live(milliseconds(100));
+    lease_->change_ring({{1, 11}, only(own), true});
+    renew_grant({1, 11}, last_block());
+    EXPECT_FALSE(lease_->vote().is_valid());
+    write();
+    lease_->extend_vote();
+    EXPECT_FALSE(lease_->vote().is_valid());
+    read();
+    lease_->extend_vote();
+    EXPECT_TRUE(lease_->vote().is_valid());
+}
+
+TEST_F(lease_safety_test, carries_its_vote_on_without_a_holder) {
+    vote_under_other();
+    EXPECT_TRUE(lease_->vote().is_renewed());
+    live(2 * times_.take);
+    EXPECT_EQ(lease_->order().vote, vote_state::yes);
+    EXPECT_FALSE(lease_->vote().is_renewed());
+}
+
+TEST_F(lease_safety_test, does_not_carry_its_vote_over_a_gap_in_its_blocks) {
+    vote_under_other();
+    live(2 * times_.drop);
+    live(times_.drop - milliseconds(200), false);
+    EXPECT_EQ(lease_->order().vote, vote_state::yes);
+    live(milliseconds(200), false);
+    EXPECT_EQ(lease_->order().vote, vote_state::no);
+    live(times_.drop);
+    EXPECT_TRUE(lease_->is_ready());
+    EXPECT_EQ(lease_->order().vote, vote_state::no);
+}
+
+TEST_F(lease_safety_test, does_not_carry_its_vote_on_by_a_block_from_before_the_vote) {
+    start(true);
+    live(milliseconds(100));
+    const format::quorum_echo old = last_block();
+    live(times_.drop - milliseconds(1000));
+    renew_grant(own_ring, old);
+    ASSERT_TRUE(lease_->vote().is_valid());
+    live(milliseconds(1000), false);
+    EXPECT_TRUE(lease_->is_ready());
+    EXPECT_EQ(lease_->order().vote, vote_state::no);
+}
+
+TEST_F(lease_safety_test, does_not_carry_its_vote_on_after_a_promise_to_another_membership) {
+    vote_under_other();
+    write_other(grant_state::claimed).sequence = 3;
+    read();
+    ASSERT_TRUE(lease_->may_join(other));  // no "yes" was ordered yet
+    lease_->join(other);
+    live(times_.drop);
+    EXPECT_EQ(lease_->order().vote, vote_state::no);
+}
+
+TEST_F(lease_safety_test, does_not_carry_its_vote_into_the_next_membership) {
+    vote_under_other();
+    live(times_.drop);
+    lease_->change_ring({{1, 11}, only(own), true});
+    live(milliseconds(100));
+    EXPECT_EQ(lease_->order().vote, vote_state::no);
+}
+
+TEST_F(lease_safety_test, states_brief_take_only_in_a_full_membership) {
+    const auto stated_ms = [&] {
+        write();
+        return lease_->block().brief_take_ms;
+    };
+    start(true);
+    lease_->count_votes({other_ring, true});
+    EXPECT_EQ(stated_ms(), 0U);
+    lease_->count_votes({own_ring, true});
+    EXPECT_TRUE(lease_->has_news());
+    EXPECT_EQ(stated_ms(), brief_take(times_).count());
+    lease_->count_votes({own_ring, false});
+    EXPECT_TRUE(lease_->has_news());
+    EXPECT_EQ(stated_ms(), 0U);
+    lease_->count_votes({own_ring, true});
+    lease_->change_ring({{1, 11}, only(own), true});
+    EXPECT_EQ(stated_ms(), 0U);
+}
+
+TEST_F(lease_safety_test, takes_no_corosync_for_hanging_that_has_answered_within_the_timeout) {
+    obtain_vote();
+    const corosync_was_checked pending{lease_->now_ns()};
+    live(times_.device_timeout - milliseconds(50));
+    lease_->check_corosync(pending);
+    EXPECT_FALSE(lease_->corosync().hangs());
+    live(milliseconds(50));
+    lease_->check_corosync(pending);
+    EXPECT_TRUE(lease_->corosync().hangs());
+}
+
+// There are no polls while the lease is undecided, so there are no answers either.
+TEST_F(lease_safety_test, takes_no_corosync_for_hanging_without_a_call_that_has_lasted) {
+    obtain_vote();
+    live(2 * times_.device_timeout);
+    lease_->check_corosync({});
+    EXPECT_FALSE(lease_->corosync().hangs());
+    const corosync_was_checked pending{lease_->now_ns()};
+    live(times_.device_timeout / 2 - milliseconds(50));
+    lease_->check_corosync(pending);
+    EXPECT_FALSE(lease_->corosync().hangs());
+    live(milliseconds(50));
+    lease_->check_corosync(pending);
+    EXPECT_TRUE(lease_->corosync().hangs());
+}
+
+TEST_F(lease_safety_test, has_no_grant_no_ballot_and_no_vote_while_corosync_hangs) {
+    obtain_vote();
+    lease_->count_votes({own_ring, true});
+    const corosync_was_checked pending{lease_->now_ns()};
+    live(times_.device_timeout);
+    lease_->check_corosync(pending);
+    lease_->start_ballot();
+    live(milliseconds(50));
+    EXPECT_EQ(lease_->granting(), grant_state::none);
+    EXPECT_EQ(lease_->order().vote, vote_state::no);
+    EXPECT_FALSE(lease_->block().ring.known());
+    EXPECT_EQ(lease_->block().brief_take_ms, 0U);
+    // Corosync must get a poll for its own membership when it goes on.
+    EXPECT_EQ(lease_->order().ring, own_ring);
 }
 
 TEST(neighbour, is_silent_only_after_several_identical_reads_in_a_row) {

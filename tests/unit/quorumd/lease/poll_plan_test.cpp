@@ -102,6 +102,15 @@ TEST_F(poll_plan_test, polls_a_new_order_at_once) {
     EXPECT_EQ(at(1003, order(3, first_ring, vote_state::no)).poll, no(first_ring, 3));
 }
 
+TEST_F(poll_plan_test, repeats_a_vote_at_once_that_votequorum_has_undone) {
+    join();
+    at(1001, order(1, first_ring, vote_state::yes, 4000));
+    EXPECT_FALSE(answer(yes(first_ring, 1)).poll);
+    EXPECT_EQ(at(1002, vote_was_undone{}).poll, yes(first_ring, 1));
+    EXPECT_FALSE(answer(yes(first_ring, 1)).poll);
+    EXPECT_EQ(at(4000, vote_was_undone{}).poll, withdrawal(first_ring));
+}
+
 TEST_F(poll_plan_test, requests_a_poll_until_it_is_answered) {
     join();
     at(1001, order(1, first_ring, vote_state::no));

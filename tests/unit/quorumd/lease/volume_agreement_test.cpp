@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <map>
 
 namespace diskhb::quorumd {
 namespace {
@@ -62,6 +63,8 @@ class agreement : public testing::Test {
         options.interval_ns = interval_ns;
         options.drop_ns = drop_ns;
         options.take_ns = take_ns;
+        options.former = former_;
+        options.mismatch = mismatch_;
         ours_.emplace(options);
     }
     void start_with(const volumes& all) {
@@ -113,9 +116,27 @@ class agreement : public testing::Test {
         ours_->count_devices({ring, with_device});
         read();
     }
+    // The members with a device, except us, tell us their sets through Corosync.
+    void hear(const std::map<std::uint32_t, volume_word>& words) {
+        slot_set with_device = nodes({0});
+        for (const auto& each : words) {
+            with_device.set(static_cast<slot_index>(each.first - 1));
+        }
+        takes_part_ = true;
+        ours_->count_devices({ring, with_device, words});
+        read();
+    }
+    // Starts on volume b, after an incarnation that has found node 2 to use other volumes.
+    void start_after_mismatch() {
+        mismatch_ = {statement({b}).digest, {2}};
+        start_with({b});
+        begin(nodes({0}));
+    }
     reason why() const { return ours_->objection().why; }
 
     std::optional<volume_agreement> ours_;
+    volume_set former_;
+    volume_mismatch mismatch_;
     slot_set members_ = nodes({0, 1, 2});
     bool takes_part_ = false;
 
@@ -359,6 +380,170 @@ TEST_F(agreement, keeps_its_vote_when_a_member_loses_its_volumes) {
     ours_->note_vote();
     read(4 * take_ns);
     EXPECT_TRUE(ours_->may_vote());
+}
+
+TEST_F(agreement, casts_its_first_vote_beside_a_member_that_tells_of_our_set_but_cannot_write) {
+    start_with({b});
+    hear({{2, {statement({b}), true}}});
+    EXPECT_TRUE(ours_->may_vote());
+    read(2 * take_ns);
+    EXPECT_TRUE(ours_->may_vote());
+    EXPECT_FALSE(ours_->must_end());
+}
+
+TEST_F(agreement, keeps_its_vote_when_a_member_joins_that_tells_of_our_set_but_cannot_write) {
+    start_with({b});
+    begin(nodes({0}));
+    ours_->note_vote();
+    hear({{2, {statement({b}), false}}});
+    read(2 * take_ns);
+    EXPECT_TRUE(ours_->may_vote());
+}
+
+// Earlier versions tell nothing through Corosync.
+TEST_F(agreement, keeps_its_vote_beside_a_silent_member_whose_last_block_states_our_set) {
+    start_with({b});
+    write(1, statement({b}));
+    begin(nodes({0}));
+    ours_->note_vote();
+    ours_->count_devices({ring, nodes({0, 1})});
+    read(2 * take_ns);
+    EXPECT_TRUE(ours_->may_vote());
+}
+
+TEST_F(agreement, tells_its_set_and_whether_it_has_voted) {
+    start_with({a, b, c});
+    EXPECT_EQ(relation_of(statement({a, b, c}), ours_->word().volumes), volume_relation::same);
+    EXPECT_FALSE(ours_->word().has_voted);
+    ours_->note_vote();
+    EXPECT_TRUE(ours_->word().has_voted);
+}
+
+TEST_F(agreement, yields_to_a_member_that_has_voted_with_other_volumes) {
+    start_with({b});
+    write(1, statement({b}));  // from before its configuration was changed
+    hear({{2, {statement({a}), true}}});
+    EXPECT_EQ(ours_->objection(), (volume_objection{reason::device_elsewhere, 1}));
+    read(drop_ns + 2 * interval_ns);
+    EXPECT_TRUE(ours_->must_end());
+    EXPECT_EQ(ours_->mismatch(), (volume_mismatch{statement({b}).digest, {2}}));
+}
+
+TEST_F(agreement, does_not_yield_to_a_newcomer_with_other_volumes) {
+    start_with({b});
+    ours_->note_vote();
+    hear({{2, {statement({a}), false}}});
+    read(2 * take_ns);
+    EXPECT_TRUE(ours_->may_vote());
+    EXPECT_EQ(ours_->mismatch(), volume_mismatch{});
+}
+
+TEST_F(agreement, does_not_yield_to_a_newcomer_if_a_member_has_voted_with_our_set) {
+    start_with({b});
+    hear({{2, {statement({a}), false}}, {3, {statement({b}), true}}});
+    EXPECT_TRUE(ours_->may_vote());
+}
+
+TEST_F(agreement, does_not_vote_if_the_sets_differ_and_no_member_has_voted) {
+    start_with({b});
+    hear({{2, {statement({a}), false}}, {3, {statement({b}), false}}});
+    EXPECT_EQ(ours_->objection(), (volume_objection{reason::device_elsewhere, 1}));
+}
+
+TEST_F(agreement, remembers_a_member_that_has_voted_with_other_volumes_after_it_has_left) {
+    start_with({b});
+    ours_->note_vote();
+    hear({{2, {statement({a}), true}}});
+    EXPECT_FALSE(ours_->may_vote());
+    members_ = nodes({0});
+    hear({});
+    read(2 * take_ns);
+    EXPECT_EQ(ours_->objection(), (volume_objection{reason::differed_before, 1}));
+    EXPECT_FALSE(ours_->must_end());
+}
+
+TEST_F(agreement, remembers_the_node_whose_blocks_made_it_exit) {
+    start_with({a, b, c});
+    read_twice(1, statement({a}));
+    ASSERT_TRUE(ours_->must_end());
+    EXPECT_EQ(ours_->mismatch(), (volume_mismatch{statement({a, b, c}).digest, {2}}));
+}
+
+TEST_F(agreement, remembers_no_mismatch_with_a_node_that_said_farewell_with_our_set) {
+    start_with({b});
+    write(1, statement({b}), quorum_state::stopped);
+    begin(nodes({0, 1}));
+    read(take_ns);
+    ASSERT_TRUE(ours_->must_end());
+    EXPECT_EQ(ours_->mismatch(), volume_mismatch{});
+}
+
+TEST_F(agreement, writes_but_does_not_vote_after_a_mismatch_while_the_node_is_absent) {
+    write(1, statement({b}));  // an old block proves nothing
+    members_ = nodes({0});
+    start_after_mismatch();
+    read(4 * take_ns);
+    EXPECT_EQ(ours_->objection(), (volume_objection{reason::differed_before, 1}));
+    EXPECT_TRUE(ours_->may_write());
+    EXPECT_FALSE(ours_->must_end());
+    EXPECT_EQ(ours_->mismatch(), mismatch_);
+}
+
+TEST_F(agreement, forgets_a_mismatch_when_the_node_tells_of_our_set) {
+    start_after_mismatch();
+    hear({{3, {statement({b}), true}}});
+    EXPECT_FALSE(ours_->may_vote());
+    hear({{2, {statement({b}), false}}});
+    EXPECT_TRUE(ours_->may_vote());
+    EXPECT_EQ(ours_->mismatch(), volume_mismatch{});
+}
+
+TEST_F(agreement, forgets_a_mismatch_when_the_node_writes_with_our_set) {
+    start_after_mismatch();
+    read_twice(1, statement({b}));
+    EXPECT_TRUE(ours_->may_vote());
+    EXPECT_EQ(ours_->mismatch(), volume_mismatch{});
+}
+
+TEST_F(agreement, forgets_a_mismatch_when_the_node_has_stopped_with_its_other_set) {
+    start_after_mismatch();
+    write(1, statement({a, b, c}), quorum_state::stopped);
+    read();
+    EXPECT_TRUE(ours_->may_vote());
+    EXPECT_EQ(ours_->mismatch(), volume_mismatch{});
+}
+
+TEST_F(agreement, forgets_a_mismatch_when_its_own_set_has_changed) {
+    mismatch_ = {statement({b}).digest, {2}};
+    start(1);
+    read(take_ns);
+    EXPECT_EQ(ours_->mismatch(), mismatch_) << "the set is not known yet";
+    ours_->identify(0, a);
+    begin(nodes({0}));
+    EXPECT_TRUE(ours_->may_vote());
+    EXPECT_EQ(ours_->mismatch(), volume_mismatch{});
+}
+
+TEST_F(agreement, takes_its_set_from_the_kept_grant_when_a_majority_was_read) {
+    former_ = statement({a, b, c});
+    start(3);
+    ours_->identify(0, a);
+    read();
+    EXPECT_FALSE(ours_->may_write());
+    ours_->identify(2, c);
+    read();
+    EXPECT_TRUE(ours_->may_write());
+    EXPECT_EQ(ours_->statement(), former_);
+    EXPECT_FALSE(ours_->identify(1, d));
+}
+
+TEST_F(agreement, does_not_take_its_set_from_a_grant_for_other_volumes) {
+    former_ = statement({a, b, c});
+    start(3);
+    ours_->identify(0, a);
+    ours_->identify(1, d);
+    read(take_ns);
+    EXPECT_EQ(why(), reason::unknown_volumes);
 }
 
 }  // namespace

@@ -46,10 +46,16 @@ class volume_cluster : public testing::Test {
         bool is_silent = false;  // paused: run() leaves this node out
     };
     using volume_list = std::vector<memory_volume*>;
+    // What a daemon stores for its next incarnation.
+    struct stored_state {
+        std::optional<kept_grant> grant;
+        volume_mismatch mismatch;
+    };
 
     // Starts a daemon. `in_force` and `to_come` correspond to `volumes` and `new_volumes` in the
     // daemon's configuration.
-    void start(slot_index slot, const volume_list& in_force, const volume_list& to_come = {}) {
+    void start(slot_index slot, const volume_list& in_force, const volume_list& to_come = {},
+               const stored_state& stored = {}) {
         node& each = nodes_[slot];
         each = {};
         lease_options options;
@@ -59,6 +65,8 @@ class volume_cluster : public testing::Test {
         options.incarnation = each.incarnation = ++incarnations_;
         options.times = times_;
         options.how = mode::last_man_standing;
+        options.former = stored.grant;
+        options.mismatch = stored.mismatch;
         options.volumes = static_cast<unsigned>(in_force.size());
         for (memory_volume* const volume : in_force) {
             each.volumes[static_cast<unsigned>(each.volumes.size())] = volume;
@@ -166,6 +174,9 @@ class volume_cluster : public testing::Test {
         return true;
     }
     void kill(slot_index slot) { nodes_[slot].logic.reset(); }
+    stored_state stored_by(slot_index slot) const {
+        return {nodes_[slot].logic->kept(), nodes_[slot].logic->volumes().mismatch()};
+    }
     // Puts the node into a ring of its own.
     void part(slot_index slot) { change_ring({slot}); }
     void change_ring(std::initializer_list<slot_index> members) {

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The timeouts that `diskhb setup --quorum` writes.
+#include "plugin/cli/cluster/setup_quorum.hpp"
+
+#include <fmt/core.h>
+#include <gtest/gtest.h>
+
+#include "plugin/quorumd/config/sbd_settings.hpp"
+#include "plugin/quorumd/lease/timing.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+using std::chrono::milliseconds;
+
+plan_facts cluster_of(unsigned nodes) {
+    plan_facts input;
+    input.shell = cluster_shell::crm;
+    input.conf_text = "totem {\n    cluster_name: tide\n    transport: knet\n}\nnodelist {\n";
+    for (unsigned node = 1; node <= nodes; ++node) {
+        input.conf_text += fmt::format(
+            "    node {{\n        name: n{0}\n        nodeid: {0}\n"
+            "        ring0_addr: 192.0.2.{0}\n    }}\n",
+            node);
+    }
+    input.conf_text += "}\nquorum {\n    provider: corosync_votequorum\n}\n";
+    input.conf = corosync::parse_corosync_conf(input.conf_text, "/etc/corosync/corosync.conf");
+    input.volume = "/dev/q";
+    input.config_path = "d.toml";
+    input.slots = 16;
+    input.with_quorum = true;
+    input.with_peers = false;
+    input.timers = corosync::advise_timers({50'000, 500'000}, nodes);
+    return input;
+}
+
+// The times of a daemon with the planned corosync.conf, which has `token_ms` as its token.
+quorumd::timings planned_times(unsigned nodes, std::uint32_t token_ms) {
+    plan_facts input = cluster_of(nodes);
+    input.timers.token_ms = token_ms;
+    const auto conf = corosync::parse_corosync_conf(plan_with_quorum(input).new_conf, "c.conf");
+    const auto time_of = [&](const char* key) {
+        return milliseconds(std::stoi(std::string(conf.find(key).value_or("0"))));
+    };
+    quorumd::timings times;
+    times.device_timeout = time_of("quorum.device.timeout");
+    times.sync_timeout = time_of("quorum.device.sync_timeout");
+    // Corosync adds token_coefficient for each node beyond two, and consensus is 1.2 x token.
+    times.detection = milliseconds((token_ms + (nodes - 2) * 650) * 22 / 10);
+    return quorumd::complete(times);
+}
+
+class setup_quorum : public testing::Test {
+  protected:
+    void SetUp() override {
+        if (!quorumd::sbd_settings().empty()) {
+            GTEST_SKIP() << "the plan depends on the SBD of this host";
+        }
+    }
+};
+
+TEST_F(setup_quorum, writes_a_sync_timeout_that_outlasts_every_single_failure) {
+    for (const unsigned nodes : {2U, 3U, 5U, 16U}) {
+        for (const std::uint32_t token_ms : {3000U, 10000U, 30000U}) {
+            const auto times = planned_times(nodes, token_ms);
+            EXPECT_EQ(times.sync_timeout.count(),
+                      std::max(milliseconds(15000), quorumd::sync_timeout_min(times)).count())
+                << nodes << " nodes, token " << token_ms;
+        }
+    }
+    EXPECT_EQ(planned_times(3, 3000).sync_timeout.count(), 16000);
+}
+
+TEST_F(setup_quorum, writes_a_device_timeout_with_which_a_death_does_not_wait_for_take) {
+    for (const corosync::ring_times volume :
+         {corosync::ring_times{1000, 2000}, corosync::ring_times{50'000, 500'000}}) {
+        for (const unsigned nodes : {2U, 3U, 5U, 16U}) {
+            const std::uint32_t token_ms = corosync::advise_timers(volume, nodes).token_ms;
+            const auto times = planned_times(nodes, std::max(token_ms, 3000U));
+            EXPECT_LE(times.device_timeout.count(), quorumd::device_timeout_max(times).count())
+                << nodes << " nodes, token " << token_ms;
+        }
+    }
+}
+
+}  // namespace
+}  // namespace diskhb::cli
