@@ -130,6 +130,12 @@ class small_cluster {
         }
     }
 
+    // The Corosync of these nodes begins to form a membership, which takes at least `consensus`.
+    void begin_gather(const std::vector<unsigned>& members, milliseconds consensus) {
+        for (const unsigned index : members) {
+            step(index, gather_has_begun{local_ns(index) + to_ns(consensus)});
+        }
+    }
     // Corosync reports whether the membership of these nodes is quorate without the device.
     void count_votes(const std::vector<unsigned>& members, bool nodes_suffice) {
         for (const unsigned index : members) {

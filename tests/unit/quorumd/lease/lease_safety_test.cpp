@@ -453,7 +453,7 @@ TEST_F(lease_safety_test, states_brief_take_only_in_a_full_membership) {
         write();
         return lease_->block().brief_take_ms;
     };
-    start(true);
+    obtain_vote();
     lease_->count_votes({other_ring, true});
     EXPECT_EQ(stated_ms(), 0U);
     lease_->count_votes({own_ring, true});
@@ -465,6 +465,20 @@ TEST_F(lease_safety_test, states_brief_take_only_in_a_full_membership) {
     lease_->count_votes({own_ring, true});
     lease_->change_ring({{1, 11}, only(own), true});
     EXPECT_EQ(stated_ms(), 0U);
+}
+
+// If this thread hangs, the vote thread answers at once only after a "yes" has expired.
+TEST_F(lease_safety_test, states_brief_take_only_while_it_orders_a_yes) {
+    start(true);
+    lease_->count_votes({own_ring, true});
+    live(milliseconds(100));
+    EXPECT_EQ(lease_->block().brief_take_ms, 0U);
+    renew_grant(own_ring, last_block());
+    live(milliseconds(100));
+    EXPECT_NE(lease_->block().brief_take_ms, 0U);
+    lease_->withdraw_vote(lease_->joined_number() + 1);
+    live(milliseconds(100));
+    EXPECT_EQ(lease_->block().brief_take_ms, 0U);
 }
 
 TEST_F(lease_safety_test, takes_no_corosync_for_hanging_that_has_answered_within_the_timeout) {

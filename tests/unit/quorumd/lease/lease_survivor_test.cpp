@@ -11,6 +11,9 @@
 namespace diskhb::quorumd {
 namespace {
 
+constexpr milliseconds token{3000};
+constexpr milliseconds consensus{3600};
+
 // A device timeout that is short enough for brief_take().
 timings short_timeouts() {
     timings times;
@@ -47,13 +50,10 @@ class survivors : public testing::TestWithParam<unsigned> {
     milliseconds recover(milliseconds detection) {
         cluster_.run(detection);
         cluster_.form_ring(healthy_, true);
-        bool has_said_no = false;
         const auto took = cluster_.run_until(3 * times_.sync_timeout, [&] {
-            has_said_no =
-                has_said_no || cluster_.says_no(healthy_[0]) || cluster_.says_no(healthy_[1]);
+            said_no_ = said_no_ || cluster_.says_no(healthy_[0]) || cluster_.says_no(healthy_[1]);
             return all_vote(cluster_, healthy_);
         });
-        said_no_ = has_said_no;
         return detection + took.value_or(3 * times_.sync_timeout);
     }
     bool keep_the_vote() {
@@ -126,6 +126,33 @@ TEST_P(survivors, wait_for_take_if_the_daemon_fell_silent_shortly_before_the_spl
     make_full();
     cluster_.kill(GetParam());
     EXPECT_GE(recover(brief_take(times_) - 2 * times_.interval), times_.take - times_.interval);
+}
+
+// The Corosync of the silent node may have needed only one round.
+TEST_P(survivors, wait_for_take_if_only_a_second_round_of_consensus_made_the_silence_long) {
+    make_full();
+    cluster_.begin_gather(healthy_, consensus);
+    cluster_.kill(GetParam());
+    cluster_.run(consensus);
+    cluster_.begin_gather(healthy_, consensus);
+    ASSERT_GT(2 * consensus, brief_take(times_) + times_.interval);
+    EXPECT_GE(consensus + recover(consensus), times_.take - times_.interval);
+}
+
+TEST_P(survivors, do_not_wait_for_take_if_the_node_died_before_the_token_was_lost) {
+    make_full();
+    cluster_.kill(GetParam());
+    cluster_.run(token);
+    cluster_.begin_gather(healthy_, consensus);
+    EXPECT_LE(recover(2 * consensus), 2 * consensus + ballot());
+}
+
+TEST_P(survivors, do_not_measure_a_death_by_the_gather_of_an_earlier_membership) {
+    cluster_.begin_gather(all_, consensus);
+    form_and_vote(cluster_, all_);
+    make_full();
+    cluster_.kill(GetParam());
+    EXPECT_LE(recover(times_.detection), times_.detection + ballot());
 }
 
 TEST(hanging_corosync, leaves_the_vote_to_the_other_of_two_nodes) {

@@ -61,7 +61,7 @@ class neighbourhood_test : public testing::Test {
     // Corosync drops the node after this silence. Returns how long the node must be silent.
     std::uint64_t drop_after(std::uint64_t silence_ns) {
         context_.now_ns += silence_ns;
-        others_.change_ring(full_ring, slots_of({0, 1, 2}), slots_of({0, 2}));
+        others_.change_ring(full_ring, slots_of({0, 1, 2}), slots_of({0, 2}), context_.now_ns);
         return others_.take_ns(dead);
     }
     bool is_alive() const {
@@ -88,9 +88,9 @@ TEST_F(neighbourhood_test, waits_briefly_only_while_corosync_has_dropped_the_nod
     context_.now_ns += brief_ns_;
     EXPECT_EQ(others_.take_ns(dead), take_ns_);
     EXPECT_EQ(drop_after(0), brief_ns_);
-    others_.change_ring({1, 11}, slots_of({0, 2}), slots_of({0}));
+    others_.change_ring({1, 11}, slots_of({0, 2}), slots_of({0}), context_.now_ns);
     EXPECT_EQ(others_.take_ns(dead), brief_ns_);
-    others_.change_ring({1, 12}, slots_of({0}), slots_of({0, 1}));
+    others_.change_ring({1, 12}, slots_of({0}), slots_of({0, 1}), context_.now_ns);
     EXPECT_EQ(others_.take_ns(dead), take_ns_);
 }
 

@@ -111,6 +111,26 @@ TEST_F(poll_plan_test, repeats_a_vote_at_once_that_votequorum_has_undone) {
     EXPECT_EQ(at(4000, vote_was_undone{}).poll, withdrawal(first_ring));
 }
 
+TEST_F(poll_plan_test, ends_the_sync_phase_when_the_lease_lets_an_earlier_vote_expire) {
+    join();
+    at(1001, order(1, first_ring, vote_state::yes, 4000));
+    answer(yes(first_ring, 1));
+    const poll_actions waiting = at(2000, ring_was_seen{second_ring});
+    EXPECT_FALSE(waiting.poll);
+    EXPECT_EQ(waiting.wake_ns, 4000U);
+    EXPECT_FALSE(at(3999).poll);
+    EXPECT_EQ(at(4000).poll, withdrawal(second_ring));
+}
+
+TEST_F(poll_plan_test, lets_the_sync_phase_wait_for_a_lease_that_has_replaced_its_vote) {
+    join();
+    at(1001, order(1, first_ring, vote_state::yes, 4000));
+    answer(yes(first_ring, 1));
+    at(2000, ring_was_seen{second_ring});
+    at(2001, order(2, second_ring, vote_state::undecided));
+    EXPECT_FALSE(at(2000 + answer_ns - 1).poll);
+}
+
 TEST_F(poll_plan_test, requests_a_poll_until_it_is_answered) {
     join();
     at(1001, order(1, first_ring, vote_state::no));
