@@ -87,7 +87,7 @@ class quorum_check_of : public testing::Test {
         }
         conf_text = replaced(file("corosync-quorum.conf"), "nodelist {", more);
         conf_text = replaced(conf_text, "votes: 1", "votes: " + std::to_string(votes));
-        conf_text = replaced(conf_text, "timeout: 5000", "timeout: " + std::to_string(timeout_ms));
+        conf_text = replaced(conf_text, "timeout: 4000", "timeout: " + std::to_string(timeout_ms));
         conf_text =
             replaced(conf_text, "sync_timeout: 15000", "sync_timeout: " + std::to_string(sync_ms));
     }
@@ -104,11 +104,12 @@ class quorum_check_of : public testing::Test {
 TEST_F(quorum_check_of, the_example_files_finds_nothing_wrong) {
     EXPECT_TRUE(told(severity::error).empty()) << told(severity::error).front();
     EXPECT_TRUE(told(severity::advice).empty()) << told(severity::advice).front();
+    EXPECT_THAT(told(severity::note), Not(Contains(HasSubstr("after a death"))));
     EXPECT_TRUE(is_safe(check_quorum(input())));
     // These are the results for the second set of times in doc/design/timeouts.md.
-    EXPECT_EQ(input().config.times.take.count(), 16723);
-    EXPECT_EQ(quorumd::recovery_max(input().config.times).count(), 22890);
-    EXPECT_THAT(to_text(input(), check_quorum(input())), HasSubstr("within 22890 ms"));
+    EXPECT_EQ(input().config.times.take.count(), 15612);
+    EXPECT_EQ(quorumd::recovery_max(input().config.times).count(), 20779);
+    EXPECT_THAT(to_text(input(), check_quorum(input())), HasSubstr("within 20779 ms"));
 }
 
 TEST_F(quorum_check_of, the_example_files_also_reads_commented_out_settings) {
@@ -208,7 +209,7 @@ TEST_F(quorum_check_of, a_token_too_short_for_any_device_timeout_asks_for_a_long
 }
 
 TEST_F(quorum_check_of, a_take_shorter_than_the_systemd_watchdog_needs_gives_advice) {
-    conf_text = replaced(conf_text, "timeout: 5000", "timeout: 2000");
+    conf_text = replaced(conf_text, "timeout: 4000", "timeout: 2000");
     conf_text = replaced(conf_text, "totem {", "totem {\n    token: 1000");
     EXPECT_TRUE(told(severity::error).empty());
     EXPECT_THAT(told(severity::advice), Contains(HasSubstr("WatchdogSec")));
@@ -306,7 +307,7 @@ TEST_F(quorum_check_of, an_unreadable_block_reports_unknown) {
 }
 
 TEST_F(quorum_check_of, a_node_with_different_times_gives_advice) {
-    volume.slots = {block_of(1, 14600), block_of(2, 19600)};
+    volume.slots = {block_of(1, 13600), block_of(2, 19600)};
     const auto advice = told(severity::advice);
     ASSERT_EQ(advice.size(), 1U);
     EXPECT_THAT(advice[0], HasSubstr("node 2's vote may outlive its block by 19600"));
@@ -328,7 +329,7 @@ TEST_F(quorum_check_of, mistakes_lists_errors_first_and_reports_them_in_json) {
     EXPECT_FALSE(output.safe);
     ASSERT_FALSE(output.findings.empty());
     EXPECT_EQ(output.findings[0].severity, "error");
-    EXPECT_EQ(output.timings.take_ms, 16723);
+    EXPECT_EQ(output.timings.take_ms, 15612);
     const auto text = to_text(input(), diagnostics);
     EXPECT_THAT(text, HasSubstr("error   "));
     EXPECT_THAT(text, HasSubstr("errors to fix: 1\n"));

@@ -31,7 +31,7 @@ slot_set only(slot_index slot) {
 
 class lease_safety_test : public testing::Test {
   protected:
-    void start(bool was_clean) {
+    void start(bool was_clean, bool has_old_vote = false) {
         lease_options options;
         options.slot = own;
         options.node_id = options.slot + 1U;
@@ -41,7 +41,7 @@ class lease_safety_test : public testing::Test {
         lease_.emplace(options);
         pass(milliseconds(0));
         read();
-        lease_->change_ring({own_ring, only(own), false});
+        lease_->change_ring({own_ring, only(own), has_old_vote});
         lease_->begin(was_clean);
     }
     void pass(milliseconds duration) {
@@ -89,6 +89,17 @@ class lease_safety_test : public testing::Test {
         live(2 * times_.margin + milliseconds(500));
         ASSERT_EQ(lease_->order().vote, vote_state::yes);
         lease_->poll_was_accepted(lease_->order().generation);
+    }
+    // Returns for how long the lease stays undecided if lease_policy wants it to wait.
+    milliseconds stay_undecided() {
+        milliseconds waited(0);
+        for (lease_->order_vote(true);
+             lease_->order().vote == vote_state::undecided && waited < times_.sync_timeout;
+             lease_->order_vote(true)) {
+            pass(milliseconds(100));
+            waited += milliseconds(100);
+        }
+        return waited;
     }
     void say_no() {
         lease_->order_vote(false);
@@ -481,6 +492,16 @@ TEST_F(lease_safety_test, states_brief_take_only_while_it_orders_a_yes) {
     EXPECT_EQ(lease_->block().brief_take_ms, 0U);
 }
 
+TEST_F(lease_safety_test, leaves_the_vote_of_the_previous_incarnation_alone_for_drop) {
+    start(false, true);
+    EXPECT_EQ(stay_undecided().count(), times_.drop.count());
+    EXPECT_EQ(lease_->order().vote, vote_state::no);
+    lease_->change_ring({{1, 11}, only(own), true});
+    EXPECT_EQ(stay_undecided().count(), times_.answer.count());
+    start(false, false);
+    EXPECT_EQ(stay_undecided().count(), 0);
+}
+
 TEST_F(lease_safety_test, takes_no_corosync_for_hanging_that_has_answered_within_the_timeout) {
     obtain_vote();
     const corosync_was_checked pending{lease_->now_ns()};
@@ -514,7 +535,8 @@ TEST_F(lease_safety_test, has_no_grant_no_ballot_and_no_vote_while_corosync_hang
     live(times_.device_timeout);
     lease_->check_corosync(pending);
     lease_->start_ballot();
-    live(milliseconds(50));
+    lease_->order_vote(true);
+    write();
     EXPECT_EQ(lease_->granting(), grant_state::none);
     EXPECT_EQ(lease_->order().vote, vote_state::no);
     EXPECT_FALSE(lease_->block().ring.known());

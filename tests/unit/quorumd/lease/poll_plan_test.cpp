@@ -218,12 +218,13 @@ TEST_F(poll_plan_test, votes_no_when_no_order_arrives_for_a_new_membership) {
     EXPECT_EQ(at(5000 + answer_ns).poll, withdrawal(second_ring));
 }
 
-TEST_F(poll_plan_test, an_expired_vote_does_not_decide_for_the_next_membership) {
+TEST_F(poll_plan_test, follows_the_lease_again_after_an_earlier_vote_has_expired) {
     join();
     at(1001, order(1, first_ring, vote_state::yes, 6000));
     answer(yes(first_ring, 1));
     at(5000, ring_was_seen{second_ring});
-    EXPECT_FALSE(at(6000).poll);
+    EXPECT_EQ(at(6000).poll, withdrawal(second_ring));
+    answer(withdrawal(second_ring));
     EXPECT_EQ(at(7000, order(2, second_ring, vote_state::yes, 9000)).poll, yes(second_ring, 2));
 }
 

@@ -513,13 +513,17 @@ TEST_F(agreement, forgets_a_mismatch_when_the_node_has_stopped_with_its_other_se
     EXPECT_EQ(ours_->mismatch(), volume_mismatch{});
 }
 
-TEST_F(agreement, forgets_a_mismatch_when_its_own_set_has_changed) {
+TEST_F(agreement, forgets_a_mismatch_after_a_move_only_on_volumes_that_the_node_has_used) {
     mismatch_ = {statement({b}).digest, {2}};
     start(1);
     read(take_ns);
     EXPECT_EQ(ours_->mismatch(), mismatch_) << "the set is not known yet";
     ours_->identify(0, a);
     begin(nodes({0}));
+    read(2 * take_ns);
+    EXPECT_EQ(ours_->objection(), (volume_objection{reason::differed_before, 1}));
+    write(1, statement({a}));  // its last block, of any age
+    read();
     EXPECT_TRUE(ours_->may_vote());
     EXPECT_EQ(ours_->mismatch(), volume_mismatch{});
 }
