@@ -35,13 +35,19 @@ std::error_code mismatch_file::keep(const volume_mismatch& mismatch) {
     const std::string line =
         fmt::format("{:016x} {}\n", mismatch.digest, fmt::join(mismatch.node_ids, " "));
     const std::string fresh = path_ + ".new";
-    std::filesystem::create_directory(std::filesystem::path(path_).parent_path(), error);
+    const auto folder = std::filesystem::path(path_).parent_path();
+    std::filesystem::create_directory(folder, error);
     const owned_fd file(::open(
         fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_SYNC | O_NOFOLLOW | O_CLOEXEC, 0644));
     if (file.get() < 0 || ::write(file.get(), line.data(), line.size()) != std::ssize(line)) {
         return {errno, std::generic_category()};
     }
     std::filesystem::rename(fresh, path_, error);
+    // The new name must outlive a reset of the node, which may be fenced next.
+    const owned_fd names(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!error && (names.get() < 0 || ::fsync(names.get()) != 0)) {
+        return {errno, std::generic_category()};
+    }
     return error;
 }
 
