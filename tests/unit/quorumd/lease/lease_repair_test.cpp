@@ -39,8 +39,10 @@ TEST_F(repair, keeps_the_vote_when_a_volume_returns_with_the_last_blocks_of_dead
     const std::uint64_t known = nodes_[0].logic->seen(1).heard().sequence;
     watches_votes_ = true;
     cut_.clear();
+    nodes_[0].events.clear();
     run(milliseconds(30000));
     EXPECT_GT(nodes_[0].logic->seen(1).heard().sequence, known);
+    EXPECT_EQ(std::ranges::count(nodes_[0].events, lease_event::grant_revoked), 0);
 }
 
 TEST_F(repair, keeps_the_vote_when_the_last_node_adds_a_volume) {

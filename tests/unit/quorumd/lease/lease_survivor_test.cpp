@@ -84,7 +84,8 @@ TEST_P(survivors, wait_for_the_vote_of_a_hanging_corosync_that_needed_it) {
     cluster_.hang_corosync(GetParam());
     const milliseconds took = recover(times_.detection);
     EXPECT_GE(took, times_.device_timeout + slewed(times_.device_timeout + times_.detection));
-    EXPECT_LE(took, recovery_max(times_));
+    EXPECT_LE(took, times_.device_timeout + slewed(times_.device_timeout + times_.detection) +
+                        times_.margin + 3 * times_.interval);
     EXPECT_FALSE(said_no_);
     EXPECT_TRUE(keep_the_vote());
 }
