@@ -544,7 +544,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--quorum*
 		Also sets up a quorum device on the volume, in mode last-man-standing: see diskhb-quorumd(8). Refused if *quorum check*
-		would find an error in the result, for example a watchdog timeout of SBD below _sync_timeout_ (15 s or more), or if _auto_tie_breaker_,
+		would find an error in the result, for example a watchdog timeout of SBD below 15 s, or if _auto_tie_breaker_,
 		_last_man_standing_ or _allow_downscale_ is set: a running Corosync cannot turn these off.
 
 	*--network* _NETWORK_

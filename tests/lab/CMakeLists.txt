@@ -172,7 +172,7 @@ foreach(nodes 2 3 5)
 endforeach()
 set(half_broken volume_returns mismatch_is_kept member_cannot_write start_beside_lost_path
     failed_volume_is_replaced crash_without_a_volume restart_without_token settings_change_at_sync
-    late_consensus crash_in_sync_phase)
+    late_consensus crash_in_sync_phase slow_death)
 foreach(name ${half_broken})
     add_lab_test(quorum_${name} 300 quorum/test_half_broken.py ${name})
 endforeach()

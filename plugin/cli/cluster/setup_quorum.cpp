@@ -60,6 +60,21 @@ quorum_check_facts planned_facts(const plan_facts& input, const setup_plan& plan
     return facts;
 }
 
+// As long as the survivors of a fault need, unless SBD forbids that; never less than the draft's.
+std::chrono::milliseconds best_sync_timeout(const quorumd::quorum_config& draft,
+                                            std::span<const sbd_device_facts> sbd_devices) {
+    auto best = quorumd::majority_needs_device(draft.how, draft.nodes.size())
+                    ? quorumd::sync_timeout_ample(draft.times)
+                    : quorumd::sync_timeout_min(draft.times);
+    best = std::min(best, draft.times.watchdog.value_or(best));
+    for (const auto& device : sbd_devices) {
+        if (device.watchdog && device.watchdog->count() != 0) {
+            best = std::min(best, *device.watchdog);
+        }
+    }
+    return std::max(best, draft.times.sync_timeout);
+}
+
 }  // namespace
 
 setup_plan plan_with_quorum(plan_facts input) {
@@ -72,11 +87,12 @@ setup_plan plan_with_quorum(plan_facts input) {
     input.device = {nodes - 1, 5000, 15000};
     const auto draft = planned_facts(input, plan_setup(input)).config;
     input.device.votes = quorumd::device_votes(draft.how, nodes);
-    input.device.sync_timeout_ms = static_cast<std::uint32_t>(
-        std::max(draft.times.sync_timeout, quorumd::sync_timeout_min(draft.times)).count());
+    const auto sbd_devices = read_sbd_devices();
+    input.device.sync_timeout_ms =
+        static_cast<std::uint32_t>(best_sync_timeout(draft, sbd_devices).count());
     auto plan = plan_setup(input);
     auto facts = planned_facts(input, plan);
-    facts.sbd_devices = read_sbd_devices();
+    facts.sbd_devices = sbd_devices;
     if (const auto found = check_quorum(facts); !is_safe(found)) {
         throw setup_error(
             exit_config,

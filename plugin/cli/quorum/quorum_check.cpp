@@ -27,6 +27,7 @@ class checker {
         }
         restart_check();
         death_check();
+        late_death_check();
         wait_for_all_check();
         volume_checks();
         return found_.take();
@@ -95,8 +96,8 @@ class checker {
             longest >= std::chrono::seconds(1)
                 ? fmt::format("lower quorum.device.timeout to {} ms", longest.count() / 100 * 100)
                 : std::string("raise totem.token");
-        if (config.times.sync_timeout < needed && config.nodes.size() > 2 &&
-            config.how == quorumd::mode::last_man_standing) {
+        if (config.times.sync_timeout < needed &&
+            quorumd::majority_needs_device(config.how, config.nodes.size())) {
             add(severity::error,
                 fmt::format("quorum.device.timeout = {} ms and sync_timeout = {} ms: when one node "
                             "dies, all others lose quorum for a while; {}, or raise sync_timeout "
@@ -110,6 +111,20 @@ class checker {
                             "that, {}",
                             config.times.device_timeout.count(), config.times.take.count(),
                             config.times.detection.count(), remedy));
+        }
+    }
+
+    void late_death_check() {
+        const auto& config = input_.config;
+        const auto ample = quorumd::sync_timeout_ample(config.times);
+        if (config.times.sync_timeout < ample &&
+            quorumd::majority_needs_device(config.how, config.nodes.size())) {
+            add(severity::note,
+                fmt::format("quorum.device.sync_timeout = {} ms: if a node dies or loses the "
+                            "volumes while the membership changes, the majority lacks quorum for "
+                            "a moment; to avoid that, raise it to {} ms{}",
+                            config.times.sync_timeout.count(), ample.count(),
+                            config.times.watchdog ? ", and SBD's watchdog timeout with it" : ""));
         }
     }
 

@@ -225,6 +225,13 @@ milliseconds sync_timeout_min(const timings& times) noexcept {
     return sync_timeout_for(undecided_max(times));
 }
 
+// A holder that has lost may wait `settle` before it gives way. If it dies then, the others wait
+// for `take` and settle again.
+milliseconds sync_timeout_ample(const timings& times) noexcept {
+    const milliseconds late = 2 * times.settle + times.take + times.interval + decision(times);
+    return sync_timeout_for(std::max(late, undecided_max(times)));
+}
+
 const char* name_of(mode which) noexcept {
     return which == mode::last_man_standing ? "last-man-standing" : "tie-breaker";
 }

@@ -102,6 +102,9 @@ milliseconds recovery_max(const timings& times) noexcept;
 // The shortest quorum.device.sync_timeout with which Corosync waits for that vote, so that the
 // survivors keep their quorum. REQUIRES: `times` was returned by complete().
 milliseconds sync_timeout_min(const timings& times) noexcept;
+// The same if a node falls silent only while the others decide, e.g. one that is cut off and then
+// dies. REQUIRES: `times` was returned by complete().
+milliseconds sync_timeout_ample(const timings& times) noexcept;
 
 // The purpose of the quorum device, which determines how many votes it must have.
 enum class mode {
@@ -112,6 +115,10 @@ const char* name_of(mode which) noexcept;
 // The correct quorum.device.votes for `nodes` nodes with one vote each; 0 if no value is correct,
 // e.g. for a tie-breaker with an odd number of nodes.
 unsigned device_votes(mode which, unsigned nodes) noexcept;
+// Whether a majority of the nodes can lack quorum for want of the device's vote.
+constexpr bool majority_needs_device(mode which, std::size_t nodes) noexcept {
+    return which == mode::last_man_standing && nodes > 2;
+}
 // nullopt if `votes` is correct, otherwise one line with the correct value.
 std::optional<std::string> check_votes(mode which, unsigned nodes, unsigned votes);
 

@@ -228,6 +228,20 @@ def late_consensus(case):
     case.check_one_quorate(since_ns)
 
 
+def slow_death(case):
+    """The holder's Corosync hangs, and its node dies when the others begin their sync phase."""
+    hold(case.take_ms / 1000)
+    holder = case.wait_holder()
+    survivors = [node for node in case.lab.nodes if node is not holder]
+    since_ns = time.monotonic_ns()
+    holder.was_frozen = True
+    holder.send_signal("corosync", signal.SIGSTOP)
+    hold(detection_ms(case.lab) / 1000 - 0.3)
+    holder.kill()
+    case.wait_winner(survivors, since_ns, extra_ms=detection_ms(case.lab))
+    case.check_always_quorate(survivors, since_ns)
+
+
 ONE, THREE = {"kind": "nbd"}, {"kind": "nbd", "volumes": 3}
 CASES = {
     "volume_returns": (volume_returns, {"nodes": 3, "quorum": THREE}),
@@ -238,6 +252,8 @@ CASES = {
     "crash_without_a_volume": (crash_without_a_volume,
                                {"nodes": 2, "quorum": {**THREE, "timings": {"timeout": 5000, "sync_timeout": 15000}}}),
     "crash_in_sync_phase": (crash_in_sync_phase, {"nodes": 3, "quorum": {}}),
+    # sync_timeout_ample() of these timeouts
+    "slow_death": (slow_death, {"nodes": 3, "quorum": {"timings": {**TIMINGS, "sync_timeout": 12000}}}),
     "restart_without_token": (restart_without_token, {"nodes": 2, "quorum": ONE, "timers": {"token": 5000}}),
     "settings_change_at_sync": (settings_change_at_sync,
                                 {"nodes": 2, "quorum": {"timings": {**TIMINGS, "sync_timeout": 30000}}}),

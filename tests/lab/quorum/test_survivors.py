@@ -21,6 +21,8 @@ IS_AS_SET_UP = sys.argv[2:3] == ["setup"]
 RUNS = int(sys.argv[3]) if sys.argv[3:] else 5 if IS_AS_SET_UP else times(1)
 # How much longer than the control the survivors of a death may stand still.
 EXTRA_MS = 3000
+# What `diskhb setup` writes with the default token.
+SETUP_SYNC_MS = {2: 15000, 3: 23000, 5: 27000}
 
 
 def standstill_ms(watch, nodes, since_ns, limit_ms):
@@ -104,6 +106,6 @@ def body(case):
 
 if IS_AS_SET_UP:
     run_quorum(f"quorum_survivors_{NODES}_setup", body, nodes=NODES, ring=True, volume="tmpfs", timers={},
-               quorum={"kind": "ring", "timings": {"timeout": 5000, "sync_timeout": 16000 if NODES < 5 else 17000}})
+               quorum={"kind": "ring", "timings": {"timeout": 5000, "sync_timeout": SETUP_SYNC_MS[NODES]}})
 else:
     run_quorum(f"quorum_survivors_{NODES}", body, nodes=NODES, quorum={"timings": {**TIMINGS, "sync_timeout": 8000}})

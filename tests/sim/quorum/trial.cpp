@@ -39,6 +39,7 @@ class trial {
     void cut(unsigned node);
     void hang_corosync(unsigned node);
     void cut_and_freeze(unsigned node);
+    void die_slowly(unsigned node);
     void die_with_volume(unsigned node);
     void join_read_only(unsigned node);
     void restart_daemon(unsigned node);
@@ -47,6 +48,7 @@ class trial {
 
     void set_path(unsigned node, unsigned volume, double read_errors, double write_errors);
     void lose(unsigned node);
+    void excuse_late_silence();
     void form_rings();
     void repair();
     void expect_vote(std::uint64_t since_ns);
@@ -85,7 +87,9 @@ trial::trial(const run_options& options, run_result& result)
     times.margin = milliseconds(200);
     times.detection = milliseconds(random_.between(2400, 5000));
     times.device_timeout = milliseconds(random_.between(1000, 3000));
-    times.sync_timeout = quorumd::sync_timeout_min(quorumd::complete(times));
+    const auto sync_timeout_of =
+        random_.chance(0.5) ? quorumd::sync_timeout_min : quorumd::sync_timeout_ample;
+    times.sync_timeout = sync_timeout_of(quorumd::complete(times));
     times = quorumd::complete(times);
     common_.device_timeout = times.device_timeout;
     common_.poll_slow_ns = 20 * ms;
@@ -140,6 +144,7 @@ void trial::run() {
                                        fault{"Corosync hangs", &trial::hang_corosync},
                                        fault{"volume returns", &trial::die_with_volume},
                                        fault{"cut and freeze", &trial::cut_and_freeze},
+                                       fault{"slow death", &trial::die_slowly},
                                        fault{"cannot write", &trial::join_read_only},
                                        fault{"daemon restarts", &trial::restart_daemon},
                                        fault{"path and restart", &trial::restart_beside_lost_path},
@@ -206,13 +211,48 @@ void trial::cut_and_freeze(unsigned node) {
     nodes_[node].frozen_ns = now_ns();
     machines_[node]->hang_main(true);
     machines_[node]->hang_votes(true);
-    // These are two faults, so the wait may outlast the sync phase.
-    for (node_state& each : nodes_) {
-        each.works = false;
-    }
+    excuse_late_silence();
     pass(detection_ns_ - delay_ns);
     form_rings();
     expect_vote(nodes_[node].frozen_ns);
+}
+
+// The node is cut off or its Corosync hangs. It dies at any time until the others have decided.
+void trial::die_slowly(unsigned node) {
+    const quorumd::timings& times = common_.times;
+    if (random_.chance(0.5)) {
+        machines_[node]->hang_corosync(true, now_ns());
+    } else {
+        nodes_[node].part = node + 1;
+    }
+    nodes_[node].works = false;
+    for (const auto& each : machines_) {
+        each->set_token(false, now_ns());
+    }
+    excuse_late_silence();
+    const bool dies_in_sync = random_.chance(0.7);
+    const std::uint64_t early_ns = dies_in_sync ? 0 : random_.below(detection_ns_);
+    pass(detection_ns_ - early_ns);
+    if (dies_in_sync) {
+        form_rings();
+        pass(random_.below(in_ns(times.settle + times.margin + 2 * times.interval)));
+    }
+    machines_[node]->crash(now_ns());
+    const std::uint64_t since_ns = now_ns();
+    if (!dies_in_sync) {
+        pass(early_ns);
+        form_rings();
+    }
+    expect_vote(since_ns);
+}
+
+// The wait for a node that falls silent late may outlast the shortest sync phase.
+void trial::excuse_late_silence() {
+    if (common_.times.sync_timeout < quorumd::sync_timeout_ample(common_.times)) {
+        for (node_state& each : nodes_) {
+            each.works = false;
+        }
+    }
 }
 
 // The others lose one of three volumes, to which the node writes until it dies. Then it returns.

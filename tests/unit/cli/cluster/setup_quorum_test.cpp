@@ -59,16 +59,17 @@ class setup_quorum : public testing::Test {
     }
 };
 
-TEST_F(setup_quorum, writes_a_sync_timeout_that_outlasts_every_single_failure) {
+TEST_F(setup_quorum, writes_a_sync_timeout_that_outlasts_the_wait_for_a_failed_node) {
     for (const unsigned nodes : {2U, 3U, 5U, 16U}) {
         for (const std::uint32_t token_ms : {3000U, 10000U, 30000U}) {
             const auto times = planned_times(nodes, token_ms);
-            EXPECT_EQ(times.sync_timeout.count(),
-                      std::max(milliseconds(15000), quorumd::sync_timeout_min(times)).count())
+            const auto needed =
+                nodes == 2 ? quorumd::sync_timeout_min(times) : quorumd::sync_timeout_ample(times);
+            EXPECT_EQ(times.sync_timeout.count(), std::max(milliseconds(15000), needed).count())
                 << nodes << " nodes, token " << token_ms;
         }
     }
-    EXPECT_EQ(planned_times(3, 3000).sync_timeout.count(), 16000);
+    EXPECT_EQ(planned_times(3, 3000).sync_timeout.count(), 23000);
 }
 
 TEST_F(setup_quorum, writes_a_device_timeout_with_which_a_death_does_not_wait_for_take) {

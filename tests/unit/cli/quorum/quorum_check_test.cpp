@@ -193,6 +193,17 @@ TEST_F(quorum_check_of, timeouts_with_which_a_death_costs_the_majority_its_quoru
     EXPECT_THAT(told(severity::note), Contains(HasSubstr("after a death, the cluster waits")));
 }
 
+TEST_F(quorum_check_of, a_sync_timeout_that_a_death_in_the_sync_phase_outlasts_is_a_note) {
+    const auto note = HasSubstr("while the membership changes");
+    configure(3, 2, 5000, 22000);
+    EXPECT_THAT(told(severity::note),
+                Contains(testing::AllOf(note, HasSubstr("raise it to 23000 ms"))));
+    configure(3, 2, 5000, 23000);
+    EXPECT_THAT(told(severity::note), Not(Contains(note)));
+    configure(2, 1, 4000, 15000);
+    EXPECT_THAT(told(severity::note), Not(Contains(note)));
+}
+
 TEST_F(quorum_check_of, a_slow_death_is_a_note_if_no_majority_depends_on_the_device) {
     configure(2, 1, 10000, 15000);
     EXPECT_THAT(told(severity::error), IsEmpty());

@@ -127,10 +127,10 @@ TEST(timeouts_doc, lists_the_timeouts_that_suit_each_cluster) {
                 times.detection = detection_of(nodes, token_ms);
                 return complete(times);
             };
-            expect_line(fmt::format("\n| {} | {} | {} | {} | {} |\n", nodes, token_ms,
-                                    device_timeout_max(with(4000)).count(),
-                                    sync_timeout_min(with(4000)).count(),
-                                    sync_timeout_min(with(5000)).count()));
+            expect_line(fmt::format(
+                "\n| {} | {} | {} | {} | {} | {} |\n", nodes, token_ms,
+                device_timeout_max(with(4000)).count(), sync_timeout_min(with(4000)).count(),
+                sync_timeout_min(with(5000)).count(), sync_timeout_ample(with(5000)).count()));
         }
     }
 }
