@@ -198,6 +198,29 @@ struct peers_status {
 };
 BOOST_DESCRIBE_STRUCT(peers_status, (), (ring, interface, port, paths, unresolved))
 
+// Which path Corosync has to one other node.
+struct node_path_status {
+    std::uint32_t node = 0;
+    std::string name;
+    std::string way;  // "network", "ring", "none", or "unknown" while Corosync does not answer
+    bool ring_stands_back = false;
+    std::vector<unsigned> avoided_links;
+    // Empty, or why the ring stands back: "partial", "unsteady", "time_limit"; or why links are
+    // avoided: "loss", "size", "delay", "flapping", or "reported" by the other node.
+    std::string cause;
+    std::string detail;         // the cause in words, with its figure
+    std::uint64_t changes = 0;  // of ring_stands_back and avoided_links
+};
+BOOST_DESCRIBE_STRUCT(node_path_status, (),
+                      (node, name, way, ring_stands_back, avoided_links, cause, detail, changes))
+
+struct paths_status {
+    bool avoid_faulty_network = false;
+    std::vector<node_path_status> nodes;
+    std::vector<std::string> problems;  // why a rule cannot work; usually empty
+};
+BOOST_DESCRIBE_STRUCT(paths_status, (), (avoid_faulty_network, nodes, problems))
+
 struct ping_reply {
     bool ok = true;
     std::optional<double> rtt_us;
@@ -210,7 +233,8 @@ struct ring_daemon_status : daemon_status {
     std::vector<ring_status> rings;
     std::vector<route_status> routes;
     std::optional<peers_status> peers;  // missing unless a ring has peers = true
+    std::optional<paths_status> paths;  // missing in version 0.1.0
 };
-BOOST_DESCRIBE_STRUCT(ring_daemon_status, (daemon_status), (node_list, rings, routes, peers))
+BOOST_DESCRIBE_STRUCT(ring_daemon_status, (daemon_status), (node_list, rings, routes, peers, paths))
 
 }  // namespace diskhb::control

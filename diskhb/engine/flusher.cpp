@@ -388,6 +388,9 @@ std::span<const std::byte> flusher::fill_extension() noexcept {
         (observer_->usable_features() & format::bit_of(format::node_feature::test)) != 0) {
         format::append_record(extension_, bytes, {format::record_type::test, {}});
     }
+    if (const node_note note = observer_->note(); !note.bytes().empty()) {
+        format::append_record(extension_, bytes, {format::record_type::note, note.bytes()});
+    }
     return std::span(extension_).first(bytes);
 }
 

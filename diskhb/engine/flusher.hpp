@@ -22,6 +22,7 @@
 #include "base/clock.hpp"
 #include "base/latency.hpp"
 #include "device/block_device.hpp"
+#include "diskhb/node_note.hpp"
 #include "engine/acknowledgement_board.hpp"
 #include "engine/flush_policy.hpp"
 #include "engine/io_group.hpp"
@@ -53,6 +54,8 @@ class send_observer {
     virtual void on_written(std::uint64_t end_sequence) noexcept = 0;
     // Features that every live node on the ring supports, so that we may use them.
     virtual std::uint64_t usable_features() const noexcept { return 0; }
+    // See node_options::note.
+    virtual node_note note() const noexcept { return {}; }
 };
 
 struct flusher_options {

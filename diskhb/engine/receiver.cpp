@@ -453,6 +453,7 @@ void receiver::publish(peer_entry& peer, std::uint64_t now_ns) noexcept {
     peer.published.frames_lost = peer.reader.frames_lost();
     peer.published.program_version = peer.reader.statement().program_version;
     peer.published.features = peer.reader.statement().features;
+    peer.published.note = peer.reader.note();
     const auto& ack = peer.reader.acknowledgement_of_us();
     peer.published.acknowledges_us = incarnation != 0 && ack.incarnation == incarnation;
     peer.read_of_ours = ack.read_sequence;

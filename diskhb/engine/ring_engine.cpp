@@ -392,6 +392,12 @@ std::uint64_t ring_engine::usable_features() const noexcept {
     return usable;
 }
 
+node_note ring_engine::note() const noexcept {
+    const bool is_wanted = context_.options->note &&
+                           (usable_features() & format::bit_of(format::node_feature::notes)) != 0;
+    return is_wanted ? context_.options->note() : node_note();
+}
+
 // Called for each echo request that we answer: sends a frame of a kind that only programs
 // with the test feature understand.
 void ring_engine::send_test_frame() noexcept {

@@ -34,7 +34,8 @@ result<located_record> first_record(std::span<const std::byte> rest) noexcept {
 }  // namespace
 
 bool is_known(record_type type) noexcept {
-    return type == record_type::volume_set || (has_test_feature() && type == record_type::test);
+    return type == record_type::volume_set || type == record_type::note ||
+           (has_test_feature() && type == record_type::test);
 }
 
 bool append_record(std::span<std::byte> area, std::size_t& offset, const record& content) noexcept {

@@ -15,6 +15,7 @@ namespace diskhb::format {
 // On-disk format: do not change or reuse the values.
 enum class record_type : std::uint16_t {
     volume_set = 1,  // in a quorum block, see volume_set in quorum_block.hpp
+    note = 2,        // in a table block, see node_note.hpp
     test = 0xfffe,   // known only to programs built with DISKHB_TEST_FEATURE
 };
 // Whether this program knows the type; records of other types are skipped and counted.

@@ -25,7 +25,7 @@ bool has_test_feature() noexcept {
 
 std::uint64_t ring_features() noexcept {
     return bit_of(node_feature::set_datagrams) | bit_of(node_feature::daemon_messages) |
-           quorum_features();
+           bit_of(node_feature::notes) | quorum_features();
 }
 
 std::uint64_t quorum_features() noexcept {
@@ -38,6 +38,8 @@ std::string feature_name(unsigned bit) {
             return "set_datagrams";
         case node_feature::daemon_messages:
             return "daemon_messages";
+        case node_feature::notes:
+            return "notes";
         case node_feature::test:
             return "test";
     }

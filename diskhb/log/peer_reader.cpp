@@ -9,6 +9,15 @@
 #include "log/step_limit.hpp"
 
 namespace diskhb::log {
+
+namespace {
+
+node_note note_in(const format::table_view& seen) noexcept {
+    const auto value = format::find_record(seen.extension, format::record_type::note);
+    return value ? node_note(*value) : node_note();
+}
+
+}  // namespace
 namespace {
 
 errc kind_of(const boost::system::error_code& error) noexcept {
@@ -112,6 +121,7 @@ peer_reader::newcomer peer_reader::newcomer_of(const format::table_view& seen,
 // block.
 void peer_reader::follow(const newcomer& first, const format::table_view& seen) noexcept {
     start_behind(first);
+    note_ = note_in(seen);
     ack_ = format::acknowledgement_of(seen, options_.own_slot);
 }
 
@@ -156,6 +166,7 @@ peer_reader::news peer_reader::accept_beat(const format::table_view& seen,
     met_ns_ = met_ns_.value_or(seen.clock_ns);
     accepted_ns_ = when.done_ns;
     last_issued_ns_ = when.issued_ns;
+    note_ = note_in(seen);
     view_ = seen;
     view_is_current_ = true;
     skip_to_tail_if_lapped();

@@ -23,6 +23,7 @@
 #include <span>
 #include <utility>
 
+#include "diskhb/node_note.hpp"
 #include "format/batch.hpp"
 #include "format/table_block.hpp"
 #include "log/age_bound.hpp"
@@ -99,6 +100,7 @@ class peer_reader {
     const format::acknowledgement& acknowledgement_of_us() const noexcept { return ack_; }
     // What the peer reports about itself in its last block.
     const format::node_statement& statement() const noexcept { return view_.statement; }
+    const node_note& note() const noexcept { return note_; }
     std::uint64_t frames_read() const noexcept { return frames_read_; }
     // The work that has been read since the last call, whatever its destination.
     work_set take_work() noexcept { return std::exchange(work_, 0); }
@@ -150,6 +152,7 @@ class peer_reader {
     format::table_view view_{};  // last accepted block; spans point into the caller's bytes
     bool clock_stood_still_ = false;
     bool view_is_current_ = false;  // the spans of view_ are still valid
+    node_note note_;
     format::acknowledgement ack_{};
     age_bound age_;
     std::uint64_t last_issued_ns_ = 0;  // when the last read that found no newer block was issued

@@ -20,8 +20,8 @@ namespace {
 
 // sun_path has 108 bytes, one of them for the final NUL (unix(7)).
 constexpr std::size_t socket_path_bytes_max = 107;
-constexpr std::array<std::string_view, 6> known_tables = {"corosync", "control", "process",
-                                                          "ring",     "route",   "quorum"};
+constexpr std::array<std::string_view, 7> known_tables = {"corosync", "control", "process", "ring",
+                                                          "route",    "quorum",  "paths"};
 
 }  // namespace
 

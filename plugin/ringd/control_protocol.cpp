@@ -134,7 +134,8 @@ std::string status_reply(const daemon_config& config, const control::node_list_s
                          const std::vector<ring_snapshot>& rings,
                          const std::vector<control::route_status>& routes,
                          const std::optional<control::peers_status>& peers,
-                         std::chrono::seconds uptime) {
+                         std::chrono::seconds uptime,
+                         const std::optional<control::paths_status>& paths) {
     control::ring_daemon_status status;
     daemon::identify(
         status, {config.cluster_name, config.node_id, config.node_name, config.corosync_conf_path},
@@ -145,6 +146,7 @@ std::string status_reply(const daemon_config& config, const control::node_list_s
     }
     status.routes = routes;
     status.peers = peers;
+    status.paths = paths;
     return daemon::to_line(control::as_json(status));
 }
 

@@ -66,8 +66,15 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
                 }
             },
             log_));
-        if (ring.interface == config_.peers.ring) {
-            peers_ = std::make_unique<peer_service>(loop_, config_, *rings_.back(), kernel_, log_);
+    }
+    paths_ = std::make_unique<path_service>(rings_, log_, [this](const peer_probe& probe) {
+        if (peers_) {
+            asio::post(loop_, [this, probe] { peers_->on_firewall_test(probe); });
+        }
+    });
+    for (const auto& ring : rings_) {
+        if (ring->config().interface == config_.peers.ring) {
+            peers_ = std::make_unique<peer_service>(loop_, config_, *ring, *paths_, kernel_, log_);
         }
     }
     copies_ = std::make_unique<copy_service>(loop_, config_, ring_accesses(), log_);
@@ -76,6 +83,7 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
 
 ring_daemon::~ring_daemon() {
     // The threads of the rings call into the services, so the rings must be destroyed first.
+    paths_->stop();
     rings_.clear();
 }
 
@@ -100,6 +108,7 @@ void ring_daemon::run() {
         log_.info("ring {}: link {} at {}, {} peers, volume {}", config.interface, config.link,
                   net::to_string(config.address), config.peers.size(), config.volume);
     }
+    paths_->start(config_);
     copies_->start();
     routes_->start();
     if (peers_) {
@@ -169,6 +178,7 @@ void ring_daemon::on_reload(const daemon_config& fresh, bool was_asked) {
     const auto nodes = to_text(change.nodes);
     const auto needs_restart = change.needs_restart;
     const bool has_other_paths = change.config.peers.paths != config_.peers.paths;
+    const bool has_other_rules = describe(change.config.paths) != describe(config_.paths);
     take_nodes(std::move(change));
     if (!was_asked) {
         return;
@@ -177,6 +187,8 @@ void ring_daemon::on_reload(const daemon_config& fresh, bool was_asked) {
         log_.error("nothing was reloaded: {}", reload_error_);
     } else if (!nodes.empty()) {
         log_.info("reloaded: {}", nodes);
+    } else if (has_other_rules) {
+        log_.info("reloaded: [paths] has changed");
     } else if (has_other_paths) {
         log_.info("reloaded: the addresses for peers have changed");
     } else if (needs_restart.empty()) {
@@ -215,6 +227,7 @@ void ring_daemon::take_nodes(node_list_change change) {
     std::swap(config_.unresolved, change.config.unresolved);
     std::swap(config_.peers.paths, change.config.peers.paths);
     std::swap(config_.peers.network_ports, change.config.peers.network_ports);
+    config_.paths = change.config.paths;
     config_.peers.knet_delay = change.config.peers.knet_delay;
     for (std::size_t index = 0; index < rings_.size(); ++index) {
         set_nodes(config_.rings[index], change.config.rings[index]);
@@ -226,6 +239,7 @@ void ring_daemon::take_nodes(node_list_change change) {
     if (has_other_nodes) {
         remove_stale_routes(config_, kernel_);
     }
+    paths_->take_config(config_);
     if (peers_) {
         peers_->take_paths();
     }
@@ -279,7 +293,8 @@ void ring_daemon::handle_request(const std::string& line,
             answer(status_reply(config_, node_list(), snapshots(), routes_->report(),
                                 peers_ ? std::optional(peers_->report()) : std::nullopt,
                                 std::chrono::duration_cast<std::chrono::seconds>(
-                                    std::chrono::steady_clock::now() - started_)));
+                                    std::chrono::steady_clock::now() - started_),
+                                paths_->report()));
             return;
         case control::request_verb::version:
             answer(daemon::version_reply());
@@ -324,6 +339,7 @@ void ring_daemon::handle_ping(const control::control_request& request,
 void ring_daemon::stop() {
     daemon::end_at_the_latest(stop_at_most);
     daemon::notify_stopping();
+    paths_->stop();
     routes_->stop();
     // Stop the rings in parallel, because multiple volumes may be hung at the same time.
     std::vector<std::thread> stoppers;

@@ -2,7 +2,7 @@
 // diskhbd: one engine and one TUN per ring (two if routes or `peers` use it), and a main loop for
 // all tasks that are not urgent: signals, the control socket, the change log, interface repairs,
 // systemd. Packets never pass through the main loop. Threads: the main loop, two for pings and
-// reloads, one that asks Corosync for `peers`, and for each ring the TUN readers (`tunnel`,
+// reloads, three for the paths, and for each ring the TUN readers (`tunnel`,
 // `route_tunnel`) and the threads of the engine (`node`).
 #pragma once
 
@@ -23,6 +23,7 @@
 #include "plugin/ringd/control_protocol.hpp"
 #include "plugin/ringd/copy/copy_service.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/peer_service.hpp"
 #include "plugin/ringd/route/route_service.hpp"
 
@@ -84,6 +85,7 @@ class ring_daemon {
     std::vector<std::unique_ptr<running_ring>> rings_;
     std::unique_ptr<copy_service> copies_;
     std::unique_ptr<route_service> routes_;
+    std::unique_ptr<path_service> paths_;
     std::unique_ptr<peer_service> peers_;  // null unless a ring has peers = true
     std::string status_text_;
 };

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "diskhb/node_note.hpp"
+
 namespace diskhb {
 
 // What a daemon message is about. On-disk format: do not change the values.
@@ -98,6 +100,9 @@ struct node_options {
     // messages are dropped.
     std::function<void(std::uint32_t from, daemon_topic topic, std::span<const std::byte> payload)>
         on_daemon_message;
+    // If set, called for each beat, under the same rules as on_datagram. The peers find the result
+    // in peer_status::note, while all live nodes support notes.
+    std::function<node_note()> note;
 };
 
 // The longest poll_spare that the other options allow.

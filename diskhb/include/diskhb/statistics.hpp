@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "diskhb/counters.hpp"
+#include "diskhb/node_note.hpp"
 
 namespace diskhb {
 
@@ -62,6 +63,7 @@ struct peer_status {
     // from the highest bit down; 0: not reported) and the feature bits that it supports.
     std::uint64_t program_version = 0;
     std::uint64_t features = 0;
+    node_note note;  // from its last beat; see node_options::note
 };
 
 // State of a receive volume: a replica from which we read some peers' data.

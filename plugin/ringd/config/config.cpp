@@ -239,6 +239,7 @@ std::vector<std::string> unresolved_names(const corosync::corosync_conf& conf,
         for (std::size_t link = 0; link < node.ring_address.size(); ++link) {
             const auto& text = node.ring_address[link];
             const bool is_needed = !config.routes.empty() || !config.peers.ring.empty() ||
+                                   config.paths.avoids_faulty_network ||
                                    (link == 0 && has_copies(config));
             if (is_needed && !text.empty() && !host.resolve(text, conf.totem.ip_version)) {
                 names.push_back(text);
@@ -342,6 +343,10 @@ daemon_config build(const toml::table& root, const std::string& path,
         read_peers(*(*rings)[index].as_table(), path, config.rings[index].interface, facts,
                    config.peers);
     }
+    config.paths = read_paths(root, path, facts);
+    if (config.paths.avoids_faulty_network) {
+        add_nodelist_paths(facts, config.peers);
+    }
     read_routes(root, path, conf, host, config);
     config.unresolved = unresolved_names(conf, host, config);
     if (has_copies(config)) {
@@ -412,7 +417,7 @@ std::string describe(const daemon_config& config) {
     for (const auto& route : config.routes) {
         text += describe(route, config.node_id);
     }
-    return text + describe(config.peers);
+    return text + describe(config.peers) + describe(config.paths);
 }
 
 }  // namespace diskhb::ringd

@@ -16,6 +16,7 @@
 #include "plugin/daemon/cluster_config.hpp"
 #include "plugin/daemon/startup_wait.hpp"
 #include "plugin/net/packet.hpp"
+#include "plugin/ringd/config/path_config.hpp"
 #include "plugin/ringd/config/peer_config.hpp"
 #include "plugin/ringd/config/route_config.hpp"
 #include "plugin/ringd/config/volume_roles.hpp"
@@ -89,7 +90,8 @@ struct daemon_config {
     std::vector<network_address> network;    // link 0 addresses of all nodes, if resolved
     std::vector<ring_config> rings;
     std::vector<route_config> routes;  // including routes that this node neither uses nor carries
-    peer_config peers;
+    peer_config peers;  // has the paths of the nodelist also for paths.avoids_faulty_network
+    path_config paths;
     std::vector<net::ip_address> cluster_addresses;  // addresses of all nodes on all links; sorted
     // Host names that do not resolve yet. The rings do not need them; diskhbd looks them up again
     // later.

@@ -160,6 +160,7 @@ node_list_change take_nodes(const daemon_config& running, const daemon_config& r
         next.network = fresh.network;
         next.cluster_addresses = fresh.cluster_addresses;
         next.unresolved = fresh.unresolved;
+        next.paths = fresh.paths;
         if (next.peers.ring == fresh.peers.ring && next.peers.port == fresh.peers.port) {
             next.peers = fresh.peers;
         }

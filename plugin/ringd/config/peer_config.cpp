@@ -151,6 +151,14 @@ void take_peer_keys(daemon::toml_section& ring) {
     }
 }
 
+void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers) {
+    for (unsigned link = 0; link < corosync::link_count_max; ++link) {
+        if (!facts.ring_links.contains(link)) {
+            add_link_paths(facts, link, peers);
+        }
+    }
+}
+
 void read_peers(const toml::table& ring, const std::string& path, const std::string& interface,
                 const nodelist_facts& facts, peer_config& peers) {
     daemon::toml_section section(ring, "[[ring]]", path);
@@ -171,10 +179,8 @@ void read_peers(const toml::table& ring, const std::string& path, const std::str
     read_ports(section, facts.conf, peers);
     for (unsigned link = 0; link < corosync::link_count_max; ++link) {
         peers.knet_delay = std::max(peers.knet_delay, delay_of(facts.conf.links[link]));
-        if (!facts.ring_links.contains(link)) {
-            add_link_paths(facts, link, peers);
-        }
     }
+    add_nodelist_paths(facts, peers);
     if (const auto* const table = ring.get_as<toml::table>("peer_addresses")) {
         add_listed_paths(read_address_lists(*table, path, facts), facts, peers);
     } else if (section.has("peer_addresses")) {

@@ -49,6 +49,8 @@ struct nodelist_facts {
     std::uint32_t node_id = 0;
     std::set<unsigned> ring_links;
 };
+// Adds the addresses on all links other than rings, unless `peers` has them already.
+void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers);
 // Reads the keys of one [[ring]] into `peers`, which holds the result for the rings before it.
 // Leaves out addresses of the nodelist that do not resolve, or that no other host could reach.
 void read_peers(const toml::table& ring, const std::string& path, const std::string& interface,

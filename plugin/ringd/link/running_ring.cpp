@@ -3,9 +3,11 @@
 
 #include <spdlog/logger.h>
 
+#include <mutex>
 #include <utility>
 
 #include "base/clock.hpp"
+#include "base/priority_mutex.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/ringd/copy/copy_message.hpp"
@@ -28,8 +30,10 @@ net::address_table addresses_of(const ring_config& config) {
 }
 
 node_options options_of(const ring_config& config, tunnel& packets,
-                        running_ring::message_function on_message) {
+                        running_ring::message_function on_message,
+                        std::function<node_note()> note) {
     auto options = config.engine;
+    options.note = std::move(note);
     options.on_datagram = [&packets](std::uint32_t from, std::span<const std::byte> payload) {
         packets.deliver(from, payload);
     };
@@ -54,14 +58,24 @@ spdlog::level::level_enum level_of(log_level level) {
 
 }  // namespace
 
+struct running_ring::shared_note {
+    priority_mutex lock;
+    node_note note;
+};
+
 running_ring::running_ring(const ring_config& config, const daemon_config& whole,
                            net::netlink& kernel, message_function on_message, spdlog::logger& log)
     : config_(config),
       log_(log),
       interface_(config, kernel),
       table_(whole.routes, config.interface, whole.node_id, whole.cluster_addresses),
+      note_(std::make_shared<shared_note>()),
       tunnel_(config.interface, interface_.fd(), addresses_of(config), config.knet),
-      engine_(config.volume, options_of(config, tunnel_, on_message)),
+      engine_(config.volume, options_of(config, tunnel_, on_message,
+                                        [shared = note_] {
+                                            const std::lock_guard guard(shared->lock);
+                                            return shared->note;
+                                        })),
       changes_(config) {
     report_ = interface_.check();
     if (!table_.empty() || whole.peers.ring == config.interface) {
@@ -104,6 +118,11 @@ void running_ring::stop(std::chrono::milliseconds timeout) {
         routed_->stop();
         routed_->release();
     }
+}
+
+void running_ring::set_note(const node_note& note) noexcept {
+    const std::lock_guard guard(note_->lock);
+    note_->note = note;
 }
 
 ring_snapshot running_ring::snapshot() const {

@@ -70,7 +70,19 @@ class running_ring {
     void inject(std::span<const std::byte> packet) const noexcept { routed_->inject(packet); }
     peer_table& peers() noexcept { return peers_; }
 
+    // For path_service, on its thread. See node_options::note, and tunnel::stand_back_from().
+    void set_note(const node_note& note) noexcept;
+    void stand_back_from(std::uint32_t node_id, bool is_so) noexcept {
+        tunnel_.stand_back_from(node_id, is_so);
+    }
+    std::uint64_t packets_read() const noexcept {
+        return tunnel_.statistics()[static_cast<std::size_t>(tunnel_counter::packets_read)];
+    }
+
   private:
+    // Shared with the engine, whose thread may outlive this object if it hangs in I/O.
+    struct shared_note;
+
     // Checks and repairs the interface; logs whether it went down or came up, and new errors.
     void follow_interface();
 
@@ -80,6 +92,7 @@ class running_ring {
     route_table table_;
     peer_table peers_;
     std::unique_ptr<route_tunnel> routed_;  // null if neither a route nor `peers` uses the ring
+    std::shared_ptr<shared_note> note_;
     tunnel tunnel_;
     node engine_;  // delivers into tunnel_, so it must be destroyed before tunnel_
     change_log changes_;

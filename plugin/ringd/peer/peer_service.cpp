@@ -30,9 +30,6 @@ constexpr unsigned upkeep_ticks = 5;
 // Enough for a probe and a reply for each address of 128 nodes with four networks.
 constexpr unsigned peer_messages_most = 1024;
 
-static_assert(probes_per_query(false, false) * peer_policy::probe_interval <
-              link_monitor::answer_lifetime);
-
 constexpr const char* misleading_text =
     "answers probes, but Corosync has recently reached it only over a ring (check the members of "
     "the bond, and that the firewalls accept Corosync's ports)";
@@ -61,13 +58,15 @@ peer_service::path_state::path_state(const peer_path& chosen)
     : path(chosen), token(random_incarnation() % (firewall_test_bit / 2)), answered_token(token) {}
 
 peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& config,
-                           running_ring& ring, net::netlink& kernel, spdlog::logger& log)
+                           running_ring& ring, const path_service& watch, net::netlink& kernel,
+                           spdlog::logger& log)
     : loop_(loop),
       config_(config),
       ring_(ring),
       log_(log),
       timer_(loop),
       routes_(kernel),
+      watch_(watch),
       inbox_(loop, peer_messages_most,
              [this](std::uint32_t from, auto bytes) { on_ring_probe(from, bytes); }) {}
 
@@ -83,15 +82,22 @@ void peer_service::take_paths() {
     for (const auto& path : paths) {
         paths_.try_emplace(path.address, path);
     }
-    keep_sockets();
     keep_routes();
 }
 
 void peer_service::tick() {
     const auto on_ring = nodes_on_ring();
-    const auto answer = corosync_.latest();
+    const auto answer = watch_.corosync();
+    auto findings = watch_.findings();
     const auto& links = answer.links;
     for (auto& [address, state] : paths_) {
+        const network_finding& found = findings[address];
+        if (found.verdict.is_proven && found.verdict.missed <= 2) {
+            const auto skipped = state.token - std::exchange(state.answered_token, state.token) - 1;
+            step(state,
+                 network_has_answered{
+                     false, static_cast<unsigned>(std::min<std::uint64_t>(skipped + 1, 9) - 1)});
+        }
         ++state.token;
         const peer_path& path = state.path;
         probe_is_due due{on_ring.contains(path.node_id), view_of(path.node_id, path.link, links)};
@@ -100,30 +106,14 @@ void peer_service::tick() {
         }
         due.depends_on_ring = view_of(path.node_id, std::nullopt, links) == link_view::down;
         step(state, due);
-        state.is_unroutable =
-            sockets_.at(path.source)->send({false, path.source, address, state.token}) ==
-            boost::asio::error::network_unreachable;
+        state.is_unroutable = found.is_unroutable;
     }
-    ask_corosync(answer.is_refused);
     if (++ticks_ % upkeep_ticks == 0) {
         ring_.check_route_interface();
-        keep_sockets();
         has_to_route_ = true;
     }
     if (has_to_route_) {
         keep_routes();
-    }
-}
-
-void peer_service::ask_corosync(bool is_refused) {
-    if (!std::exchange(is_refused_, is_refused) && is_refused) {
-        log_.warn(
-            "peers: Corosync refuses the connection, so only probes can detect a network failure; "
-            "check /etc/corosync/uidgid.d/diskhb and the free space in /dev/shm, then run "
-            "corosync-cfgtool -R");
-    }
-    if (ticks_ % probes_per_query(std::exchange(is_asking_, false), is_refused) == 0) {
-        corosync_.ask();
     }
 }
 
@@ -164,7 +154,6 @@ link_view peer_service::view_of(std::uint32_t node_id, std::optional<unsigned> w
 
 void peer_service::step(path_state& state, const peer_input& input) {
     const auto actions = state.policy.step(input, nanoseconds(steady_ns()));
-    is_asking_ = is_asking_ || actions.ask_corosync;
     if (actions.probe_ring) {
         const auto token = state.token | (actions.probe_firewalls ? firewall_test_bit : 0);
         send_over_ring(state.path.node_id, {false, state.path.source, state.path.address, token});
@@ -191,26 +180,15 @@ peer_service::path_state* peer_service::find(const peer_probe& probe) {
     return found != paths_.end() && found->second.path.source == own ? &found->second : nullptr;
 }
 
-void peer_service::on_network_probe(const peer_probe& probe) {
+void peer_service::on_firewall_test(const peer_probe& probe) {
     path_state* const state = find(probe);
     if (state == nullptr) {
         return;
     }
-    if (probe.tests_firewalls()) {
-        // Anything on the network can send such a datagram; only the one that we injected counts.
-        if (auto& injected = state->injected.at(probe.is_reply ? 1 : 0); injected == probe) {
-            injected.reset();
-            take_ring_probe(*state, probe);
-        }
-    } else if (!probe.is_reply) {
-        (void)sockets_.at(probe.target)->send({true, probe.source, probe.target, probe.token});
-    } else if (probe.token > state->answered_token && probe.token <= state->token) {
-        const auto skipped = probe.token - std::exchange(state->answered_token, probe.token) - 1;
-        step(*state, network_has_answered{state->token - probe.token >= peer_policy::lost_after,
-                                          static_cast<unsigned>(skipped)});
-        if (has_to_route_) {
-            keep_routes();
-        }
+    // Anything on the network can send such a datagram; only the one that we injected counts.
+    if (auto& injected = state->injected.at(probe.is_reply ? 1 : 0); injected == probe) {
+        injected.reset();
+        take_ring_probe(*state, probe);
     }
 }
 
@@ -244,34 +222,6 @@ void peer_service::send_over_ring(std::uint32_t node_id, const peer_probe& probe
                                                encode(probe));
 }
 
-// A socket that cannot be opened does not end the daemon: Corosync's link state then decides.
-void peer_service::keep_sockets() {
-    auto former = std::exchange(sockets_, {});
-    const auto reported = std::exchange(socket_errors_, {});
-    for (const auto& path : config_.peers.paths) {
-        if (auto kept = former.extract(path.source)) {
-            sockets_.insert(std::move(kept));
-        } else if (!sockets_.contains(path.source)) {
-            sockets_[path.source] = std::make_shared<probe_socket>(
-                loop_, path.source, config_.peers.port,
-                [this](const peer_probe& probe) { on_network_probe(probe); });
-        }
-    }
-    for (const auto& [address, socket] : former) {
-        socket->close();
-    }
-    for (const auto& [address, socket] : sockets_) {
-        if (const auto error = socket->open()) {
-            socket_errors_[address] = fmt::format(
-                "cannot use UDP port {} on {}: {}; free it, or change peer_port on all nodes",
-                config_.peers.port, net::to_string(address), error.message());
-            if (!reported.contains(address)) {
-                log_.error("peers: {}", socket_errors_[address]);
-            }
-        }
-    }
-}
-
 void peer_service::keep_routes() {
     has_to_route_ = false;
     peer_routes::wish wanted{config_.peers.paths,
@@ -279,7 +229,7 @@ void peer_service::keep_routes() {
                              config_.peers.network_ports,
                              ring_.route_interface_index(),
                              ring_.config().mtu_bytes};
-    wanted.network_ports.merge(corosync_.latest().ports);
+    wanted.network_ports.merge(watch_.corosync().ports);
     ring_.peers().set(wanted.all, wanted.network_ports);
     for (const auto& [address, state] : paths_) {
         if (state.wants_ring) {
@@ -367,9 +317,8 @@ control::peers_status peer_service::report() const {
         one.bytes_received = traffic.received.bytes;
         if (state.route_error != 0) {
             one.error = route_error_text(path, state.route_error);
-        } else if (const auto found = socket_errors_.find(path.source);
-                   found != socket_errors_.end()) {
-            one.error = found->second;
+        } else if (auto error = watch_.findings()[path.address].error; !error.empty()) {
+            one.error = std::move(error);
         } else if (state.policy.are_probes_misleading()) {
             one.error = fmt::format("{} {}{}", peer_text(path), misleading_text,
                                     state.is_on_ring ? "" : "; " + why_off_ring(state));

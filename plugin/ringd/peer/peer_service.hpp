@@ -17,10 +17,9 @@
 #include "control/ring_status.hpp"
 #include "plugin/net/datagram_inbox.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
-#include "plugin/ringd/peer/link_monitor.hpp"
+#include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
-#include "plugin/ringd/peer/probe_socket.hpp"
 
 namespace diskhb::ringd {
 
@@ -28,7 +27,7 @@ class peer_service {
   public:
     // `ring` is the one that config.peers names. All arguments must outlive the use of the service.
     peer_service(boost::asio::io_context& loop, const daemon_config& config, running_ring& ring,
-                 net::netlink& kernel, spdlog::logger& log);
+                 const path_service& watch, net::netlink& kernel, spdlog::logger& log);
 
     void start();
     // Applies a changed config.peers. Addresses that remain keep their state.
@@ -38,6 +37,9 @@ class peer_service {
     void on_ring_message(std::uint32_t from, std::span<const std::byte> bytes) noexcept {
         inbox_.put(from, bytes);
     }
+
+    // A datagram for which peer_probe::tests_firewalls() has arrived.
+    void on_firewall_test(const peer_probe& probe);
 
     control::peers_status report() const;
 
@@ -62,17 +64,14 @@ class peer_service {
     };
 
     void tick();
-    void ask_corosync(bool is_refused);
     std::set<std::uint32_t> nodes_on_ring() const;
     link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
                       const corosync::link_report& links) const;
     void step(path_state& state, const peer_input& input);
     path_state* find(const peer_probe& probe);
-    void on_network_probe(const peer_probe& probe);
     void on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes);
     void take_ring_probe(path_state& state, const peer_probe& probe);
     void send_over_ring(std::uint32_t node_id, const peer_probe& probe);
-    void keep_sockets();
     void keep_routes();
     std::string why_off_ring(const path_state& state) const;
     void log_change(const path_state& state);
@@ -83,12 +82,8 @@ class peer_service {
     spdlog::logger& log_;
     boost::asio::steady_timer timer_;
     peer_routes routes_;
-    link_monitor corosync_;
-    std::map<net::ip_address, path_state> paths_;                       // by the peer's address
-    std::map<net::ip_address, std::shared_ptr<probe_socket>> sockets_;  // by our address
-    std::map<net::ip_address, std::string> socket_errors_;
-    bool is_asking_ = false;   // a policy has asked for Corosync's link states since the last tick
-    bool is_refused_ = false;  // by Corosync, at the last tick
+    const path_service& watch_;
+    std::map<net::ip_address, path_state> paths_;  // by the peer's address
     bool has_to_route_ = false;
     unsigned ticks_ = 0;
     net::datagram_inbox inbox_;

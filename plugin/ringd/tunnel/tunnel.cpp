@@ -77,6 +77,10 @@ void tunnel::handle(std::span<const std::byte> packet) noexcept {
         count(counter_of(decision.fault));
         return;
     }
+    if (decision.type != packet_type::bulk && stands_back_from(decision.node_id)) {
+        count(tunnel_counter::dropped_standing_back);
+        return;
+    }
     const auto error = submit_(decision.node_id, decision.type, packet);
     count(error ? tunnel_counter::dropped_by_engine : counter_of(decision.type));
 }
@@ -89,6 +93,13 @@ void tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet) noex
         }
         return;
     }
+    if (stands_back_from(from)) {
+        const auto parsed = net::parse_ip_packet(packet);
+        if (parsed && net::classify(*parsed, knet_) != packet_type::bulk) {
+            count(tunnel_counter::refused_standing_back);
+            return;
+        }
+    }
     const auto written = write(fd_, packet.data(), packet.size());
     if (written != static_cast<ssize_t>(packet.size())) {
         count(tunnel_counter::write_errors);
@@ -96,6 +107,17 @@ void tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet) noex
     }
     count(tunnel_counter::packets_written);
     count(tunnel_counter::bytes_written, packet.size());
+}
+
+void tunnel::stand_back_from(std::uint32_t node_id, bool is_so) noexcept {
+    if (node_id / 64 < standing_back_.size() && stands_back_from(node_id) != is_so) {
+        standing_back_[node_id / 64] ^= std::uint64_t{1} << node_id % 64;
+    }
+}
+
+bool tunnel::stands_back_from(std::uint32_t node_id) const noexcept {
+    return node_id / 64 < standing_back_.size() &&
+           (standing_back_[node_id / 64].load(std::memory_order_relaxed) >> node_id % 64 & 1U) != 0;
 }
 
 tunnel_statistics tunnel::statistics() const noexcept {

@@ -41,7 +41,9 @@ namespace diskhb::ringd {
     X(refused_unknown_node, "packets rejected: from a node that is not in the nodelist")           \
     X(refused_foreign_source, "packets rejected: the source is not the sending node's address")    \
     X(refused_foreign_destination, "packets rejected: the destination is not this node's address") \
-    X(write_errors, "failed writes to the interface")
+    X(write_errors, "failed writes to the interface")                                              \
+    X(dropped_standing_back, "packets dropped: the ring stands back from that node")               \
+    X(refused_standing_back, "packets rejected: the ring stands back from the sending node")
 
 DISKHB_DEFINE_COUNTERS(tunnel_counter, DISKHB_TUNNEL_COUNTERS)
 
@@ -71,6 +73,9 @@ class tunnel {
     // Replaces the nodes' addresses, starting with the next packet. Main thread.
     void set_addresses(net::address_table addresses) { addresses_.set(std::move(addresses)); }
 
+    // While set, knet's packets and ICMP are dropped to and from that node. One thread only.
+    void stand_back_from(std::uint32_t node_id, bool is_so) noexcept;
+
     // Starts reading. `submit` is called on the reader's thread. Call once.
     // `realtime_priority`: see realtime_thread.
     void start(submit_function submit, int realtime_priority = 0);
@@ -85,6 +90,7 @@ class tunnel {
 
   private:
     void handle(std::span<const std::byte> packet) noexcept;
+    bool stands_back_from(std::uint32_t node_id) const noexcept;
     void count(tunnel_counter which, std::uint64_t amount = 1) noexcept;
 
     const int fd_;
@@ -95,6 +101,8 @@ class tunnel {
     // Each counter is changed either only by the reader's thread or only by deliver(); any thread
     // may read it.
     std::array<std::atomic<std::uint64_t>, tunnel_counter_count> counters_{};
+    std::array<std::atomic<std::uint64_t>, 1024>
+        standing_back_{};  // a bit for each node id of knet
     tun_reader reader_;
 };
 

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "plugin/ringd/peer/peer_probe.hpp"
+#include "plugin/ringd/path/peer_probe.hpp"
 
 namespace diskhb::ringd {
 namespace {

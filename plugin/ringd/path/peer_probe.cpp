@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/peer/peer_probe.hpp"
+#include "plugin/ringd/path/peer_probe.hpp"
 
 #include "base/bytes.hpp"
 

@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Asks Corosync for the states and ports of knet's links. Its library has no timeouts, so a thread
-// makes the calls, and the caller uses the latest answer. Main thread only.
+// Asks Corosync for the states and ports of knet's links, and for the votes. Its library has no
+// timeouts, so a thread makes the calls, and the caller uses the latest answer. Thread-safe.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <set>
 
 #include "plugin/corosync/link_states.hpp"
+#include "plugin/ringd/path/path_rules.hpp"
 
 namespace diskhb::ringd {
 
 class link_monitor {
   public:
-    // An older answer says nothing about the links.
-    static constexpr std::chrono::seconds answer_lifetime{10};
-
     struct answer {
         corosync::link_report links;
         std::set<std::uint16_t> ports;  // all that Corosync has reported so far
         bool is_refused = false;        // for lack of permission, or of space in /dev/shm
+        vote_count votes{};
     };
 
     link_monitor();
@@ -29,8 +27,8 @@ class link_monitor {
     link_monitor& operator=(const link_monitor&) = delete;
 
     // Requests a new answer; never blocks.
-    void ask();
-    // `links` is empty if Corosync has not answered lately.
+    void ask(std::vector<std::uint32_t> other_node_ids);
+    // `links` is empty if Corosync does not run. One that is busy or hangs keeps its last answer.
     answer latest() const;
 
   private:

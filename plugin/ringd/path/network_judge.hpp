@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Judges the network to one address of another node by the replies to probes
+// (doc/design/paths.md, "A faulty network"). A pure state machine; not thread-safe.
+//
+// It counts probes instead of time, and a probe is lost only once a later one was answered. So a
+// node that stalls, at either end, does not look like a faulty network.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <string>
+
+namespace diskhb::ringd {
+
+enum class network_fault { none, loss, size, delay, flapping };
+const char* name_of(network_fault fault) noexcept;
+
+struct network_verdict {
+    bool is_proven = false;  // a probe has been answered, so no firewall drops them all
+    unsigned missed = 0;     // probe intervals since the last reply arrived
+    unsigned answered = 0;   // small probes that were answered in a row
+    double loss_share = 0;   // of the recent small probes; an outage counts as a few
+    // Lasts until the network has been steady. The figure is the one that began it: percent of
+    // loss, bytes, milliseconds of delay, or seconds between two outages.
+    network_fault fault = network_fault::none;
+    double figure = 0;
+
+    bool is_lost() const noexcept;
+};
+// The fault and its figure, e.g. "loses 12 % of the probes".
+std::string fault_text(const network_verdict& verdict);
+
+struct probe_reply {
+    std::uint64_t round = 0;  // of the probe
+    bool is_large = false;
+    std::chrono::nanoseconds round_trip{0};  // without the time that either process took
+    std::uint32_t life = 0;                  // of the answering diskhbd; 0 if it does not say
+};
+
+class network_judge {
+  public:
+    static constexpr std::chrono::milliseconds probe_interval{100};
+    // All other times are numbers of probe intervals.
+    static constexpr unsigned lost_after = 7;
+    static constexpr unsigned loss_window = 200;
+    // A gap in the replies counts as one or two losses, so that two short outages are no fault.
+    static constexpr unsigned losses_most = 7;
+    static constexpr unsigned size_after = 8;
+    static constexpr unsigned delay_after = 10;
+    static constexpr unsigned flap_window = 300;
+    // A fault lasts this long after its last sign, twice as long each time that it soon returns.
+    static constexpr unsigned steady_least = 300;
+    static constexpr unsigned steady_most = 32 * steady_least;
+    static constexpr unsigned forget_after = 6000;
+
+    struct surroundings {
+        bool is_down_for_knet = false;
+        std::uint32_t large_bytes = 0;  // of the next large probe
+        std::chrono::nanoseconds delay_most{0};
+    };
+
+    // Begins the next round: a small probe, and in every second round a large one. Returns its
+    // number, which begins at 1. Must be called every probe_interval.
+    std::uint64_t begin_round(const surroundings& now);
+    static constexpr bool has_large_probe(std::uint64_t round) noexcept { return round % 2 == 0; }
+    // Ignores a reply that is repeated, overtaken, or for a round that has not begun.
+    void take(const probe_reply& reply);
+
+    const network_verdict& verdict() const noexcept { return verdict_; }
+
+  private:
+    void follow_silence();
+    void take_small(const probe_reply& reply);
+    void count_gap(std::uint64_t lost, unsigned weight);
+    void accuse(network_fault fault, double figure);
+
+    struct gap {
+        std::uint64_t round = 0;
+        std::uint64_t lost = 0;
+        unsigned weight = 0;
+    };
+
+    network_verdict verdict_;
+    surroundings now_;
+    std::uint64_t round_ = 0;
+    std::array<std::uint64_t, 2> answered_{};  // the last round with a small, and a large reply
+    std::uint32_t life_ = 0;
+    std::deque<gap> gaps_;
+    std::uint32_t proven_bytes_ = 0;
+    unsigned small_only_ = 0;  // small replies since the last large one
+    unsigned slow_ = 0;        // slow replies in a row
+    bool is_outage_ = false;   // knet has confirmed the present silence
+    std::uint64_t outage_end_ = 0;
+    unsigned steady_ = steady_least;
+    std::uint64_t fault_end_ = 0;
+};
+
+}  // namespace diskhb::ringd

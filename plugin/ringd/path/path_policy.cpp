@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/path/path_policy.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace diskhb::ringd {
+
+namespace {
+
+bool is_beating(const peer_sight& peer) noexcept {
+    return peer.silent_for && *peer.silent_for < path_policy::falter;
+}
+
+// What the other node says about us.
+const path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
+    return peer.view ? peer.view->find(own_id) : nullptr;
+}
+
+}  // namespace
+
+const path_decision& path_policy::step(const path_rules& rules, const path_input& input, time now) {
+    const moment at{rules, input, now, now - last_step_.value_or(now)};
+    last_step_ = now;
+    const auto is_removed = [&](const auto& each) {
+        return std::ranges::count(input.peers, each.first, &peer_sight::node_id) == 0;
+    };
+    std::erase_if(states_, is_removed);
+    std::erase_if(decision_.peers, is_removed);
+
+    path_view view{input.votes.has_device_vote, {}};
+    std::map<std::uint32_t, const path_view*> views{{rules.node_id, &view}};
+    for (const peer_sight& peer : input.peers) {
+        peer_state& state = states_.try_emplace(peer.node_id, now).first->second;
+        follow_ring(at, peer, state);
+        view.entries.push_back({.node_id = peer.node_id, .has_network = state.has_network});
+        if (state.is_present) {
+            views.emplace(peer.node_id, peer.view ? &*peer.view : nullptr);
+        }
+    }
+    const cluster_map map(rules.node_id, std::move(views));
+    follow_time_limit(at, map);
+    const bool is_ring_needed = std::ranges::none_of(
+        map.sides(), [&](const network_side& side) { return is_quorate(at, map, side); });
+    for (std::size_t index = 0; index < input.peers.size(); ++index) {
+        view.entries[index].ring = offer_to(at, input.peers[index], is_ring_needed);
+    }
+    const auto excluded = map.excluded();
+    for (std::size_t index = 0; index < input.peers.size(); ++index) {
+        const peer_sight& peer = input.peers[index];
+        const auto gap = excluded.find(peer.node_id);
+        choose_ring(at, peer, gap == excluded.end() ? nullptr : &gap->second, view.entries[index]);
+        choose_network(at, peer, view.entries[index]);
+    }
+    decision_.view = input.has_corosync ? std::optional(std::move(view)) : std::nullopt;
+    return decision_;
+}
+
+void path_policy::follow_ring(const moment& at, const peer_sight& peer, peer_state& state) {
+    const time token = at.rules.token;
+    state.is_present = peer.silent_for && *peer.silent_for < patience(token);
+    // A link that we avoid is down for knet, but it is there.
+    const link_set hidden = at.now < state.avoided_at + token ? state.last_avoided : link_set{0};
+    state.has_network = (peer.up | (hidden & peer.answering)) != 0;
+    if (!is_beating(peer)) {
+        state.steady_since = at.now;
+    }
+    const bool is_stalled = peer.silent_for && *peer.silent_for >= token;
+    const bool was_needed = at.input.has_corosync && peer.view && !state.has_network;
+    if (is_stalled && was_needed) {
+        state.stall = *peer.silent_for;
+        if (!std::exchange(state.is_stalled, true)) {
+            state.steady_needed = std::max(steady_tokens * token,
+                                           std::min<time>(4 * state.steady_needed, steady_most));
+        }
+        state.is_distrusted = true;
+    }
+    state.is_stalled = state.is_stalled && is_stalled;
+    const time steady = at.now - state.steady_since;
+    if (!was_needed || steady >= state.steady_needed) {
+        state.is_distrusted = false;
+    }
+    if (steady >= forget_after) {
+        state.steady_needed = {};
+        state.rest = rest_least;
+    }
+}
+
+bool path_policy::is_quorate(const moment& at, const cluster_map& map,
+                             const network_side& side) const {
+    unsigned votes = map.has_device_vote(side) ? at.input.votes.of_device : 0;
+    for (const std::uint32_t node_id : side) {
+        const auto found = at.rules.votes.find(node_id);
+        votes += found == at.rules.votes.end() ? 0 : found->second;
+    }
+    return at.input.votes.needed != 0 && votes >= at.input.votes.needed;
+}
+
+void path_policy::follow_time_limit(const moment& at, const cluster_map& map) {
+    const bool is_alone =
+        at.input.has_corosync &&
+        std::ranges::none_of(states_, [](const auto& each) { return each.second.has_network; });
+    if (!is_alone || !at.rules.on_ring_most) {
+        alone_since_.reset();
+        has_left_ = false;
+        return;
+    }
+    alone_since_ = alone_since_.value_or(at.now);
+    const bool are_others_quorate = std::ranges::any_of(map.sides(), [&](const network_side& side) {
+        return side.size() > 1 && is_quorate(at, map, side);
+    });
+    if (are_others_quorate) {
+        others_quorate_at_ = at.now;
+        has_left_ = has_left_ || at.now - *alone_since_ >= *at.rules.on_ring_most;
+    } else if (at.now - others_quorate_at_ >= at.rules.token) {
+        has_left_ = false;
+    }
+}
+
+ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer, bool is_ring_needed) {
+    peer_state& state = states_.at(peer.node_id);
+    if (is_ring_needed && is_beating(peer)) {
+        state.is_distrusted = false;
+    }
+    if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token) && !has_left_) {
+        return ring_offer::unknown;
+    }
+    return state.is_present && !state.is_distrusted && !has_left_ ? ring_offer::yes
+                                                                  : ring_offer::no;
+}
+
+void path_policy::choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
+                              path_entry& entry) {
+    peer_state& state = states_.at(peer.node_id);
+    peer_choice& choice = decision_.peers[peer.node_id];
+    state.excluded_since =
+        gap != nullptr ? std::optional(state.excluded_since.value_or(at.now)) : std::nullopt;
+    if (state.has_network || !at.input.has_corosync) {
+        state.own = stand_back::no;
+    } else if (has_left_) {
+        state.own = stand_back::time_limit;
+    } else if (state.is_distrusted) {
+        state.own = stand_back::unsteady;
+    } else if (gap != nullptr &&
+               (state.own != stand_back::no || at.now - *state.excluded_since >= views_agree)) {
+        state.own = stand_back::partial;
+        choice.gap = *gap;
+    } else if (state.is_present) {
+        state.own = stand_back::no;
+    }
+    entry.stands_back = state.own;
+
+    // The other node knows better why it offers no ring.
+    const path_entry* const back = state.is_present ? entry_of(peer, at.rules.node_id) : nullptr;
+    const stand_back theirs =
+        back != nullptr && !state.has_network ? back->stands_back : stand_back::no;
+    choice.is_theirs = theirs > state.own;
+    choice.stands_back = std::max(theirs, state.own);
+    choice.stall = state.stall;
+    choice.steady_needed = state.steady_needed;
+    if (choice.stands_back == stand_back::no) {
+        state.seen_apart = {};
+    } else if (is_beating(peer)) {
+        state.seen_apart += choice.stands_back == stand_back::unsteady ? at.passed : arrival;
+    }
+    state.seen_apart = std::min<time>(state.seen_apart, arrival);
+    choice.is_in_effect = state.seen_apart == arrival;
+}
+
+void path_policy::choose_network(const moment& at, const peer_sight& peer, path_entry& entry) {
+    peer_state& state = states_.at(peer.node_id);
+    peer_choice& choice = decision_.peers[peer.node_id];
+    if (choice.avoided != 0 && !is_beating(peer)) {
+        state.rest = std::min<time>(2 * state.rest, rest_most);
+    }
+    entry.faulty = peer.faulty & at.rules.avoidable;
+    entry.may_avoid = at.rules.avoidable != 0 && at.input.has_corosync && at.input.can_avoid &&
+                      peer.is_ring_sound && at.now - state.steady_since >= state.rest &&
+                      choice.stands_back == stand_back::no && !state.excluded_since;
+    const path_entry* const back = entry_of(peer, at.rules.node_id);
+    const bool may_avoid = entry.may_avoid && back != nullptr && back->may_avoid;
+    choice.avoided = may_avoid ? (entry.faulty | back->faulty) & at.rules.avoidable : 0;
+    if (choice.avoided != 0) {
+        state.avoided_at = at.now;
+        state.last_avoided = choice.avoided;
+    }
+}
+
+}  // namespace diskhb::ringd

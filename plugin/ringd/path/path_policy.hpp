@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Decides, for each other node, which path Corosync should use now (doc/design/paths.md). A pure
+// state machine, step(input, now) -> decision. Not thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "plugin/ringd/path/cluster_map.hpp"
+#include "plugin/ringd/path/path_rules.hpp"
+
+namespace diskhb::ringd {
+
+struct peer_sight {
+    std::uint32_t node_id = 0;
+    // Since its last beat on any ring; unset if there was none since our start.
+    std::optional<std::chrono::nanoseconds> silent_for;
+    std::optional<path_view> view;  // from that beat
+    bool is_ring_sound = false;     // knet's link over the ring is up, and the ring is quick
+    // Of the network links: up for knet; answering probes; judged faulty.
+    link_set up = 0;
+    link_set answering = 0;
+    link_set faulty = 0;
+};
+
+struct path_input {
+    bool has_corosync = false;  // otherwise `votes` and peer_sight::up say nothing
+    bool can_avoid = true;      // the kernel accepts what that needs
+    vote_count votes;
+    std::vector<peer_sight> peers;
+};
+
+struct peer_choice {
+    stand_back stands_back = stand_back::no;
+    // Whether that keeps two running nodes apart, rather than waiting for one that is dead.
+    bool is_in_effect = false;
+    bool is_theirs = false;  // the other node has decided it
+    node_pair gap;           // for `partial`
+    // For `unsteady`: the last stall, and for how long the ring must be steady.
+    std::chrono::nanoseconds stall{0};
+    std::chrono::nanoseconds steady_needed{0};
+    link_set avoided = 0;
+};
+
+struct path_decision {
+    std::optional<path_view> view;  // to publish
+    std::map<std::uint32_t, peer_choice> peers;
+};
+
+class path_policy {
+  public:
+    using time = std::chrono::nanoseconds;
+
+    static constexpr std::chrono::milliseconds step_interval{100};
+    // Views of one event arrive one after the other.
+    static constexpr std::chrono::milliseconds views_agree{300};
+    // A ring that is silent for this long falters: no network is avoided, and it is not steady.
+    static constexpr std::chrono::milliseconds falter{500};
+    // The steady time after a stall, in tokens. It grows fourfold with each further one.
+    static constexpr int steady_tokens = 3;
+    static constexpr std::chrono::minutes steady_most{15};
+    // How long a ring must not have faltered to replace a network; doubled by each falter as such.
+    static constexpr std::chrono::seconds rest_least{2};
+    static constexpr std::chrono::seconds rest_most{64};
+    static constexpr std::chrono::minutes forget_after{30};
+    // A node that has rebooted gets its network within this time after its Corosync has started.
+    static constexpr std::chrono::seconds arrival{3};
+
+    // An absence from the ring counts after this time, which ends before Corosync's token does.
+    static constexpr time patience(time token) noexcept { return token * 3 / 4; }
+
+    const path_decision& step(const path_rules& rules, const path_input& input, time now);
+
+  private:
+    struct peer_state {
+        explicit peer_state(time now) : known_at(now), steady_since(now) {}
+
+        time known_at;
+        time steady_since;
+        bool is_present = false;
+        bool has_network = false;
+        bool is_stalled = false;
+        bool is_distrusted = false;
+        time stall{0};
+        time steady_needed{0};
+        time rest = rest_least;
+        time avoided_at{0};
+        link_set last_avoided = 0;
+        std::optional<time> excluded_since;
+        stand_back own = stand_back::no;
+        time seen_apart{0};
+    };
+    struct moment {
+        const path_rules& rules;
+        const path_input& input;
+        time now;
+        time passed;
+    };
+
+    void follow_ring(const moment& at, const peer_sight& peer, peer_state& state);
+    bool is_quorate(const moment& at, const cluster_map& map, const network_side& side) const;
+    void follow_time_limit(const moment& at, const cluster_map& map);
+    ring_offer offer_to(const moment& at, const peer_sight& peer, bool is_ring_needed);
+    void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
+                     path_entry& entry);
+    void choose_network(const moment& at, const peer_sight& peer, path_entry& entry);
+
+    std::map<std::uint32_t, peer_state> states_;
+    path_decision decision_;
+    std::optional<time> last_step_;
+    std::optional<time> alone_since_;
+    time others_quorate_at_{0};
+    bool has_left_ = false;
+};
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/path/path_report.hpp"
+
+#include <fmt/format.h>
+
+#include "plugin/daemon/message_ids.hpp"
+
+namespace diskhb::ringd {
+
+// Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
+// - ring_stands_back (warning): the ring carries nothing of Corosync to a node that has no network;
+//   the text says why
+// - ring_is_back (info): the ring no longer stands back from that node
+// - network_avoided (warning): a network link to another node is faulty, and Corosync is kept off
+//   it; the text names the fault
+// - network_is_back (info): Corosync may use that link again
+
+namespace {
+
+double seconds_of(std::chrono::nanoseconds time) {
+    return std::chrono::duration<double>(time).count();
+}
+
+std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
+    if (choice.stands_back == stand_back::time_limit) {
+        return fmt::format("{} has been without a network for max_on_ring_s",
+                           choice.is_theirs ? fmt::format("node {}", node_id) : "this node");
+    }
+    if (choice.stands_back == stand_back::unsteady) {
+        return choice.is_theirs
+                   ? fmt::format("node {} saw it stall for longer than the token", node_id)
+                   : fmt::format("it stalled for {:.1f} s, and must be steady for {:.0f} s",
+                                 seconds_of(choice.stall), seconds_of(choice.steady_needed));
+    }
+    return choice.is_theirs
+               ? fmt::format("it cannot join this node to all that node {} reaches", node_id)
+               : fmt::format("it does not join nodes {} and {}, and Corosync needs all or none",
+                             choice.gap.first, choice.gap.second);
+}
+
+// Sets the cause and the detail by the first link for which this node has a figure.
+void explain_avoidance(const network_findings& findings, control::node_path_status& status) {
+    status.cause = "reported";
+    status.detail = fmt::format("node {} finds it faulty", status.node);
+    for (const auto& [address, found] : findings) {
+        if (found.path.node_id == status.node && found.path.link &&
+            std::ranges::count(status.avoided_links, *found.path.link) != 0 &&
+            found.verdict.fault != network_fault::none) {
+            status.cause = name_of(found.verdict.fault);
+            status.detail = fmt::format("the network to {} {}", net::to_string(address),
+                                        fault_text(found.verdict));
+            return;
+        }
+    }
+}
+
+const char* way_of(const peer_choice& choice, const path_facts& facts) {
+    if (!facts.has_corosync) {
+        return "unknown";
+    }
+    if ((facts.networks_up & ~choice.avoided) != 0) {
+        return "network";
+    }
+    return facts.is_ring_link_up && choice.stands_back == stand_back::no ? "ring" : "none";
+}
+
+}  // namespace
+
+std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choice& choice,
+                                          const path_facts& facts,
+                                          const network_findings& findings) {
+    control::node_path_status now;
+    now.node = node_id;
+    now.name = facts.name;
+    now.way = way_of(choice, facts);
+    now.ring_stands_back = choice.is_in_effect;
+    for (unsigned link = 0; link < corosync::link_count_max; ++link) {
+        if ((choice.avoided >> link & 1U) != 0) {
+            now.avoided_links.push_back(link);
+        }
+    }
+    if (now.ring_stands_back) {
+        now.cause = name_of(choice.stands_back);
+        now.detail = stand_back_text(node_id, choice);
+    } else if (choice.avoided != 0) {
+        explain_avoidance(findings, now);
+    }
+
+    control::node_path_status& before = nodes_[node_id];
+    const auto who = [&] {
+        return fmt::format("node {} ({})", node_id, facts.name.empty() ? "-" : facts.name);
+    };
+    std::vector<path_event> events;
+    if (now.avoided_links.empty() && !before.avoided_links.empty()) {
+        events.push_back({false,
+                          fmt::format("Corosync may use link {} to {} again",
+                                      fmt::join(before.avoided_links, ", "), who()),
+                          daemon::message_id::network_is_back});
+    } else if (now.avoided_links != before.avoided_links) {
+        events.push_back({true,
+                          fmt::format("Corosync avoids link {} to {}: {}",
+                                      fmt::join(now.avoided_links, ", "), who(), now.detail),
+                          daemon::message_id::network_avoided});
+    }
+    if (now.ring_stands_back && !before.ring_stands_back) {
+        events.push_back({true, fmt::format("the ring stands back from {}: {}", who(), now.detail),
+                          daemon::message_id::ring_stands_back});
+    } else if (!now.ring_stands_back && before.ring_stands_back) {
+        events.push_back({false, fmt::format("the ring no longer stands back from {}", who()),
+                          daemon::message_id::ring_is_back});
+    }
+    now.changes = before.changes + events.size();
+    before = std::move(now);
+    return events;
+}
+
+void path_report::keep_only(const path_decision& decision) {
+    std::erase_if(nodes_, [&](const auto& each) { return !decision.peers.contains(each.first); });
+}
+
+std::vector<control::node_path_status> path_report::status() const {
+    std::vector<control::node_path_status> all;
+    all.reserve(nodes_.size());
+    for (const auto& [node_id, each] : nodes_) {
+        all.push_back(each);
+    }
+    return all;
+}
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Runs path_policy: gives it what the rings, the probes and Corosync show, and applies its
+// decision. It has its own thread, which waits for nothing, so a main loop that hangs in the kernel
+// holds up no decision. The public functions are for the main thread.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <memory>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/path/link_blocker.hpp"
+#include "plugin/ringd/path/link_monitor.hpp"
+#include "plugin/ringd/path/path_report.hpp"
+
+namespace diskhb::ringd {
+
+class path_service {
+  public:
+    // The rings and the log must outlive the service. `on_firewall_test` is called on its thread.
+    path_service(const std::vector<std::unique_ptr<running_ring>>& rings, spdlog::logger& log,
+                 network_watch::firewall_listener on_firewall_test);
+    ~path_service() { stop(); }
+    path_service(const path_service&) = delete;
+    path_service& operator=(const path_service&) = delete;
+
+    void start(const daemon_config& config);
+    // Applies a changed configuration.
+    void take_config(const daemon_config& config);
+    // Lifts all blocks of network links. A ring that stands back goes on doing so.
+    void stop();
+
+    // These are at most one step old.
+    control::paths_status report() const;
+    network_findings findings() const;
+    link_monitor::answer corosync() const { return corosync_.latest(); }
+
+  private:
+    using nanoseconds = std::chrono::nanoseconds;
+    struct ring_state {
+        running_ring* ring = nullptr;
+        unsigned link = 0;
+        statistics engine{};
+        std::uint64_t packets = 0;  // that the host has sent into it
+        nanoseconds used_at{0};
+    };
+
+    void step();
+    void read_rings(nanoseconds now);
+    peer_sight sight_of(std::uint32_t node_id, const link_monitor::answer& answer,
+                        const network_findings& findings, nanoseconds now) const;
+    network_judge::surroundings surroundings_of(const peer_path& path,
+                                                const link_monitor::answer& answer) const;
+    void apply(const path_decision& decision, const link_monitor::answer& answer,
+               const network_findings& findings);
+    void tell(const path_decision& decision, const link_monitor::answer& answer,
+              network_findings findings);
+    std::vector<std::string> problems(const link_monitor::answer& answer,
+                                      const network_findings& findings) const;
+
+    spdlog::logger& log_;
+    boost::asio::io_context loop_;
+    boost::asio::steady_timer timer_;
+    link_monitor corosync_;
+    link_blocker blocker_;
+
+    // Used only by the thread.
+    std::vector<ring_state> rings_;
+    link_set ring_links_ = 0;
+    path_config config_;
+    network_watch watch_;
+    path_policy policy_;
+    path_report words_;
+    unsigned steps_ = 0;
+    std::map<net::ip_address, unsigned> blocked_steps_;
+
+    mutable std::mutex mutex_;  // guards the next two
+    control::paths_status status_;
+    network_findings findings_;
+
+    std::thread thread_;
+};
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What a node tells all others about its paths, as the note in its table block
+// (doc/design/format.md, "Notes"). Pure functions; thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "diskhb/node_note.hpp"
+
+namespace diskhb::ringd {
+
+// Why the ring carries nothing of Corosync between two nodes. On-disk format: do not change the
+// values.
+enum class stand_back : std::uint8_t { no = 0, partial = 1, unsteady = 2, time_limit = 3 };
+const char* name_of(stand_back why) noexcept;
+
+enum class ring_offer : std::uint8_t { unknown = 0, yes = 1, no = 2 };
+
+// A bit for each of Corosync's links.
+using link_set = std::uint8_t;
+
+struct path_entry {
+    std::uint32_t node_id = 0;  // the other node
+    bool has_network = false;
+    ring_offer ring = ring_offer::unknown;
+    stand_back stands_back = stand_back::no;  // by the writer's own decision
+    bool may_avoid = false;                   // the ring could replace a faulty network
+    link_set faulty = 0;
+    bool operator==(const path_entry&) const = default;
+};
+
+struct path_view {
+    static constexpr std::size_t entries_max = (node_note::bytes_max - 4) / 4;
+
+    bool has_device_vote = false;
+    std::vector<path_entry> entries;
+
+    const path_entry* find(std::uint32_t node_id) const noexcept;
+    bool operator==(const path_view&) const = default;
+};
+
+// Empty if the view has more than entries_max entries.
+node_note encode(const path_view& view);
+// nullopt if the bytes are not a view.
+std::optional<path_view> parse_path_view(std::span<const std::byte> bytes);
+
+}  // namespace diskhb::ringd
