@@ -7,7 +7,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 foreach(part control net corosync daemon watch drill ringd copyd quorumd)
     add_subdirectory(${part})
 endforeach()
-use_headers(diskhb_library_headers diskhb_corosync_conf diskhb_quorumd_lease)
+use_headers(diskhb_library_headers diskhb_corosync_conf diskhb_quorumd_lease diskhb_ringd_choice)
 use_headers(diskhb_plugin_headers diskhb_copyd diskhb-copyd diskhb_corosync diskhb_daemon diskhb_drill
     diskhb_net diskhb_quorumd diskhb_quorumd_config diskhb-quorumd diskhb_ringd diskhbd diskhb_watch)
 if(DISKHB_WITH_PACEMAKER)

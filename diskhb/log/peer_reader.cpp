@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "format/datagram_set.hpp"
+#include "format/extension.hpp"
 #include "format/slot_map.hpp"
 #include "log/sequence.hpp"
 #include "log/step_limit.hpp"

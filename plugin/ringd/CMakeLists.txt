@@ -1,7 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
+# The choice between network and ring: pure, so that the simulator needs nothing else.
+add_library(diskhb_ringd_choice STATIC
+    choice/cluster_map.cpp choice/network_judge.cpp choice/path_policy.cpp choice/path_view.cpp)
+target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
+target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal)
+
 # diskhbd. Everything but main() is in a library, so that tests can link it. The library has these
-# layers, each of which uses only the layers before it: config; tunnel and copy; link; path; route and peer;
-# the files in this directory.
+# layers, each of which uses only the layers before it: choice; config; tunnel and copy; link; path;
+# route and peer; the files in this directory.
 add_library(diskhb_ringd STATIC
     config/address_conflict.cpp config/config.cpp config/node_list.cpp config/route_config.cpp
     config/path_config.cpp config/peer_config.cpp config/scheduling_config.cpp config/tuning_config.cpp
@@ -13,12 +19,12 @@ add_library(diskhb_ringd STATIC
     link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp
     route/route_message.cpp route/route_service.cpp
     route/route_service_kernel.cpp
-    path/cluster_map.cpp path/expiring_set.cpp path/link_blocker.cpp path/link_monitor.cpp
-    path/network_judge.cpp path/network_watch.cpp path/path_policy.cpp path/path_report.cpp
-    path/path_service.cpp path/path_view.cpp path/peer_probe.cpp path/probe_socket.cpp
+    path/expiring_set.cpp path/link_blocker.cpp path/link_monitor.cpp path/network_watch.cpp
+    path/path_report.cpp path/path_service.cpp path/peer_probe.cpp path/probe_socket.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp
     control_protocol.cpp daemon.cpp)
-target_link_libraries(diskhb_ringd PUBLIC diskhb_daemon diskhb_corosync nlohmann_json::nlohmann_json)
+target_link_libraries(diskhb_ringd
+    PUBLIC diskhb_ringd_choice diskhb_daemon diskhb_corosync nlohmann_json::nlohmann_json)
 
 add_executable(diskhbd main.cpp)
 target_link_libraries(diskhbd PRIVATE diskhb_ringd)

@@ -39,7 +39,9 @@ int run(const program_options& chosen) {
         }
         address_pairs sources;
         for (const auto& path : config.peers.paths) {
-            sources.emplace(path.source, path.address);
+            if (!config.peers.ring.empty()) {
+                sources.emplace(path.source, path.address);
+            }
         }
         const auto rules = sources.empty() ? firewall{} : read_firewall();
         for (const auto& each :

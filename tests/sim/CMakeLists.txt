@@ -22,3 +22,5 @@ gtest_discover_tests(sim_tests PROPERTIES ${DISKHB_COMPUTES} LABELS sim TIMEOUT 
 add_headers(diskhb_sim_headers ${library_headers} <gtest/gtest.h>)
 target_link_libraries(diskhb_sim_headers PRIVATE GTest::gtest)
 use_headers(diskhb_sim_headers diskhb_simulation diskhb_sim sim_tests)
+
+add_subdirectory(paths)

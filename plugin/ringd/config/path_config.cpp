@@ -5,7 +5,7 @@
 
 #include <charconv>
 
-#include "plugin/ringd/path/path_view.hpp"
+#include "plugin/ringd/choice/path_view.hpp"
 
 namespace diskhb::ringd {
 

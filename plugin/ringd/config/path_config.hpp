@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "plugin/ringd/choice/path_rules.hpp"
 #include "plugin/ringd/config/peer_config.hpp"
-#include "plugin/ringd/path/path_rules.hpp"
 
 namespace diskhb::ringd {
 

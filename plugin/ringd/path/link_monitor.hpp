@@ -8,7 +8,7 @@
 #include <set>
 
 #include "plugin/corosync/link_states.hpp"
-#include "plugin/ringd/path/path_rules.hpp"
+#include "plugin/ringd/choice/path_rules.hpp"
 
 namespace diskhb::ringd {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "control/ring_status.hpp"
+#include "plugin/ringd/choice/path_policy.hpp"
 #include "plugin/ringd/path/network_watch.hpp"
-#include "plugin/ringd/path/path_policy.hpp"
 
 namespace diskhb::ringd {
 

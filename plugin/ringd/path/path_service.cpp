@@ -39,7 +39,9 @@ link_set links_up(const link_monitor::answer& answer, std::uint32_t node_id) noe
     const auto node = std::ranges::find(others, node_id, &corosync::node_links::node_id);
     link_set up = 0;
     for (unsigned link = 0; node != others.end() && link < node->links.size(); ++link) {
-        up |= node->links[link].connected ? bit_of(link) : 0;
+        if (node->links[link].connected) {
+            up |= bit_of(link);
+        }
     }
     return up;
 }
@@ -150,8 +152,8 @@ peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::ans
     for (const auto& [address, found] : findings) {
         if (found.path.node_id == node_id && found.path.link) {
             const link_set bit = bit_of(*found.path.link);
-            sight.answering |= found.verdict.is_lost() ? 0 : bit;
-            sight.faulty |= found.verdict.fault == network_fault::none ? 0 : bit;
+            sight.answering |= found.verdict.is_lost() ? link_set{0} : bit;
+            sight.faulty |= found.verdict.fault == network_fault::none ? link_set{0} : bit;
         }
     }
     return sight;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/path/cluster_map.hpp"
+#include "plugin/ringd/choice/cluster_map.hpp"
 
 #include <algorithm>
 #include <set>

@@ -9,8 +9,8 @@
 #include <optional>
 #include <vector>
 
-#include "plugin/ringd/path/cluster_map.hpp"
-#include "plugin/ringd/path/path_rules.hpp"
+#include "plugin/ringd/choice/cluster_map.hpp"
+#include "plugin/ringd/choice/path_rules.hpp"
 
 namespace diskhb::ringd {
 

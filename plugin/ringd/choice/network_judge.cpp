@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/path/network_judge.hpp"
+#include "plugin/ringd/choice/network_judge.hpp"
 
 #include <fmt/core.h>
 

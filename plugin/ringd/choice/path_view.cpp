@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/path/path_view.hpp"
+#include "plugin/ringd/choice/path_view.hpp"
 
 #include <algorithm>
 #include <array>

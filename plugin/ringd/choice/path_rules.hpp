@@ -7,7 +7,7 @@
 #include <map>
 #include <optional>
 
-#include "plugin/ringd/path/path_view.hpp"
+#include "plugin/ringd/choice/path_view.hpp"
 
 namespace diskhb::ringd {
 

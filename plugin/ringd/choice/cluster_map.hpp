@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "plugin/ringd/path/path_view.hpp"
+#include "plugin/ringd/choice/path_view.hpp"
 
 namespace diskhb::ringd {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/path/path_policy.hpp"
+#include "plugin/ringd/choice/path_policy.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// network_judge on simulated networks: it finds each fault in time, and nothing else.
+#include <gtest/gtest.h>
+
+#include <vector>
+
+#include "plugin/ringd/choice/network_judge.hpp"
+#include "support/sim_random.hpp"
+
+namespace diskhb::paths_sim {
+namespace {
+
+using namespace std::chrono_literals;
+using ringd::network_fault;
+using ringd::network_judge;
+
+class judged_network : public testing::Test {
+  protected:
+    void SetUp() override { ASSERT_EQ(run(5s), network_fault::none); }
+
+    // Returns the first fault that is found, at once.
+    network_fault run(std::chrono::milliseconds duration) {
+        const network_fault before = fault();
+        for (; duration > 0ms; duration -= network_judge::probe_interval) {
+            const std::uint64_t round = judge_.begin_round({is_down_for_knet_, mtu_, 50ms});
+            for (const bool is_large : {false, true}) {
+                const bool is_sent = !is_large || network_judge::has_large_probe(round);
+                if (is_sent && !random_.chance(loss_) && (!is_large || mtu_ <= limit_)) {
+                    waiting_.push_back({round, is_large, round_trip_, life_});
+                }
+            }
+            for (const auto& reply :
+                 is_stalled_ ? decltype(waiting_)() : std::exchange(waiting_, {})) {
+                judge_.take(reply);
+            }
+            if (before == network_fault::none && fault() != before) {
+                break;
+            }
+        }
+        return fault();
+    }
+    network_fault outage(std::chrono::milliseconds duration, bool does_knet_notice) {
+        loss_ = 1;
+        is_down_for_knet_ = does_knet_notice;
+        const network_fault found = run(duration);
+        loss_ = 0;
+        is_down_for_knet_ = false;
+        return found;
+    }
+    network_fault fault() const { return judge_.verdict().fault; }
+
+    network_judge judge_;
+    test::sim_random random_{1};
+    std::vector<ringd::probe_reply> waiting_;
+    double loss_ = 0;
+    std::uint32_t mtu_ = 1472;
+    std::uint32_t limit_ = 1472;
+    std::chrono::nanoseconds round_trip_ = 1ms;
+    std::uint32_t life_ = 1;
+    bool is_stalled_ = false;
+    bool is_down_for_knet_ = false;
+};
+
+TEST_F(judged_network, loses_probes) {
+    for (const auto& [loss, within] : {std::pair(0.05, 20s), {0.1, 10s}, {0.3, 4s}}) {
+        loss_ = loss;
+        EXPECT_EQ(run(within), network_fault::loss) << loss;
+        EXPECT_NEAR(judge_.verdict().figure, 100 * loss, 75 * loss);
+        for (int second = 0; second < 600; ++second) {
+            ASSERT_EQ(run(1s), network_fault::loss) << loss;
+        }
+        loss_ = 0;
+        ASSERT_EQ(run(1h), network_fault::none);
+    }
+}
+
+TEST_F(judged_network, may_lose_a_probe_now_and_then) {
+    loss_ = 0.001;
+    EXPECT_EQ(run(24h), network_fault::none);
+}
+
+TEST_F(judged_network, drops_large_packets) {
+    limit_ = 1000;
+    EXPECT_EQ(run(1s), network_fault::size);
+    EXPECT_EQ(fault_text(judge_.verdict()), "drops packets of 1472 bytes, but not small ones");
+    EXPECT_EQ(run(1h), network_fault::size);
+}
+
+TEST_F(judged_network, may_drop_a_size_that_never_passed) {
+    mtu_ = 8972;
+    EXPECT_EQ(run(1h), network_fault::none);
+}
+
+TEST_F(judged_network, is_slow) {
+    round_trip_ = 800ms;
+    EXPECT_EQ(run(900ms), network_fault::none);
+    round_trip_ = 1ms;
+    EXPECT_EQ(run(100ms), network_fault::none);
+    round_trip_ = 800ms;
+    EXPECT_EQ(run(1s), network_fault::delay);
+}
+
+TEST_F(judged_network, flaps) {
+    EXPECT_EQ(outage(5s, true), network_fault::none);
+    EXPECT_EQ(run(3s), network_fault::none);
+    EXPECT_EQ(outage(700ms, false), network_fault::flapping);
+    EXPECT_NEAR(judge_.verdict().figure, 3, 0.2);
+}
+
+TEST_F(judged_network, may_fail_cleanly_now_and_then) {
+    for (int round = 0; round < 5; ++round) {
+        EXPECT_EQ(outage(20s, true), network_fault::none);
+        EXPECT_TRUE(judge_.verdict().is_lost());
+        EXPECT_EQ(run(31s), network_fault::none);
+    }
+}
+
+TEST_F(judged_network, may_have_a_firewall_that_drops_the_probes) {
+    for (int round = 0; round < 2; ++round) {
+        EXPECT_EQ(outage(10s, false), network_fault::none);
+        EXPECT_EQ(run(1s), network_fault::none);
+    }
+}
+
+TEST_F(judged_network, may_lead_to_a_node_that_stalls_or_restarts) {
+    for (int round = 0; round < 20; ++round) {
+        is_stalled_ = true;
+        EXPECT_EQ(run(2s), network_fault::none);
+        is_stalled_ = false;
+        EXPECT_EQ(run(500ms), network_fault::none);
+        EXPECT_EQ(outage(2s, true), network_fault::none);
+        ++life_;
+        EXPECT_EQ(run(500ms), network_fault::none);
+    }
+}
+
+TEST_F(judged_network, must_be_steady_for_longer_each_time) {
+    for (const auto steady : {30s, 60s, 120s}) {
+        limit_ = 1000;
+        ASSERT_EQ(run(2s), network_fault::size);
+        limit_ = mtu_;
+        EXPECT_EQ(run(steady - 1s), network_fault::size);
+        EXPECT_EQ(run(2s), network_fault::none);
+    }
+}
+
+TEST_F(judged_network, ignores_replies_to_probes_that_it_has_not_sent) {
+    is_stalled_ = true;
+    run(1s);
+    judge_.take({1, false, 1ms, life_});
+    judge_.take({1000, false, 1ms, life_});
+    EXPECT_TRUE(judge_.verdict().is_lost());
+}
+
+}  // namespace
+}  // namespace diskhb::paths_sim

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "path_world.hpp"
+
+namespace diskhb::paths_sim {
+
+void graph::set_all_of(unsigned node, unsigned nodes, bool is_so) {
+    for (unsigned other = 1; other <= nodes; ++other) {
+        if (other != node) {
+            set(node, other, is_so);
+        }
+    }
+}
+
+bool graph::is_transitive(unsigned nodes) const {
+    for (unsigned middle = 1; middle <= nodes; ++middle) {
+        for (unsigned one = 1; one <= nodes; ++one) {
+            for (unsigned other = 1; other < one; ++other) {
+                if (has(one, middle) && has(middle, other) && !has(one, other)) {
+                    return false;
+                }
+            }
+        }
+    }
+    return true;
+}
+
+unsigned graph::reached_by(unsigned node, unsigned nodes) const {
+    unsigned count = 0;
+    for (unsigned other = 1; other <= nodes; ++other) {
+        count += has(node, other) ? 1 : 0;
+    }
+    return count;
+}
+
+path_world::path_world(unsigned nodes)
+    : network(graph::whole(nodes)), ring(graph::whole(nodes)), nodes_(nodes) {
+    votes.needed = nodes / 2 + 1;
+    for (unsigned id = 1; id <= nodes; ++id) {
+        rules(id) = {id, token, {}, 1, {}};
+        for (unsigned other = 1; other <= nodes; ++other) {
+            rules(id).votes[other] = 1;
+        }
+    }
+}
+
+void path_world::run(milliseconds duration, milliseconds step_time) {
+    for (const auto end = now_ + duration; now_ < end;) {
+        now_ += step_time;
+        for (unsigned id = 1; id <= nodes_.size(); ++id) {
+            const auto& view = nodes_[id - 1].decision.view;
+            const beat written{now_, view ? encode(*view) : node_note()};
+            for (unsigned other = 1; other <= nodes_.size(); ++other) {
+                if (other != id && ring.has(id, other)) {
+                    nodes_[other - 1].heard[id] = written;
+                }
+            }
+        }
+        for (unsigned id = 1; id <= nodes_.size(); ++id) {
+            if (!old.contains(id)) {
+                step(id);
+            }
+        }
+    }
+}
+
+void path_world::step(unsigned id) {
+    node& own = nodes_[id - 1];
+    ringd::path_input input{true, true, votes, {}};
+    input.votes.has_device_vote = with_vote.contains(id);
+    for (unsigned other = 1; other <= nodes_.size(); ++other) {
+        if (other == id) {
+            continue;
+        }
+        ringd::peer_sight& sight = input.peers.emplace_back();
+        sight.node_id = other;
+        if (const auto heard = own.heard.find(other); heard != own.heard.end()) {
+            sight.silent_for = now_ - heard->second.at;
+            sight.view = ringd::parse_path_view(heard->second.note.bytes());
+        }
+        // knet keeps the link over a ring up for seconds after the ring has stalled.
+        sight.is_ring_sound = is_ring_sound && sight.silent_for && *sight.silent_for < 4s;
+        sight.answering = network.has(id, other) ? 1 : 0;
+        sight.up = network.has(id, other) && !avoids(id, other) ? 1 : 0;
+        sight.faulty = faulty.contains({id, other}) ? 1 : 0;
+    }
+    const ringd::path_decision& decision = own.policy.step(own.rules, input, now_);
+    for (const auto& [other, now] : decision.peers) {
+        const ringd::peer_choice& before = choice(id, other);
+        changes_ += now.stands_back != before.stands_back || now.avoided != before.avoided ? 1 : 0;
+    }
+    own.decision = decision;
+}
+
+void path_world::restart(unsigned id) { nodes_[id - 1] = {rules(id), {}, {}, {}}; }
+
+const ringd::peer_choice& path_world::choice(unsigned id, unsigned other) const {
+    static const ringd::peer_choice none;
+    const auto& choices = nodes_[id - 1].decision.peers;
+    const auto found = choices.find(other);
+    return found == choices.end() ? none : found->second;
+}
+
+bool path_world::stands_back(unsigned one, unsigned other) const {
+    return choice(one, other).stands_back != stand_back::no ||
+           choice(other, one).stands_back != stand_back::no;
+}
+
+bool path_world::avoids(unsigned one, unsigned other) const {
+    return choice(one, other).avoided != 0 || choice(other, one).avoided != 0;
+}
+
+graph path_world::reach() const {
+    graph reached;
+    for (unsigned one = 1; one <= nodes_.size(); ++one) {
+        for (unsigned other = 1; other < one; ++other) {
+            reached.set(one, other,
+                        (network.has(one, other) && !avoids(one, other)) ||
+                            (ring.has(one, other) && !stands_back(one, other)));
+        }
+    }
+    return reached;
+}
+
+}  // namespace diskhb::paths_sim

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// A cluster of path_policy objects in virtual time. Each reads the others' views, encoded as on the
+// volume, one step after they were made. Node ids begin at 1.
+#pragma once
+
+#include <set>
+#include <vector>
+
+#include "plugin/ringd/choice/path_policy.hpp"
+
+namespace diskhb::paths_sim {
+
+using namespace std::chrono_literals;
+using ringd::stand_back;
+using std::chrono::milliseconds;
+
+// The pairs of nodes that something connects.
+class graph {
+  public:
+    graph() = default;
+    // A bit for each pair: 1-2, 1-3, 2-3, 1-4 ...
+    explicit graph(unsigned bits) : bits_(bits) {}
+    static unsigned pairs_of(unsigned nodes) { return nodes * (nodes - 1) / 2; }
+    static graph whole(unsigned nodes) { return graph((1U << pairs_of(nodes)) - 1); }
+
+    bool has(unsigned one, unsigned other) const {
+        return one == other || (bits_ & bit(one, other)) != 0;
+    }
+    void set(unsigned one, unsigned other, bool is_so) {
+        bits_ = is_so ? bits_ | bit(one, other) : bits_ & ~bit(one, other);
+    }
+    void set_all_of(unsigned node, unsigned nodes, bool is_so);
+    bool is_transitive(unsigned nodes) const;
+    unsigned reached_by(unsigned node, unsigned nodes) const;  // with itself
+    unsigned bits() const { return bits_; }
+
+  private:
+    static unsigned bit(unsigned one, unsigned other) {
+        return 1U << (pairs_of(std::max(one, other) - 1) + std::min(one, other) - 1);
+    }
+    unsigned bits_ = 0;
+};
+
+class path_world {
+  public:
+    static constexpr milliseconds token{5650};
+
+    explicit path_world(unsigned nodes);
+
+    void run(milliseconds duration, milliseconds step = ringd::path_policy::step_interval);
+    void restart(unsigned node);
+    const ringd::peer_choice& choice(unsigned node, unsigned other) const;
+    // What Corosync can use: the network unless it is avoided, the ring unless it stands back.
+    graph reach() const;
+    bool stands_back(unsigned one, unsigned other) const;
+    bool avoids(unsigned one, unsigned other) const;
+    // How often any choice has changed.
+    unsigned changes() const { return changes_; }
+    ringd::path_rules& rules(unsigned node) { return nodes_[node - 1].rules; }
+
+    graph network;
+    graph ring;
+    std::set<ringd::node_pair> faulty;  // the first node finds the network to the second faulty
+    std::set<unsigned> old;             // nodes that have no policy
+    std::set<unsigned> with_vote;       // of the quorum device
+    ringd::vote_count votes;
+    bool is_ring_sound = true;
+
+  private:
+    struct beat {
+        milliseconds at{0};
+        node_note note;
+    };
+    struct node {
+        ringd::path_rules rules;
+        ringd::path_policy policy;
+        ringd::path_decision decision;
+        std::map<unsigned, beat> heard;
+    };
+    void step(unsigned id);
+
+    std::vector<node> nodes_;
+    milliseconds now_{1'000'000};
+    unsigned changes_ = 0;
+};
+
+}  // namespace diskhb::paths_sim
