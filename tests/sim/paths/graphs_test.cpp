@@ -85,7 +85,7 @@ void change_at_random(path_world& world, unsigned nodes, test::sim_random& rando
 }
 
 TEST(random_changes, settle) {
-    for (std::uint64_t seed = 0; seed < sim::seed_count(300, 10000); ++seed) {
+    for (std::uint64_t seed = 0; seed < sim::seeds_of(300, 10000); ++seed) {
         test::sim_random random(seed);
         const auto nodes = static_cast<unsigned>(random.between(2, 5));
         path_world world(nodes);
