@@ -185,6 +185,30 @@ side_by_side(WAITS quorum_verdict judging vote_thread quorum_split_control quoru
     quorum_withdrawal quorum_reboot quorum_freeze quorum_partly_connected)
 side_by_side(STREAMS quorum_ring_apart quorum_ring_same quorum_change quorum_join)
 
+# Tests of the choice between the network and the ring. tests/faults has the whole table.
+set(fault_rows no-ring stutter loss-30 large)
+foreach(row ${fault_rows})
+    add_lab_test(faults_${row} 300 faults/test_rules.py ${row})
+endforeach()
+list(TRANSFORM fault_rows PREPEND faults_)
+add_lab_test(faults_restart 300 faults/test_restraint.py restart)
+add_lab_test(faults_only_ring 300 faults/test_restraint.py only-ring)
+add_lab_test(faults_firewall 300 faults/test_restraint.py firewall)
+add_lab_test(faults_time_limit 300 faults/test_time_limit.py)
+foreach(blow kill stop volume)
+    add_lab_test(faults_fail_safe_${blow} 3600 faults/test_fail_safe.py ${blow})
+    side_by_side(STREAMS faults_fail_safe_${blow})
+endforeach()
+foreach(row cut no-ring loss-10)
+    add_lab_test(faults_mixed_${row} 400 faults/test_mixed.py ${row})
+endforeach()
+add_lab_test(faults_no_false_alarm 2100 faults/test_no_false_alarm.py)
+add_lab_test(faults_table 1800 ../faults)
+add_lab_test(faults_judging 60 faults/test_judging.py)
+side_by_side(WAITS ${fault_rows} faults_restart faults_only_ring faults_firewall faults_time_limit
+    faults_judging)
+long_run_only(faults_table)
+
 # Tests with two sites, each with its own array.
 add_lab_test(sites 600 sites/test_sites.py 0)
 add_lab_test(sites_5_ms 600 sites/test_sites.py 5)
@@ -263,12 +287,14 @@ set(quick
     quorum_withdrawal quorum_freeze quorum_volume_lost quorum_sets quorum_change quorumd
     # Always one.
     quorum_survivors_2 quorum_survivors_3 ${half_broken} quorum_change_refusals
+    # Never worse off than without diskhb.
+    ${fault_rows}
     # No message lost, doubled, reordered or damaged.
     cuts_3_nodes node_death channel
     # No write outside a node's own blocks.
     volume_replaced daemon io_errors
     # The lab can see a breach, and cleans up.
-    quorum_split_control without_ring quorum_verdict judging cleanup)
+    quorum_split_control without_ring quorum_verdict judging faults_judging cleanup)
 list(TRANSFORM quick PREPEND lab.)
 set_property(TEST ${quick} APPEND PROPERTY LABELS quick)
 # No test of that list needs these programs, so only --full builds them.

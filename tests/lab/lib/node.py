@@ -57,6 +57,7 @@ class Node:
         self.pids = {}
         self.was_frozen = False
         self.build = ""  # folder of this node's build; empty: the lab's build
+        self.daemon_prefix = []  # a command that starts each of DAEMONS, such as env(1)
         self._children = {}
 
     # -- namespaces and processes
@@ -107,7 +108,8 @@ class Node:
     def start_process(self, name, argv):
         """Starts a daemon; its output goes to /var/log/NAME.log in the node."""
         with open(self.holder.path(f"/var/log/{name}.log"), "ab") as log:
-            child = self.popen(argv, stdout=log, stderr=log)
+            child = self.popen([*(self.daemon_prefix if name in DAEMONS else []), *argv],
+                               stdout=log, stderr=log)
         self._children[name] = child
         self.pids[name] = child.pid
         self.lab.save()

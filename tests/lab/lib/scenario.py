@@ -207,10 +207,16 @@ def _show_stalls(lab, report):
         print(f"  the machine stalled: {line}")
 
 
-def _keep_logs(lab, name):
+def copy_logs(lab, name):
+    """Copies the logs of all nodes to a folder that outlives the lab, and returns it."""
     where = os.path.join(LOGS, name)
     shutil.rmtree(where, ignore_errors=True)
     lab.keep_logs(where)
+    return where
+
+
+def _keep_logs(lab, name):
+    where = copy_logs(lab, name)
     print(f"  the nodes' logs are kept in {where}; Corosync's of {lab.nodes[0].name} ends with:")
     print("    " + lab.nodes[0].log_tail(lines=25).replace("\n", "\n    "))
     for daemon in ("diskhbd", "diskhb-copyd", "diskhb-quorumd"):

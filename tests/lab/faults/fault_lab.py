@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A lab whose diskhbd chooses paths, and the faults of a switch port that leave it half working."""
+import json
+import os
+import subprocess
+import time
+
+import config
+from lab import Lab
+from sandbox import wait_until
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+# A node's packets enter the switch at its port, and the packets for it leave there.
+HOOKS = {"out": "ingress", "in": "egress"}
+AVOID = "avoid_faulty_network = true\n"
+
+
+def reference_build():
+    """Folder of the programs of the reference commit; None if they are not in the cache."""
+    done = subprocess.run([os.path.join(HERE, "../ring/upgrade_build"), "--if-cached"],
+                          capture_output=True, text=True, check=False)
+    return done.stdout.strip() or None
+
+
+def knows_paths(node):
+    """Whether the node's diskhbd accepts the section [paths]."""
+    with open(node.program("bin/diskhbd"), "rb") as file:
+        return b"avoid_faulty_network" in file.read()
+
+
+def paths(node):
+    """The paths in the status of the node's diskhbd, by the id of the other node."""
+    shown = node.run([node.lab.binary("bin/diskhb"), "status", "--json"], check=False).stdout
+    return {path["node"]: path for path in json.loads(shown or "{}").get("paths", {}).get("nodes", [])}
+
+
+def require_paths(lab):
+    """Waits until each diskhbd shows its paths: one that shows none would seem never to change them."""
+    wait_until(lambda: all(len(paths(node)) >= len(lab.nodes) - 1 for node in lab.nodes), 10, "diskhbd to show its paths")
+
+
+def path_changes(nodes):
+    """How often these nodes have changed a path."""
+    return sum(path["changes"] for node in nodes for path in paths(node).values())
+
+
+def causes(nodes):
+    """The causes for which these nodes have a path changed now."""
+    return sorted({path["cause"] for node in nodes for path in paths(node).values()} - {""})
+
+
+def blocks_a_link(node):
+    """Whether the node's kernel keeps Corosync off a link, whatever diskhbd says."""
+    shown = node.run(["nft", "--json", "list table inet diskhb_avoid"], check=False).stdout
+    return any(each.get("set", {}).get("elem") for each in json.loads(shown or "{}").get("nftables", []))
+
+
+class FaultLab(Lab):
+    """`path_keys` is the section [paths]. The nodes named in `older` run the reference commit's diskhbd.
+    With `slew`, the clock of n1 gains (1) or loses (-1) a twelfth, which is chrony's highest rate."""
+
+    def __init__(self, name, path_keys=AVOID, older=(), slew=0, **options):
+        super().__init__(name, **options)
+        self.path_keys = path_keys
+        self.slew = slew
+        self.has_earlier_daemons = bool(older)
+        for each in older:
+            self.node(each).build = reference_build()
+
+    def write_configs(self):
+        super().write_configs()
+        for node in self.nodes:
+            if self.ring and knows_paths(node):
+                with open(os.path.join(node.dir, "etc/diskhb/diskhb.toml"), "a", encoding="utf-8") as file:
+                    file.write("\n[paths]\n" + self.path_keys)
+        if self.slew:
+            library = os.path.join(self.dir, "slewed_clock.so")
+            self.hub_run(["cc", "-shared", "-fPIC", "-O1", f"-DSINCE_NS={time.monotonic_ns()}LL",
+                          f"-DPARTS={12 * self.slew}", "-o", library, os.path.join(HERE, "slewed_clock.c")])
+            self.nodes[0].daemon_prefix = ["env", f"LD_PRELOAD={library}"]
+
+    def drop(self, name, match, directions=tuple(HOOKS)):
+        """Makes a node's port drop the packets that match an expression of nft(8)."""
+        commands = ["add table netdev faulty"]
+        for direction in directions:
+            commands += [f"add chain netdev faulty {name}_{direction} {{ type filter hook {HOOKS[direction]} "
+                         f"device port{self.node(name).id} priority 0; }}",
+                         f"add rule netdev faulty {name}_{direction} {match} drop"]
+        self.hub_run(["nft", "; ".join(commands)])
+
+    def lose(self, name, percent, directions=tuple(HOOKS)):
+        """Makes a node's port lose packets at random."""
+        self.drop(name, f"numgen random mod 100 < {percent}", directions)
+
+    def stop_dropping(self):
+        """Takes drop() and lose() back."""
+        self.hub_run(["nft", "delete table netdev faulty"])
+
+    def fill_queue(self, name):
+        """Slows a node's port down to 1 Mbit/s, and keeps its queue of 100 kB full."""
+        node = self.node(name)
+        self.hub_run(["tc", "qdisc", "add", "dev", f"port{node.id}", "root", "tbf", "rate", "1mbit",
+                      "burst", "10kb", "limit", "100kb"])
+        sender = next(other for other in self.nodes if other is not node)
+        sender.start_process("other_traffic", [os.path.join(HERE, "other_traffic"), config.network_address(node.id)])

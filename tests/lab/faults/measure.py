@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Plays one row of tests/faults in one cluster, and prints the result as a line of JSON after RESULT.
+
+    measure.py ROW SECONDS [control | NODE...]
+
+control: without diskhb. NODE: these nodes run the diskhbd of the reference commit.
+"""
+import json
+import sys
+import time
+
+from fault_lab import FaultLab, causes, path_changes
+from meter import Meter
+from rows import ROWS
+from scenario import BACKOFF_S, copy_logs, run
+
+RESULT = "result: "
+# What `diskhb setup` writes for a token of 5000 ms, by the number of nodes (doc/design/timeouts.md).
+SYNC_TIMEOUT_MS = {2: 16000, 3: 28000, 5: 31000}
+
+
+def lab_options(row, is_control=False, older=()):
+    """The arguments of scenario.run() for a row."""
+    if is_control:
+        return {"kind": FaultLab, "nodes": row.nodes, "ring": False, "volume_bytes": 1 << 20}
+    # The quorum disk has its own volume: the rows are about faults of the ring.
+    disk = {"timings": {"timeout": 5000, "sync_timeout": SYNC_TIMEOUT_MS[row.nodes]}}
+    return {"kind": FaultLab, "nodes": row.nodes, "volume": row.volume, "slew": row.slew, "older": older,
+            "quorum": disk if row.has_quorum_disk else None}
+
+
+def summarize(meter, row, begin, end):
+    """The worst that a healthy node has suffered."""
+    healthy = [node for node in meter.lab.nodes if node.name not in row.faulty]
+    if row.nodes == 2:  # if they part, either may be the one that continues
+        healthy = [node for node in healthy if meter.kept_quorum(node, begin)] or healthy
+    worst = max(healthy, key=lambda node: meter.standstill_s(node, begin, end))
+    missed = {other for node in healthy for other in meter.missed(node, begin)}
+    return {
+        "standstill_s": round(meter.standstill_s(worst, begin, end), 1),
+        "pauses": [[round(at - begin, 1) for at in pause] for pause in meter.pauses(worst, begin, end)],
+        "median_ms": round(max(meter.median_ms(node, (begin + end) / 2, end) for node in healthy), 1),
+        "new_memberships": max(meter.new_memberships(node, begin) for node in healthy),
+        "thrown_out": sorted(node.name for node in missed),
+        "healthy_parted": row.nodes > 2 and not missed.isdisjoint(healthy),
+        "lost_quorum": [node.name for node in healthy if not meter.kept_quorum(node, begin)],
+    }
+
+
+def measure(lab, report, row, seconds):
+    """Applies the row's fault for this time; returns the result. The fault is not taken back."""
+    meter = Meter(lab, row.message_bytes)
+    steps = row.network.schedule(seconds) + (row.ring.schedule(seconds) if row.ring and lab.ring else [])
+    begin = time.monotonic() + BACKOFF_S
+    report.step(f"at {time.strftime('%T', time.localtime(time.time() + BACKOFF_S))}, for {seconds} s: {row.text}")
+    for at_s, step in sorted(steps, key=lambda each: each[0]):
+        meter.run_until(begin + at_s)
+        step(lab)
+    end = begin + seconds
+    meter.run_until(end)
+    result = summarize(meter, row, begin, end)
+    deciding = [node for node in lab.nodes if node.is_up("diskhbd")]
+    return {**result, "causes": causes(deciding), "path_changes": path_changes(deciding),
+            "stall": report.stalls.during(begin, end)}
+
+
+def main():
+    row, seconds, variant = ROWS[sys.argv[1]], int(sys.argv[2]), sys.argv[3:]
+    name = "-".join(["faults", row.name, *variant])
+
+    def body(lab, report):
+        result = measure(lab, report, row, seconds)
+        print(RESULT + json.dumps({**result, "logs": copy_logs(lab, name)}), flush=True)
+
+    run(name, body, **lab_options(row, variant == ["control"], variant))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The rows of tests/faults: each is a fault, and a goal for what the healthy nodes suffer."""
+import signal
+from dataclasses import dataclass, replace
+from typing import Callable
+
+
+@dataclass(frozen=True)
+class Fault:
+    """Steps are (second, function of the lab). The fault begins at second 0; with a period, its steps repeat."""
+    name: str
+    steps: tuple[tuple[float, Callable], ...]
+    period_s: float = 0
+
+    def schedule(self, seconds):
+        """The steps of a fault that lasts this long."""
+        starts = range(0, seconds, self.period_s) if self.period_s else [0]
+        return [(start + at, step) for start in starts for at, step in self.steps if start + at < seconds]
+
+
+@dataclass(frozen=True)
+class Goal:
+    """In every row, the healthy nodes must also keep their quorum and each other."""
+    standstill_s: float
+    above_control: bool = False  # standstill_s is added to that of the control
+    median_ms: float | None = None  # in the second half of the fault
+    all_stay: bool = False
+    same_membership: bool = False
+
+    def __str__(self):
+        parts = [f"{'control + ' * self.above_control}{self.standstill_s} s",
+                 self.median_ms and f"median < {self.median_ms} ms", self.all_stay and "all stay",
+                 self.same_membership and "no new membership"]
+        return "; ".join(filter(None, parts))
+
+    def misses(self, result, control_s):
+        """What a result of measure.py lacks, as texts."""
+        limit_s = self.standstill_s + (control_s if self.above_control else 0)
+        found = [
+            result["standstill_s"] > limit_s and f"standstill of {result['standstill_s']:.1f} s, above {limit_s:.1f} s",
+            self.median_ms and result["median_ms"] >= self.median_ms and f"median of {result['median_ms']:.0f} ms",
+            self.all_stay and result["thrown_out"] and f"{', '.join(result['thrown_out'])} thrown out",
+            self.same_membership and result["new_memberships"] and f"{result['new_memberships']} new memberships",
+            result["healthy_parted"] and "healthy nodes were parted",
+            result["lost_quorum"] and f"{', '.join(result['lost_quorum'])} lost quorum"]
+        return list(filter(None, found))
+
+
+@dataclass(frozen=True)
+class Row:
+    """`network` hits the control too. `ring`, `slew` and the quorum disk need diskhb."""
+    name: str
+    text: str
+    network: Fault
+    goal: Goal
+    ring: Fault | None = None
+    nodes: int = 3
+    faulty: tuple[str, ...] = ("n1",)
+    volume: str = "file"
+    slew: int = 0
+    message_bytes: int = 200
+    has_quorum_disk: bool = False
+
+    def control_key(self):
+        """Rows with the same key have the same control."""
+        return self.network.name, self.nodes, self.faulty, self.message_bytes
+
+
+def once(name, step, at_s=0):
+    return Fault(name, ((at_s, step),))
+
+
+def loss(percent, *directions):
+    return once(f"loss {percent} {directions}", lambda lab: lab.lose("n1", percent, directions or ("in", "out")))
+
+
+def no_ring(name):
+    return once("no ring", lambda lab: lab.node(name).end_process("diskhbd"), at_s=-10)
+
+
+def stutter(name):
+    return Fault("stutter", ((5, lambda lab: lab.volume_fault("hang", [lab.node(name)])),
+                             (14, lambda lab: lab.volume_fault("heal", [lab.node(name)]))), period_s=14)
+
+
+CUT = once("cut", lambda lab: lab.cut("n1"))
+SPLIT = once("split", lambda lab: lab.cut("n1,n2|n3,n4,n5"))
+LARGE = once("large", lambda lab: lab.drop("n1", "meta length > 1000"))
+QUEUE = once("queue", lambda lab: lab.fill_queue("n1"))
+FLAP = Fault("flap", ((0, lambda lab: lab.cut("n1")), (5, lambda lab: lab.heal("n1"))), period_s=8)
+RING_LOST = once("ring lost", lambda lab: lab.node("n3").end_process("diskhbd", signal.SIGKILL), at_s=6)
+
+CARRIED = Goal(3, same_membership=True)
+NO_HARM = Goal(5, above_control=True)
+AVOIDED = Goal(6, median_ms=20)
+
+PLAIN = [
+    Row("cut", "node 1 is cut off", CUT, CARRIED),
+    Row("no-ring", "node 1 is cut off, and node 3 has no ring", CUT, NO_HARM, no_ring("n3")),
+    Row("ring-lost", "node 1 is cut off, and node 3 loses its ring 6 s later", CUT, NO_HARM, RING_LOST),
+    Row("stutter", "node 1 is cut off, and its storage stops for 9 s of every 14", CUT, NO_HARM, stutter("n1"), volume="nbd"),
+    Row("stutter-other", "node 1 is cut off, and the storage of node 3 does so", CUT, NO_HARM, stutter("n3"), volume="nbd"),
+    Row("slew", "node 1 is cut off, and its clock is slewed to run 8.33 % fast", CUT, CARRIED, slew=1),
+    Row("slew-back", "node 1 is cut off, and its clock is slewed to run 8.33 % slow", CUT, CARRIED, slew=-1),
+    *(Row(f"loss-{percent}", f"node 1's port loses {percent} % of the packets", loss(percent), AVOIDED) for percent in (5, 10, 30)),
+    Row("loss-in", "it loses 10 % of the packets to node 1", loss(10, "in"), AVOIDED),
+    Row("loss-out", "it loses 10 % of the packets from node 1", loss(10, "out"), AVOIDED),
+    Row("large", "it drops packets above 1000 bytes; messages have 4000", LARGE, Goal(6, all_stay=True), message_bytes=4000),
+    Row("flap", "it is down for 5 s of every 8", FLAP, Goal(4, same_membership=True)),
+    Row("queue", "other traffic keeps its queue full", QUEUE, AVOIDED),
+    Row("five-split", "five nodes are split 2 + 3, and node 5 has no ring", SPLIT, NO_HARM, no_ring("n5"), nodes=5, faulty=("n1", "n2")),
+    Row("two-cut", "two nodes are cut apart", CUT, CARRIED, nodes=2, faulty=()),
+    Row("two-stutter", "two nodes are cut apart, and the storage of node 2 stutters", CUT, NO_HARM, stutter("n2"), nodes=2, faulty=(), volume="nbd"),
+    Row("two-loss", "two nodes lose 10 % of their packets", loss(10), AVOIDED, nodes=2, faulty=()),
+]
+ROWS = {row.name: row for row in PLAIN + [
+    replace(row, name=f"{row.name}+disk", text=f"{row.text}; with a quorum disk", has_quorum_disk=True) for row in PLAIN]}

@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""max_on_ring_s: a node that alone has lost its network leaves the cluster after that time, and returns
+with its network. If all have lost it, no node leaves."""
+import time
+
+from fault_lab import FaultLab, causes, require_paths
+from meter import Meter
+from quorum_scenario import FORMING_MS, detection_ms, patience_s
+from scenario import detection_ms as link_detection_ms
+from scenario import run, settle
+
+LIMIT_S = 10
+
+
+def time_limit(lab, report):
+    require_paths(lab)
+    meter = Meter(lab)
+    lonely, *others = lab.nodes
+    leaves_ms = link_detection_ms(lab) + LIMIT_S * 1000 + detection_ms(lab) + FORMING_MS
+    settle(lab)
+
+    report.step("the whole network is cut")
+    since = time.monotonic()
+    lab.cut("all")
+    meter.stream.run_for(leaves_ms / 1000 + 3)
+    meter.check_unshaken(report, since)
+    lab.heal()
+    settle(lab)
+
+    report.step(f"{lonely.name} is cut off")
+    since = time.monotonic()
+    lab.cut(lonely.name)
+    left = meter.watch.wait(others[0], lambda state: lonely.id not in state.members, since * 1e9, patience_s(leaves_ms),
+                            f"a membership without {lonely.name}")
+    report.expect_within(f"{lonely.name} has left after", left.at_ns / 1e6 - since * 1000, leaves_ms)
+    meter.stream.run_for(LIMIT_S + 5)
+    last_pause_s = meter.pauses(others[0], since, time.monotonic())[-1][0] - since
+    report.check(last_pause_s >= LIMIT_S - 1, f"the ring stopped carrying after only {last_pause_s:.1f} s")
+    report.check("time_limit" in causes(lab.nodes), f"the causes are {causes(lab.nodes)}")
+    report.check(not lonely.is_quorate(), f"{lonely.name} is quorate")
+    for node in others:
+        report.check(meter.kept_quorum(node, since), f"{node.name} lost quorum")
+        report.check(meter.new_memberships(node, since) == 1, f"{node.name} has entered more than one membership")
+
+    report.step("the network is back")
+    lab.heal()
+    lab.wait_whole(90)
+
+
+run("faults_time_limit", time_limit, kind=FaultLab, path_keys=f"max_on_ring_s = {LIMIT_S}\n")
