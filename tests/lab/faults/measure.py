@@ -40,7 +40,7 @@ def summarize(meter, row, begin, end):
         "standstill_s": round(meter.standstill_s(worst, begin, end), 1),
         "pauses": [[round(at - begin, 1) for at in pause] for pause in meter.pauses(worst, begin, end)],
         "median_ms": round(max(meter.median_ms(node, (begin + end) / 2, end) for node in healthy), 1),
-        "new_memberships": max(meter.new_memberships(node, begin) for node in healthy),
+        "new_memberships": max(meter.new_memberships(node) for node in healthy),
         "thrown_out": sorted(node.name for node in missed),
         "healthy_parted": row.nodes > 2 and not missed.isdisjoint(healthy),
         "lost_quorum": [node.name for node in healthy if not meter.kept_quorum(node, begin)],
@@ -70,6 +70,10 @@ def main():
 
     def body(lab, report):
         result = measure(lab, report, row, seconds)
+        if not lab.ring:
+            # The law binds diskhb. Under heavy loss, Corosync by itself loses messages between two memberships of the same nodes.
+            result["breaches"] = [text for witness in lab.witnesses for text in witness.breaches()]
+            lab.witnesses.clear()
         print(RESULT + json.dumps({**result, "logs": copy_logs(lab, name)}), flush=True)
 
     run(name, body, **lab_options(row, variant == ["control"], variant))

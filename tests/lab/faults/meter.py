@@ -33,6 +33,11 @@ def pauses(seconds):
     return found
 
 
+def memberships(node):
+    """By Corosync's log: its clients never hear of a membership whose sync phase does not end."""
+    return node.log_text().count("A new membership")
+
+
 class Meter:
     """Each node sends to a group of all nodes, which shows the delay and guards the law, and to a group
     of its own, which shows when its messages do not come back. Times are time.monotonic()."""
@@ -42,6 +47,7 @@ class Meter:
         self.watch = Watch(lab)
         if len(lab.nodes) == 2 and not lab.quorum:
             lab.witnesses.remove(self.watch)  # two_node makes each node quorate by itself
+        self._memberships = {node.id: memberships(node) for node in lab.nodes}
         self._shared, self._own = defaultdict(list), defaultdict(list)
         self.stream = self._start(self._shared, size=size)
         for node in lab.nodes:
@@ -80,10 +86,9 @@ class Meter:
         earlier = [state for state in history if state.at_ns < since * 1e9]
         return earlier[-1:] + history[len(earlier):]
 
-    def new_memberships(self, node, since):
-        """The number of memberships that a node has entered."""
-        states = self.states(node, since)
-        return len({ring for state in states for ring in (state.ring, state.sync_ring)} - {"", states[0].ring})
+    def new_memberships(self, node):
+        """The number of memberships that a node has entered since the meter's start."""
+        return memberships(node) - self._memberships[node.id]
 
     def kept_quorum(self, node, since):
         """Whether a node was quorate all the time."""
@@ -93,8 +98,8 @@ class Meter:
         """The nodes that were absent from one of a node's memberships."""
         return {other for other in self.lab.nodes for state in self.states(node, since) if other.id not in state.members}
 
-    def check_unshaken(self, report, since):
+    def check_unshaken(self, report):
         """Checks that no node has entered a new membership."""
         for node in self.lab.nodes:
-            count = self.new_memberships(node, since)
+            count = self.new_memberships(node)
             report.check(count == 0, f"{node.name} has entered {count} new memberships")

@@ -77,6 +77,8 @@ def print_verdicts(verdicts, seconds):
     print_table([["row", "standstill", "control", "median", "control", "to reach", "reached"]] + [
         [each["row"], *figures("standstill_s", "s", each), *figures("median_ms", "ms", each), each["goal"],
          "NO" if each["misses"] else "yes"] for each in verdicts])
+    for each in (each for each in verdicts if each["control"] and each["control"]["breaches"]):
+        print(f"\nThe control of {each['row']}, without diskhb: {'; '.join(each['control']['breaches'])}")
     for each in (each for each in verdicts if each["misses"]):
         print(f"\n{each['row']} ({each['fault']}): {'; '.join(each['misses'])}")
         if result := each["diskhb"]:

@@ -81,13 +81,12 @@ def fail_safe(lab, report):
     require_paths(lab)
     meter = Meter(lab)
     settle(lab)
-    since = time.monotonic()
     lab.lose("n1", LOSS_PERCENT)
     for name in BLOWS if which == "all" else [which]:
         figures = [play_round(lab, report, meter, name, number) for number in range(rounds)]
         report.measured(f"{name}: the highest of each [ms]", ", ".join(f"{max(column):.0f}" for column in zip(*figures)))
     meter.stream.run_for(token_ms(lab) / 1000)
-    meter.check_unshaken(report, since)
+    meter.check_unshaken(report)
     report.check_exact(meter.stream.stop())
 
 

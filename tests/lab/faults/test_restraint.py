@@ -24,7 +24,6 @@ def check_unchanged(report, nodes, changes_before):
 
 
 def restart(lab, report, meter):
-    since = time.monotonic()
     lab.cut("n1")
     wait_link(lab, 0, False, 10, lab.nodes[:1])
     for node in reversed(lab.nodes):
@@ -36,7 +35,7 @@ def restart(lab, report, meter):
         meter.stream.run_for(token_ms(lab) / 1000 + 2)
         check_unchanged(report, others, before)
         check_unchanged(report, [node], 0)
-    meter.check_unshaken(report, since)
+    meter.check_unshaken(report)
 
 
 def only_ring(lab, report, meter):
@@ -57,7 +56,7 @@ def only_ring(lab, report, meter):
 
 
 def firewall(lab, report, meter):
-    since, before, downs = time.monotonic(), path_changes(lab.nodes), lab.downs(0)
+    before, downs = path_changes(lab.nodes), lab.downs(0)
     report.step("the switch drops the probes from and to n1")
     lab.drop("n1", PROBES)
     meter.stream.run_for(FIREWALL_S)
@@ -73,7 +72,7 @@ def firewall(lab, report, meter):
     meter.stream.run_for(5)
     check_unchanged(report, lab.nodes, before)
     report.check(lab.downs(0) == downs, "the network link went down")
-    meter.check_unshaken(report, since)
+    meter.check_unshaken(report)
 
 
 def scenario(lab, report):

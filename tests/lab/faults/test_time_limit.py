@@ -20,10 +20,9 @@ def time_limit(lab, report):
     settle(lab)
 
     report.step("the whole network is cut")
-    since = time.monotonic()
     lab.cut("all")
     meter.stream.run_for(leaves_ms / 1000 + 3)
-    meter.check_unshaken(report, since)
+    meter.check_unshaken(report)
     lab.heal()
     settle(lab)
 
@@ -40,7 +39,7 @@ def time_limit(lab, report):
     report.check(not lonely.is_quorate(), f"{lonely.name} is quorate")
     for node in others:
         report.check(meter.kept_quorum(node, since), f"{node.name} lost quorum")
-        report.check(meter.new_memberships(node, since) == 1, f"{node.name} has entered more than one membership")
+        report.check(meter.new_memberships(node) == 1, f"{node.name} has entered more than one membership")
 
     report.step("the network is back")
     lab.heal()
