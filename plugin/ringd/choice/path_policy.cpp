@@ -133,19 +133,22 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
                               path_entry& entry) {
     peer_state& state = states_.at(peer.node_id);
     peer_choice& choice = decision_.peers[peer.node_id];
-    state.excluded_since =
-        gap != nullptr ? std::optional(state.excluded_since.value_or(at.now)) : std::nullopt;
+    if (state.is_excluded != (gap != nullptr)) {
+        state.is_excluded = gap != nullptr;
+        state.excluded_changed_at = at.now;
+    }
+    const bool do_views_agree = at.now - state.excluded_changed_at >= views_agree;
     if (state.has_network || !at.input.has_corosync) {
         state.own = stand_back::no;
     } else if (has_left_) {
         state.own = stand_back::time_limit;
     } else if (state.is_distrusted) {
         state.own = stand_back::unsteady;
-    } else if (gap != nullptr &&
-               (state.own != stand_back::no || at.now - *state.excluded_since >= views_agree)) {
+    } else if (gap != nullptr && (do_views_agree || state.own != stand_back::no)) {
         state.own = stand_back::partial;
         choice.gap = *gap;
-    } else if (state.is_present) {
+    } else if (state.is_present && (peer.view || do_views_agree)) {
+        // A diskhbd that has just started has no view for a moment.
         state.own = stand_back::no;
     }
     entry.stands_back = state.own;
@@ -176,13 +179,15 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     entry.faulty = peer.faulty & at.rules.avoidable;
     entry.may_avoid = at.rules.avoidable != 0 && at.input.has_corosync && at.input.can_avoid &&
                       peer.is_ring_sound && at.now - state.steady_since >= state.rest &&
-                      choice.stands_back == stand_back::no && !state.excluded_since;
+                      choice.stands_back == stand_back::no && !state.is_excluded;
     const path_entry* const back = entry_of(peer, at.rules.node_id);
-    const bool may_avoid = entry.may_avoid && back != nullptr && back->may_avoid;
-    choice.avoided = may_avoid ? (entry.faulty | back->faulty) & at.rules.avoidable : 0;
-    if (choice.avoided != 0) {
+    const link_set faulty =
+        back == nullptr ? 0 : (entry.faulty | back->faulty) & at.rules.avoidable;
+    choice.avoided = entry.may_avoid && back != nullptr && back->may_avoid ? faulty : 0;
+    // The other node may begin before we do.
+    if (entry.may_avoid && faulty != 0) {
         state.avoided_at = at.now;
-        state.last_avoided = choice.avoided;
+        state.last_avoided = faulty;
     }
 }
 

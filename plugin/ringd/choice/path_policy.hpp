@@ -89,7 +89,8 @@ class path_policy {
         time rest = rest_least;
         time avoided_at{0};
         link_set last_avoided = 0;
-        std::optional<time> excluded_since;
+        bool is_excluded = false;
+        time excluded_changed_at{0};
         stand_back own = stand_back::no;
         time seen_apart{0};
     };
