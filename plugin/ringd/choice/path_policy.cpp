@@ -62,7 +62,11 @@ void path_policy::follow_ring(const moment& at, const peer_sight& peer, peer_sta
     // A link that we avoid is down for knet, but it is there.
     const link_set hidden = at.now < state.avoided_at + token ? state.last_avoided : link_set{0};
     state.has_network = (peer.up | (hidden & peer.answering)) != 0;
-    if (!is_beating(peer)) {
+    const bool has_stumbled = !peer.silent_for || *peer.silent_for >= stumble;
+    if (!std::exchange(state.has_stumbled, has_stumbled) && has_stumbled && hidden != 0) {
+        state.rest = std::min<time>(2 * state.rest, rest_most);
+    }
+    if (has_stumbled) {
         state.steady_since = at.now;
     }
     const bool is_stalled = peer.silent_for && *peer.silent_for >= token;
@@ -173,12 +177,10 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
 void path_policy::choose_network(const moment& at, const peer_sight& peer, path_entry& entry) {
     peer_state& state = states_.at(peer.node_id);
     peer_choice& choice = decision_.peers[peer.node_id];
-    if (choice.avoided != 0 && !is_beating(peer)) {
-        state.rest = std::min<time>(2 * state.rest, rest_most);
-    }
     entry.faulty = peer.faulty & at.rules.avoidable;
     entry.may_avoid = at.rules.avoidable != 0 && at.input.has_corosync && at.input.can_avoid &&
-                      peer.is_ring_sound && at.now - state.steady_since >= state.rest &&
+                      peer.is_ring_sound && is_beating(peer) &&
+                      at.now - state.steady_since >= state.rest &&
                       choice.stands_back == stand_back::no && !state.is_excluded;
     const path_entry* const back = entry_of(peer, at.rules.node_id);
     const link_set faulty =

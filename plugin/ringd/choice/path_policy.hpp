@@ -57,12 +57,14 @@ class path_policy {
     static constexpr std::chrono::milliseconds step_interval{100};
     // Views of one event arrive one after the other.
     static constexpr std::chrono::milliseconds views_agree{300};
-    // A ring that is silent for this long falters: no network is avoided, and it is not steady.
+    // A ring that is silent for this long falters: no network is avoided meanwhile.
     static constexpr std::chrono::milliseconds falter{500};
+    // After this long it has stumbled: it is not steady, and knet may be back on the network.
+    static constexpr std::chrono::milliseconds stumble{1500};
     // The steady time after a stall, in tokens. It grows fourfold with each further one.
     static constexpr int steady_tokens = 3;
     static constexpr std::chrono::minutes steady_most{15};
-    // How long a ring must not have faltered to replace a network; doubled by each falter as such.
+    // How long a ring must be steady to replace a network; doubled if it stumbles as such.
     static constexpr std::chrono::seconds rest_least{2};
     static constexpr std::chrono::seconds rest_most{64};
     static constexpr std::chrono::minutes forget_after{30};
@@ -82,6 +84,7 @@ class path_policy {
         time steady_since;
         bool is_present = false;
         bool has_network = false;
+        bool has_stumbled = false;
         bool is_stalled = false;
         bool is_distrusted = false;
         time stall{0};

@@ -210,10 +210,12 @@ TEST_F(three_nodes, avoid_no_network_without_the_key_or_a_sound_ring) {
 TEST_F(three_nodes, return_to_a_faulty_network_when_the_ring_falters) {
     world_.faulty = {{1, 2}};
     world_.run(1s);
+    stall(1, ringd::path_policy::falter);
+    EXPECT_FALSE(world_.avoids(1, 2));
+    world_.run(300ms);
     for (const milliseconds rest : {4000ms, 8000ms, 16000ms}) {
         ASSERT_TRUE(world_.avoids(1, 2));
-        stall(1, ringd::path_policy::falter);
-        EXPECT_FALSE(world_.avoids(1, 2));
+        stall(1, ringd::path_policy::stumble);
         world_.run(rest - 200ms);
         EXPECT_FALSE(world_.avoids(1, 2));
         world_.run(500ms);
