@@ -2,6 +2,7 @@
 """A lab whose diskhbd chooses paths, and the faults of a switch port that leave it half working."""
 import json
 import os
+import socket
 import subprocess
 import time
 
@@ -30,7 +31,14 @@ def knows_paths(node):
 
 def paths(node):
     """The paths in the status of the node's diskhbd, by the id of the other node."""
-    shown = node.run([node.lab.binary("bin/diskhb"), "status", "--json"], check=False).stdout
+    with socket.socket(socket.AF_UNIX) as control:
+        control.settimeout(10)
+        try:
+            control.connect(node.holder.path("/run/diskhb/diskhbd.sock"))
+        except (FileNotFoundError, ConnectionRefusedError):
+            return {}  # it is starting
+        control.sendall(b'{"verb":"status"}\n')
+        shown = control.makefile().readline()
     return {path["node"]: path for path in json.loads(shown or "{}").get("paths", {}).get("nodes", [])}
 
 
