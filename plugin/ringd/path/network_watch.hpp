@@ -37,6 +37,7 @@ class network_watch {
     // Call every network_judge::probe_interval.
     void probe(const surroundings_function& surroundings_of);
     network_findings findings() const;
+    std::uint16_t port() const noexcept { return port_; }
 
   private:
     // Replies to older probes are too late to time.

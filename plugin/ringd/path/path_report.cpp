@@ -54,6 +54,11 @@ void explain_avoidance(const network_findings& findings, control::node_path_stat
     }
 }
 
+std::vector<unsigned> without(std::vector<unsigned> links, const std::vector<unsigned>& others) {
+    std::erase_if(links, [&](unsigned link) { return std::ranges::count(others, link) != 0; });
+    return links;
+}
+
 const char* way_of(const peer_choice& choice, const path_facts& facts) {
     if (!facts.has_corosync) {
         return "unknown";
@@ -91,15 +96,16 @@ std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choi
         return fmt::format("node {} ({})", node_id, facts.name.empty() ? "-" : facts.name);
     };
     std::vector<path_event> events;
-    if (now.avoided_links.empty() && !before.avoided_links.empty()) {
-        events.push_back({false,
-                          fmt::format("Corosync may use link {} to {} again",
-                                      fmt::join(before.avoided_links, ", "), who()),
-                          daemon::message_id::network_is_back});
-    } else if (now.avoided_links != before.avoided_links) {
+    if (const auto freed = without(before.avoided_links, now.avoided_links); !freed.empty()) {
+        events.push_back(
+            {false,
+             fmt::format("Corosync may use link {} to {} again", fmt::join(freed, ", "), who()),
+             daemon::message_id::network_is_back});
+    }
+    if (const auto added = without(now.avoided_links, before.avoided_links); !added.empty()) {
         events.push_back({true,
-                          fmt::format("Corosync avoids link {} to {}: {}",
-                                      fmt::join(now.avoided_links, ", "), who(), now.detail),
+                          fmt::format("Corosync avoids link {} to {}: {}", fmt::join(added, ", "),
+                                      who(), now.detail),
                           daemon::message_id::network_avoided});
     }
     if (now.ring_stands_back && !before.ring_stands_back) {

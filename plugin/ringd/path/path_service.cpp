@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/ringd/path/path_service.hpp"
 
+#include <fmt/core.h>
 #include <pthread.h>
 #include <spdlog/logger.h>
 
@@ -26,6 +27,8 @@ constexpr unsigned steps_per_refused_query = 600;
 // A blocked link that knet still uses is rejected for a ping interval, then left alone for two.
 constexpr unsigned reject_steps = 4;
 constexpr unsigned reject_period = 12;
+// Longer than knet takes to notice a dead link.
+constexpr unsigned unanswered_steps = 200;
 // A ring that takes longer to be read, such as one over copies, replaces no network that works.
 constexpr auto ring_lag_most = 150ms;
 // A network is slow if a round trip takes this much longer than eight writes and reads of the ring.
@@ -238,6 +241,14 @@ std::vector<std::string> path_service::problems(const link_monitor::answer& answ
     add(blocker_.error());
     for (const auto& [address, found] : findings) {
         add(found.error);
+        const bool is_up = found.path.link &&
+                           (links_up(answer, found.path.node_id) & bit_of(*found.path.link)) != 0;
+        if (config_.avoids_faulty_network && is_up && found.verdict.missed >= unanswered_steps) {
+            add(
+                fmt::format("node {} at {} answers no probes, so its network is never avoided; run "
+                            "diskhbd there with avoid_faulty_network, and accept UDP port {}",
+                            found.path.node_id, net::to_string(address), watch_.port()));
+        }
     }
     return all;
 }

@@ -25,7 +25,7 @@ from scenario import SOAK, wait_link
 from stream import Stream
 
 FEATURE = "test"
-RING = ["set_datagrams", "daemon_messages"]
+RING = ["set_datagrams", "daemon_messages", "notes"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 CUT_S = 3
 # Time until every node has read and acknowledged the first block of a restarted node.

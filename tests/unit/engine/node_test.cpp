@@ -66,6 +66,28 @@ TEST_P(node_test, carries_datagrams_of_every_size_in_order) {
               0U + 1 + 256 + 1500 + 4000 + 9000 + 40000 + 65536);
 }
 
+TEST_P(node_test, shows_the_present_note_of_a_peer) {
+    std::atomic<std::size_t> size = node_note::bytes_max;
+    auto noting = options(1, {2});
+    noting.note = [&size] {
+        const std::array<std::byte, node_note::bytes_max> bytes{std::byte{7}};
+        return node_note(std::span(bytes).first(size));
+    };
+    node one(volume_.path(), noting);
+    node two(volume_.path(), options(2, {1}));
+    one.start();
+    two.start();
+    wait_for_both(one, two);
+    for (const std::size_t wanted : {node_note::bytes_max, std::size_t{0}, std::size_t{3}}) {
+        size = wanted;
+        EXPECT_TRUE(
+            eventually([&] { return two.statistics().peers[0].note.bytes().size() == wanted; }));
+    }
+    const node_note note = two.statistics().peers[0].note;
+    EXPECT_EQ(note.bytes()[0], std::byte{7});
+    EXPECT_EQ(two.count_of(counter::skipped_unknown_records), 0U);
+}
+
 TEST_P(node_test, delivers_daemon_messages_separately_from_datagrams) {
     std::promise<std::string> arrived;
     auto listening = options(2, {1});

@@ -38,6 +38,7 @@ FRAME = struct.Struct("<IHBBQ")
 RECORD = struct.Struct("<HHI")
 VOLUME_SET = struct.Struct("<HHIQQQ")
 VOLUME_SET_RECORD = 1
+NOTE_RECORD = 2
 VOLUMES_MAX = 5
 PHASES = {1: "stable", 2: "joint", 3: "leaving"}
 FRAME_KINDS = {1: "datagram", 2: "message", 3: "echo_request", 4: "echo_reply",
@@ -231,7 +232,7 @@ def decode_table(data, geometry, cluster, slot, in_full):
     require(signed(head_sequence - tail_sequence) >= 0, "malformed")
     start = ACKNOWLEDGEMENTS_AT + geometry.slots * ACKNOWLEDGEMENT.size
     require(start + extension + inline_bytes <= len(data), "malformed")
-    unknown = records_of(data[start:start + extension])
+    unknown = [kind for kind, _ in records_of(data[start:start + extension]) if kind != NOTE_RECORD]
     start += extension
     frames = decode_frames(data[start:start + inline_bytes], head_sequence, in_full)
     require(len(frames) == inline_count, "malformed")
