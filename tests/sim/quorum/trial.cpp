@@ -11,7 +11,6 @@ namespace diskhb::quorum_sim {
 
 namespace {
 
-using format::slot_index;
 using test::sim_fault;
 
 class trial {
@@ -391,13 +390,13 @@ void trial::lose(unsigned node) {
 void trial::form_rings() {
     for (unsigned part = 0; part <= nodes_.size(); ++part) {
         quorumd::slot_set members;
-        for (slot_index node = 0; node < nodes_.size(); ++node) {
+        for (format::slot_index node = 0; node < common_.slots; ++node) {
             if (nodes_[node].part == part && machines_[node]->has_corosync()) {
                 members.set(node);
             }
         }
         const quorumd::membership_id ring{part + 1, ++ring_sequence_};
-        for (slot_index node = 0; node < nodes_.size(); ++node) {
+        for (format::slot_index node = 0; node < common_.slots; ++node) {
             machine& each = *machines_[node];
             if (members.test(node) && (each.members() != members || part == 0)) {
                 each.change_ring(ring, members, now_ns());
@@ -454,7 +453,7 @@ void trial::repair() {
 // could still take the vote from it.
 void trial::expect_vote(std::uint64_t since_ns) {
     const auto has_won = [this](const std::unique_ptr<machine>& first) {
-        for (slot_index node = 0; node < nodes_.size(); ++node) {
+        for (format::slot_index node = 0; node < common_.slots; ++node) {
             const bool votes = machines_[node]->has_vote() && !nodes_[node].is_syncing;
             if (first->members().test(node) && !votes) {
                 return false;
