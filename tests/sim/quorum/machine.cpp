@@ -87,7 +87,9 @@ void machine::run(std::uint64_t now_ns) {
     if (daemon_ && !daemon_->votes_hang && !daemon_->call) {
         run_votes(local_ns);
     }
-    const bool may_poll_yes = daemon_ && daemon_->call && daemon_->call->cast_vote;
+    // A poll that has waited in a hanging Corosync counts only after the expiry of the old vote.
+    const bool may_poll_yes =
+        (daemon_ && daemon_->call && daemon_->call->cast_vote) || corosync_.has_yes_on_its_way();
     has_old_vote_ = has_old_vote_ && (corosync_.counts_vote() || may_vote(now_ns) || may_poll_yes);
 }
 

@@ -137,6 +137,10 @@ class votequorum_stand_in {
     bool is_device_alive() const noexcept { return is_alive_; }
     // The flag VOTEQUORUM_INFO_QDEVICE_CAST_VOTE.
     bool is_vote_set() const noexcept { return is_cast_; }
+    // Whether an accepted "yes" has not been delivered yet.
+    bool has_yes_on_its_way() const noexcept {
+        return std::ranges::any_of(sent_, &message::is_cast);
+    }
     // Whether the vote is still counted although the flag is already cleared.
     bool counts_late() const noexcept { return counts_vote() && !is_cast_; }
 
