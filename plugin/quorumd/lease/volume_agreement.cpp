@@ -234,12 +234,19 @@ void volume_agreement::arrive(std::uint64_t now_ns) {
     }
 }
 
+// A node may have begun to return to the old set since; both sets are then needed.
 bool volume_agreement::was_completed() const noexcept {
-    return is_joint() && std::any_of(nodes_.begin(), nodes_.end(), [this](const node_view& node) {
+    const auto is_undone = [this](const volume_set& done) {
+        return std::ranges::any_of(nodes_, [&](const node_view& node) {
+            return is_stated(node.highest) && node.highest.digest == statement_.digest &&
+                   has_replaced(node.highest, done);
+        });
+    };
+    return is_joint() && std::ranges::any_of(nodes_, [&](const node_view& node) {
                return is_stated(node.highest) && node.highest.digest == statement_.other &&
                       node.highest.other == statement_.digest &&
                       node.highest.phase == volume_set_phase::stable &&
-                      node.highest.generation > statement_.generation;
+                      node.highest.generation > statement_.generation && !is_undone(node.highest);
            });
 }
 

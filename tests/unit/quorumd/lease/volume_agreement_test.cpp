@@ -550,5 +550,22 @@ TEST_F(agreement, does_not_take_its_set_from_a_grant_for_other_volumes) {
     EXPECT_EQ(why(), reason::unknown_volumes);
 }
 
+TEST(completed_change, needs_both_sets_again_if_a_node_has_begun_to_return_since) {
+    volume_agreement::options options;
+    options.slots = 3;
+    options.in_force = 1;
+    options.to_come = 2;
+    options.how = mode::last_man_standing;
+    volume_agreement own(options);
+    ASSERT_TRUE(own.identify(0, a, {}) && own.identify(1, b, {}));
+    quorum_block block;
+    block.volumes = change(volume_set_phase::stable, {b}, {a}, 1);
+    own.look_at(1, block);
+    EXPECT_TRUE(own.was_completed());
+    block.volumes = change(volume_set_phase::leaving, {a}, {b}, 2);
+    own.look_at(2, block);
+    EXPECT_FALSE(own.was_completed());
+}
+
 }  // namespace
 }  // namespace diskhb::quorumd
