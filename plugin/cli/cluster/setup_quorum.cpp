@@ -88,8 +88,11 @@ setup_plan plan_with_quorum(plan_facts input) {
     const auto draft = planned_facts(input, plan_setup(input)).config;
     input.device.votes = quorumd::device_votes(draft.how, nodes);
     const auto sbd_devices = read_sbd_devices();
-    input.device.sync_timeout_ms =
-        static_cast<std::uint32_t>(best_sync_timeout(draft, sbd_devices).count());
+    const auto sync_timeout = best_sync_timeout(draft, sbd_devices);
+    input.device.sync_timeout_ms = static_cast<std::uint32_t>(sync_timeout.count());
+    if (sync_timeout < quorumd::sync_timeout_min(draft.times)) {
+        input.device.timeout_ms = 4000;  // shortens the waits that sync_timeout must cover
+    }
     auto plan = plan_setup(input);
     auto facts = planned_facts(input, plan);
     facts.sbd_devices = sbd_devices;
