@@ -21,8 +21,8 @@ IS_AS_SET_UP = sys.argv[2:3] == ["setup"]
 RUNS = int(sys.argv[3]) if sys.argv[3:] else 5 if IS_AS_SET_UP else times(1)
 # How much longer than the control the survivors of a death may stand still.
 EXTRA_MS = 3000
-# What `diskhb setup` writes with the default token.
-SETUP_SYNC_MS = {2: 15000, 3: 23000, 5: 27000}
+# What `diskhb setup` writes beside the token that it chooses for a ring.
+SETUP_SYNC_MS = {2: 16000, 3: 28000, 5: 31000}
 
 
 def standstill_ms(watch, nodes, since_ns, limit_ms):
