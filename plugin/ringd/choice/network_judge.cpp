@@ -104,7 +104,9 @@ void network_judge::take_small(const probe_reply& reply) {
     if (small_only_ == size_after && now_.large_bytes != 0 && now_.large_bytes <= proven_bytes_) {
         accuse(network_fault::size, now_.large_bytes);
     }
-    slow_ = reply.round_trip > now_.delay_most ? std::min(slow_ + 1, delay_after) : 0;
+    // After an outage, the probes that have waited for ARP are answered all at once.
+    const unsigned more = std::exchange(timed_in_, round_) == round_ ? 0 : 1;
+    slow_ = reply.round_trip > now_.delay_most ? std::min(slow_ + more, delay_after) : 0;
     if (slow_ == delay_after) {
         accuse(network_fault::delay,
                std::chrono::duration<double, std::milli>(reply.round_trip).count());

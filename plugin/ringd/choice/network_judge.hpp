@@ -90,8 +90,9 @@ class network_judge {
     std::deque<gap> gaps_;
     std::uint32_t proven_bytes_ = 0;
     unsigned small_only_ = 0;  // small replies since the last large one
-    unsigned slow_ = 0;        // slow replies in a row
-    bool is_outage_ = false;   // knet has confirmed the present silence
+    unsigned slow_ = 0;        // rounds with only slow replies, in a row
+    std::uint64_t timed_in_ = 0;
+    bool is_outage_ = false;  // knet has confirmed the present silence
     std::uint64_t outage_end_ = 0;
     unsigned steady_ = steady_least;
     std::uint64_t fault_end_ = 0;

@@ -20,7 +20,7 @@ struct path_rules {
 };
 
 struct vote_count {
-    unsigned needed = 0;  // so that no other partition can be quorate too; 0 if not known
+    unsigned needed = 0;  // for quorum; 0 if not known
     unsigned of_device = 0;
     bool has_device_vote = false;
 };

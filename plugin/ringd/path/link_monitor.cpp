@@ -90,7 +90,6 @@ class link_monitor::worker {
         return ports;
     }
 
-    // With two_node, both halves are quorate, which must not count.
     vote_count count_votes() {
         has_votes_ = has_votes_ || !votes_.connect();
         if (!has_votes_) {
@@ -100,7 +99,7 @@ class link_monitor::worker {
         if (!info) {
             return {};
         }
-        return {std::max(info->quorum, info->highest_expected / 2 + 1), info->qdevice_votes,
+        return {info->quorum, info->qdevice_votes,
                 (info->flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0};
     }
 

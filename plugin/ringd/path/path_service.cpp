@@ -141,7 +141,8 @@ peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::ans
     sight.is_ring_sound = (up & ring_links_) != 0;
     for (const ring_state& each : rings_) {
         const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
-        const bool was_heard = peer != each.engine.peers.end() && peer->heard_ago.count() != 0;
+        const bool was_heard =
+            peer != each.engine.peers.end() && peer->state != peer_state::unknown;
         if (was_heard && peer->heard_ago < sight.silent_for.value_or(nanoseconds::max())) {
             sight.silent_for = peer->heard_ago;
             sight.view = parse_path_view(peer->note.bytes());

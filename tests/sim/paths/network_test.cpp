@@ -100,6 +100,14 @@ TEST_F(judged_network, is_slow) {
     EXPECT_EQ(run(1s), network_fault::delay);
 }
 
+TEST_F(judged_network, may_deliver_the_probes_of_an_outage_late) {
+    round_trip_ = 2s;
+    is_stalled_ = true;
+    run(3s);
+    is_stalled_ = false;
+    EXPECT_EQ(run(100ms), network_fault::none);
+}
+
 TEST_F(judged_network, flaps) {
     EXPECT_EQ(outage(5s, true), network_fault::none);
     EXPECT_EQ(run(3s), network_fault::none);
