@@ -6,15 +6,18 @@
 #include <chrono>
 #include <ctime>
 
+#include "base/unslewed_time.hpp"
 #include "diskhb/error.hpp"
 
 namespace diskhb {
 
 std::uint64_t system_clock::now_ns() const noexcept {
-    timespec now{};
-    ::clock_gettime(CLOCK_BOOTTIME, &now);
-    return static_cast<std::uint64_t>(now.tv_sec) * 1'000'000'000U +
-           static_cast<std::uint64_t>(now.tv_nsec) + 1;
+    static constinit unslewed_time time;
+    return time.now_ns([](clockid_t which) {
+        timespec now{};
+        ::clock_gettime(which, &now);
+        return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
+    });
 }
 
 std::uint64_t steady_ns() noexcept {

@@ -14,14 +14,14 @@ class clock {
     virtual std::uint64_t now_ns() const noexcept = 0;
 };
 
-// Reads CLOCK_BOOTTIME, which, unlike CLOCK_MONOTONIC, advances during suspend. The time spent
-// suspended therefore counts towards the age of queued frames.
+// NTP does not slew this clock, so other nodes can rely on its rate; time in suspend counts. The
+// kernel's timers are slewed: a sleep may end early, so read the clock again after it.
 class system_clock final : public clock {
   public:
     std::uint64_t now_ns() const noexcept override;
 };
 
-// The time of std::chrono::steady_clock in nanoseconds, for code that also uses the timers of Asio.
+// std::chrono::steady_clock in nanoseconds: slewed, like the timers of Asio and Corosync.
 std::uint64_t steady_ns() noexcept;
 
 // 64 random bits from getrandom(2), never 0. Throws setup_error if the call fails.

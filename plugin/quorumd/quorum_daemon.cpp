@@ -14,7 +14,6 @@
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
-#include "plugin/quorumd/unslewed_clock.hpp"
 #include "plugin/quorumd/volume_check.hpp"
 
 namespace diskhb::quorumd {
@@ -64,7 +63,7 @@ lease_options options_of(const quorum_config& config, std::uint64_t incarnation,
 quorum_daemon::quorum_daemon(const quorum_config& config, spdlog::logger& log)
     : config_(config),
       log_(log),
-      clock_(std::make_shared<unslewed_clock>()),
+      clock_(std::make_shared<system_clock>()),
       incarnation_(random_incarnation()),
       started_ns_(clock_->now_ns()),
       signals_(loop_, SIGTERM, SIGINT, SIGHUP),

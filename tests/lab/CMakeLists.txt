@@ -66,6 +66,10 @@ target_link_libraries(channel_stream PRIVATE diskhb diskhb_flags CLI11::CLI11
 add_executable(stop_program programs/stop_program.cpp)
 target_link_libraries(stop_program PRIVATE diskhb_internal)
 
+# Preloaded into a daemon, this stands in for the kernel of a half-broken host.
+add_library(host_faults MODULE programs/host_faults.cpp)
+target_link_libraries(host_faults PRIVATE ${CMAKE_DL_LIBS})
+
 use_headers(diskhb_plugin_headers always_yes channel_stream quorum_watch stop_program vote_probe
     diskhbd_with_test_feature diskhb-quorumd_with_test_feature)
 
@@ -122,6 +126,8 @@ add_lab_test(upgrade 900 ring/test_upgrade.py feature)
 add_lab_test(upgrade_reference 3600 ring/test_upgrade.py reference)
 add_lab_test(volume_replaced 400 ring/test_volume_replaced.py)
 add_lab_test(ring_stall 300 ring/test_ring_stall.py)
+add_lab_test(slewed_clock 300 ring/test_host_faults.py slewed_clock)
+side_by_side(STREAMS slewed_clock)
 add_lab_test(split 400 ring/test_split.py)
 # The long version of `watch` runs under load for ten minutes, and then makes a hundred cuts.
 add_lab_test(watch 5400 ring/test_watch.py)
@@ -272,7 +278,7 @@ set(quick
 list(TRANSFORM quick PREPEND lab.)
 set_property(TEST ${quick} APPEND PROPERTY LABELS quick)
 # No test of that list needs these programs, so only --full builds them.
-set(DISKHB_FULL_ONLY_PROGRAMS vote_probe stop_program test_feature diskhbd_with_test_feature
+set(DISKHB_FULL_ONLY_PROGRAMS host_faults vote_probe stop_program test_feature diskhbd_with_test_feature
     diskhb-quorumd_with_test_feature PARENT_SCOPE)
 
 # What tests/run --full also runs on the other Debian suite.

@@ -3,7 +3,7 @@
 # single_threaded_tests start no threads, so ThreadSanitizer can find nothing there, and tests/run
 # builds that program with ThreadSanitizer only for --soak.
 set(single_threaded
-    base/cpu_budget_test.cpp base/latency_test.cpp
+    base/cpu_budget_test.cpp base/latency_test.cpp base/unslewed_time_test.cpp
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
     cli/cluster/drill_check_test.cpp cli/cluster/page_test.cpp
     cli/cluster/removal_plan_test.cpp cli/cluster/setup_quorum_test.cpp
@@ -92,7 +92,7 @@ list(SORT single_threaded COMPARE FILE_BASENAME)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
-    base/cpu_budget_test.cpp base/realtime_thread_test.cpp
+    base/cpu_budget_test.cpp base/realtime_thread_test.cpp base/unslewed_time_test.cpp
     cli/cluster/page_test.cpp
     cli/cluster/removal_plan_test.cpp cli/cluster/setup_quorum_test.cpp
     cli/cluster/maintenance_check_test.cpp

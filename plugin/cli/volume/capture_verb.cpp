@@ -10,6 +10,7 @@
 #include <set>
 #include <thread>
 
+#include "base/clock.hpp"
 #include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/interrupt.hpp"
 #include "plugin/cli/common/json_output.hpp"
@@ -51,8 +52,10 @@ std::int64_t clock_ns(clockid_t which) {
     return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
 }
 
-// The engines of all nodes use CLOCK_BOOTTIME + 1 ns as their clock (base/clock.cpp).
-std::int64_t host_offset_ns() { return clock_ns(CLOCK_REALTIME) - (clock_ns(CLOCK_BOOTTIME) + 1); }
+// What to add to the time of an engine on this host to get the time of day.
+std::int64_t host_offset_ns() {
+    return clock_ns(CLOCK_REALTIME) - static_cast<std::int64_t>(system_clock().now_ns());
+}
 
 class capture {
   public:

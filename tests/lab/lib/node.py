@@ -185,9 +185,10 @@ class Node:
         """Path of a program in the build that this node runs."""
         return self.lab.binary(os.path.join(self.build, path))
 
-    def start_diskhbd(self):
-        """Starts diskhbd and waits until its interface has its address."""
-        self.start_process("diskhbd", [self.program("bin/diskhbd"),
+    def start_diskhbd(self, wrapper=()):
+        """Starts diskhbd and waits until its interface has its address. `wrapper` is a command
+        that executes its arguments, such as env."""
+        self.start_process("diskhbd", [*wrapper, self.program("bin/diskhbd"),
                                        "--config", "/etc/diskhb/diskhb.toml"])
         wait_until(self._ring_interface_up, 15, f"the interface dhb0 of {self.name}")
 

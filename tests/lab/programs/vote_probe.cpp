@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Runs the vote thread of diskhb-quorumd for a test, which takes the place of the lease: reads
 // orders from stdin, and prints the events of Corosync. Each event is a line of JSON with its time
-// "t_ms" (CLOCK_BOOTTIME). The orders apply to the membership of the last event:
+// "t_ms" (base/clock.hpp). The orders apply to the membership of the last event:
 //     yes MS      vote yes for MS milliseconds
 //     no          withhold the vote
 //     undecided   do not answer yet

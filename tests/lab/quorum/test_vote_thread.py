@@ -24,7 +24,8 @@ TIMERS = {"token": 1500}
 
 def now_ms():
     """The time in ms, by the clock of the probe's events."""
-    return time.clock_gettime_ns(time.CLOCK_BOOTTIME) // 1_000_000
+    suspended_ns = time.clock_gettime_ns(time.CLOCK_BOOTTIME) - time.monotonic_ns()
+    return (time.clock_gettime_ns(time.CLOCK_MONOTONIC_RAW) + suspended_ns) // 1_000_000
 
 
 class Probe:

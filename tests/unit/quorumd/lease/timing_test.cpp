@@ -4,10 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <ctime>
-
 #include "plugin/quorumd/lease/lease_context.hpp"
-#include "plugin/quorumd/unslewed_clock.hpp"
 
 namespace diskhb::quorumd {
 namespace {
@@ -104,25 +101,6 @@ TEST(timing, promises_a_recovery_that_covers_a_hanging_corosync) {
     const timings times = complete(with_timeouts(20000, 60000, 6600));
     const lease_times waits(times);
     EXPECT_GT(to_ns(recovery_max(times)), waits.device_timeout_ns + waits.poll_ns);
-}
-
-TEST(unslewed_clock, is_the_raw_clock_plus_the_suspended_time) {
-    const auto read_ns = [](clockid_t which) {
-        timespec now{};
-        ::clock_gettime(which, &now);
-        return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
-    };
-    const unslewed_clock clock;
-    std::int64_t last_ns = 0;
-    for (int round = 0; round < 1000; ++round) {
-        const std::int64_t raw_ns = read_ns(CLOCK_MONOTONIC_RAW);
-        const std::int64_t awake_ns = read_ns(CLOCK_MONOTONIC);
-        const auto now_ns = static_cast<std::int64_t>(clock.now_ns());
-        const std::int64_t suspended_max_ns = read_ns(CLOCK_BOOTTIME) - awake_ns;
-        ASSERT_GE(now_ns, std::max(raw_ns, last_ns));
-        ASSERT_LE(now_ns, read_ns(CLOCK_MONOTONIC_RAW) + suspended_max_ns);
-        last_ns = now_ns;
-    }
 }
 
 }  // namespace
