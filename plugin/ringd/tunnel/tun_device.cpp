@@ -54,6 +54,14 @@ constexpr const char* tun_path = "/dev/net/tun";
     }
 }
 
+// Anyone can open /dev/net/tun, and many kernels let anyone attach to an interface without an owner
+// (tun_not_capable in drivers/net/tun.c). CAP_NET_ADMIN overrides the owner, so it can be root,
+// except in a user namespace that has no root.
+bool set_owner(int fd) {
+    return ioctl(fd, TUNSETOWNER, 0UL) == 0 ||
+           ioctl(fd, TUNSETOWNER, static_cast<unsigned long>(geteuid())) == 0;
+}
+
 }  // namespace
 
 owned_fd open_tun(const std::string& interface, bool persistent) {
@@ -69,7 +77,7 @@ owned_fd open_tun(const std::string& interface, bool persistent) {
     }
     // Disable offloads that an earlier owner may have enabled: we need complete packets and
     // checksums.
-    if (ioctl(fd.get(), TUNSETOFFLOAD, 0UL) != 0 ||
+    if (ioctl(fd.get(), TUNSETOFFLOAD, 0UL) != 0 || !set_owner(fd.get()) ||
         ioctl(fd.get(), TUNSETPERSIST, persistent ? 1UL : 0UL) != 0) {
         throw_attach_error(interface, errno);
     }
