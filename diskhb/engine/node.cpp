@@ -126,8 +126,12 @@ class node::implementation : public std::enable_shared_from_this<implementation>
 std::unique_ptr<engine::volume_opener> node::implementation::opener_of(
     const std::string& path, device::path_source::access mode) const {
     const bool is_send_volume = mode == device::path_source::access::read_write;
+    const auto source = [&](device::path_source::access how) {
+        return std::make_unique<device::path_source>(path, how,
+                                                     engine::backend_of(options_.backend));
+    };
     return std::make_unique<engine::device_opener>(
-        std::make_unique<device::path_source>(path, mode, engine::backend_of(options_.backend)),
+        source(mode), is_send_volume ? source(device::path_source::access::read_only) : nullptr,
         is_send_volume ? options_.cluster_name : "", engine::superblock_timeout,
         is_send_volume ? device::volume_use::writing : device::volume_use::reading);
 }

@@ -4,6 +4,11 @@
 namespace diskhb::engine {
 
 result<opened_queue> device_opener::open(unsigned depth) {
+    if (probe_) {
+        if (const auto seen = device::open_volume(*probe_, cluster_name_, timeout_, use_); !seen) {
+            return seen.error();
+        }
+    }
     auto opened = device::open_volume(*source_, cluster_name_, timeout_, use_);
     if (!opened) {
         return opened.error();

@@ -29,13 +29,19 @@ class volume_opener {
     virtual std::string name() const = 0;  // the path, for messages
 };
 
-// Opens a real device; `cluster_name` and `use` are as for device::open_volume. The source is used
-// only on the thread that calls open().
+// Opens a real device; `cluster_name` and `use` are as for device::open_volume. The sources are
+// used only on the thread that calls open().
+//
+// `probe`, unless null, is the same device for reading only, and must show the volume first. Each
+// close after an open for writing makes udev examine the device (`watch` in 60-block.rules), which
+// a failing device would suffer at every attempt.
 class device_opener final : public volume_opener {
   public:
-    device_opener(std::unique_ptr<device::device_source> source, std::string cluster_name,
+    device_opener(std::unique_ptr<device::device_source> source,
+                  std::unique_ptr<device::device_source> probe, std::string cluster_name,
                   std::chrono::nanoseconds timeout, device::volume_use use)
         : source_(std::move(source)),
+          probe_(std::move(probe)),
           cluster_name_(std::move(cluster_name)),
           timeout_(timeout),
           use_(use) {}
@@ -44,6 +50,7 @@ class device_opener final : public volume_opener {
 
   private:
     std::unique_ptr<device::device_source> source_;
+    std::unique_ptr<device::device_source> probe_;
     std::string cluster_name_;
     std::chrono::nanoseconds timeout_;
     device::volume_use use_;

@@ -3,11 +3,13 @@
 #include "diskhb/node.hpp"
 
 #include <gtest/gtest.h>
+#include <sys/inotify.h>
 
 #include <atomic>
 #include <future>
 #include <thread>
 
+#include "base/owned_fd.hpp"
 #include "plugin/cli/volume/slot_change.hpp"
 #include "support/real_node.hpp"
 #include "support/volume_file.hpp"
@@ -293,6 +295,22 @@ TEST_P(node_test, is_seen_to_leave_and_to_come_back_under_load) {
         EXPECT_TRUE(
             eventually([&] { return one.statistics().peers.at(0).state == peer_state::stopped; }));
     }
+}
+
+// udev examines a device after each IN_CLOSE_WRITE.
+TEST_P(node_test, does_not_open_an_unusable_volume_for_writing) {
+    const auto superblock = volume_.read(0, 4096);
+    volume_.write(0, std::vector<std::byte>(superblock.size()));
+    const owned_fd events(inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
+    ASSERT_GE(inotify_add_watch(events.get(), volume_.path().c_str(), IN_CLOSE), 0);
+    node one(volume_.path(), options(1, {2}));
+    one.start();
+    inotify_event event{};
+    ASSERT_TRUE(eventually([&] { return read(events.get(), &event, sizeof event) > 0; }));
+    ASSERT_TRUE(eventually([&] { return one.statistics().state == ring_state::refused; }));
+    EXPECT_EQ(event.mask, std::uint32_t{IN_CLOSE_NOWRITE});
+    volume_.write(0, superblock);
+    EXPECT_TRUE(eventually([&] { return one.statistics().state == ring_state::running; }));
 }
 
 INSTANTIATE_TEST_SUITE_P(backends, node_test, testing::Values(io_backend::posix, io_backend::uring),
