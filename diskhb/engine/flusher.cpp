@@ -147,10 +147,19 @@ void flusher::on_io_ended(const io_group::outcome& ended, std::uint64_t now_ns) 
     const bool has_written = std::exchange(has_written_, false);
     just_written_ = just_written_ || has_written;
     const bool has_read = std::exchange(reads_identity_, false);
+    if (ended.error && retries_.allows(ended.error)) {
+        // The read gives the device a pause, and the repeated write needs a proof of its own.
+        planned_count_ = has_written ? started_count_ : planned_count_;
+        read_identity(now_ns);
+        return;
+    }
     if (ended.error) {
         const bool is_read = ended.failed_tag == identity_tag;
         on_lost({is_read ? device::operation::read : device::operation::write, ended.error, {}});
         return;
+    }
+    if (planned_count_ == 0) {
+        retries_.on_success();
     }
     if (has_written) {
         write_latency_.record_io(ended.took_ns, now_ns);
@@ -423,7 +432,7 @@ void flusher::start_planned() noexcept {
         counts_->add(counter::bytes_written, each.bytes.size());
         io_.submit(*queue_, {device::operation::write, each.offset, each.bytes, write_tag}, now_ns);
     }
-    planned_count_ = 0;
+    started_count_ = std::exchange(planned_count_, 0);
     // If the write proof does not cover another flush, read the superblock in parallel with the
     // batch write, so that the next flush does not have to wait for it.
     if (phase_ == phase::ring_write && !may_write(flush_blocks_most(options_), now_ns)) {

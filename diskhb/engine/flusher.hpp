@@ -25,6 +25,7 @@
 #include "engine/acknowledgement_board.hpp"
 #include "engine/flush_policy.hpp"
 #include "engine/io_group.hpp"
+#include "engine/io_retries.hpp"
 #include "engine/send_queue.hpp"
 #include "engine/volume_identity.hpp"
 #include "engine/volume_loss.hpp"
@@ -198,6 +199,8 @@ class flusher {
     };
     std::array<planned_write, 2> planned_{};
     std::size_t planned_count_ = 0;
+    std::size_t started_count_ = 0;  // entries of planned_ in the last write
+    io_retries retries_;
     io_group io_;
     bool has_written_ = false;            // the I/O in flight includes writes
     bool reads_identity_ = false;         // the superblock is being read

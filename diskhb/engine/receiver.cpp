@@ -191,6 +191,9 @@ bool receiver::reap(std::uint64_t now_ns) noexcept {
     }
     if (stopping_) {
         phase_ = phase::sleeping;
+    } else if (ended->error && retries_.allows(ended->error)) {
+        phase_ = phase::sleeping;
+        next_poll_ns_ = now_ns + io_retries::pause_ns;
     } else if (ended->error) {
         on_lost({device::operation::read, ended->error, {}}, now_ns);
     } else if (phase_ == phase::table_read) {
@@ -412,6 +415,7 @@ void receiver::on_ring_reads(std::uint64_t now_ns) noexcept {
 // acknowledgements and schedules the next table read.
 void receiver::finish_cycle(std::uint64_t log_bytes, std::uint64_t now_ns) noexcept {
     heed_clock_watch();
+    retries_.on_success();
     phase_ = phase::sleeping;
     bool unread = false;
     log::work_set found = 0;

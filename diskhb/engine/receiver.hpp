@@ -22,6 +22,7 @@
 #include "engine/flusher.hpp"
 #include "engine/hot_policy.hpp"
 #include "engine/io_group.hpp"
+#include "engine/io_retries.hpp"
 #include "engine/poll_policy.hpp"
 #include "engine/slot_watch.hpp"
 #include "engine/volume_identity.hpp"
@@ -236,6 +237,7 @@ class receiver {
     phase phase_ = phase::sleeping;
     io_group io_;
     bool stopping_ = false;
+    io_retries retries_;
     bool lost_ = false;
     bool has_volume_returned_ = false;  // no read has begun since the volume was reopened
     volume_loss loss_;

@@ -110,7 +110,7 @@ bool sim_port::strikes(sim_fault which) noexcept {
 }
 
 void sim_port::decide_read(sim_operation& operation) {
-    operation.error = strikes(sim_fault::read_error) ? EIO : 0;
+    operation.error = strikes(sim_fault::read_error) ? io_error_ : 0;
     operation.reads_stale = strikes(sim_fault::stale);
     operation.flips_bit = strikes(sim_fault::bit_flip);
     operation.end_ns =
@@ -124,7 +124,7 @@ void sim_port::decide_write(sim_operation& operation) {
     operation.end_ns =
         operation.start_ns + random_.between(latency_.write_ns_min, latency_.write_ns_max);
     if (strikes(sim_fault::write_error)) {
-        operation.error = EIO;
+        operation.error = io_error_;
         operation.what_lands = static_cast<effect>(random_.below(3));
     } else if (strikes(sim_fault::lost)) {
         operation.what_lands = effect::nothing;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <cerrno>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -61,6 +62,8 @@ class sim_port {
     void release_hanging(std::uint64_t within_ns = 1'000'000);
     // Simulates a power loss: only a random half of the pieces of each write in flight lands.
     void tear_in_flight();
+    // The errno of read_error and write_error, instead of EIO.
+    void set_io_error(int error) noexcept { io_error_ = error; }
     // The errno that opening the device fails with; 0: opening succeeds.
     void set_open_error(int error) noexcept { open_error_ = error; }
     int open_error() const noexcept { return open_error_; }
@@ -100,6 +103,7 @@ class sim_port {
     std::array<double, sim_fault_count> rates_{};
     std::array<std::uint64_t, sim_fault_count> counts_{};
     std::shared_ptr<sim_port_state> state_ = std::make_shared<sim_port_state>();
+    int io_error_ = EIO;
     int open_error_ = 0;
     bool process_ends_ = false;
 };

@@ -148,6 +148,57 @@ TEST_F(flusher_proof_test, reports_the_device_error) {
     EXPECT_EQ(count(counter::read_errors), 1U);
 }
 
+class flusher_retry_test : public flusher_proof_test {
+  protected:
+    flusher_retry_test() { port_->set_io_error(EAGAIN); }
+    // Submits a frame, and returns when its first write has begun. That write will fail.
+    void fail_a_write(std::size_t size) {
+        port_->set_rate(test::sim_fault::write_error, 1);
+        const auto failed = port_->count(test::sim_fault::write_error);
+        submit(size);
+        while (port_->count(test::sim_fault::write_error) == failed) {
+            run(10 * us);
+        }
+        port_->set_all_rates(0);
+    }
+};
+
+TEST_F(flusher_retry_test, repeats_a_write_after_eagain) {
+    start();
+    for (std::uint64_t frames = 1; frames <= 3 * std::uint64_t{io_retries::retries_most};
+         ++frames) {
+        fail_a_write(frames % 2 == 0 ? 10 : 9000);
+        run(5 * ms);
+        ASSERT_FALSE(flusher_->lost());
+        ASSERT_EQ(count(counter::frames_written), frames);
+        const auto block = ring_.table(slot);
+        ASSERT_EQ(block->head_sequence + block->inline_count, frames);
+    }
+    const auto& geometry = ring_.content().geometry;
+    EXPECT_TRUE(format::decode_batch(
+        ring_.volume().bytes().subspan(geometry.log_offset(slot), geometry.log_bytes), geometry,
+        {ring_.content().volume_uuid, slot, 77, 0}));
+}
+
+TEST_F(flusher_retry_test, repeats_no_write_on_a_volume_that_was_reformatted_meanwhile) {
+    start();
+    fail_a_write(10);
+    format_again();
+    const auto writes = queue_->writes;
+    run(5 * ms);
+    EXPECT_EQ(flusher_->loss().error, errc::volume_changed);
+    EXPECT_EQ(queue_->writes, writes);
+}
+
+TEST_F(flusher_retry_test, gives_up_if_eagain_persists) {
+    start();
+    port_->set_rate(test::sim_fault::write_error, 1);
+    submit(10);
+    run(50 * ms);
+    EXPECT_EQ(flusher_->loss().error.value(), EAGAIN);
+    EXPECT_EQ(port_->count(test::sim_fault::write_error), 1 + io_retries::retries_most);
+}
+
 TEST_F(flusher_proof_test, writes_nothing_to_a_slot_reassigned_while_it_was_stopped) {
     start();
     run(50 * ms);

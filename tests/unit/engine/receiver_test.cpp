@@ -249,6 +249,26 @@ TEST_F(receiver_test, reports_unseen_while_a_read_hangs_or_the_volume_is_unavail
     EXPECT_EQ(status(0).state, peer_state::alive);
 }
 
+TEST_F(receiver_test, reads_again_after_eagain_unless_it_persists) {
+    meet();
+    port_->set_io_error(EAGAIN);
+    port_->set_rate(test::sim_fault::read_error, 0.1);
+    std::vector<std::string> sent;
+    for (int round = 0; round < 50; ++round) {
+        two_.clock_ns = ring_.now_ns();
+        two_.write_batch({"log"});
+        publish(two_, {"inline"});
+        sent.insert(sent.end(), {"2:log", "2:inline"});
+        run(30 * ms);
+    }
+    EXPECT_GT(port_->count(test::sim_fault::read_error), 3 * io_retries::retries_most);
+    EXPECT_FALSE(receiver_->lost());
+    EXPECT_EQ(observer_.texts, sent);
+    port_->set_rate(test::sim_fault::read_error, 1);
+    run(50 * ms);
+    EXPECT_EQ(receiver_->loss().error.value(), EAGAIN);
+}
+
 TEST_F(receiver_test, excludes_failed_reads_from_the_volume_latency) {
     meet();
     port_->set_latency({5 * ms, 5 * ms});
