@@ -53,7 +53,7 @@ in which a ring does harm, such as a ring that reaches only some of the nodes.
 
 The interface is persistent: it remains, with its address and routes, when diskhbd ends, so a restart of diskhbd does
 not affect Corosync's sockets. While diskhbd does not run, packets to the interface are dropped.
-_ip link delete dhb0_ removes it.
+_ip link delete dhb0_ removes it. Its owner is root, so that no other user can attach to it.
 
 diskhbd sets the following, and checks and repairs it every two seconds:
 
@@ -71,6 +71,10 @@ stays down until it is set up again. Other software must not change the interfac
 configure it as unmanaged in NetworkManager or systemd-networkd, and let the firewall pass UDP on
 the link's port (5405 + link number) between the ring addresses. That does not keep systemd-networkd from removing
 rules and unreachable routes, which have no interface: see _peers.md_ of the documentation.
+
+A network driver that hangs can block all changes of interfaces and routes. After 0.5 s, the log and *diskhb status*
+report that the kernel does not answer netlink. The ring continues, and traffic of routes and *peers* keeps its path.
+Do not restart diskhbd then: it cannot start until the kernel answers.
 
 diskhbd refuses an existing interface of that name that is not a TUN, or that another process uses.
 
@@ -225,7 +229,8 @@ The unit has Type=notify. It is ready when the interfaces are up, so that Corosy
 state of the rings. If this node is not found in corosync.conf because its name or address is not available yet, or if
 a ring address is a name that does not resolve yet, diskhbd waits, as for a volume: it reports
 ready, *systemctl status* and *diskhb status* show what it waits for, and it retries every second. After an error
-in a file it ends with exit code 3, and stays down until it is started manually. The main loop triggers the watchdog.
+in a file it ends with exit code 3, and stays down until it is started manually. The main loop triggers the watchdog,
+also while a volume or a network driver hangs.
 Corosync's unit wants this unit, but does not require it. Messages go to the journal, one for each change of a ring or a
 node; losses are summarized over at least ten seconds.
 

@@ -16,6 +16,7 @@
 #include <cstring>
 
 #include "plugin/net/netlink_message.hpp"
+#include "plugin/net/netlink_thread.hpp"
 
 namespace diskhb::net {
 
@@ -33,6 +34,11 @@ constexpr std::uint16_t setting_rp_filter = 8;
 int run_handler(const nlmsghdr* message, void* handler) {
     (*static_cast<const std::function<void(const nlmsghdr&)>*>(handler))(*message);
     return MNL_CB_OK;
+}
+
+netlink_thread::message copy_of(const nlmsghdr& message) {
+    const auto* const bytes = reinterpret_cast<const char*>(&message);
+    return {bytes, bytes + message.nlmsg_len};
 }
 
 ifinfomsg& fill_link(request& message, int index) {
@@ -78,7 +84,39 @@ netlink::netlink() : socket_(mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC)) {
 
 netlink::~netlink() { mnl_socket_close(socket_); }
 
+void netlink::limit_waiting(std::chrono::milliseconds request, std::chrono::milliseconds total) {
+    const auto exchange = [own = std::make_shared<netlink>()](netlink_thread::message message) {
+        netlink_thread::reply reply;
+        reply.error = own->talk_on_this_thread(
+            *reinterpret_cast<nlmsghdr*>(message.data()),
+            [&](const nlmsghdr& answer) { reply.messages.push_back(copy_of(answer)); });
+        return reply;
+    };
+    thread_ = std::make_unique<netlink_thread>(exchange, netlink_thread::limits{request, total});
+}
+
+void netlink::recover() {
+    if (thread_) {
+        thread_->recover();
+    }
+}
+
+std::optional<std::chrono::nanoseconds> netlink::stall() const {
+    return thread_ ? thread_->stall() : std::nullopt;
+}
+
 int netlink::talk(nlmsghdr& message, const message_handler& handler) {
+    if (!thread_) {
+        return talk_on_this_thread(message, handler);
+    }
+    const auto reply = thread_->ask(copy_of(message));
+    for (const auto& each : reply.messages) {
+        handler(*reinterpret_cast<const nlmsghdr*>(each.data()));
+    }
+    return reply.error;
+}
+
+int netlink::talk_on_this_thread(nlmsghdr& message, const message_handler& handler) {
     const bool dump = (message.nlmsg_flags & NLM_F_DUMP) == NLM_F_DUMP;
     if (!dump) {
         message.nlmsg_flags |= NLM_F_ACK;

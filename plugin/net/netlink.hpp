@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The rtnetlink requests needed for a ring's interface and for routes, using libmnl. Not
-// thread-safe. Every request waits up to two seconds for the kernel's reply. References:
+// thread-safe. A request can block without limit, unless limit_waiting() was called. References:
 // rtnetlink(7), linux/rtnetlink.h, linux/pkt_sched.h.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,6 +21,8 @@ struct mnl_socket;
 struct nlmsghdr;
 
 namespace diskhb::net {
+
+class netlink_thread;
 
 // The protocol number (rtm_protocol) that marks the routes to the peers' addresses on a ring. No
 // well-known daemon uses this number.
@@ -123,6 +127,12 @@ class netlink {
     netlink(const netlink&) = delete;
     netlink& operator=(const netlink&) = delete;
 
+    // From now on, a request that takes too long begins a stall, in which all requests fail with
+    // ETIMEDOUT and all lists are empty. netlink_thread.hpp describes these three functions.
+    void limit_waiting(std::chrono::milliseconds request, std::chrono::milliseconds total);
+    void recover();
+    std::optional<std::chrono::nanoseconds> stall() const;
+
     // Returns ENODEV if there is no such interface.
     int find_link(const std::string& name, link_info& found);
     int set_link(int index, const link_options& settings);
@@ -182,11 +192,13 @@ class netlink {
     using message_handler = std::function<void(const nlmsghdr&)>;
     // Sends the request, and reads until the acknowledgement or the end of the dump.
     int talk(nlmsghdr& request, const message_handler& handler);
+    int talk_on_this_thread(nlmsghdr& request, const message_handler& handler);
     // Calls the handler for each routing rule of IPv4 and IPv6.
     void for_each_rule(const message_handler& handler);
 
     mnl_socket* socket_ = nullptr;
     std::uint32_t sequence_ = 0;
+    std::unique_ptr<netlink_thread> thread_;  // null until limit_waiting()
 };
 
 }  // namespace diskhb::net

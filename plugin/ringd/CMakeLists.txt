@@ -10,7 +10,7 @@ add_library(diskhb_ringd STATIC
     tunnel/peer_table.cpp tunnel/tunnel.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp
     copy/copy_runner.cpp copy/copy_service.cpp
-    link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp
+    link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp link/stall_watch.cpp
     route/route_message.cpp route/route_service.cpp
     route/route_service_kernel.cpp
     peer/link_monitor.cpp peer/peer_policy.cpp peer/peer_probe.cpp peer/peer_routes.cpp

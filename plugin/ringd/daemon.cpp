@@ -94,6 +94,7 @@ std::vector<ring_access> ring_daemon::ring_accesses() {
 }
 
 void ring_daemon::run() {
+    stalls_.start();
     for (auto& ring : rings_) {
         ring->start();
         const auto& config = ring->config();
@@ -108,6 +109,9 @@ void ring_daemon::run() {
     daemon::handle_signals(
         signals_, log_, [this] { reload(true); }, [this] { loop_.stop(); });
     daemon::repeat(change_timer_, change_interval, [this] {
+        if (stalls_.look()) {
+            remove_stale_routes(config_, kernel_);  // a reload may have failed to
+        }
         if (auto text = log_changes(); text != status_text_) {
             status_text_ = std::move(text);
             daemon::notify_status(status_text_);
@@ -266,6 +270,9 @@ std::vector<ring_snapshot> ring_daemon::snapshots() const {
     for (const auto& ring : rings_) {
         all.push_back(ring->snapshot());
         all.back().copy = copies_->report(ring->config());
+        if (auto problem = stalls_.problem()) {
+            all.back().interface_error = std::move(problem);
+        }
     }
     return all;
 }

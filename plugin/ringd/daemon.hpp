@@ -2,8 +2,8 @@
 // diskhbd: one engine and one TUN per ring (two if routes or `peers` use it), and a main loop for
 // all tasks that are not urgent: signals, the control socket, the change log, interface repairs,
 // systemd. Packets never pass through the main loop. Threads: the main loop, two for pings and
-// reloads, one that asks Corosync for `peers`, and for each ring the TUN readers (`tunnel`,
-// `route_tunnel`) and the threads of the engine (`node`).
+// reloads, one for netlink, one that asks Corosync for `peers`, and for each ring the TUN readers
+// (`tunnel`, `route_tunnel`) and the threads of the engine (`node`).
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -23,6 +23,7 @@
 #include "plugin/ringd/control_protocol.hpp"
 #include "plugin/ringd/copy/copy_service.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/link/stall_watch.hpp"
 #include "plugin/ringd/peer/peer_service.hpp"
 #include "plugin/ringd/route/route_service.hpp"
 
@@ -80,6 +81,7 @@ class ring_daemon {
     bool is_reloading_ = false;
     bool is_reload_waiting_ = false;  // the administrator asked for one meanwhile
     net::netlink kernel_;
+    stall_watch stalls_{kernel_, log_};
     std::unique_ptr<daemon::control_server> control_;
     std::vector<std::unique_ptr<running_ring>> rings_;
     std::unique_ptr<copy_service> copies_;

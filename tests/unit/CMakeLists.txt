@@ -75,7 +75,7 @@ set(threaded
     engine/node_sites_test.cpp engine/node_test.cpp engine/receive_queue_test.cpp
     engine/receiver_test.cpp engine/send_queue_test.cpp
     log/beat_log_test.cpp
-    net/datagram_inbox_test.cpp
+    net/datagram_inbox_test.cpp net/netlink_thread_test.cpp
     quorumd/heuristics_test.cpp
     quorumd/volume/device_identity_test.cpp quorumd/volume/disk_thread_test.cpp
     quorumd/volume/volume_guard_test.cpp

@@ -182,6 +182,12 @@ void ring_interface::replace_device() {
 }
 
 interface_report ring_interface::check() {
+    auto report = repair();
+    report.is_known = !kernel_.stall();
+    return report;
+}
+
+interface_report ring_interface::repair() {
     interface_report report;
     net::link_info link;
     const int error = kernel_.find_link(config_.interface, link);

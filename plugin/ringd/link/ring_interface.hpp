@@ -27,6 +27,7 @@ namespace diskhb::ringd {
 
 // The result of a check: what was found and what was repaired; one line each.
 struct interface_report {
+    bool is_known = true;  // false: the kernel did not answer, so only `repairs` is valid
     bool up = false;
     std::string qdisc;
     std::vector<std::string> repairs;
@@ -53,6 +54,7 @@ class ring_interface {
     void release() noexcept;
 
   private:
+    interface_report repair();
     void set_up();
     void replace_device();
     void remove_addresses(const std::function<bool(const net::ip_address&)>& has_to_go);

@@ -163,8 +163,12 @@ void running_ring::check_route_interface() {
 }
 
 void running_ring::follow_interface() {
-    const bool was_up = report_.up;
-    report_ = interface_.check();
+    auto found = interface_.check();
+    if (!found.is_known) {
+        report_.repairs = std::move(found.repairs);
+        return;
+    }
+    const bool was_up = std::exchange(report_, std::move(found)).up;
     if (report_.errors.empty() && report_.up && !was_up) {
         daemon::log_event(log_, spdlog::level::info,
                           "interface " + config_.interface + " is up again",

@@ -130,6 +130,9 @@ void route_service::keep_ring_route(used_route& route) {
         note(route, fmt::format("{} over {}", net::to_string(prefix), route.config->ring),
              kernel_.add_prefix_route(wanted));
     }
+    if (kernel_.stall()) {
+        route.ring_index = 0;  // check_interfaces() tries again
+    }
 }
 
 void route_service::remove_ring_route(const used_route& route) {
@@ -144,6 +147,9 @@ void route_service::remove_ring_route(const used_route& route) {
 // route along the path that its packets would take without [[route]], for as long as it is needed.
 void route_service::keep_cluster_ways(used_route& route) {
     const auto wanted = cluster_ways(route);
+    if (kernel_.stall()) {
+        return;  // `wanted` is incomplete
+    }
     for (const auto& old : route.cluster_ways) {
         if (std::find(wanted.begin(), wanted.end(), old) == wanted.end()) {
             (void)kernel_.remove_prefix_route(old);
@@ -213,7 +219,7 @@ void route_service::keep_carried() {
             const int error = kernel_.add_prefix_route(way);
             const int rule_error = kernel_.add_carry_rules(source);
             for (const int one : {error, rule_error}) {
-                if (one != 0 && one != EEXIST) {
+                if (one != 0 && one != EEXIST && !kernel_.stall()) {
                     log_.error("route {}: packets for {} cannot be routed into the ring: {}",
                                each.config->name, net::to_string(source), std::strerror(one));
                 }

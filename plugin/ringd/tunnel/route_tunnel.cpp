@@ -82,7 +82,8 @@ void route_tunnel::set_up() {
 
 bool route_tunnel::check() {
     net::link_info link;
-    if (kernel_.find_link(interface(), link) == 0 && link.index == index_) {
+    // During a stall, opening a TUN would block as well.
+    if ((kernel_.find_link(interface(), link) == 0 && link.index == index_) || kernel_.stall()) {
         return false;
     }
     const auto fresh = open_tun(interface(), false);
