@@ -137,6 +137,10 @@ the next start removes them. diskhbd restores within a second what another progr
 switched first. Sender and receiver both check the addresses and ports of each packet. The packets have the priority and the
 limits of routed packets.
 
+If the writes of DRBD or a cluster file system wait for the ring, freeing memory can wait for diskhbd. With CAP_SYS_RESOURCE,
+diskhbd prevents this (PR_SET_IO_FLUSHER in prctl(2)). The unit does not grant it: add it to _CapabilityBoundingSet=_ and
+_AmbientCapabilities=_ with _systemctl edit diskhbd_.
+
 *--check* warns of other rules with a priority from 1 to 25, of strict reverse-path filters, and of firewall tables that pass
 a TCP or UDP packet on the network's interface but drop it on *dhb0r*. It judges interfaces, addresses, protocols, destination ports and
 connection states. It can misjudge rules with other conditions, such as marks, MAC addresses, ipsets or concatenations.

@@ -12,6 +12,7 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/sinks/systemd_sink.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/time.h>
@@ -122,6 +123,15 @@ void avoid_oom_killer(spdlog::logger& log) {
     file << "-1000" << std::flush;
     if (!file) {
         log.warn("the OOM killer may kill this daemon: cannot set oom_score_adj to -1000");
+    }
+}
+
+void become_io_flusher(spdlog::logger& log) {
+    if (prctl(PR_SET_IO_FLUSHER, 1UL, 0UL, 0UL, 0UL) != 0) {
+        log.info(
+            "cannot set PR_SET_IO_FLUSHER: {}; if DRBD or a cluster file system uses the ring, a "
+            "lack of memory can stall it: see PEERS in diskhbd(8)",
+            std::strerror(errno));
     }
 }
 

@@ -41,6 +41,11 @@ void lock_memory(spdlog::logger& log);
 // Protects the process from the OOM killer. If that fails, logs a warning and continues.
 void avoid_oom_killer(spdlog::logger& log);
 
+// Tells the kernel that writes to block devices wait for this process, so that its allocations in
+// the kernel do not wait for such writes (PR_SET_IO_FLUSHER in prctl(2)). If that fails, logs it
+// and continues. Call before any other thread starts.
+void become_io_flusher(spdlog::logger& log);
+
 // Lower than that of Corosync, which uses the highest priority.
 inline constexpr int realtime_priority = 50;
 // Switches the process to SCHED_RR. Call before any other thread starts.

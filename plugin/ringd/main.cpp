@@ -63,6 +63,9 @@ int run(const program_options& chosen) {
     }
     lock_memory(*log);
     avoid_oom_killer(*log);
+    if (!config->peers.ring.empty()) {
+        become_io_flusher(*log);
+    }
     if (config->realtime) {
         become_realtime(*log);
     }

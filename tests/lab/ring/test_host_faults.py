@@ -92,6 +92,8 @@ def hung_driver(lab, report):
     watchdog = Watchdog(os.path.join(lab.dir, "notify"))
     rtnl, loop = (pathlib.Path(lab.dir, name) for name in ("rtnl", "loop"))
     node = restart_with(lab, FAULT_RTNL_FILE=rtnl, FAULT_LOOP_FILE=loop, **watchdog.environment)
+    report.check("the rings inherit PR_SET_IO_FLUSHER" in node.log_text(LOG),
+                 "with peers, the threads of the ring lack PR_SET_IO_FLUSHER")
     peers.add_ipv6(lab)
     connections = TcpStreams(lab, peers.addresses_of)
     stream = Stream(lab, rate=RATE, size=256).start()
