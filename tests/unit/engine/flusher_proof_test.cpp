@@ -182,6 +182,7 @@ TEST_F(flusher_retry_test, repeats_a_write_after_eagain) {
 
 TEST_F(flusher_retry_test, repeats_no_write_on_a_volume_that_was_reformatted_meanwhile) {
     start();
+    confirm();  // this proof would still permit the repetition
     fail_a_write(10);
     format_again();
     const auto writes = queue_->writes;
