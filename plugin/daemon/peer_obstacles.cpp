@@ -11,7 +11,7 @@
 
 #include "base/content_of.hpp"
 #include "base/printable.hpp"
-#include "plugin/net/netlink.hpp"
+#include "plugin/net/floating.hpp"
 
 namespace diskhb::daemon {
 
@@ -97,6 +97,14 @@ bool has_strict_rp_filter(const std::string& interface) {
     return std::max(value("all"), value(interface)).starts_with('1');
 }
 
+// The source that an unbound socket gets through all routing rules, if it is not `own`.
+std::optional<net::ip_address> other_source(net::netlink& kernel, const net::ip_address& own,
+                                            const net::ip_address& remote) {
+    net::way_to way;
+    const int error = kernel.find_way(remote, way, net::ip_address{remote.family});
+    return error == 0 && way.source != own ? way.source : std::nullopt;
+}
+
 }  // namespace
 
 words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_network& network,
@@ -120,7 +128,8 @@ words peer_obstacles(const address_pairs& sources, const std::string& ring_inter
         return {};
     }
     words found;
-    std::set<std::string> of_firewall;  // both address families may give the same line
+    std::set<std::string> lines;         // several addresses may give the same one
+    std::set<net::ip_address> followed;  // through the firewall
     std::set<std::string> strict;
     net::netlink kernel;
     if (kernel.has_foreign_peer_rules()) {
@@ -130,19 +139,35 @@ words peer_obstacles(const address_pairs& sources, const std::string& ring_inter
                         "ip rule and ip -6 rule, and give them a priority number greater than {0}",
                         net::peer_priority_last));
     }
-    const auto present = kernel.addresses();
+    auto present = kernel.addresses();
+    std::erase_if(present, [&](const auto& each) { return each.interface == ring_interface; });
     for (const auto& [source, remote] : sources) {
         const auto own = std::ranges::find(present, source, &net::interface_address::address);
         if (own == present.end()) {
-            found.push_back(fmt::format(
-                "{} is not an address of this host, so its traffic cannot use the ring; the "
-                "address must stay when its interface loses the carrier",
-                net::to_string(source)));
+            lines.insert(
+                fmt::format("{} is not an address of this host; check its interface and the cable",
+                            net::to_string(source)));
             continue;
         }
-        std::ranges::move(
-            firewall_obstacles(of_host.tables, {own->interface, source, remote}, ring_interface),
-            std::inserter(of_firewall, of_firewall.end()));
+        const auto ordinary = other_source(kernel, source, remote);
+        if (ordinary && !sources.contains(*ordinary) &&
+            std::ranges::count(net::floating_beside(source, own->interface_index, present),
+                               *ordinary) == 0) {
+            lines.insert(fmt::format(
+                "connections to {0} get the source address {1}, which the ring does not carry, "
+                "since it is not among the first {2} addresses of {3}; see ip route get {0}, and "
+                "give that route the source {4}, or bind the services to it",
+                net::to_string(remote), net::to_string(*ordinary), net::floating_most,
+                own->interface, net::to_string(source)));
+        }
+        for (const auto& local : {source, ordinary.value_or(source)}) {
+            if (followed.insert(local).second) {
+                std::ranges::move(
+                    firewall_obstacles(of_host.tables, {own->interface, local, remote},
+                                       ring_interface),
+                    std::inserter(lines, lines.end()));
+            }
+        }
         if (source.family == net::ip_family::v4 && has_strict_rp_filter(own->interface)) {
             strict.insert(own->interface);
         }
@@ -158,7 +183,7 @@ words peer_obstacles(const address_pairs& sources, const std::string& ring_inter
         found.push_back(fmt::format("cannot check whether the firewall accepts traffic on {}: {}",
                                     ring_interface, problem));
     }
-    std::ranges::copy(of_firewall, std::back_inserter(found));
+    std::ranges::copy(lines, std::back_inserter(found));
     std::ranges::transform(found, found.begin(), [](const auto& each) { return printable(each); });
     return found;
 }

@@ -26,11 +26,11 @@ std::vector<std::string> firewall_obstacles(const std::vector<firewall_table>& t
                                             const peer_network& network,
                                             const std::string& ring_interface);
 
-// For each address of this node, the address of another node on that network.
-using address_pairs = std::map<net::ip_address, net::ip_address>;
+// For each address of this node, the addresses of the other nodes on that network.
+using address_pairs = std::multimap<net::ip_address, net::ip_address>;
 
-// One line with a remedy for each finding: a missing address, a strict rp_filter, firewall rules,
-// or a firewall that cannot be read.
+// One line with a remedy for each finding: a missing address, a source of ordinary connections that
+// the ring does not carry, a strict rp_filter, firewall rules, or a firewall that cannot be read.
 std::vector<std::string> peer_obstacles(const address_pairs& sources,
                                         const std::string& ring_interface, const firewall& of_host);
 

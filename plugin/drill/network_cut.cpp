@@ -9,6 +9,7 @@
 #include <boost/asio/buffer.hpp>
 #include <charconv>
 #include <fstream>
+#include <set>
 #include <utility>
 
 #include "plugin/drill/cut_guard.hpp"
@@ -37,6 +38,38 @@ std::string elements_of(const std::vector<knet_path>& paths, bool is_v6,
     std::sort(elements.begin(), elements.end());
     elements.erase(std::unique(elements.begin(), elements.end()), elements.end());
     return fmt::format("{}", fmt::join(elements, ", "));
+}
+
+// Drops TCP to and from the ends of the paths, whatever its other address is: a client may have a
+// floating one.
+std::string tcp_rules(const std::vector<knet_path>& paths, std::chrono::milliseconds hold) {
+    std::string script;
+    for (const bool is_v6 : {false, true}) {
+        std::set<std::string> ends;
+        for (const auto& path : paths) {
+            for (const auto& address : {path.local_address, path.peer_address}) {
+                if ((address.find(':') != std::string::npos) == is_v6) {
+                    ends.insert(fmt::format("{} . {}", address, path.port));
+                }
+            }
+        }
+        if (ends.empty()) {
+            continue;
+        }
+        const auto name = is_v6 ? "ends6" : "ends4";
+        script += fmt::format(
+            "add set {0} {1} {{ type {2} . inet_service; flags timeout; timeout {3}ms; }}\n"
+            "add element {0} {1} {{ {4} }}\n",
+            table, name, is_v6 ? "ipv6_addr" : "ipv4_addr", hold.count(), fmt::join(ends, ", "));
+        for (const char* const hook : {"input", "output"}) {
+            for (const char side : {'s', 'd'}) {
+                script +=
+                    fmt::format("add rule {0} {1} {2} {3}addr . tcp {3}port @{4} counter drop\n",
+                                table, hook, is_v6 ? "ip6" : "ip", side, name);
+            }
+        }
+    }
+    return script;
 }
 
 // Whether CAP_NET_ADMIN is effective (proc(5), /proc/PID/status).
@@ -105,13 +138,14 @@ std::string cut_script(const std::vector<knet_path>& paths, std::chrono::millise
         script += fmt::format(
             "add chain {0} {1} {{ type filter hook {1} priority -300; policy accept; }}\n"
             "add rule {0} {1} meta {4} {5} meta l4proto tcp accept\n"
-            "add rule {0} {1} meta l4proto {{ udp, sctp, tcp }} ip {2} . ip {3} . th dport @pairs4 "
+            "add rule {0} {1} meta l4proto {{ udp, sctp }} ip {2} . ip {3} . th dport @pairs4 "
             "counter drop\n"
-            "add rule {0} {1} meta l4proto {{ udp, sctp, tcp }} ip6 {2} . ip6 {3} . th dport "
+            "add rule {0} {1} meta l4proto {{ udp, sctp }} ip6 {2} . ip6 {3} . th dport "
             "@pairs6 "
             "counter drop\n",
             table, hook, peer, local, is_input ? "iiftype" : "oiftype", tun_link_type);
     }
+    script += tcp_rules(paths, hold);
     // diskhbd's test of the firewall on the ring arrives from a pair of addresses that is cut.
     script += fmt::format("insert rule {} input meta iiftype {} udp sport {} accept\n", table,
                           tun_link_type, net::injected_source_port);

@@ -42,14 +42,11 @@ void close_quietly(Socket& socket) {
 // Pending operations keep a client or a server alive until close() has cancelled them.
 class tcp_streams::client : public std::enable_shared_from_this<client> {
   public:
-    client(boost::asio::io_context& loop, tcp::endpoint here, tcp::endpoint there, tcp_book book)
-        : here_(here), there_(there), book_(std::move(book)), socket_(loop), timer_(loop) {}
+    client(boost::asio::io_context& loop, tcp::endpoint there, tcp_book book)
+        : there_(there), book_(std::move(book)), socket_(loop), timer_(loop) {}
 
     void connect() {
         close_quietly(socket_);
-        if (net::bind_freely(socket_, here_)) {
-            return;
-        }
         socket_.async_connect(there_, [this, self = shared_from_this()](const tcp_error& error) {
             if (is_closed_) {
                 return;
@@ -59,6 +56,8 @@ class tcp_streams::client : public std::enable_shared_from_this<client> {
                 return;
             }
             tune(socket_);
+            tcp_error ignored;
+            (void)socket_.non_blocking(true, ignored);
             book_.was_connected = true;
             ask();
         });
@@ -107,7 +106,6 @@ class tcp_streams::client : public std::enable_shared_from_this<client> {
                                 });
     }
 
-    const tcp::endpoint here_;
     const tcp::endpoint there_;
     tcp_book book_;
     tcp::socket socket_;
@@ -118,7 +116,8 @@ class tcp_streams::client : public std::enable_shared_from_this<client> {
     bool is_closed_ = false;
 };
 
-// Serves one connection from each of the other nodes' addresses, and no others.
+// Serves one connection from each of the other nodes' addresses, and as many from other addresses,
+// which may be floating ones.
 class tcp_streams::server : public std::enable_shared_from_this<server> {
   public:
     server(boost::asio::io_context& loop, const tcp::endpoint& here) : acceptor_(loop) {
@@ -128,7 +127,10 @@ class tcp_streams::server : public std::enable_shared_from_this<server> {
         }
     }
 
-    void expect(const boost::asio::ip::address& address) { expected_.insert(address); }
+    void expect(const boost::asio::ip::address& address) {
+        expected_.insert(address);
+        ++others_left_;
+    }
 
     void accept() {
         acceptor_.async_accept([this, self = shared_from_this()](const tcp_error& error,
@@ -138,7 +140,10 @@ class tcp_streams::server : public std::enable_shared_from_this<server> {
                 return;
             }
             tcp_error unknown;
-            if (expected_.erase(socket.remote_endpoint(unknown).address()) != 0) {
+            const bool is_expected =
+                expected_.erase(socket.remote_endpoint(unknown).address()) != 0;
+            if (!error && (is_expected || others_left_ != 0)) {
+                others_left_ -= is_expected ? 0 : 1;
                 tune(socket);
                 echo(*connections_.emplace_back(std::make_unique<connection>(std::move(socket))));
             }
@@ -174,6 +179,7 @@ class tcp_streams::server : public std::enable_shared_from_this<server> {
 
     tcp::acceptor acceptor_;
     std::set<boost::asio::ip::address> expected_;
+    unsigned others_left_ = 0;
     std::vector<std::unique_ptr<connection>> connections_;
 };
 
@@ -193,9 +199,8 @@ tcp_streams::tcp_streams(boost::asio::io_context& loop, const control::peers_sta
             servers_.push_back(listener);
         }
         listener->expect(net::to_asio(*address));
-        clients_.push_back(std::make_shared<client>(loop, tcp::endpoint(net::to_asio(*source), 0),
-                                                    tcp::endpoint(net::to_asio(*address), port),
-                                                    tcp_book{path.node, path.address}));
+        clients_.push_back(std::make_shared<client>(
+            loop, tcp::endpoint(net::to_asio(*address), port), tcp_book{path.node, path.address}));
         clients_.back()->connect();
     }
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The TCP connections of a drill, which test `peers`: one from this node to each of the other
-// nodes' addresses on Corosync's networks. Each sends a number and waits for its echo, again and
-// again. The port is open only while the object exists. Runs on the thread of its io_context.
+// nodes' addresses on Corosync's networks. Their sockets are unbound, as those of most
+// applications, so the kernel may choose a floating address as their source. Each sends a number
+// and waits for its echo, again and again. The port is open only while the object exists. Runs on
+// the thread of its io_context.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

@@ -105,7 +105,8 @@ struct peer_rule {
 // How the kernel would reach an address.
 struct way_to {
     int interface_index = 0;
-    bool on_link = false;  // the address is reached without a gateway
+    bool on_link = false;                // the address is reached without a gateway
+    std::optional<ip_address> source{};  // what a socket without an address gets
 };
 
 // The routing table entry that the kernel would use for an address.
@@ -167,7 +168,8 @@ class netlink {
     bool has_foreign_peer_rules();
 
     // Returns ENETUNREACH or a similar error if there is no route. With `tcp_source`, looks up the
-    // route for a TCP connection from this address of the host.
+    // route for a TCP connection from this address of the host, or from an unbound socket if the
+    // address is all zeros.
     int find_way(const ip_address& destination, way_to& found,
                  const std::optional<ip_address>& tcp_source = {});
     int find_entry(const ip_address& destination, route_entry& found);

@@ -273,6 +273,7 @@ int netlink::find_way(const ip_address& destination, way_to& found,
     return talk(message.header(), [&](const nlmsghdr& answer) {
         const auto attributes = attribute_table::of<rtmsg>(answer);
         found.interface_index = static_cast<int>(attributes.number(RTA_OIF));
+        found.source = attributes.address(RTA_PREFSRC);
         found.on_link = fixed_part<rtmsg>(answer).rtm_type == RTN_UNICAST &&
                         attributes.by_type[RTA_GATEWAY] == nullptr;
     });

@@ -2,122 +2,131 @@
 #include "plugin/ringd/peer/peer_policy.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace diskhb::ringd {
 
-peer_actions peer_policy::step(const peer_input& input, time now) {
-    const bool were_proven = are_probes_proven_;
-    std::visit([&](const auto& what) { take(what, now); }, input);
-    const auto* const due = std::get_if<probe_is_due>(&input);
-    const bool is_lost = phase_ != phase::network;
+peer_actions peer_policy::step(const peer_facts& facts, time now) {
+    // A verdict is taken right after a probe was sent, and a step may miss one.
+    const network_verdict& network = facts.network;
+    const bool has_reply =
+        network.is_proven && (network.missed <= 1 || network.missed < facts_.network.missed);
+    // A block that is older than the last reply does not explain a new silence.
+    is_blocked_ =
+        facts.are_others_blocked && !has_reply && (is_blocked_ || !facts_.are_others_blocked);
+    facts_ = facts;
+    is_lossy_ =
+        network.answered < steady && network.loss_share > (is_lossy_ ? lossy_until : lossy_from);
+    compare_with_knet(has_reply, now);
+    follow_ring(has_reply, now);
+    follow_network(has_reply, now);
+
     peer_actions actions;
-    actions.use_ring = is_lost && !is_overruled() && now < ring_until_;
+    actions.use_ring = phase_ != phase::network && !is_overruled() && is_confirmed(now);
     if (actions.use_ring && phase_ == phase::lost) {
-        switch_to_ring(now);
+        phase_ = phase::switched;
+        answers_needed_ = back_at_ && now - *back_at_ < stable_time ? steady : back_after;
     }
-    const bool is_suspect = due != nullptr && (is_lost || missed_ >= suspect_after);
-    actions.ask_corosync = misled_since_ || (is_suspect && (due->is_on_ring || actions.use_ring));
-    actions.probe_ring = is_suspect && due->is_on_ring && !is_overruled();
-    actions.probe_firewalls =
-        actions.probe_ring && (link_ != link_view::down || are_probes_misleading());
-    if (is_in_nodelist_ && are_probes_proven_ != were_proven) {
-        actions.are_probes_blocked = were_proven;
-    }
-    if (due != nullptr) {
-        const bool is_missed = actions.probe_ring && !actions.use_ring && !network_answers();
-        ring_missed_ = is_missed ? ring_missed_ + 1 : 0;
-        actions.is_cut_off = ring_missed_ == ring_timeout / probe_interval;
-    }
+    ask_ring(actions);
     return actions;
 }
 
-// Counts probes instead of time, so that a stall of this process does not look like a loss.
-void peer_policy::take(const probe_is_due& due, time now) {
-    link_ = due.link;
-    if (!std::exchange(is_answered_, false)) {
-        missed_ = std::min(missed_ + 1, lost_after);
-        answers_ = 0;
+void peer_policy::take_ring_reply(std::uint64_t number, time now) {
+    ring_missed_ = 0;
+    if (number <= overtaken_ || number > probes_) {
+        return;
     }
-    if (phase_ == phase::network && missed_ == lost_after) {
-        phase_ = phase::lost;
+    if (now >= confirmed_until_) {
+        missed_at_confirmation_ = facts_.network.missed;
     }
-    if (!due.is_on_ring && (missed_ == 0 || link_ == link_view::up)) {
-        ring_until_ = {};  // the node has left the ring, and the network may work
-        if (missed_ == 0) {
-            return_to_network(now);
-        }
+    confirmed_until_ = now + ring_timeout;
+}
+
+unfitness peer_policy::why_unfit() const noexcept {
+    if (is_lossy_) {
+        return unfitness::lossy;
     }
-    compare_with_knet(due, now);
+    if (facts_.is_avoided) {
+        return unfitness::avoided;
+    }
+    return is_vetoed_by_knet_ && !facts_.network.is_lost() ? unfitness::misleading
+                                                           : unfitness::none;
 }
 
 // knet notices a loss, and a return, later than the probes do. So it overrules them only if the two
 // have disagreed for longer than that.
-void peer_policy::compare_with_knet(const probe_is_due& due, time now) {
-    is_in_nodelist_ = due.knet_delay.has_value();
-    if (!due.knet_delay) {
+void peer_policy::compare_with_knet(bool has_reply, time now) {
+    if (!facts_.knet_delay) {
         return;
     }
-    const auto timeout = std::max(*due.knet_delay, knet_backoff_time) + report_time;
-    if (missed_ == 0 || link_ != link_view::up) {
+    const auto timeout = std::max(*facts_.knet_delay, knet_backoff_time) + report_time;
+    if (has_reply || facts_.link != link_view::up || !facts_.network.is_proven) {
         agreed_at_ = now;
-    } else if (now - agreed_at_ >= timeout) {
-        are_probes_proven_ = false;
     }
-    const bool is_misled = due.depends_on_ring && missed_ < lost_after;
+    is_contradicted_ = !has_reply && (is_contradicted_ || now - agreed_at_ >= timeout);
+
+    const bool depends_on_ring = facts_.depends_on_ring && !facts_.is_avoided;
+    const bool is_misled = depends_on_ring && !facts_.network.is_lost();
     misled_since_ = is_misled ? std::optional(misled_since_.value_or(now)) : std::nullopt;
     // One failed query of Corosync, or a link that is up for a moment, must not restart the wait.
-    if ((due.depends_on_ring && now < veto_until_) ||
-        (is_misled && now - *misled_since_ >= timeout)) {
+    if ((depends_on_ring && now < veto_until_) || (is_misled && now - *misled_since_ >= timeout)) {
         veto_until_ = now + stable_time;
     }
-    is_vetoed_by_knet_ = now < veto_until_ && link_ != link_view::up;
+    is_vetoed_by_knet_ = now < veto_until_ && facts_.link != link_view::up;
 }
 
-// A loss that moves no traffic does not count as flapping.
-void peer_policy::switch_to_ring(time now) {
-    phase_ = phase::switched;
-    const bool is_flapping = back_at_ && now - *back_at_ < stable_time;
-    answers_needed_ =
-        is_flapping ? std::min(answers_needed_ * back_after_factor, back_after_max) : back_after;
-}
-
-void peer_policy::take(const network_has_answered& reply, time now) {
-    if (phase_ == phase::switched && reply.is_late) {
-        return;
+// A confirmation outlives a short stall of the ring only if the network is no better.
+void peer_policy::follow_ring(bool has_reply, time now) {
+    if (facts_.ring == ring_view::faltering && (phase_ == phase::switched || now < rest_until_)) {
+        rest_until_ = now + ring_rest;
     }
-    is_answered_ = true;
-    missed_ = 0;
-    are_probes_proven_ = true;
-    is_blocked_ = false;
-    count_losses(reply.skipped);
-    if (phase_ != phase::switched || now >= ring_until_ ||
-        (++answers_ >= answers_needed_ && !is_unfit())) {
-        return_to_network(now);
+    const bool is_up = facts_.link == link_view::up;
+    const bool is_usable = (is_up && facts_.knet_delay) || (has_reply && !is_unfit());
+    if ((facts_.ring == ring_view::absent && (has_reply || is_up)) ||
+        (now < rest_until_ && is_usable)) {
+        confirmed_until_ = {};
     }
 }
 
-void peer_policy::return_to_network(time now) {
+void peer_policy::follow_network(bool has_reply, time now) {
+    const network_verdict& network = facts_.network;
+    const bool is_bad = network.is_lost() || is_unfit();
     if (phase_ == phase::switched) {
+        const bool has_recovered =
+            network.answered >= answers_needed_ && network.lag < network_judge::lost_after;
+        if (is_bad || !has_reply || (!has_recovered && now < confirmed_until_)) {
+            return;
+        }
         back_at_ = now;
     }
-    phase_ = is_unfit() ? phase::lost : phase::network;
-    if (!is_unfit()) {
-        ring_until_ = {};
+    phase_ = is_bad ? phase::lost : phase::network;
+    if (!is_bad && has_reply) {
+        confirmed_until_ = {};
+        overtaken_ = probes_;
     }
 }
 
-void peer_policy::count_losses(unsigned skipped) {
-    const unsigned raised = loss_score_ + 2 * std::min(skipped, lost_after);
-    loss_score_ = std::clamp(raised, 1U, lossy_score + 1) - 1;
-    is_lossy_ = loss_score_ == lossy_score || (is_lossy_ && loss_score_ != 0);
+bool peer_policy::is_confirmed(time now) const noexcept {
+    const unsigned missed_least =
+        std::min(missed_at_confirmation_ + outlast, network_judge::forget_after);
+    return now < confirmed_until_ &&
+           (phase_ == phase::switched || is_unfit() || facts_.network.missed >= missed_least);
 }
 
-void peer_policy::take(const ring_has_answered& reply, time now) {
-    ring_missed_ = 0;
-    if (phase_ == phase::switched || !reply.is_overtaken || is_vetoed_by_knet_) {
-        ring_until_ = now + ring_timeout;
+void peer_policy::ask_ring(peer_actions& actions) {
+    const bool is_suspect = phase_ != phase::network || facts_.network.missed >= suspect_after;
+    if (!is_suspect || facts_.ring == ring_view::absent || is_overruled()) {
+        suspect_steps_ = ring_missed_ = 0;
+        return;
     }
+    if (suspect_steps_++ % ring_probe_every != 0) {
+        return;
+    }
+    actions.probe_ring = ++probes_;
+    // In these two cases, knet's link is down although the network may carry other traffic.
+    actions.probe_firewalls =
+        facts_.link != link_view::down || facts_.is_avoided || why_unfit() == unfitness::misleading;
+    ring_missed_ = !actions.use_ring && !network_answers() ? ring_missed_ + 1 : 0;
+    actions.is_cut_off = ring_missed_ == ring_timeout / (ring_probe_every * step_interval);
 }
 
 }  // namespace diskhb::ringd

@@ -1,26 +1,19 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Decides whether the traffic to one address of another node uses the network or the ring. A pure
-// state machine, step(input, now) -> actions. Not thread-safe.
+// state machine, step(facts, now) -> actions. Not thread-safe.
 //
-// The network counts as lost if probes get no reply; a round trip also finds a loss in one
-// direction. But a firewall may drop only the probes. Until they have worked once, and after knet
-// has kept reaching the address without them, Corosync must therefore confirm the loss.
-// The ring is used only while the other node confirms over the ring that it accepts the traffic.
-// Unless Corosync confirms the loss, that answer must also pass the firewalls of both nodes:
-// otherwise the traffic could leave a working network for an interface on which it is dropped.
-// An overloaded node answers late over both the network and the ring. Before a switch, any reply
-// over the network therefore ends the suspicion, and cancels the confirmation. That does not apply
-// to a network that keeps losing more than a third of the probes: TCP makes almost no progress on
-// it.
-// Probes can also pass a network that fails for other connections, as a bond with one faulty member
-// does. The network therefore counts as lost, too, if knet keeps reaching the node only over a
-// ring.
+// network_judge says whether the network is lost or faulty. This adds what only `peers` needs:
+// - The other node must confirm over the ring that it accepts the traffic. Unless Corosync confirms
+//   the loss, that answer must also pass the firewalls of both nodes.
+// - Corosync's word counts where the probes fail us: a firewall may drop only them, and a bond with
+//   one faulty member may pass only them.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <optional>
-#include <variant>
+
+#include "plugin/ringd/choice/network_judge.hpp"
 
 namespace diskhb::ringd {
 
@@ -32,114 +25,117 @@ enum class link_view {
     down,  // but it reaches the node over another link
 };
 
-// A probe is sent over the network now. Must arrive every peer_policy::probe_interval.
-struct probe_is_due {
-    bool is_on_ring = false;  // the node reads our writes
+enum class ring_view {
+    absent,     // the node does not read our writes
+    faltering,  // its beats are overdue
+    beating,
+};
+
+struct peer_facts {
+    network_verdict network;
+    bool is_avoided = false;  // network_finding::is_avoided
+    ring_view ring = ring_view::absent;
     link_view link = link_view::unknown;
     // peer_config::knet_delay; unset if the address is not in the nodelist.
     std::optional<std::chrono::milliseconds> knet_delay{};
-    bool depends_on_ring = false;  // Corosync reaches the node, but over no network
+    bool depends_on_ring = false;     // Corosync reaches the node, but over no network
+    bool are_others_blocked = false;  // are_probes_blocked() for another address of the node
 };
-struct network_has_answered {
-    bool is_late = false;  // at least lost_after probes were sent after the one it answers
-    unsigned skipped = 0;  // earlier probes, since the previous reply, that got no reply
-};
-struct ring_has_answered {
-    bool is_overtaken = false;  // the network has answered the same probe, or a later one
-};
-// The policy of another address of the node has returned are_probes_blocked.
-struct probes_are_blocked {
-    bool is_so = true;
-};
-using peer_input =
-    std::variant<probe_is_due, network_has_answered, ring_has_answered, probes_are_blocked>;
 
 struct peer_actions {
     bool use_ring = false;
-    bool probe_ring = false;       // send a probe over the ring, too
-    bool probe_firewalls = false;  // this probe and its reply must pass the firewalls
-    bool ask_corosync = false;
-    // Set at a change: true if only knet still reaches the address, false if the probes work again.
-    std::optional<bool> are_probes_blocked;
+    std::optional<std::uint64_t> probe_ring;  // send a probe with this number over the ring
+    bool probe_firewalls = false;             // it and its reply must pass the firewalls
     bool is_cut_off = false;  // no reply over the network or the ring for ring_timeout; set once
 };
 
-// How many probes are sent for each query of Corosync. `is_wanted`: a policy has set ask_corosync.
-// Corosync logs each connection that it refuses, so it is then asked rarely.
-constexpr unsigned probes_per_query(bool is_wanted, bool is_refused) noexcept {
-    return (is_wanted ? 1U : 10U) * (is_refused ? 30U : 1U);
-}
+// Why a network is unfit, although probes may pass it.
+enum class unfitness {
+    none,
+    lossy,       // TCP makes almost no progress on it
+    avoided,     // by avoid_faulty_network
+    misleading,  // Corosync keeps reaching the node only over a ring
+};
 
 class peer_policy {
   public:
-    static constexpr std::chrono::milliseconds probe_interval{200};
-    // Unanswered probes in a row. The switch then precedes TCP's third retransmission, at 1.4 s.
-    static constexpr unsigned lost_after = 4;
-    // The ring and Corosync are asked earlier, so that their answers are there in time.
-    static constexpr unsigned suspect_after = 2;
-    // Answered probes in a row. The number grows with each switch within stable_time of a return.
-    // The limit is low, because the ring cannot carry all that a working network can.
-    static constexpr unsigned back_after = 2;
-    static constexpr unsigned back_after_factor = 4;
-    static constexpr unsigned back_after_max = 16;
+    using time = std::chrono::nanoseconds;
+
+    // step() must be called this often. The plain numbers below count these intervals.
+    static constexpr auto step_interval = network_judge::probe_interval;
+    // The ring is asked before the network counts as lost, so that its answer is there in time.
+    static constexpr unsigned suspect_after = 3;
+    static constexpr unsigned ring_probe_every = 2;
+    // An overloaded node answers late over both. The verdict lags by up to two intervals, so only
+    // a silence that lasts this much longer than the ring's shows a loss.
+    static constexpr unsigned outlast = 3;
+    // Replies in a row that end an outage; `steady` if it began within stable_time of a return.
+    // That is short, because the ring cannot carry all that a working network can.
+    static constexpr unsigned back_after = 3;
+    static constexpr unsigned steady = 32;
     static constexpr std::chrono::seconds stable_time{10};
+    static constexpr double lossy_from = 1.0 / 3;
+    static constexpr double lossy_until = 1.0 / 4;
     static constexpr std::chrono::seconds ring_timeout{3};
-    // A lost probe adds two to the score, and a reply subtracts one. The network becomes lossy at
-    // this score, and recovers at 0. One outage counts as lost_after probes at most.
-    static constexpr unsigned lossy_score = 16;
+    // For this long after it has faltered, the ring replaces no network that may work.
+    static constexpr std::chrono::seconds ring_rest{2};
     // For this long after a start or a loss of the link, knet multiplies the ping timeout
     // (_adjust_pong_timeouts in libknet/threads_heartbeat.c).
     static constexpr std::chrono::milliseconds knet_backoff_time{10'000};
     // What knet's thread and our query of Corosync add to knet's delay.
     static constexpr std::chrono::seconds report_time{1};
 
-    peer_actions step(const peer_input& input, std::chrono::nanoseconds now);
+    peer_actions step(const peer_facts& facts, time now);
+    // The next step() acts on it.
+    void take_ring_reply(std::uint64_t number, time now);
 
     // False before the first reply, and from a loss until enough replies have arrived.
     bool network_answers() const noexcept { return phase_ == phase::network && trusts_probes(); }
     // Whether the traffic stays on the network because only unproven probes speak against it.
-    bool is_overruled() const noexcept { return link_ != link_view::down && !trusts_probes(); }
-    // Whether the network counts as lost although probes pass it.
-    bool are_probes_misleading() const noexcept {
-        return is_vetoed_by_knet_ && missed_ < lost_after && !is_lossy_;
+    bool is_overruled() const noexcept {
+        return facts_.link != link_view::down && !trusts_probes();
     }
+    // Whether knet has kept reaching the address since the probes stopped.
+    bool are_probes_blocked() const noexcept { return is_contradicted_; }
+    unfitness why_unfit() const noexcept;
+    const network_verdict& verdict() const noexcept { return facts_.network; }
 
   private:
-    using time = std::chrono::nanoseconds;
     enum class phase {
         network,
-        lost,      // the probes get no reply or too few, or they mislead
+        lost,      // or unfit
         switched,  // and the ring was chosen during this loss
     };
-    void take(const probe_is_due& due, time now);
-    void take(const network_has_answered& reply, time now);
-    void take(const ring_has_answered& reply, time now);
-    void take(const probes_are_blocked& news, time) { is_blocked_ = news.is_so && missed_ != 0; }
-    bool trusts_probes() const noexcept { return are_probes_proven_ && !is_blocked_; }
-    bool is_unfit() const noexcept { return is_lossy_ || is_vetoed_by_knet_; }
-    void compare_with_knet(const probe_is_due& due, time now);
-    void switch_to_ring(time now);
-    void return_to_network(time now);
-    void count_losses(unsigned skipped);
+    bool trusts_probes() const noexcept {
+        return facts_.network.is_proven && !is_contradicted_ && !is_blocked_;
+    }
+    bool is_unfit() const noexcept { return why_unfit() != unfitness::none; }
+    void compare_with_knet(bool has_reply, time now);
+    void follow_ring(bool has_reply, time now);
+    void follow_network(bool has_reply, time now);
+    bool is_confirmed(time now) const noexcept;
+    void ask_ring(peer_actions& actions);
 
-    bool is_in_nodelist_ = false;
-    bool is_answered_ = true;  // the last probe
-    unsigned missed_ = 0;
-    unsigned answers_ = 0;
-    unsigned ring_missed_ = 0;  // probes over the ring in a row without a reply
-    unsigned answers_needed_ = back_after;
-    unsigned loss_score_ = 0;
-    bool is_lossy_ = false;
+    peer_facts facts_;
     phase phase_ = phase::network;
-    bool are_probes_proven_ = false;
-    bool is_blocked_ = false;  // according to another address of the node
-    link_view link_ = link_view::unknown;
+    bool is_lossy_ = false;
+    unsigned answers_needed_ = back_after;
+    std::optional<time> back_at_;
+
+    unsigned suspect_steps_ = 0;
+    std::uint64_t probes_ = 0;     // sent over the ring
+    std::uint64_t overtaken_ = 0;  // the network has answered since these were sent
+    unsigned ring_missed_ = 0;     // probes in a row without a reply
+    unsigned missed_at_confirmation_ = 0;
+    time confirmed_until_{0};
+    time rest_until_{0};
+
+    bool is_contradicted_ = false;
+    bool is_blocked_ = false;           // according to another address of the node
     time agreed_at_{0};                 // when probes were last answered, or knet's link was not up
     std::optional<time> misled_since_;  // probes pass, but Corosync depends on a ring
     time veto_until_{0};                // set when that has lasted too long
     bool is_vetoed_by_knet_ = false;
-    std::optional<time> back_at_;
-    time ring_until_{0};
 };
 
 }  // namespace diskhb::ringd

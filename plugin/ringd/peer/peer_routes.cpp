@@ -5,8 +5,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <utility>
 
-#include "plugin/ringd/tunnel/peer_table.hpp"
+#include "plugin/net/floating.hpp"
 
 namespace diskhb::ringd {
 
@@ -36,8 +37,7 @@ void add_lookups(net::ip_family family, std::uint32_t priority,
 }
 
 // The rules apply to packets from one of `sources`, and to sockets that have no address yet.
-// Packets from other addresses, such as a floating one, keep their way: the receiver would reject
-// them.
+// Packets from other addresses keep their way: the receiver would reject them.
 void add_family_rules(net::ip_family family, const std::set<net::ip_address>& sources,
                       const std::set<std::uint16_t>& network_ports,
                       std::vector<net::peer_rule>& rules) {
@@ -63,10 +63,13 @@ void add_family_rules(net::ip_family family, const std::set<net::ip_address>& so
 }  // namespace
 
 std::vector<net::peer_rule> rules_for(const std::vector<peer_path>& paths,
-                                      const std::set<std::uint16_t>& network_ports) {
+                                      const std::set<std::uint16_t>& network_ports,
+                                      const floating_map& floating) {
     std::map<net::ip_family, std::set<net::ip_address>> sources;
     for (const auto& path : paths) {
+        const auto& beside = floating_of(floating, path.source);
         sources[path.source.family].insert(path.source);
+        sources[path.source.family].insert(beside.begin(), beside.end());
     }
     std::vector<net::peer_rule> rules;
     for (const auto& [family, addresses] : sources) {
@@ -75,8 +78,14 @@ std::vector<net::peer_rule> rules_for(const std::vector<peer_path>& paths,
     return rules;
 }
 
-std::map<net::ip_address, int> peer_routes::keep(const wish& wanted) {
+peer_routes::outcome peer_routes::keep(wish wanted) {
     accept_packets(wanted);
+    const auto present = kernel_.addresses();
+    if (present.empty()) {  // every host has an address
+        return as_before(wanted);
+    }
+    add_own_floating(wanted, present);
+    hold_addresses(wanted, present);
     auto routes = routes_for(wanted);
     for (const auto& old : routes_) {
         if (std::ranges::count(routes, old) == 0) {
@@ -101,13 +110,68 @@ std::map<net::ip_address, int> peer_routes::keep(const wish& wanted) {
     if (has_changed && has_ipv6) {
         drop_cached_routes(wanted.interface_index);
     }
-    return errors;
+    if (std::ranges::any_of(errors, [](const auto& each) { return each.second == ETIMEDOUT; })) {
+        return as_before(wanted);
+    }
+    last_ = {std::move(errors), std::move(wanted.floating)};
+    return last_;
+}
+
+// The kernel has not answered, but what is in it goes on working.
+peer_routes::outcome peer_routes::as_before(const wish& wanted) const {
+    outcome result = last_;
+    for (const auto& path : wanted.on_ring) {
+        result.errors.emplace(path.address, ETIMEDOUT);
+    }
+    return result;
+}
+
+// An address of this host is never another node's, whatever that node says.
+void peer_routes::add_own_floating(wish& wanted, const address_list& present) {
+    for (auto& [address, claimed] : wanted.floating) {
+        std::erase_if(claimed, [&](const auto& each) {
+            return std::ranges::count(present, each, &net::interface_address::address) != 0;
+        });
+    }
+    for (const auto& each : present) {
+        if (each.interface_index != wanted.interface_index &&
+            std::ranges::count(wanted.all, each.address, &peer_path::source) != 0) {
+            homes_[each.address] = each;
+        }
+    }
+    for (const auto& [source, home] : homes_) {
+        wanted.floating[source] = net::floating_beside(source, home.interface_index, present);
+    }
+}
+
+// A network manager removes the addresses of an interface that has lost its carrier, and the kernel
+// then neither sends nor accepts their packets. An entry of peer_addresses that this host has never
+// had may be a mistake, and another host's. Floating addresses are left to the cluster manager.
+void peer_routes::hold_addresses(const wish& wanted, const address_list& present) {
+    for (const auto& address : std::exchange(held_, {})) {
+        if (std::ranges::count(wanted.on_ring, address, &peer_path::source) != 0) {
+            held_.insert(address);
+        } else {
+            (void)kernel_.remove_address(wanted.interface_index, address,
+                                         address.host_prefix_bits());
+        }
+    }
+    for (const auto& path : wanted.on_ring) {
+        if (std::ranges::count(present, path.source, &net::interface_address::address) == 0 &&
+            (path.link || homes_.contains(path.source))) {
+            (void)kernel_.add_address(wanted.interface_index, path.source);
+            held_.insert(path.source);
+        }
+    }
 }
 
 bool peer_routes::is_bypassed(const net::prefix_route& route) {
-    net::way_to way;
-    return kernel_.find_way(route.destination.address, way, route.source) == 0 &&
-           way.interface_index != route.interface_index;
+    const auto leads_elsewhere = [&](const net::ip_address& source) {
+        net::way_to way;
+        return kernel_.find_way(route.destination.address, way, source) == 0 &&
+               way.interface_index != route.interface_index;
+    };
+    return leads_elsewhere(*route.source) || leads_elsewhere({route.source->family});
 }
 
 // The other node may switch before this one. Even a loose rp_filter drops such packets if their
@@ -120,8 +184,12 @@ void peer_routes::accept_packets(const wish& wanted) {
 }
 
 int peer_routes::keep_rules(const wish& wanted, bool& has_changed) {
+    // A node of an older version rejects floating addresses, which the network may still pass.
+    const bool may_float = std::ranges::all_of(
+        wanted.on_ring, [&](const auto& path) { return wanted.floating.contains(path.address); });
     auto rules = wanted.on_ring.empty() ? std::vector<net::peer_rule>()
-                                        : rules_for(wanted.all, wanted.network_ports);
+                                        : rules_for(wanted.all, wanted.network_ports,
+                                                    may_float ? wanted.floating : floating_map());
     if (rules != rules_ && !rules_.empty()) {
         kernel_.remove_peer_rules();
     }
@@ -141,19 +209,26 @@ int peer_routes::keep_rules(const wish& wanted, bool& has_changed) {
 // Otherwise the kernel applies the smaller MTU to running connections, too.
 std::vector<net::prefix_route> peer_routes::routes_for(const wish& wanted) {
     std::vector<net::prefix_route> routes;
-    const auto present =
-        wanted.on_ring.empty() ? std::vector<net::interface_address>() : kernel_.addresses();
     for (const auto& path : wanted.on_ring) {
-        auto& route = routes.emplace_back();
-        route.destination = {path.address, path.address.host_prefix_bits()};
+        net::prefix_route route;
         route.interface_index = wanted.interface_index;
         route.source = path.source;
         route.metric = 1;
         route.table_id = net::peer_table_id;
-        const auto own = std::ranges::find(present, path.source, &net::interface_address::address);
+        const auto home = homes_.find(path.source);
         net::link_info network;
-        if (own != present.end() && kernel_.find_link(own->interface, network) == 0) {
-            route.mtu_bytes = std::min(network.mtu_bytes, wanted.mtu_bytes);
+        if (home != homes_.end() && kernel_.find_link(home->second.interface, network) == 0) {
+            mtus_[path.source] = network.mtu_bytes;
+        }
+        route.mtu_bytes = std::min(mtus_[path.source], wanted.mtu_bytes);
+        auto addresses = floating_of(wanted.floating, path.address);
+        addresses.push_back(path.address);
+        for (const auto& address : addresses) {
+            route.destination = {address, address.host_prefix_bits()};
+            if (std::ranges::count(routes, route.destination, &net::prefix_route::destination) ==
+                0) {
+                routes.push_back(route);
+            }
         }
     }
     return routes;

@@ -156,7 +156,7 @@ void peer_service::step(path_state& state, const peer_input& input) {
     const auto actions = state.policy.step(input, nanoseconds(steady_ns()));
     if (actions.probe_ring) {
         const auto token = state.token | (actions.probe_firewalls ? firewall_test_bit : 0);
-        send_over_ring(state.path.node_id, {false, state.path.source, state.path.address, token});
+        send_over_ring(state.path, {false, state.path.source, state.path.address, token});
     }
     if (actions.is_cut_off) {
         log_change(state);
@@ -199,6 +199,9 @@ void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> 
     if (state == nullptr || state->path.node_id != from) {
         return;
     }
+    if (auto claim = parse_claim(bytes.subspan(peer_probe_bytes), probe->source.family)) {
+        has_to_route_ |= claims_.take(state->path, std::move(*claim), nanoseconds(steady_ns()));
+    }
     // Without a route, the reverse-path filter would drop the test, and the network is lost anyway.
     if (probe->tests_firewalls() && !state->is_unroutable) {
         state->injected.at(probe->is_reply ? 1 : 0) = probe;
@@ -213,13 +216,16 @@ void peer_service::take_ring_probe(path_state& state, const peer_probe& probe) {
     if (probe.is_reply) {
         step(state, ring_has_answered{(probe.token & ~firewall_test_bit) <= state.answered_token});
     } else {
-        send_over_ring(state.path.node_id, {true, probe.source, probe.target, probe.token});
+        send_over_ring(state.path, {true, probe.source, probe.target, probe.token});
     }
 }
 
-void peer_service::send_over_ring(std::uint32_t node_id, const peer_probe& probe) {
-    (void)ring_.engine().submit_daemon_message(node_id, packet_type::control, daemon_topic::peers,
-                                               encode(probe));
+void peer_service::send_over_ring(const peer_path& path, const peer_probe& probe) {
+    const auto head = encode(probe);
+    std::vector<std::byte> message(head.begin(), head.end());
+    append_claim(floating_of(floating_, path.source), message);
+    (void)ring_.engine().submit_daemon_message(path.node_id, packet_type::control,
+                                               daemon_topic::peers, message);
 }
 
 void peer_service::keep_routes() {
@@ -230,13 +236,16 @@ void peer_service::keep_routes() {
                              ring_.route_interface_index(),
                              ring_.config().mtu_bytes};
     wanted.network_ports.merge(watch_.corosync().ports);
-    ring_.peers().set(wanted.all, wanted.network_ports);
+    wanted.floating =
+        claims_.granted(wanted.all, config_.cluster_addresses, nanoseconds(steady_ns()));
     for (const auto& [address, state] : paths_) {
         if (state.wants_ring) {
             wanted.on_ring.push_back(state.path);
         }
     }
-    auto errors = routes_.keep(wanted);
+    auto [errors, floating] = routes_.keep(wanted);
+    floating_ = std::move(floating);
+    ring_.peers().set(wanted.all, wanted.network_ports, floating_);
     for (auto& [address, state] : paths_) {
         const int error = errors[address];
         const bool is_on_ring = state.wants_ring && error == 0;

@@ -18,6 +18,7 @@
 #include "plugin/net/datagram_inbox.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/path_service.hpp"
+#include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
 
@@ -71,7 +72,7 @@ class peer_service {
     path_state* find(const peer_probe& probe);
     void on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes);
     void take_ring_probe(path_state& state, const peer_probe& probe);
-    void send_over_ring(std::uint32_t node_id, const peer_probe& probe);
+    void send_over_ring(const peer_path& path, const peer_probe& probe);
     void keep_routes();
     std::string why_off_ring(const path_state& state) const;
     void log_change(const path_state& state);
@@ -82,6 +83,8 @@ class peer_service {
     spdlog::logger& log_;
     boost::asio::steady_timer timer_;
     peer_routes routes_;
+    floating_claims claims_;
+    floating_map floating_;  // of all nodes, as the kernel has them
     const path_service& watch_;
     std::map<net::ip_address, path_state> paths_;  // by the peer's address
     bool has_to_route_ = false;

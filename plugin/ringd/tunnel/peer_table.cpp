@@ -12,11 +12,24 @@ std::array<std::uint8_t, 3> peer_protocols(net::ip_family family) noexcept {
     return {IPPROTO_TCP, IPPROTO_UDP, icmp};
 }
 
+const std::vector<net::ip_address>& floating_of(const floating_map& all,
+                                                const net::ip_address& address) {
+    static const std::vector<net::ip_address> none;
+    const auto found = all.find(address);
+    return found == all.end() ? none : found->second;
+}
+
 void peer_table::set(const std::vector<peer_path>& paths,
-                     const std::set<std::uint16_t>& network_ports) {
+                     const std::set<std::uint16_t>& network_ports, const floating_map& floating) {
     content next{{}, {}, network_ports};
     for (const auto& path : paths) {
-        next.peers[path.address] = {path.node_id, &traffic_[path.address]};
+        const entry peer{path.node_id, &traffic_[path.address]};
+        next.peers[path.address] = peer;
+        for (const auto& address : floating_of(floating, path.address)) {
+            next.peers.emplace(address, peer);
+        }
+        const auto& own = floating_of(floating, path.source);
+        next.own.insert(own.begin(), own.end());
         next.own.insert(path.source);
     }
     if (next != content_.get()) {

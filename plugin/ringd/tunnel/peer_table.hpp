@@ -23,6 +23,12 @@ namespace diskhb::ringd {
 // their own way to the ring's addresses (SCTP).
 std::array<std::uint8_t, 3> peer_protocols(net::ip_family family) noexcept;
 
+// The floating addresses that a node has beside an address of a peer_path, by that address. A node
+// of an older version has no entry, not even an empty one.
+using floating_map = std::map<net::ip_address, std::vector<net::ip_address>>;
+const std::vector<net::ip_address>& floating_of(const floating_map& all,
+                                                const net::ip_address& address);
+
 // Packets over the ring in one direction. The counts are only statistics, so their order does not
 // matter.
 struct traffic_count {
@@ -45,7 +51,8 @@ class peer_table {
     };
 
     // Applies from the next packet on. Does nothing if the arguments have not changed.
-    void set(const std::vector<peer_path>& paths, const std::set<std::uint16_t>& network_ports);
+    void set(const std::vector<peer_path>& paths, const std::set<std::uint16_t>& network_ports,
+             const floating_map& floating = {});
     // REQUIRES: set() was called with this address.
     const peer_traffic& traffic(const net::ip_address& peer) const { return traffic_.at(peer); }
 

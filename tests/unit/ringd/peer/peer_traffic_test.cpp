@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 
+#include "plugin/net/floating.hpp"
 #include "plugin/ringd/config/node_list.hpp"
+#include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
 #include "plugin/ringd/tunnel/peer_table.hpp"
 #include "support/config_error.hpp"
@@ -196,6 +198,75 @@ TEST_F(peer_table_test, passes_no_protocol_that_could_hide_knet) {
     for (const int protocol : {IPPROTO_ESP, IPPROTO_GRE, IPPROTO_SCTP, IPPROTO_IPIP}) {
         EXPECT_EQ(goes_to(packet("192.0.2.1", "192.0.2.2", std::uint8_t(protocol), udp(1))), 0U);
     }
+}
+
+net::ip_address ip(const std::string& text) { return *net::parse_ip_address(text); }
+
+class floating_test : public peer_table_test {
+  protected:
+    // The node says so over the ring, at its address 192.0.2.x.
+    void claim(std::uint32_t node_id, const std::vector<net::ip_address>& addresses) {
+        std::vector<std::byte> message;
+        append_claim(addresses, message);
+        claims_.take(*std::ranges::find(config_.peers.paths, node_id, &peer_path::node_id),
+                     *parse_claim(message, net::ip_family::v4), now_);
+        auto floating = claims_.granted(config_.peers.paths, config_.cluster_addresses, now_);
+        floating[ip("192.0.2.1")] = {ip("192.0.2.91")};
+        table_.set(config_.peers.paths, config_.peers.network_ports, floating);
+    }
+    bool may_send_as(std::uint32_t node_id, const char* source) const {
+        return is_accepted(node_id, packet(source, "192.0.2.1", IPPROTO_TCP, {}));
+    }
+    const daemon_config config_ = parse("peers = true");
+    floating_claims claims_;
+    std::chrono::nanoseconds now_{0};
+};
+
+TEST_F(floating_test, carries_the_addresses_of_both_nodes_but_not_for_knet) {
+    claim(2, {ip("192.0.2.92")});
+    EXPECT_EQ(goes_to(packet("192.0.2.91", "192.0.2.92", IPPROTO_TCP, {})), 2U);
+    EXPECT_TRUE(is_accepted(2, packet("192.0.2.92", "192.0.2.91", IPPROTO_TCP, {})));
+    EXPECT_FALSE(may_send_as(3, "192.0.2.92"));
+    EXPECT_FALSE(is_accepted(2, packet("192.0.2.92", "192.0.2.1", IPPROTO_UDP, udp(5405))));
+}
+
+TEST_F(floating_test, grants_no_node_the_address_of_another) {
+    for (const char* const address : {"192.0.2.3", "192.0.2.1", "10.9.1.3", "127.0.0.1"}) {
+        claim(2, {ip(address)});
+        EXPECT_FALSE(may_send_as(2, address)) << address;
+        EXPECT_THAT(claims_.granted(config_.peers.paths, config_.cluster_addresses, now_)
+                        .at(ip("192.0.2.2")),
+                    IsEmpty())
+            << address;
+    }
+}
+
+TEST_F(floating_test, follows_an_address_that_moves_or_whose_node_falls_silent) {
+    claim(2, {ip("192.0.2.92")});
+    claim(3, {ip("192.0.2.92")});
+    EXPECT_TRUE(may_send_as(3, "192.0.2.92"));
+    EXPECT_FALSE(may_send_as(2, "192.0.2.92"));
+    now_ += floating_claims::lifetime;
+    EXPECT_THAT(claims_.granted(config_.peers.paths, {}, now_), IsEmpty());
+}
+
+TEST_F(floating_test, takes_only_a_complete_list_and_no_more_than_the_limit) {
+    std::vector<std::byte> message;
+    append_claim(std::vector(net::floating_most + 1, ip("fd00::9")), message);
+    EXPECT_EQ(parse_claim(message, net::ip_family::v6),
+              std::vector(net::floating_most, ip("fd00::9")));
+    for (std::size_t size = 0; size < message.size(); ++size) {
+        EXPECT_FALSE(parse_claim(std::span(message).first(size), net::ip_family::v6)) << size;
+    }
+}
+
+TEST_F(floating_test, finds_only_addresses_on_the_same_interface) {
+    std::vector<net::interface_address> present{{3, "docker0", ip("172.17.0.1")}};
+    for (const char* const address : {"fd00::9", "fd00::1", "fe80::1", "192.0.2.1", "10.0.0.9"}) {
+        present.push_back({2, "eth0", ip(address)});
+    }
+    EXPECT_THAT(net::floating_beside(ip("fd00::1"), 2, present), ElementsAre(ip("fd00::9")));
+    EXPECT_THAT(net::floating_beside(ip("192.0.2.1"), 2, present), ElementsAre(ip("10.0.0.9")));
 }
 
 }  // namespace
