@@ -97,6 +97,8 @@ void network_judge::take(const probe_reply& reply) {
 void network_judge::take_small(const probe_reply& reply) {
     const std::uint64_t lost = reply.round - answered_[0] - 1;
     verdict_.answered = lost == 0 ? std::min(verdict_.answered + 1, forget_after) : 1;
+    verdict_.lag =
+        static_cast<unsigned>(std::min<std::uint64_t>(round_ - reply.round, forget_after));
     count_gap(std::min<std::uint64_t>(lost, lost_after),
               static_cast<unsigned>(std::min<std::uint64_t>(lost, 2)));
     // knet has adapted to a limit that was always there.

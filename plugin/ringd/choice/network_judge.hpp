@@ -21,6 +21,7 @@ struct network_verdict {
     bool is_proven = false;  // a probe has been answered, so no firewall drops them all
     unsigned missed = 0;     // probe intervals since the last reply arrived
     unsigned answered = 0;   // small probes that were answered in a row
+    unsigned lag = 0;        // probe intervals that the last of them took
     double loss_share = 0;   // of the recent small probes; an outage counts as a few
     // Lasts until the network has been steady. The figure is the one that began it: percent of
     // loss, bytes, milliseconds of delay, or seconds between two outages.

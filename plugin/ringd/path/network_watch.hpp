@@ -18,6 +18,8 @@ struct network_finding {
     network_verdict verdict;
     bool is_unroutable = false;  // the kernel had no route for the last probe
     std::string error;           // why the socket cannot be opened; usually empty
+    // Set by path_service: Corosync is kept off this network, or would be if it used it.
+    bool is_avoided = false;
 };
 using network_findings = std::map<net::ip_address, network_finding>;  // by the peer's address
 

@@ -53,6 +53,16 @@ bool has_corosync(const link_monitor::answer& answer) noexcept {
     return answer.links.local_node_id != 0;
 }
 
+bool is_avoided(const network_finding& found, const path_decision& decision) {
+    const std::uint32_t node_id = found.path.node_id;
+    const path_entry* const entry = decision.view ? decision.view->find(node_id) : nullptr;
+    if (entry == nullptr || !entry->may_avoid) {
+        return false;
+    }
+    return found.path.link ? (decision.peers.at(node_id).avoided & bit_of(*found.path.link)) != 0
+                           : found.verdict.fault != network_fault::none;
+}
+
 }  // namespace
 
 path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rings,
@@ -115,6 +125,9 @@ void path_service::step() {
     }
     const path_decision& decision = policy_.step(config_.rules, input, now);
     apply(decision, answer, findings);
+    for (auto& [address, found] : findings) {
+        found.is_avoided = is_avoided(found, decision);
+    }
     tell(decision, answer, std::move(findings));
     if (steps_++ % (answer.is_refused ? steps_per_refused_query : steps_per_query) == 0) {
         corosync_.ask(std::move(others));

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <set>
 #include <utility>
 
 #include "base/clock.hpp"
@@ -26,13 +27,32 @@ namespace diskhb::ringd {
 
 namespace {
 
-constexpr unsigned upkeep_ticks = 5;
+constexpr unsigned upkeep_ticks = 10;
 // Enough for a probe and a reply for each address of 128 nodes with four networks.
 constexpr unsigned peer_messages_most = 1024;
 
 constexpr const char* misleading_text =
     "answers probes, but Corosync has recently reached it only over a ring (check the members of "
     "the bond, and that the firewalls accept Corosync's ports)";
+
+std::string loss_text(const peer_policy& policy) {
+    constexpr const char* unreliable = "does not answer reliably over the network";
+    const network_verdict& verdict = policy.verdict();
+    switch (policy.why_unfit()) {
+        case unfitness::misleading:
+            return misleading_text;
+        case unfitness::lossy:
+            return fmt::format("{}, which loses {:.0f} % of the probes", unreliable,
+                               100 * verdict.loss_share);
+        case unfitness::avoided:
+            return fmt::format("{}, which {}", unreliable,
+                               verdict.fault == network_fault::none ? "it reports as faulty"
+                                                                    : fault_text(verdict));
+        case unfitness::none:
+            break;
+    }
+    return unreliable;
+}
 
 std::string peer_text(const peer_path& path) {
     return fmt::format("node {} ({}) at {}", path.node_id, path.name.empty() ? "-" : path.name,
@@ -55,7 +75,7 @@ std::string route_error_text(const peer_path& path, int error) {
 }  // namespace
 
 peer_service::path_state::path_state(const peer_path& chosen)
-    : path(chosen), token(random_incarnation() % (firewall_test_bit / 2)), answered_token(token) {}
+    : path(chosen), first_token(random_incarnation() % (firewall_test_bit / 2)) {}
 
 peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& config,
                            running_ring& ring, const path_service& watch, net::netlink& kernel,
@@ -72,7 +92,7 @@ peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& c
 
 void peer_service::start() {
     take_paths();
-    daemon::repeat(timer_, peer_policy::probe_interval, [this] { tick(); });
+    daemon::repeat(timer_, peer_policy::step_interval, [this] { tick(); });
 }
 
 void peer_service::take_paths() {
@@ -86,27 +106,26 @@ void peer_service::take_paths() {
 }
 
 void peer_service::tick() {
-    const auto on_ring = nodes_on_ring();
-    const auto answer = watch_.corosync();
     auto findings = watch_.findings();
-    const auto& links = answer.links;
+    std::set<std::uint32_t> blocked;
     for (auto& [address, state] : paths_) {
-        const network_finding& found = findings[address];
-        if (found.verdict.is_proven && found.verdict.missed <= 2) {
-            const auto skipped = state.token - std::exchange(state.answered_token, state.token) - 1;
-            step(state,
-                 network_has_answered{
-                     false, static_cast<unsigned>(std::min<std::uint64_t>(skipped + 1, 9) - 1)});
+        state.found = std::move(findings[address]);
+        if (state.policy.are_probes_blocked()) {
+            blocked.insert(state.path.node_id);
         }
-        ++state.token;
+    }
+    auto on_ring = nodes_on_ring();
+    const auto links = watch_.corosync().links;
+    for (auto& [address, state] : paths_) {
         const peer_path& path = state.path;
-        probe_is_due due{on_ring.contains(path.node_id), view_of(path.node_id, path.link, links)};
+        peer_facts facts{state.found.verdict, state.found.is_avoided, on_ring[path.node_id],
+                         view_of(path.node_id, path.link, links)};
         if (path.link) {
-            due.knet_delay = config_.peers.knet_delay;
+            facts.knet_delay = config_.peers.knet_delay;
         }
-        due.depends_on_ring = view_of(path.node_id, std::nullopt, links) == link_view::down;
-        step(state, due);
-        state.is_unroutable = found.is_unroutable;
+        facts.depends_on_ring = view_of(path.node_id, std::nullopt, links) == link_view::down;
+        facts.are_others_blocked = !path.link && blocked.contains(path.node_id);
+        step(state, facts);
     }
     if (++ticks_ % upkeep_ticks == 0) {
         ring_.check_route_interface();
@@ -117,17 +136,17 @@ void peer_service::tick() {
     }
 }
 
-// The engine's statistics are costly, and matter only after a probe got no reply.
-std::set<std::uint32_t> peer_service::nodes_on_ring() const {
-    std::set<std::uint32_t> nodes;
+// The engine's statistics are costly, and matter only if a network is in doubt.
+std::map<std::uint32_t, ring_view> peer_service::nodes_on_ring() const {
+    std::map<std::uint32_t, ring_view> nodes;
     const auto is_well = [](const auto& each) {
-        return each.second.answered_token == each.second.token &&
-               each.second.policy.network_answers();
+        return each.second.found.verdict.missed <= 1 && each.second.policy.network_answers();
     };
     if (!std::ranges::all_of(paths_, is_well)) {
         for (const auto& peer : ring_.engine().statistics().peers) {
             if (peer.hears_us) {
-                nodes.insert(peer.node_id);
+                nodes[peer.node_id] = peer.heard_ago < path_policy::falter ? ring_view::beating
+                                                                           : ring_view::faltering;
             }
         }
     }
@@ -152,10 +171,11 @@ link_view peer_service::view_of(std::uint32_t node_id, std::optional<unsigned> w
     return view;
 }
 
-void peer_service::step(path_state& state, const peer_input& input) {
-    const auto actions = state.policy.step(input, nanoseconds(steady_ns()));
+void peer_service::step(path_state& state, const peer_facts& facts) {
+    const auto actions = state.policy.step(facts, nanoseconds(steady_ns()));
     if (actions.probe_ring) {
-        const auto token = state.token | (actions.probe_firewalls ? firewall_test_bit : 0);
+        const auto token = (state.first_token + *actions.probe_ring) |
+                           (actions.probe_firewalls ? firewall_test_bit : 0);
         send_over_ring(state.path, {false, state.path.source, state.path.address, token});
     }
     if (actions.is_cut_off) {
@@ -163,13 +183,6 @@ void peer_service::step(path_state& state, const peer_input& input) {
     }
     if (std::exchange(state.wants_ring, actions.use_ring) != actions.use_ring) {
         has_to_route_ = true;
-    }
-    if (actions.are_probes_blocked.has_value()) {
-        for (auto& [address, other] : paths_) {
-            if (other.path.node_id == state.path.node_id && !other.path.link) {
-                step(other, probes_are_blocked{*actions.are_probes_blocked});
-            }
-        }
     }
 }
 
@@ -203,7 +216,7 @@ void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> 
         has_to_route_ |= claims_.take(state->path, std::move(*claim), nanoseconds(steady_ns()));
     }
     // Without a route, the reverse-path filter would drop the test, and the network is lost anyway.
-    if (probe->tests_firewalls() && !state->is_unroutable) {
+    if (probe->tests_firewalls() && !state->found.is_unroutable) {
         state->injected.at(probe->is_reply ? 1 : 0) = probe;
         ring_.inject(net::make_udp_packet(state->path.address, state->path.source,
                                           config_.peers.port, encode(*probe)));
@@ -214,7 +227,8 @@ void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> 
 
 void peer_service::take_ring_probe(path_state& state, const peer_probe& probe) {
     if (probe.is_reply) {
-        step(state, ring_has_answered{(probe.token & ~firewall_test_bit) <= state.answered_token});
+        state.policy.take_ring_reply((probe.token & ~firewall_test_bit) - state.first_token,
+                                     nanoseconds(steady_ns()));
     } else {
         send_over_ring(state.path, {true, probe.source, probe.target, probe.token});
     }
@@ -279,9 +293,7 @@ std::string peer_service::why_off_ring(const path_state& state) const {
 
 void peer_service::log_change(const path_state& state) {
     const auto who = peer_text(state.path);
-    const char* const loss = state.policy.are_probes_misleading()
-                                 ? misleading_text
-                                 : "does not answer reliably over the network";
+    const auto loss = loss_text(state.policy);
     if (state.is_on_ring) {
         daemon::log_event(log_, spdlog::level::warn,
                           fmt::format("peers: {} {}; traffic to it goes over ring {}", who, loss,
@@ -297,6 +309,17 @@ void peer_service::log_change(const path_state& state) {
                                       loss, why_off_ring(state)),
                           daemon::message_id::peer_unanswered);
     }
+}
+
+std::string peer_service::error_of(const path_state& state) const {
+    if (state.route_error != 0) {
+        return route_error_text(state.path, state.route_error);
+    }
+    if (state.found.error.empty() && state.policy.why_unfit() == unfitness::misleading) {
+        return fmt::format("{} {}{}", peer_text(state.path), misleading_text,
+                           state.is_on_ring ? "" : "; " + why_off_ring(state));
+    }
+    return state.found.error;
 }
 
 control::peers_status peer_service::report() const {
@@ -324,14 +347,7 @@ control::peers_status peer_service::report() const {
         one.bytes_sent = traffic.sent.bytes;
         one.packets_received = traffic.received.packets;
         one.bytes_received = traffic.received.bytes;
-        if (state.route_error != 0) {
-            one.error = route_error_text(path, state.route_error);
-        } else if (auto error = watch_.findings()[path.address].error; !error.empty()) {
-            one.error = std::move(error);
-        } else if (state.policy.are_probes_misleading()) {
-            one.error = fmt::format("{} {}{}", peer_text(path), misleading_text,
-                                    state.is_on_ring ? "" : "; " + why_off_ring(state));
-        }
+        one.error = error_of(state);
     }
     return status;
 }

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Runs `peers`: probes the other nodes' addresses, answers their probes, lets a policy decide for
-// each address, and changes the kernel's routes accordingly. Runs on the main loop's thread, except
-// on_ring_message().
+// Runs `peers`: lets a policy decide for each address of another node, by what path_service has
+// found out about its network, asks and answers the other nodes over the ring, and changes the
+// kernel's routes accordingly. Runs on the main loop's thread, except on_ring_message().
 #pragma once
 
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <map>
-#include <memory>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 
@@ -51,12 +49,10 @@ class peer_service {
 
         peer_path path;
         peer_policy policy;
-        // Tokens count up from a random number. A reply counts once.
-        std::uint64_t token;
-        std::uint64_t answered_token;
+        std::uint64_t first_token;  // random, so that a reply to an earlier diskhbd counts nothing
         // The firewall tests that have not come back yet: a probe, and a reply.
         std::array<std::optional<peer_probe>, 2> injected;
-        bool is_unroutable = false;  // the kernel had no route for the last probe
+        network_finding found;
         bool wants_ring = false;
         bool is_on_ring = false;  // the kernel has its route
         int route_error = 0;
@@ -65,16 +61,17 @@ class peer_service {
     };
 
     void tick();
-    std::set<std::uint32_t> nodes_on_ring() const;
+    std::map<std::uint32_t, ring_view> nodes_on_ring() const;
     link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
                       const corosync::link_report& links) const;
-    void step(path_state& state, const peer_input& input);
+    void step(path_state& state, const peer_facts& facts);
     path_state* find(const peer_probe& probe);
     void on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes);
     void take_ring_probe(path_state& state, const peer_probe& probe);
     void send_over_ring(const peer_path& path, const peer_probe& probe);
     void keep_routes();
     std::string why_off_ring(const path_state& state) const;
+    std::string error_of(const path_state& state) const;
     void log_change(const path_state& state);
 
     boost::asio::io_context& loop_;

@@ -3,34 +3,33 @@
 
 #include <gtest/gtest.h>
 
-#include <utility>
-
 #include "plugin/ringd/path/peer_probe.hpp"
 
 namespace diskhb::ringd {
 namespace {
 
+// The policy gets its verdicts from a real judge.
 class peer_policy_test : public testing::Test {
   protected:
-    probe_is_due due(bool is_on_ring) const {
-        return {is_on_ring, link_, knet_delay_, depends_on_ring_};
-    }
-    // One interval: a probe, and the replies that the surroundings give. Returns use_ring.
+    // One interval: a probe, a step, and the replies that the surroundings give. Returns use_ring.
     bool tick() {
-        now_ += peer_policy::probe_interval;
-        auto actions = policy_.step(due(is_on_ring_), now_);
-        cut_off_reports_ += actions.is_cut_off ? 1 : 0;
-        if (actions.probe_ring && ring_answers_ && !(actions.probe_firewalls && is_ring_blocked_)) {
-            actions = policy_.step(ring_has_answered{.is_overtaken = is_ring_slower_}, now_);
+        now_ += peer_policy::step_interval;
+        round_ = judge_.begin_round({link_ == link_view::down, 0, std::chrono::hours(1)});
+        actions_ = policy_.step({judge_.verdict(), is_avoided_, ring_, link_, knet_delay_,
+                                 depends_on_ring_, are_others_blocked_},
+                                now_);
+        cut_off_reports_ += actions_.is_cut_off ? 1 : 0;
+        ring_probe_ = actions_.probe_ring.value_or(ring_probe_);
+        if (actions_.probe_ring && ring_answers_ &&
+            !(actions_.probe_firewalls && is_ring_blocked_)) {
+            policy_.take_ring_reply(ring_probe_, now_);
         }
-        if (!network_answers_) {
-            ++skipped_;
-            return actions.use_ring;
+        if (network_answers_) {
+            judge_.take({round_ - lag_});
         }
-        return policy_.step(network_has_answered{.skipped = std::exchange(skipped_, 0)}, now_)
-            .use_ring;
+        return actions_.use_ring;
     }
-    // The number of intervals until the way is this one; 0 if that does not happen in 200 s.
+    // The number of intervals until the way is this one; 0 if that does not happen in 100 s.
     unsigned ticks_until(bool use_ring) {
         for (unsigned count = 1; count <= 1000; ++count) {
             if (tick() == use_ring) {
@@ -48,30 +47,35 @@ class peer_policy_test : public testing::Test {
         return ticks_until(false);
     }
 
+    network_judge judge_;
     peer_policy policy_;
+    peer_actions actions_;
+    std::uint64_t round_ = 0;
+    std::uint64_t ring_probe_ = 0;
     std::optional<std::chrono::milliseconds> knet_delay_{1200};
     bool depends_on_ring_ = false;
     std::chrono::nanoseconds now_{std::chrono::hours(1)};
     bool network_answers_ = true;
-    unsigned skipped_ = 0;
-    bool is_on_ring_ = true;
+    unsigned lag_ = 0;
+    bool is_avoided_ = false;
+    bool are_others_blocked_ = false;
+    ring_view ring_ = ring_view::beating;
     bool ring_answers_ = true;
-    bool is_ring_slower_ = false;
     bool is_ring_blocked_ = false;  // by a firewall
     link_view link_ = link_view::up;
     unsigned cut_off_reports_ = 0;
 };
 
-TEST_F(peer_policy_test, leaves_within_a_second_before_knet_notices_and_returns_after_two_replies) {
+TEST_F(peer_policy_test,
+       leaves_within_a_second_before_knet_notices_and_returns_after_three_replies) {
     EXPECT_EQ(ticks_until(true), 0U);
-    EXPECT_EQ(cut(), 5U);
-    EXPECT_EQ(heal(), 2U);
+    EXPECT_EQ(cut(), 7U);
+    EXPECT_EQ(heal(), 4U);
 }
 
-TEST_F(peer_policy_test, asks_neither_the_ring_nor_corosync_while_the_network_answers) {
-    tick();
-    const auto actions = policy_.step(due(true), now_);
-    EXPECT_FALSE(actions.probe_ring || actions.ask_corosync);
+TEST_F(peer_policy_test, does_not_ask_the_ring_while_the_network_answers) {
+    ticks_until(true);
+    EXPECT_EQ(ring_probe_, 0U);
 }
 
 TEST_F(peer_policy_test, does_not_use_a_ring_over_which_the_node_does_not_answer) {
@@ -80,9 +84,28 @@ TEST_F(peer_policy_test, does_not_use_a_ring_over_which_the_node_does_not_answer
     ring_answers_ = false;
     EXPECT_EQ(cut(), 0U);
     ring_answers_ = true;
-    EXPECT_EQ(ticks_until(true), 1U);
+    EXPECT_EQ(ticks_until(true), 4U);
     ring_answers_ = false;
-    EXPECT_EQ(ticks_until(false), 15U);
+    EXPECT_EQ(ticks_until(false), 29U);
+}
+
+TEST_F(peer_policy_test, takes_no_reply_to_a_probe_that_it_has_not_sent) {
+    tick();
+    link_ = link_view::down;
+    ring_answers_ = false;
+    cut();
+    policy_.take_ring_reply(ring_probe_ + 1, now_);
+    EXPECT_EQ(ticks_until(true), 0U);
+}
+
+TEST_F(peer_policy_test, leaves_a_network_whose_silence_is_no_longer_counted) {
+    link_ = link_view::down;
+    ring_answers_ = false;
+    while (judge_.verdict().missed < network_judge::forget_after) {
+        cut();
+    }
+    ring_answers_ = true;
+    EXPECT_NE(ticks_until(true), 0U);
 }
 
 TEST_F(peer_policy_test, reports_once_per_outage_that_neither_network_nor_ring_answers) {
@@ -109,7 +132,7 @@ TEST_F(peer_policy_test, uses_a_ring_behind_a_firewall_only_if_corosync_confirms
     link_ = link_view::unknown;
     EXPECT_EQ(ticks_until(true), 0U);
     link_ = link_view::down;
-    EXPECT_EQ(ticks_until(true), 1U);
+    EXPECT_EQ(ticks_until(true), 4U);
 }
 
 TEST_F(peer_policy_test, follows_corosync_if_the_probes_have_never_worked) {
@@ -117,7 +140,7 @@ TEST_F(peer_policy_test, follows_corosync_if_the_probes_have_never_worked) {
     link_ = link_view::unknown;
     EXPECT_EQ(ticks_until(true), 0U);
     link_ = link_view::down;
-    EXPECT_EQ(ticks_until(true), 1U);
+    EXPECT_EQ(ticks_until(true), 4U);
     link_ = link_view::up;
     EXPECT_EQ(ticks_until(false), 1U);
     EXPECT_FALSE(policy_.network_answers());
@@ -126,24 +149,27 @@ TEST_F(peer_policy_test, follows_corosync_if_the_probes_have_never_worked) {
 TEST_F(peer_policy_test, stops_trusting_probes_that_knet_keeps_contradicting) {
     tick();
     cut();
-    EXPECT_EQ(ticks_until(false), 51U) << "knet may need 10 s to notice a real loss";
+    EXPECT_EQ(ticks_until(false), 104U) << "knet may need 10 s to notice a real loss";
     EXPECT_EQ(ticks_until(true), 0U);
+    EXPECT_TRUE(policy_.are_probes_blocked());
+    network_answers_ = true;
+    ticks_until(true);
+    EXPECT_EQ(cut(), 7U);
 }
 
 TEST_F(peer_policy_test, waits_for_knet_as_long_as_its_present_timers_need) {
     tick();
     knet_delay_ = std::chrono::seconds(30);
     cut();
-    EXPECT_EQ(ticks_until(false), 151U);
+    EXPECT_EQ(ticks_until(false), 304U);
 }
 
 TEST_F(peer_policy_test, leaves_a_network_that_only_the_probes_pass) {
-    is_ring_slower_ = true;
     tick();
     link_ = link_view::down;
     EXPECT_EQ(ticks_until(true), 0U) << "Corosync has another network";
     depends_on_ring_ = true;
-    EXPECT_EQ(ticks_until(true), 57U);
+    EXPECT_EQ(ticks_until(true), 112U);
     EXPECT_EQ(ticks_until(false), 0U);
     link_ = link_view::up;
     depends_on_ring_ = false;
@@ -165,14 +191,14 @@ TEST_F(peer_policy_test, does_not_wait_for_knet_again_after_a_short_gap_in_its_r
     report(link_view::down);
     EXPECT_EQ(ticks_until(true), 2U);
     report(link_view::unknown);
-    EXPECT_EQ(ticks_until(false), 50U) << "Corosync has stopped";
+    EXPECT_EQ(ticks_until(false), 100U) << "Corosync has stopped";
 }
 
 TEST_F(peer_policy_test, stays_off_a_lossy_network_that_knet_has_lost_despite_a_firewall) {
     link_ = link_view::down;
     depends_on_ring_ = is_ring_blocked_ = true;
     cut();
-    for (int turn = 0; turn < 200; ++turn) {
+    for (int turn = 0; turn < 400; ++turn) {
         network_answers_ = !network_answers_;
         ASSERT_TRUE(tick()) << turn;
     }
@@ -183,7 +209,7 @@ TEST_F(peer_policy_test, stays_on_a_network_that_probes_pass_if_a_firewall_block
     depends_on_ring_ = is_ring_blocked_ = true;
     EXPECT_EQ(ticks_until(true), 0U);
     EXPECT_EQ(cut_off_reports_, 1U);
-    EXPECT_EQ(cut(), 5U);
+    EXPECT_EQ(cut(), 10U);
 }
 
 TEST_F(peer_policy_test, returns_from_a_long_outage_before_knet_does) {
@@ -191,7 +217,7 @@ TEST_F(peer_policy_test, returns_from_a_long_outage_before_knet_does) {
     depends_on_ring_ = true;
     cut();
     ticks_until(false);
-    EXPECT_EQ(heal(), 2U);
+    EXPECT_EQ(heal(), 4U);
 }
 
 TEST_F(peer_policy_test, does_not_move_a_network_that_knet_does_not_use_while_probes_pass_it) {
@@ -206,46 +232,43 @@ TEST_F(peer_policy_test, trusts_the_probes_of_a_network_that_knet_does_not_use) 
     tick();
     cut();
     EXPECT_EQ(ticks_until(false), 0U);
-    EXPECT_FALSE(policy_.step(probes_are_blocked{}, now_).use_ring);
+    are_others_blocked_ = true;
+    EXPECT_FALSE(tick());
     EXPECT_EQ(ticks_until(true), 0U);
-    policy_.step(probes_are_blocked{false}, now_);
-    EXPECT_EQ(ticks_until(true), 1U);
+    are_others_blocked_ = false;
+    EXPECT_EQ(ticks_until(true), 2U);
+}
+
+TEST_F(peer_policy_test,
+       trusts_probes_that_have_passed_while_those_of_another_network_are_blocked) {
+    knet_delay_.reset();
+    are_others_blocked_ = true;
+    ticks_until(true);
+    EXPECT_EQ(cut(), 7U);
 }
 
 TEST_F(peer_policy_test, waits_longer_for_a_network_that_flaps) {
     link_ = link_view::down;
-    for (const unsigned replies : {2U, 8U, 16U, 16U}) {
+    for (const unsigned ticks : {4U, 33U, 33U}) {
         cut();
-        EXPECT_EQ(heal(), replies);
+        EXPECT_EQ(heal(), ticks);
     }
     ticks_until(true);
     cut();
-    EXPECT_EQ(heal(), 2U);
+    EXPECT_EQ(heal(), 4U);
 }
 
 TEST_F(peer_policy_test, leaves_a_network_that_loses_many_probes_but_never_four_in_a_row) {
     for (const unsigned lost : {3U, 2U, 1U}) {
         unsigned ticks_on_ring = 0;
-        for (unsigned probe = 0; probe < 100; ++probe) {
+        for (unsigned probe = 0; probe < 200; ++probe) {
             network_answers_ = probe % (lost + 1) == 0;
             ticks_on_ring = tick() ? ticks_on_ring + 1 : 0;
         }
-        EXPECT_GE(ticks_on_ring, 60U) << lost;
-        EXPECT_LE(heal(), 18U);
+        EXPECT_GE(ticks_on_ring, 120U) << lost;
+        EXPECT_LE(heal(), 36U);
         EXPECT_EQ(ticks_until(true), 0U);
     }
-}
-
-TEST_F(peer_policy_test, does_not_report_a_ring_as_silent_whose_replies_are_only_overtaken) {
-    for (const unsigned skipped : {4U, 4U, 4U}) {
-        policy_.step(network_has_answered{.skipped = skipped}, now_);
-    }
-    ring_answers_ = false;
-    while (!policy_.network_answers()) {
-        ASSERT_FALSE(tick());
-        policy_.step(ring_has_answered{.is_overtaken = true}, now_);
-    }
-    EXPECT_EQ(cut_off_reports_, 0U);
 }
 
 TEST_F(peer_policy_test, stays_on_a_network_that_loses_one_probe_in_four) {
@@ -253,17 +276,46 @@ TEST_F(peer_policy_test, stays_on_a_network_that_loses_one_probe_in_four) {
         network_answers_ = probe % 4 != 3;
         ASSERT_FALSE(tick());
     }
+    EXPECT_EQ(judge_.verdict().fault, network_fault::loss);
+}
+
+TEST_F(peer_policy_test, follows_corosync_off_an_avoided_network_and_back) {
+    tick();
+    is_avoided_ = depends_on_ring_ = true;
+    link_ = link_view::down;
+    EXPECT_EQ(ticks_until(true), 2U);
+    EXPECT_EQ(ticks_until(false), 0U);
+    is_avoided_ = false;
+    EXPECT_FALSE(tick()) << "the link is down only because it was avoided";
+}
+
+TEST_F(peer_policy_test, stays_on_an_avoided_network_if_a_firewall_blocks_the_ring) {
+    is_avoided_ = depends_on_ring_ = is_ring_blocked_ = true;
+    link_ = link_view::down;
+    EXPECT_EQ(ticks_until(true), 0U);
+}
+
+TEST_F(peer_policy_test, leaves_a_faltering_ring_only_for_a_network_that_corosync_has) {
+    link_ = link_view::down;
+    tick();
+    cut();
+    ring_ = ring_view::faltering;
+    EXPECT_EQ(ticks_until(false), 0U);
+    link_ = link_view::up;
+    EXPECT_FALSE(tick());
+    ring_ = ring_view::beating;
+    EXPECT_EQ(ticks_until(true), 20U);
 }
 
 TEST_F(peer_policy_test, does_not_wait_for_a_node_that_has_left_the_ring_if_the_network_may_work) {
     link_ = link_view::down;
     cut();
-    is_on_ring_ = false;
+    ring_ = ring_view::absent;
     EXPECT_TRUE(tick());
-    EXPECT_TRUE(policy_.step(due(false), now_).ask_corosync);
     link_ = link_view::up;
     EXPECT_FALSE(tick());
     network_answers_ = true;
+    tick();
     tick();
     EXPECT_TRUE(policy_.network_answers());
 }
@@ -273,7 +325,8 @@ TEST_F(peer_policy_test, ends_the_damping_if_the_node_leaves_the_ring) {
     cut();
     network_answers_ = true;
     ASSERT_TRUE(tick());
-    EXPECT_FALSE(policy_.step(due(false), now_).use_ring);
+    ring_ = ring_view::absent;
+    EXPECT_FALSE(tick());
     EXPECT_TRUE(policy_.network_answers());
 }
 
@@ -289,25 +342,30 @@ TEST_F(peer_policy_test, keeps_the_traffic_to_a_slow_node_on_the_network) {
     link_ = link_view::unknown;
     network_answers_ = ring_answers_ = false;
     for (unsigned stall = 0; stall < 10; ++stall) {
-        for (unsigned probe = 0; probe < 8; ++probe) {
+        const std::uint64_t first = round_ + 1;
+        const std::uint64_t old_probe = ring_probe_;
+        for (unsigned probe = 0; probe < 16; ++probe) {
             ASSERT_FALSE(tick());
             // The reply from the end of the previous stall, however long the ring has delayed it.
-            ASSERT_FALSE(policy_.step(ring_has_answered{.is_overtaken = true}, now_).use_ring);
+            policy_.take_ring_reply(old_probe, now_);
         }
-        ASSERT_FALSE(policy_.step(network_has_answered{.is_late = true}, now_).use_ring);
+        // The node wakes up. Its reply over the ring is seen before the verdict has changed.
+        policy_.take_ring_reply(ring_probe_, now_);
+        ASSERT_FALSE(tick() || tick());
+        for (std::uint64_t round = first; round <= round_; ++round) {
+            judge_.take({round});
+        }
     }
     ring_answers_ = true;
-    EXPECT_EQ(cut(), 5U);
-    EXPECT_EQ(heal(), 2U);
+    EXPECT_EQ(cut(), 7U);
+    EXPECT_EQ(heal(), 4U);
 }
 
 TEST_F(peer_policy_test, does_not_return_to_a_network_whose_replies_are_late) {
     link_ = link_view::down;
     cut();
-    for (unsigned probe = 0; probe < 10; ++probe) {
-        tick();
-        ASSERT_TRUE(policy_.step(network_has_answered{.is_late = true}, now_).use_ring);
-    }
+    lag_ = network_judge::lost_after;
+    EXPECT_EQ(heal(), 0U);
 }
 
 TEST(peer_probe_test, is_parsed_only_if_it_is_complete) {
