@@ -33,6 +33,9 @@ inline constexpr std::uint32_t carried_table = 217;
 inline constexpr std::uint32_t peer_table_id = 217001;
 inline constexpr std::uint32_t peer_priority_first = 21;
 inline constexpr std::uint32_t peer_priority_last = 25;
+// Packets with this mark skip those rules. It is set only after diskhbd has frozen.
+inline constexpr std::uint32_t peer_mark_mask = 0xff000000;
+inline constexpr std::uint32_t peer_expired_mark = std::uint32_t{carried_protocol} << 24;
 
 // Metric of the guard routes: unreachable routes that catch packets for a peer while the ring's
 // interface is down. The metric is so high that any other route to the address takes precedence.
@@ -99,6 +102,7 @@ struct peer_rule {
     // The first and the last port, at most 65534; zeros: any, and also a lookup without ports.
     std::pair<std::uint16_t, std::uint16_t> destination_ports{};
     std::pair<std::uint16_t, std::uint16_t> source_ports{};
+    bool is_for_expired = false;  // matches only packets with peer_expired_mark
     bool operator==(const peer_rule&) const = default;
 };
 

@@ -212,6 +212,10 @@ int netlink::add_peer_rule(const peer_rule& rule) {
         fixed.src_len = rule.source->bits;
         message.put(FRA_SRC, rule.source->address);
     }
+    if (rule.is_for_expired) {
+        message.put(FRA_FWMARK, peer_expired_mark);
+        message.put(FRA_FWMASK, peer_mark_mask);
+    }
     if (rule.protocol != 0) {
         message.put(FRA_IP_PROTO, &rule.protocol, sizeof rule.protocol);
     }

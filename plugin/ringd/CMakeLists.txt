@@ -21,7 +21,8 @@ add_library(diskhb_ringd STATIC
     route/route_service_kernel.cpp
     path/expiring_set.cpp path/link_blocker.cpp path/link_monitor.cpp path/network_watch.cpp
     path/path_report.cpp path/path_service.cpp path/peer_probe.cpp path/probe_socket.cpp
-    peer/floating_claims.cpp peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp
+    peer/floating_claims.cpp peer/peer_expiry.cpp
+    peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp
     control_protocol.cpp daemon.cpp)
 target_link_libraries(diskhb_ringd
     PUBLIC diskhb_ringd_choice diskhb_daemon diskhb_corosync nlohmann_json::nlohmann_json)

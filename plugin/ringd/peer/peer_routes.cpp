@@ -43,6 +43,8 @@ void add_family_rules(net::ip_family family, const std::set<net::ip_address>& so
                       std::vector<net::peer_rule>& rules) {
     constexpr auto first = net::peer_priority_first;
     rules.push_back({family, net::peer_priority_last, rule_action::none});
+    rules.push_back(
+        {.family = family, .priority = first, .what = rule_action::skip, .is_for_expired = true});
     for (const auto port : network_ports) {
         rules.push_back({family, first, rule_action::skip, {}, IPPROTO_UDP, {port, port}});
     }

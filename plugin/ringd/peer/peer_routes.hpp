@@ -44,6 +44,7 @@ class peer_routes {
 
     // Changes the kernel accordingly, and restores what another program has removed.
     outcome keep(wish wanted);
+    bool is_empty() const noexcept { return routes_.empty(); }
 
   private:
     using address_list = std::vector<net::interface_address>;

@@ -109,7 +109,9 @@ void peer_service::tick() {
     auto findings = watch_.findings();
     std::set<std::uint32_t> blocked;
     for (auto& [address, state] : paths_) {
-        state.found = std::move(findings[address]);
+        const network_finding former = std::exchange(state.found, std::move(findings[address]));
+        // Our own address may have gone, and our route with it.
+        has_to_route_ |= state.wants_ring && state.found.is_unroutable && !former.is_unroutable;
         if (state.policy.are_probes_blocked()) {
             blocked.insert(state.path.node_id);
         }
@@ -134,6 +136,7 @@ void peer_service::tick() {
     if (has_to_route_) {
         keep_routes();
     }
+    renew_routes();
 }
 
 // The engine's statistics are costly, and matter only if a network is in doubt.
@@ -275,6 +278,15 @@ void peer_service::keep_routes() {
     }
 }
 
+// Routes that are no longer wanted, but that the kernel has not removed yet, expire.
+void peer_service::renew_routes() {
+    if (std::ranges::any_of(paths_, [](const auto& each) { return each.second.wants_ring; })) {
+        expiry_.renew(ring_.route_interface_index());
+    } else if (routes_.is_empty()) {
+        expiry_.renew(0);
+    }
+}
+
 std::string peer_service::why_off_ring(const path_state& state) const {
     if (state.route_error != 0) {
         return route_error_text(state.path, state.route_error);
@@ -319,7 +331,7 @@ std::string peer_service::error_of(const path_state& state) const {
         return fmt::format("{} {}{}", peer_text(state.path), misleading_text,
                            state.is_on_ring ? "" : "; " + why_off_ring(state));
     }
-    return state.found.error;
+    return state.found.error.empty() ? expiry_.error() : state.found.error;
 }
 
 control::peers_status peer_service::report() const {

@@ -17,6 +17,7 @@
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
+#include "plugin/ringd/peer/peer_expiry.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
 
@@ -70,6 +71,7 @@ class peer_service {
     void take_ring_probe(path_state& state, const peer_probe& probe);
     void send_over_ring(const peer_path& path, const peer_probe& probe);
     void keep_routes();
+    void renew_routes();
     std::string why_off_ring(const path_state& state) const;
     std::string error_of(const path_state& state) const;
     void log_change(const path_state& state);
@@ -80,6 +82,7 @@ class peer_service {
     spdlog::logger& log_;
     boost::asio::steady_timer timer_;
     peer_routes routes_;
+    peer_expiry expiry_;
     floating_claims claims_;
     floating_map floating_;  // of all nodes, as the kernel has them
     const path_service& watch_;
