@@ -286,4 +286,18 @@ bool is_safe(const std::vector<drill_precondition>& checks) noexcept {
                        [](const auto& each) { return each.is_good == answer::yes; });
 }
 
+std::chrono::milliseconds wait_before_cut(const control::ring_daemon_status& status) {
+    std::chrono::milliseconds wait{0};
+    if (!status.peers || !status.paths || !status.paths->avoid_faulty_network) {
+        return wait;
+    }
+    for (const auto& path : status.peers->paths) {
+        if (path.link && path.changes != 0) {
+            const std::chrono::milliseconds since(static_cast<std::int64_t>(path.since_ms));
+            wait = std::max(wait, drill_spacing - since);
+        }
+    }
+    return wait;
+}
+
 }  // namespace diskhb::cli

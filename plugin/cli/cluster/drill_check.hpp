@@ -3,11 +3,13 @@
 // thread-safe.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "control/ring_status.hpp"
 #include "plugin/cli/cluster/pacemaker_health.hpp"
 #include "plugin/cli/common/diagnostics.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
@@ -53,5 +55,11 @@ struct drill_facts {
 std::vector<drill_precondition> check_drill(const drill_facts& facts);
 // True if every check has passed.
 bool is_safe(const std::vector<drill_precondition>& checks) noexcept;
+
+// Longer than network_judge::flap_window, whose intervals stretch under load.
+inline constexpr std::chrono::seconds drill_spacing{35};
+// How long the cut must wait. With `peers` it drops the probes, so diskhbd would take it for
+// flapping soon after another outage, and avoid the network beyond the end of the drill.
+std::chrono::milliseconds wait_before_cut(const control::ring_daemon_status& status);
 
 }  // namespace diskhb::cli

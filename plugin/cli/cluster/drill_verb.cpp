@@ -293,6 +293,9 @@ class drill_run {
         plan.after = seconds(command_.settle_seconds);
         // Long enough for the participants to notice that a node is not sending.
         plan.before = std::max<milliseconds>(plan.after, plan.silence + step_interval * 10);
+        if (record_.daemon) {
+            plan.before = std::max(plan.before, wait_before_cut(*record_.daemon));
+        }
         plan.latency_max = milliseconds(facts_.limits.latency_max_ms);
         for (const auto& [node_id, member] : answered_) {
             plan.participants.push_back(member);
@@ -301,7 +304,8 @@ class drill_run {
         record_.trace.emplace(plan, session_.names(), session_.state(), steady::now());
         print_progress(fmt::format("{} nodes each send {} messages of {} B per second for {} s",
                                    plan.participants.size(), plan.messages_per_s,
-                                   plan.message_bytes, command_.settle_seconds));
+                                   plan.message_bytes,
+                                   std::chrono::floor<seconds>(plan.before).count()));
         session_.agent().run(script_->start(steady::now()));
     }
 

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "plugin/cli/cluster/pacemaker_health.hpp"
+#include "plugin/ringd/choice/network_judge.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -12,6 +13,22 @@ namespace {
 using namespace std::chrono_literals;
 using drill::view;
 using testing::HasSubstr;
+
+static_assert(drill_spacing >
+              ringd::network_judge::flap_window * ringd::network_judge::probe_interval);
+
+TEST(wait_before_cut, keeps_a_drill_from_looking_like_flapping) {
+    control::ring_daemon_status status;
+    auto& path = status.peers.emplace().paths.emplace_back();
+    path.link = 0;
+    status.paths.emplace().avoid_faulty_network = true;
+    EXPECT_EQ(wait_before_cut(status), 0s);
+    path.changes = 2;
+    path.since_ms = 12'000;
+    EXPECT_EQ(wait_before_cut(status), drill_spacing - 12s);
+    status.paths->avoid_faulty_network = false;
+    EXPECT_EQ(wait_before_cut(status), 0s);
+}
 
 TEST(pacemaker_health, names_failed_and_blocked_resources_and_nodes_to_be_fenced) {
     EXPECT_EQ(problem_in("<nodes><node name=\"n1\" online=\"true\" unclean=\"false\"/></nodes>"
