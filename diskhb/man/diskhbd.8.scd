@@ -117,9 +117,9 @@ each change, which routes are carried and which nodes are ready. A report is val
 
 # PEERS
 
-With *peers* = true in diskhb.toml(5), diskhbd probes each address of the other nodes every 200 ms, on UDP port 5404.
-It also asks Corosync for its link states every 2 s. While an address does not answer reliably, or Corosync keeps reaching its node
-only over a ring, table 217001 has a route to it by *dhb0r*, with the smaller of the MTUs of network and
+With *peers* = true in diskhb.toml(5), diskhbd probes each address of the other nodes every 100 ms, on UDP port 5404.
+While an address does not answer reliably, or Corosync keeps reaching its node
+only over a ring, table 217001 has routes to it and to that node's floating addresses by *dhb0r*, with the smaller of the MTUs of network and
 ring. While this table has a route, there are rules with the priorities 21 to 25. They lead this host's own TCP, UDP and
 ICMP packets to the table, except those to the UDP ports of knet and of the probes.
 
@@ -128,6 +128,9 @@ its reply must also pass the firewall: each node injects them into its *dhb0r*, 
 
 Routes and rules have the protocol number 217. After a crash, the routes are gone at once; the rules have no effect, and
 the next start removes them. diskhbd restores within a second what another program removes.
+
+Meanwhile diskhbd renews an element of the nftables table _inet diskhb_peers_. If it freezes, the element expires after
+0.9 s, and packets bypass table 217001 by the mark 0xd9000000/0xff000000.
 
 *dhb0r* has the address 127.0.0.217 and a loose _rp_filter_, so that the kernel accepts packets from a node that has
 switched first. Sender and receiver both check the addresses and ports of each packet. The packets have the priority and the

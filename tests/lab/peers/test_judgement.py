@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""peers = true beside the choice of Corosync's path.
+
+    test_judgement.py frozen    a frozen diskhbd keeps no traffic off a network that works
+    test_judgement.py faulty    with avoid_faulty_network: two drills in a row, then a network that loses a tenth
+    test_judgement.py mixed     n2 runs the reference commit, if that is in the cache
+"""
+import functools
+import os
+import signal
+import sys
+import time
+
+import peers
+from sandbox import wait_until
+from scenario import run, settle, wait_link
+from tcp_stream import TcpStreams
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../faults"))
+from fault_lab import FaultLab, path_changes, reference_build  # noqa: E402
+
+COUNTER = ("add table inet site; add chain inet site out { type filter hook postrouting priority 0; }; "
+           "add rule inet site out meta l4proto tcp meta mark != 0 counter")
+
+
+def has_table(node):
+    return "diskhb_peers" in node.run(["nft", "list", "tables"]).stdout
+
+
+def stop(report, streams):
+    errors = streams.stop()
+    report.check(not errors, f"connections were lost or damaged: {errors}")
+
+
+def freeze(lab, report, streams, frozen):
+    report.step(f"diskhbd freezes on {', '.join(node.name for node in frozen)}, and the network returns")
+    one, two = lab.nodes
+    lab.cut("all")
+    peers.wait_way(lab, "ring")
+    peers.wait_flowing(streams)
+    wait_link(lab, 0, False, 20)
+    said = peers.diskhb(one, "setup", "--check").stdout
+    report.check("firewall" not in said and "diskhb_peers" not in said, said)
+    one.run(["nft", "delete table inet diskhb_peers"])  # as a firewall does when it loads its rules
+    wait_until(lambda: has_table(one), 5, "diskhbd to restore its table")
+    for node in frozen:
+        node.send_signal("diskhbd", signal.SIGSTOP)
+    frozen_at = time.monotonic()
+    lab.heal()
+    for address in peers.addresses_of(two):
+        one.run(["ping", "-c", "1", "-i", "0.02", "-w", "8", address], check=False)
+    report.expect_within("  both addresses answer after", (time.monotonic() - frozen_at) * 1000, 1200 if two in frozen else 4000)
+    peers.wait_flowing(streams)
+    for node in frozen:
+        node.send_signal("diskhbd", signal.SIGCONT)
+    peers.wait_way(lab, "network")
+    wait_until(lambda: not any(map(has_table, lab.nodes)), 10, "diskhbd to remove its table")
+    lab.wait_whole(30)
+
+
+def frozen_daemon(lab, report):
+    one = lab.nodes[0]
+    peers.add_ipv6(lab)
+    one.run(["nft", COUNTER])
+    streams = TcpStreams(lab, peers.addresses_of)
+    freeze(lab, report, streams, lab.nodes)
+    freeze(lab, report, streams, [one])
+    report.check("packets 0 " in one.run(["nft", "list table inet site"]).stdout, "other rules have seen the mark")
+    stop(report, streams)
+
+
+def faulty(lab, report):
+    one, two = lab.nodes
+    peers.add_ipv6(lab)
+    two.start_process("diskhb-watch", [lab.binary("bin/diskhb"), "watch", "--serve"])
+    for _ in range(2):
+        report.step("a drill")
+        settle(lab)
+        done = peers.diskhb(one, "drill", "--seconds", "5", "--settle", "3")
+        report.check(done.returncode == 0, done.stdout + done.stderr)
+    report.check(path_changes(lab.nodes) == 0, "the drills were taken for a faulty network")
+
+    report.step("the port of n1 loses a tenth")
+    streams = TcpStreams(lab, peers.addresses_of)
+    lab.lose("n1", 10)
+    peers.wait_way(lab, "ring")
+    peers.wait_flowing(streams)
+    report.check("% of the probes; traffic to it goes over ring" in one.log_text("/var/log/diskhbd.log") + two.log_text("/var/log/diskhbd.log"),
+                 "the log does not give the figure")
+    lab.stop_dropping()
+    peers.wait_way(lab, "network")
+    peers.wait_flowing(streams)
+    stop(report, streams)
+
+
+def mixed(lab, report):
+    one, two = lab.nodes
+    peers.add_ipv6(lab)
+    one.run("ip address add 10.77.0.99/24 dev eth0".split())
+    streams = TcpStreams(lab, peers.addresses_of)
+    lab.cut("all")
+    peers.wait_way(lab, "ring")
+    peers.wait_flowing(streams)
+    way = one.run(f"ip route get {peers.addresses_of(two)[0]} from 10.77.0.99 ipproto tcp dport 22".split()).stdout
+    report.check("dev eth0" in way, f"n1 sends into the ring what n2 rejects: {way}")
+    lab.heal()
+    peers.wait_way(lab, "network")
+    peers.wait_flowing(streams)
+    stop(report, streams)
+
+
+if sys.argv[1] == "mixed" and not reference_build():
+    print("the reference commit is not in the cache: skipped")
+    sys.exit(77)
+WHAT, KIND = {"frozen": (frozen_daemon, functools.partial(FaultLab, path_keys="")), "faulty": (faulty, FaultLab),
+              "mixed": (mixed, functools.partial(FaultLab, older=["n2"]))}[sys.argv[1]]
+run(f"peers_{sys.argv[1]}", WHAT, kind=KIND, nodes=2, ring_options=peers.peers_toml(2))
