@@ -37,6 +37,9 @@ inline constexpr std::uint32_t carried_table = 217;
 inline constexpr std::uint32_t peer_table_id = 217001;
 inline constexpr std::uint32_t peer_priority_first = 21;
 inline constexpr std::uint32_t peer_priority_last = 25;
+// Packets with this mark skip those rules. It is set only after diskhbd has frozen.
+inline constexpr std::uint32_t peer_mark_mask = 0xff000000;
+inline constexpr std::uint32_t peer_expired_mark = std::uint32_t{carried_protocol} << 24;
 
 // Metric of the guard routes: unreachable routes that catch packets for a peer while the ring's
 // interface is down. The metric is so high that any other route to the address takes precedence.
@@ -103,13 +106,15 @@ struct peer_rule {
     // The first and the last port, at most 65534; zeros: any, and also a lookup without ports.
     std::pair<std::uint16_t, std::uint16_t> destination_ports{};
     std::pair<std::uint16_t, std::uint16_t> source_ports{};
+    bool is_for_expired = false;  // matches only packets with peer_expired_mark
     bool operator==(const peer_rule&) const = default;
 };
 
 // How the kernel would reach an address.
 struct way_to {
     int interface_index = 0;
-    bool on_link = false;  // the address is reached without a gateway
+    bool on_link = false;                // the address is reached without a gateway
+    std::optional<ip_address> source{};  // what a socket without an address gets
 };
 
 // The routing table entry that the kernel would use for an address.
@@ -177,7 +182,8 @@ class netlink {
     bool has_foreign_peer_rules();
 
     // Returns ENETUNREACH or a similar error if there is no route. With `tcp_source`, looks up the
-    // route for a TCP connection from this address of the host.
+    // route for a TCP connection from this address of the host, or from an unbound socket if the
+    // address is all zeros.
     int find_way(const ip_address& destination, way_to& found,
                  const std::optional<ip_address>& tcp_source = {});
     int find_entry(const ip_address& destination, route_entry& found);

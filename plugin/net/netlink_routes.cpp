@@ -212,6 +212,10 @@ int netlink::add_peer_rule(const peer_rule& rule) {
         fixed.src_len = rule.source->bits;
         message.put(FRA_SRC, rule.source->address);
     }
+    if (rule.is_for_expired) {
+        message.put(FRA_FWMARK, peer_expired_mark);
+        message.put(FRA_FWMASK, peer_mark_mask);
+    }
     if (rule.protocol != 0) {
         message.put(FRA_IP_PROTO, &rule.protocol, sizeof rule.protocol);
     }
@@ -273,6 +277,7 @@ int netlink::find_way(const ip_address& destination, way_to& found,
     return talk(message.header(), [&](const nlmsghdr& answer) {
         const auto attributes = attribute_table::of<rtmsg>(answer);
         found.interface_index = static_cast<int>(attributes.number(RTA_OIF));
+        found.source = attributes.address(RTA_PREFSRC);
         found.on_link = fixed_part<rtmsg>(answer).rtm_type == RTN_UNICAST &&
                         attributes.by_type[RTA_GATEWAY] == nullptr;
     });
