@@ -339,11 +339,16 @@ daemon_config build(const toml::table& root, const std::string& path,
     for (const auto& ring : config.rings) {
         facts.ring_links.insert(ring.link);
     }
+    config.paths = read_paths(root, path, facts);
+    const bool probes_without_peers =
+        config.paths.avoids_faulty_network &&
+        std::none_of(rings->begin(), rings->end(), [](const toml::node& ring) {
+            return (*ring.as_table())["peers"].value_or(false);
+        });
     for (std::size_t index = 0; index < config.rings.size(); ++index) {
         read_peers(*(*rings)[index].as_table(), path, config.rings[index].interface, facts,
-                   config.peers);
+                   probes_without_peers && index == 0, config.peers);
     }
-    config.paths = read_paths(root, path, facts);
     if (config.paths.avoids_faulty_network) {
         add_nodelist_paths(facts, config.peers);
     }
@@ -416,6 +421,9 @@ std::string describe(const daemon_config& config) {
     }
     for (const auto& route : config.routes) {
         text += describe(route, config.node_id);
+    }
+    if (config.paths.avoids_faulty_network) {
+        text += fmt::format("paths: probes use UDP port {}\n", config.peers.port);
     }
     return text + describe(config.peers) + describe(config.paths);
 }

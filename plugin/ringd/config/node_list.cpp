@@ -90,6 +90,9 @@ daemon_config with_derived_times_of(const daemon_config& running, daemon_config 
 // The name service may fail with the network. An address for `peers` therefore stays as long as its
 // entries in the nodelist do, even if their names no longer resolve.
 daemon_config with_resolved_paths_of(const daemon_config& running, daemon_config fresh) {
+    if (fresh.peers.ring.empty() && !fresh.paths.avoids_faulty_network) {
+        return fresh;
+    }
     auto& paths = fresh.peers.paths;
     const auto is_unchanged = [&](std::uint32_t node_id, unsigned link) {
         const auto* const now = find(fresh.nodes, node_id);

@@ -129,7 +129,7 @@ void read_ports(daemon::toml_section& section, const corosync::corosync_conf& co
     peers.port =
         static_cast<std::uint16_t>(section.integer("peer_port", peer_port_default, 1024, 65534));
     if (!peers.network_ports.insert(peers.port).second) {
-        section.fail(section.has("peer_port") ? "peer_port" : "peers",
+        section.fail(section.has("peer_port") || peers.ring.empty() ? "peer_port" : "peers",
                      fmt::format("Corosync uses or may use UDP port {}; set peer_port to another "
                                  "port, the same on all nodes",
                                  peers.port));
@@ -160,14 +160,20 @@ void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers) {
 }
 
 void read_peers(const toml::table& ring, const std::string& path, const std::string& interface,
-                const nodelist_facts& facts, peer_config& peers) {
+                const nodelist_facts& facts, bool sets_port, peer_config& peers) {
     daemon::toml_section section(ring, "[[ring]]", path);
     if (!section.boolean("peers", false)) {
-        for (const char* const key : {"peer_port", "peer_addresses"}) {
+        const auto refuse = [&](const char* key) {
             if (section.has(key) && !section.has("peers")) {
                 section.fail(key, "has no effect without peers = true in the same [[ring]]");
             }
+        };
+        if (sets_port) {
+            read_ports(section, facts.conf, peers);
+        } else {
+            refuse("peer_port");
         }
+        refuse("peer_addresses");
         return;
     }
     if (!peers.ring.empty()) {

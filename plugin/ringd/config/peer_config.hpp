@@ -53,8 +53,9 @@ struct nodelist_facts {
 void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers);
 // Reads the keys of one [[ring]] into `peers`, which holds the result for the rings before it.
 // Leaves out addresses of the nodelist that do not resolve, or that no other host could reach.
+// `sets_port`: the ring's peer_port counts even without peers = true.
 void read_peers(const toml::table& ring, const std::string& path, const std::string& interface,
-                const nodelist_facts& facts, peer_config& peers);
+                const nodelist_facts& facts, bool sets_port, peer_config& peers);
 
 // Human-readable lines; empty if no ring has peers = true.
 std::string describe(const peer_config& peers);
