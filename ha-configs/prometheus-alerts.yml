@@ -120,3 +120,26 @@ groups:
           summary: No fire drill has passed on {{ $labels.instance }} for 15 days
           description: It is not known whether the ring would carry the cluster. Run diskhb drill, or see
             journalctl -u diskhb-drill on all nodes.
+      - alert: DiskhbRingStandsBack
+        expr: diskhb_path_ring_stands_back == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Neither network nor ring joins {{ $labels.instance }} and node {{ $labels.node }}
+          description: The network is lost, and the ring stands back, so the cluster has split. diskhb status shows the
+            reason. Repair the network.
+      - alert: DiskhbNetworkAvoided
+        # Also fires for a fault that comes and goes.
+        expr: max_over_time(diskhb_path_avoided_links[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The network from {{ $labels.instance }} to node {{ $labels.node }} is faulty
+          description: Corosync is kept off it, and may depend on the ring. diskhb status and the journal name the fault.
+      - alert: DiskhbPathRuleIneffective
+        expr: diskhb_path_problems > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: diskhbd on {{ $labels.instance }} cannot choose between network and ring as configured
+          description: diskhb setup --check shows the reason and the remedy.

@@ -13,7 +13,7 @@ add_library(diskhb_cli STATIC
     cluster/setup_quorum.cpp cluster/setup_requirements.cpp cluster/setup_slots.cpp
     cluster/setup_text.cpp
     common/configured_rings.cpp common/copy_lag.cpp common/daemon_status.cpp common/diagnostics.cpp
-    common/file.cpp common/json_output.cpp common/relay_firewall.cpp
+    common/file.cpp common/json_output.cpp common/path_text.cpp common/relay_firewall.cpp
     common/reply_text.cpp common/table.cpp common/text.cpp common/verdict.cpp
     common/version_text.cpp quorum/quorum_attributes.cpp quorum/quorum_check.cpp
     quorum/quorum_report.cpp quorum/quorum_status_text.cpp quorum/sbd_devices.cpp

@@ -203,6 +203,43 @@ void add_peer_path(exposition& out, const control::peer_path_status& path) {
     count("bytes_received", "Bytes received from it over the ring.", path.bytes_received);
 }
 
+void add_node_path(exposition& out, const control::node_path_status& path) {
+    const labels names = {{"node", std::to_string(path.node)}, {"name", path.name}};
+    const auto with = [&](const char* key, const std::string& value) {
+        auto all = names;
+        all.emplace_back(key, value);
+        return all;
+    };
+    for (const auto* const way : {"network", "ring", "none", "unknown"}) {
+        out.gauge("diskhb_path_way",
+                  "Corosync's path to the node: 1 for the current path, 0 for the others.",
+                  with("way", way), one_if(path.way == way));
+    }
+    out.gauge("diskhb_path_ring_stands_back", "Whether the ring stands back from the node.", names,
+              one_if(path.ring_stands_back));
+    out.gauge("diskhb_path_avoided_links",
+              "Number of faulty network links to the node that Corosync is kept off.", names,
+              path.avoided_links.size());
+    out.counter("diskhb_path_changes_total",
+                "Number of times the ring stood back or returned, or the avoided links changed.",
+                names, path.changes);
+    if (!path.cause.empty()) {
+        out.gauge("diskhb_path_cause_info",
+                  "Why the ring stands back or a link is avoided, in the label cause; the value is "
+                  "always 1.",
+                  with("cause", path.cause), 1);
+    }
+}
+
+void add_paths(exposition& out, const control::paths_status& paths) {
+    out.gauge("diskhb_path_problems",
+              "Number of reasons why a rule for the paths cannot work; diskhb status lists them.",
+              {}, paths.problems.size());
+    for (const auto& path : paths.nodes) {
+        add_node_path(out, path);
+    }
+}
+
 void add_peer(exposition& out, const std::string& ring, const control::ring_peer_status& peer) {
     const labels names = {{"ring", ring}, {"node", std::to_string(peer.node)}, {"name", peer.name}};
     const auto& state = peer.state;
@@ -469,6 +506,9 @@ std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
         out.gauge("diskhb_drill_last_passed_timestamp_seconds",
                   "When this node last took part in a drill that passed; 0 if never.", {},
                   *drill_passed);
+    }
+    if (ring && ring->paths) {
+        add_paths(out, *ring->paths);
     }
     return out.text();
 }

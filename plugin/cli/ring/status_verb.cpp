@@ -14,6 +14,7 @@
 #include "plugin/cli/cluster/pacemaker_answer.hpp"
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/json_output.hpp"
+#include "plugin/cli/common/path_text.hpp"
 #include "plugin/cli/common/reply_text.hpp"
 #include "plugin/cli/common/table.hpp"
 #include "plugin/cli/common/text.hpp"
@@ -176,6 +177,7 @@ std::string status_lines(const control::ring_daemon_status& status) {
     for (const auto& ring : status.rings) {
         text += ring_lines(ring);
     }
+    text += status.paths ? path_lines(*status.paths) : "";
     return text + (status.peers ? peer_path_lines(*status.peers) : "") + route_lines(status.routes);
 }
 

@@ -9,6 +9,7 @@
 #include <limits>
 
 #include "diskhb/statistics.hpp"
+#include "plugin/cli/common/path_text.hpp"
 #include "plugin/cli/common/reply_text.hpp"
 #include "plugin/cli/common/table.hpp"
 #include "plugin/cli/common/text.hpp"
@@ -227,6 +228,7 @@ std::string top_picture(const top_facts& input) {
                              : nullptr;
             text += ring_part(before, ring, input.seconds, input.width);
         }
+        text += now.paths ? path_lines(*now.paths) : "";
         text += now.peers ? peers_part(input, *now.peers) : "";
     }
     if (input.quorum) {

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Which path Corosync has to each other node, and why, as text. Pure functions; thread-safe.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "control/ring_status.hpp"
+
+namespace diskhb::cli {
+
+// Empty for a diskhbd that does not report paths.
+std::span<const control::node_path_status> node_paths(const control::ring_daemon_status& status);
+
+// For example "Corosync avoids link 0 to n2: the network to 192.0.2.2 loses 12 % of the probes".
+// Empty unless the ring stands back or a link is avoided.
+std::string choice_text(const control::node_path_status& path);
+// The first choice_text() that is not empty, and the number of the others, in one line.
+std::string choices_text(std::span<const control::node_path_status> paths);
+
+// The section of `diskhb status` and `diskhb top`.
+std::string path_lines(const control::paths_status& paths);
+
+}  // namespace diskhb::cli
