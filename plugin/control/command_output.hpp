@@ -46,8 +46,14 @@ struct verdict_peer {
     bool on_ring = false;
     bool heard = false;  // this node is receiving the peer's writes
     bool late = false;   // the peer is missing the deadline for reading this node's writes
+    // As in node_path_status.
+    bool ring_stands_back = false;
+    std::vector<unsigned> avoided_links;
+    std::string cause;
 };
-BOOST_DESCRIBE_STRUCT(verdict_peer, (), (node, name, on_network, on_ring, heard, late))
+BOOST_DESCRIBE_STRUCT(verdict_peer, (),
+                      (node, name, on_network, on_ring, heard, late, ring_stands_back,
+                       avoided_links, cause))
 
 struct verdict_output : command_output {
     std::string verdict;  // "ok", "network-lost", "storage-lost", "isolated", "maintenance"

@@ -63,8 +63,8 @@ std::string ways_down(const interconnect_state& state, const node_names& names) 
     return text;
 }
 
-std::string news_of(const interconnect_event& event, const interconnect_state& state,
-                    const node_names& names) {
+std::string change_of(const interconnect_event& event, const interconnect_state& state,
+                      const node_names& names) {
     const auto who = names_of_nodes(event.node_ids, names);
     switch (event.kind) {
         case kind::started:
@@ -96,6 +96,11 @@ std::string news_of(const interconnect_event& event, const interconnect_state& s
             return "Corosync is responding again";
     }
     return {};
+}
+
+std::string news_of(const interconnect_event& event, const interconnect_state& state,
+                    const node_names& names) {
+    return change_of(event, state, names) + (event.cause.empty() ? "" : "; " + event.cause);
 }
 
 std::string words_of_ids(const std::vector<std::uint32_t>& node_ids) {

@@ -58,6 +58,7 @@ const char* name_of(interconnect_event_kind value) noexcept;
 struct interconnect_event {
     interconnect_event_kind kind = interconnect_event_kind::started;
     std::vector<std::uint32_t> node_ids;  // the affected nodes, in ascending order
+    std::string cause{};                  // added by the caller, if diskhbd has closed the link
 };
 
 using steady_time = std::chrono::steady_clock::time_point;

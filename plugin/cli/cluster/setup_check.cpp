@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "plugin/cli/common/path_text.hpp"
 #include "plugin/cli/common/reply_text.hpp"
 #include "plugin/cli/common/verdict.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
@@ -44,6 +45,7 @@ class setup_checker {
         check_quorum_device();
         check_services();
         check_running();
+        check_choice_of_paths();
         return found_.take();
     }
 
@@ -322,6 +324,30 @@ class setup_checker {
         }
     }
 
+    void check_choice_of_paths() {
+        if (!input_.status || !input_.status->paths) {
+            return;
+        }
+        const auto& paths = *input_.status->paths;
+        for (const auto& problem : paths.problems) {
+            add(severity::advice, "paths: " + problem);
+        }
+        for (const auto& path : paths.nodes) {
+            if (const auto choice = choice_text(path); !choice.empty()) {
+                add(path.ring_stands_back ? severity::error : severity::advice,
+                    choice + "; repair the network");
+            }
+        }
+        if (!paths.avoid_faulty_network) {
+            add(severity::note,
+                "Corosync stays on a network that loses packets or flaps; to avoid one, see "
+                "avoid_faulty_network in diskhb.toml(5)");
+        } else if (!input_.has_nft) {
+            add(severity::advice,
+                "paths: avoid_faulty_network has no effect without nft; install nftables");
+        }
+    }
+
     void check_reach() {
         const auto facts = facts_of(*input_.status, *input_.links, "");
         for (const auto& ring : facts.rings) {
@@ -330,6 +356,9 @@ class setup_checker {
             }
         }
         for (const auto& peer : facts.peers) {
+            if (peer.path.ring_stands_back) {
+                continue;  // check_choice_of_paths() knows the cause
+            }
             const auto who = peer.name.empty() ? fmt::format("node {}", peer.node_id) : peer.name;
             if (peer.unseen) {
                 add(severity::unknown,

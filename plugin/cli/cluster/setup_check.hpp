@@ -40,6 +40,7 @@ struct setup_check_facts {
     std::string links_problem;                          // why Corosync is not responding
     std::uint64_t poll_idle_us = 10000;                 // the receivers' idle polling interval
     bool has_pcs = false;
+    bool has_nft = true;
     bool has_shim = false;          // the unit corosync-qdevice is installed
     bool is_enabled = true;         // diskhbd is started with Corosync
     bool is_quorum_enabled = true;  // diskhb-quorumd is started with Corosync

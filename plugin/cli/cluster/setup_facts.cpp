@@ -20,6 +20,7 @@
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/daemon/peer_obstacles.hpp"
 #include "plugin/daemon/service_account.hpp"
+#include "plugin/drill/cut_guard.hpp"
 
 namespace diskhb::cli {
 
@@ -166,6 +167,7 @@ setup_check_facts gather_setup(const setup_places& places) {
     std::ranges::move(check_dlm(find_dlm_facts(input.conf, rings, firewall)),
                       std::back_inserter(input.of_host));
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
+    input.has_nft = !drill::nft_program().empty();
     input.has_shim = has_qdevice_shim();
     input.is_enabled = is_enabled("diskhbd.service");
     input.is_quorum_enabled = is_enabled("diskhb-quorumd.service");

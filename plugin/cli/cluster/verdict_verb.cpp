@@ -103,8 +103,10 @@ bool may_be_quorate() {
 int run_verdict(const verdict_command& command) {
     auto facts = gather(command);
     facts.in_maintenance = daemon::is_outage_planned();
+    facts.may_be_quorate = !facts.does_ring_stand_back() || may_be_quorate();
     auto report = judge(facts);
-    report.may_be_quorate = report.how == verdict::isolated && may_be_quorate();
+    report.may_be_quorate =
+        report.how == verdict::isolated && facts.may_be_quorate && may_be_quorate();
     if (command.attributes) {
         fmt::print("{}{}", to_attributes(report), maintenance_attribute(report.maintenance));
         return exit_ok;

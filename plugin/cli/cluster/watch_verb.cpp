@@ -5,6 +5,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -12,6 +13,8 @@
 #include <optional>
 
 #include "plugin/cli/cluster/cluster_session.hpp"
+#include "plugin/cli/common/daemon_status.hpp"
+#include "plugin/cli/common/path_text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/process.hpp"
@@ -31,6 +34,31 @@ struct watch_command {
     bool no_cut = false;
     bool json = false;
 };
+
+// A diskhbd that hangs delays an event by no more than this.
+constexpr std::chrono::milliseconds cause_timeout{50};
+
+// Empty unless diskhbd has closed the link that the event is about.
+std::string cause_of(const watch::interconnect_event& event, const std::string& socket) {
+    using kind = watch::interconnect_event_kind;
+    const bool is_start = event.kind == kind::started;
+    if (!is_start && event.kind != kind::network_lost && event.kind != kind::ring_lost) {
+        return {};
+    }
+    std::vector<control::node_path_status> paths;
+    try {
+        const auto status = ask_status<control::ring_daemon_status>(socket, cause_timeout);
+        for (const auto& path : node_paths(status)) {
+            if (is_start || (std::ranges::count(event.node_ids, path.node) != 0 &&
+                             path.ring_stands_back == (event.kind == kind::ring_lost))) {
+                paths.push_back(path);
+            }
+        }
+    } catch (const setup_error&) {
+        return {};  // the watch needs no diskhbd
+    }
+    return choices_text(paths);
+}
 
 class watcher {
   public:
@@ -73,8 +101,9 @@ class watcher {
         fmt::print(stderr, "diskhb: {}\n", problem);
     }
 
-    void report_event(const watch::interconnect_event& event) {
+    void report_event(watch::interconnect_event event) {
         const auto at = std::chrono::system_clock::now();
+        event.cause = cause_of(event, command_.socket);
         const auto& state = session_.state();
         const auto& names = session_.names();
         print(at, watch::priority_of(event.kind), watch::event_text(event, state, names),

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "plugin/cli/common/path_text.hpp"
 #include "plugin/cli/common/text.hpp"
 #include "plugin/corosync/node_paths.hpp"
 #include "plugin/daemon/maintenance.hpp"
@@ -57,6 +58,23 @@ std::vector<peer_facts> peers_of(const corosync::link_report& links,
     return peers;
 }
 
+// knet takes seconds to notice that diskhbd has closed a link.
+corosync::link_report without_closed_links(corosync::link_report links,
+                                           const control::ring_daemon_status& status) {
+    for (const auto& path : node_paths(status)) {
+        const auto node =
+            std::ranges::find(links.others, path.node, &corosync::node_links::node_id);
+        for (unsigned link = 0; node != links.others.end() && link < node->links.size(); ++link) {
+            const bool is_closed =
+                std::ranges::count(status.rings, link, &control::ring_status::link) != 0
+                    ? path.ring_stands_back
+                    : std::ranges::count(path.avoided_links, link) != 0;
+            node->links[link].connected = node->links[link].connected && !is_closed;
+        }
+    }
+    return links;
+}
+
 void add_what_is_heard(const control::ring_status& ring, std::vector<peer_facts>& peers) {
     for (const auto& node : ring.peers) {
         for (auto& peer : peers) {
@@ -103,17 +121,20 @@ std::string reason_of(const node_report& report, const node_facts& facts) {
     const auto silent = names_where(
         facts, [](const auto& peer) { return peer.on_network && !(peer.heard && peer.on_ring); });
     const auto late = names_where(facts, [](const auto& peer) { return peer.late; });
-    const auto cut =
-        names_where(facts, [](const auto& peer) { return peer.heard && !peer.on_network; });
+    const auto cut = names_where(facts, [](const auto& peer) {
+        return peer.heard && !peer.on_network && !peer.path.ring_stands_back;
+    });
     switch (report.how) {
         case verdict::isolated:
-            return "no other node is reachable over the network or over the volume: " +
-                   problems_of(facts);
+            return "no other node is reachable over the network or over the volume" +
+                   (report.storage ? "" : ": " + problems_of(facts));
         case verdict::storage_lost:
             return "this node has no spare link: " + problems_of(facts);
         case verdict::network_lost:
-            return fmt::format("the network is lost; reachable only over the volume: {}",
-                               fmt::join(cut, ", "));
+            return cut.empty()
+                       ? "the network is lost"
+                       : fmt::format("the network is lost; reachable only over the volume: {}",
+                                     fmt::join(cut, ", "));
         case verdict::maintenance:
             return std::string(report.network ? "" : "no other node is reachable; ") +
                    daemon::maintenance_text;
@@ -142,6 +163,26 @@ std::string reason_of(const node_report& report, const node_facts& facts) {
             fmt::join(late, ", "));
     }
     return problems_of(facts);
+}
+
+std::string with_choices(const std::string& reason, const node_facts& facts) {
+    std::vector<control::node_path_status> paths;
+    for (const auto& peer : facts.peers) {
+        paths.push_back(peer.path);
+    }
+    const auto choices = choices_text(paths);
+    return reason + (reason.empty() || choices.empty() ? "" : "; ") + choices;
+}
+
+// Quorum tells the side that the ring has given up from the side that goes on. The number of nodes
+// that are heard does not: those without a ring are not heard, although they live.
+void apply_standing_back(const node_facts& facts, node_report& report) {
+    if (report.storage && facts.does_ring_stand_back() && !facts.may_be_quorate) {
+        const bool reaches_any = std::ranges::any_of(
+            facts.peers, [](const peer_facts& peer) { return peer.on_network || peer.on_ring; });
+        report.network = false;
+        report.how = reaches_any ? verdict::network_lost : verdict::isolated;
+    }
 }
 
 // A node in maintenance is never `isolated`: red health would stop the resources of the last node.
@@ -186,6 +227,11 @@ const char* name_of(verdict value) noexcept {
     return "unknown";
 }
 
+bool node_facts::does_ring_stand_back() const noexcept {
+    return std::ranges::any_of(peers,
+                               [](const peer_facts& peer) { return peer.path.ring_stands_back; });
+}
+
 const char* node_report::health() const noexcept {
     // A node that is quorate alone needs neither link, and no other node can run its resources.
     if (how == verdict::isolated && !may_be_quorate) {
@@ -210,7 +256,13 @@ node_facts facts_of(const control::ring_daemon_status& status, const corosync::l
         throw setup_error(exit_usage, fmt::format("diskhbd has no ring {}; the rings are: {}",
                                                   printable(interface), names));
     }
-    facts.peers = peers_of(links, all, facts.rings);
+    facts.peers = peers_of(without_closed_links(links, status), all, facts.rings);
+    for (const auto& path : node_paths(status)) {
+        const auto peer = std::ranges::find(facts.peers, path.node, &peer_facts::node_id);
+        if (peer != facts.peers.end()) {
+            peer->path = path;
+        }
+    }
     for (const auto& ring : status.rings) {
         if (interface.empty() || ring.interface == interface) {
             add_what_is_heard(ring, facts.peers);
@@ -244,7 +296,8 @@ node_report judge(const node_facts& facts) {
         report.peers_late += peer.late ? 1 : 0;
         connected += peer.on_network ? 1 : 0;
         report.sees_any = report.sees_any || peer.heard || peer.on_network;
-        cut += peer.heard && !peer.on_network ? 1 : 0;
+        const bool is_alive = peer.heard || (peer.unseen && peer.path.ring_stands_back);
+        cut += is_alive && !peer.on_network ? 1 : 0;
         report.on_ring = report.on_ring || (peer.on_ring && !peer.on_network);
         report.spare = report.spare && (!peer.on_network || (peer.heard && peer.on_ring));
     }
@@ -259,8 +312,9 @@ node_report judge(const node_facts& facts) {
         report.spare = false;
         report.how = report.network ? verdict::storage_lost : verdict::isolated;
     }
+    apply_standing_back(facts, report);
     apply_maintenance(facts, report);
-    report.reason = reason_of(report, facts);
+    report.reason = with_choices(reason_of(report, facts), facts);
     return report;
 }
 
@@ -281,8 +335,9 @@ control::verdict_output output_of(const node_report& report, const node_facts& f
         output.rings.push_back({ring.interface, ring.link, ring.works, ring.problem});
     }
     for (const auto& peer : facts.peers) {
-        output.peers.push_back(
-            {peer.node_id, peer.name, peer.on_network, peer.on_ring, peer.heard, peer.late});
+        output.peers.push_back({peer.node_id, peer.name, peer.on_network, peer.on_ring, peer.heard,
+                                peer.late, peer.path.ring_stands_back, peer.path.avoided_links,
+                                peer.path.cause});
     }
     return output;
 }

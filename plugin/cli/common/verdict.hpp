@@ -21,7 +21,7 @@ enum class verdict {
     ok,
     network_lost,  // most of the live nodes are unreachable over the network
     storage_lost,  // no ring works on this node, but it reaches a node over the network
-    isolated,      // no ring works on this node, and it reaches no node over the network
+    isolated,      // no ring works or carries this node, and it reaches no node over the network
     maintenance,   // no ring works on this node, as planned
 };
 const char* name_of(verdict value) noexcept;
@@ -40,18 +40,22 @@ struct ring_facts {
 struct peer_facts {
     std::uint32_t node_id = 0;
     std::string name;         // empty if unknown
-    bool on_network = false;  // a link that is not a ring is connected
-    bool on_ring = false;     // the link of a selected ring is connected
+    bool on_network = false;  // a link that is not a ring is connected, and is not avoided
+    bool on_ring = false;     // the link of a selected ring is connected, and may be used
     bool heard = false;       // this node reads that node's beats from a ring's volume
     bool unseen = false;      // our volume does not respond, so the node's state is unknown
     bool late = false;        // reads our writes later than read_deadline_ms on every ring
     bool in_maintenance = false;
+    control::node_path_status path;  // as diskhbd reports it; the defaults if it does not
 };
 
 struct node_facts {
     std::vector<ring_facts> rings;
     std::vector<peer_facts> peers;
     bool in_maintenance = false;
+    bool may_be_quorate = true;  // the caller need only find out if the ring stands back
+
+    bool does_ring_stand_back() const noexcept;
 };
 
 // Combines diskhbd's reply to "status" with the states of Corosync's links. `interface` selects one

@@ -253,6 +253,8 @@ TEST(event_text, names_the_affected_nodes_and_the_path_in_use) {
     const auto environment = event_environment(event, state, names, {});
     EXPECT_EQ(environment[0], "DISKHB_EVENT=network-lost");
     EXPECT_EQ(environment[2], "DISKHB_EVENT_NODES=2 3");
+    EXPECT_EQ(output_of({kind::network_lost, {2}, "it is avoided"}, state, names, {}).text,
+              "n2 is not reachable over the network; it is avoided");
 }
 
 }  // namespace

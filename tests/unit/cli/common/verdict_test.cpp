@@ -166,6 +166,80 @@ TEST(verdict, blames_no_other_node_for_its_own_volume) {
               "no other node is reachable: the state of the network is unknown");
 }
 
+control::node_path_status given_up(std::uint32_t node_id) {
+    return {node_id, fmt::format("n{}", node_id), "none", true, {}, "partial", "a gap", 1};
+}
+control::node_path_status avoided(std::uint32_t node_id) {
+    return {node_id, fmt::format("n{}", node_id), "ring", false, {0}, "loss", "it loses 9 %", 1};
+}
+
+node_report judged_with(const view& seen, const std::vector<control::node_path_status>& paths,
+                        bool is_quorate) {
+    auto status = seen.status();
+    status.paths = {true, paths, {}};
+    auto facts = facts_of(status, seen.links(), "");
+    facts.may_be_quorate = is_quorate;
+    return judge(facts);
+}
+
+TEST(verdict, is_never_ok_on_a_node_that_the_ring_has_given_up) {
+    const auto alone = judged_with({.peers = {cut, gone}}, {given_up(2)}, false);
+    EXPECT_EQ(alone.how, verdict::isolated);
+    EXPECT_EQ(alone.reason,
+              "no other node is reachable over the network or over the volume; the ring stands "
+              "back from n2: a gap");
+    EXPECT_TRUE(alone.storage);
+    EXPECT_FALSE(alone.network);
+    EXPECT_FALSE(alone.on_ring) << "although knet has not noticed yet";
+    EXPECT_EQ(judged_with({.peers = {gone, gone}}, {given_up(2), given_up(3)}, false).how,
+              verdict::isolated);
+    // Two of five. Of the other three, two have no ring, and so seem dead.
+    const auto minority = judged_with({.peers = {well, cut, gone, gone}}, {given_up(3)}, false);
+    EXPECT_EQ(minority.how, verdict::network_lost);
+    EXPECT_EQ(minority.reason, "the network is lost; the ring stands back from n3: a gap");
+}
+
+TEST(verdict, is_not_ok_while_the_volume_of_a_node_that_is_being_given_up_stalls) {
+    const view seen{.io_pending_ms = 1500, .peers = {gone}};
+    auto status = seen.status();
+    status.rings[0].peers[0].state = "unseen";
+    status.paths = {false, {given_up(2)}, {}};
+    EXPECT_EQ(judge(facts_of(status, seen.links(), "")).how, verdict::network_lost);
+}
+
+TEST(verdict, is_ok_on_the_side_that_goes_on_without_a_node) {
+    const auto report = judged_with({.peers = {cut, well}}, {given_up(2)}, true);
+    EXPECT_EQ(report.how, verdict::ok);
+    EXPECT_EQ(report.reason, "the ring stands back from n2: a gap");
+    EXPECT_EQ(judged_with({.peers = {gone}}, {given_up(2)}, true).how, verdict::ok);
+    EXPECT_EQ(judged_with({.peers = {gone, gone}}, {}, false).how, verdict::ok);
+}
+
+TEST(verdict, counts_an_avoided_network_as_down_and_names_its_fault) {
+    const auto faulty = judged_with({.peers = {well, well}}, {avoided(2), avoided(3)}, true);
+    EXPECT_EQ(faulty.how, verdict::network_lost);
+    EXPECT_EQ(faulty.reason,
+              "the network is lost; reachable only over the volume: n2, n3; Corosync avoids link 0 "
+              "to n2: it loses 9 % (and 1 more in diskhb status)");
+    const auto other = judged_with({.peers = {well, well}}, {avoided(3)}, true);
+    EXPECT_EQ(other.how, verdict::ok);
+    EXPECT_TRUE(other.on_ring);
+    EXPECT_TRUE(other.is_degraded());
+}
+
+TEST(verdict, has_the_network_while_another_link_than_the_avoided_one_is_up) {
+    const view seen{.peers = {well}};
+    auto status = seen.status();
+    status.paths = {true, {avoided(2)}, {}};
+    auto links = seen.links();
+    links.others[0].links[2] = enabled_link(true);
+    const auto facts = facts_of(status, links, "");
+    const auto output = output_of(judge(facts), facts);
+    EXPECT_EQ(output.verdict, "ok");
+    EXPECT_EQ(output.reason, "Corosync avoids link 0 to n2: it loses 9 %");
+    EXPECT_EQ(output.peers.at(0).cause, "loss");
+}
+
 TEST(verdict, counts_a_late_node_as_heard_and_is_degraded) {
     const auto report = view{.peers = {well, late}}.judged();
     EXPECT_EQ(report.how, verdict::ok);
@@ -319,6 +393,33 @@ std::string first_error(const setup_check_facts& input) {
 TEST(setup_check, finds_nothing_unsafe_in_a_good_cluster) {
     EXPECT_EQ(first_error(good_setup()), "");
     EXPECT_NE(setup_check_text(check_setup(good_setup())).find("safe"), std::string::npos);
+}
+
+TEST(setup_check, gives_advice_if_a_rule_for_the_paths_cannot_work) {
+    auto input = good_setup();
+    const auto has = [&](diagnostic::severity how_bad, const char* words) {
+        return std::ranges::any_of(check_setup(input), [&](const diagnostic& each) {
+            return each.how_bad == how_bad && each.text.find(words) != std::string::npos;
+        });
+    };
+    EXPECT_FALSE(has(diagnostic::severity::note, "avoid_faulty_network")) << "an old diskhbd";
+    input.status->paths.emplace();
+    EXPECT_TRUE(has(diagnostic::severity::note, "avoid_faulty_network"));
+    input.status->paths = {true, {avoided(2)}, {"link 2 is never avoided"}};
+    input.has_nft = false;
+    for (const char* const words :
+         {"link 2 is never avoided", "it loses 9 %", "install nftables"}) {
+        EXPECT_TRUE(has(diagnostic::severity::advice, words)) << words;
+    }
+    EXPECT_EQ(first_error(input), "");
+}
+
+TEST(setup_check, does_not_blame_the_firewall_for_a_ring_that_stands_back) {
+    auto input = good_setup();
+    input.status->paths = {true, {given_up(2)}, {}};
+    input.links = view{.peers = {gone}}.links();
+    EXPECT_EQ(first_error(input), "the ring stands back from n2: a gap; repair the network");
+    EXPECT_EQ(setup_check_text(check_setup(input)).find("firewall"), std::string::npos);
 }
 
 TEST(setup_check, reports_what_a_flooded_corosync_can_stall) {
