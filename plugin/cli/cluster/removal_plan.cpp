@@ -173,6 +173,12 @@ void clean_node(const removal_facts& input, setup_plan& plan) {
                   std::to_string(net::route_protocol)})
             .may_fail = true;
     }
+    if (input.has_nft) {
+        // Adding the table first makes the command succeed if there is none.
+        add_step(plan, "on every node: delete the nftables table of avoid_faulty_network",
+                 {"nft", "add table inet diskhb_avoid; delete table inet diskhb_avoid"})
+            .may_fail = true;
+    }
     if (input.is_in_maintenance) {
         add_step(plan, "end the maintenance", {"rm", daemon::maintenance_path});
     }

@@ -24,8 +24,9 @@ struct removal_facts {
     std::optional<conf_record> record;
     std::optional<running_corosync> running;  // nullopt if Corosync is not responding
     std::string cib;                          // Pacemaker's configuration; empty if unknown
-    bool keep_timers = false;                 // do not use a record
-    bool with_shim = false;                   // the unit corosync-qdevice is installed
+    bool has_nft = false;
+    bool keep_timers = false;  // do not use a record
+    bool with_shim = false;    // the unit corosync-qdevice is installed
     bool is_in_maintenance = false;
 };
 

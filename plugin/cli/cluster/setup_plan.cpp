@@ -108,14 +108,15 @@ unsigned choose_link(const corosync_conf& conf) {
     return link;
 }
 
+constexpr std::uint16_t usual_probe_port = corosync::default_port - 1;
+
 // diskhbd refuses a peer_port that a link uses; see diskhb.toml(5).
-std::string peer_keys(const corosync_conf& conf) {
-    constexpr std::uint16_t usual = corosync::default_port - 1;
-    auto port = usual;
+std::uint16_t free_probe_port(const corosync_conf& conf) {
+    auto port = usual_probe_port;
     while (std::ranges::count(conf.links, port, &corosync::knet_link::port) != 0) {
         --port;
     }
-    return port == usual ? "peers = true\n" : fmt::format("peers = true\npeer_port = {}\n", port);
+    return port;
 }
 
 class planner {
@@ -239,27 +240,36 @@ class planner {
                             input_.config_path, toml_string(input_.volume)));
         }
         if (!input_.has_config) {
-            auto content = fmt::format(
-                "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
-                "interface = {}\nlink = {}\nvolume = {}\n{}",
-                toml_string(input_.interface), plan_.link, toml_string(input_.volume),
-                input_.with_peers ? peer_keys(input_.conf) : "");
-            if (input_.with_quorum) {
-                content += fmt::format("\n[quorum]\nvolumes = [{}]\n", toml_string(input_.volume));
-            }
-            content += corosync_section(input_.conf.path);
-            std::string what = "on every node: write the diskhb configuration";
-            if (input_.with_peers) {
-                what +=
-                    "; with peers = true, the ring also carries other traffic between the nodes, "
-                    "unencrypted, while the network is lost (--no-peers leaves that out)";
-            }
-            plan_.steps.push_back({what, {}, input_.config_path, std::move(content), false});
+            add_config_step();
         }
         if (input_.lacks_slots) {
             run("on one node: give each node id a slot on the volume",
                 {"diskhb", "slot", "add", "--config", input_.config_path});
         }
+    }
+
+    void add_config_step() {
+        const auto port = free_probe_port(input_.conf);
+        auto content = fmt::format(
+            "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
+            "interface = {}\nlink = {}\nvolume = {}\n{}{}\n[paths]\navoid_faulty_network = true\n",
+            toml_string(input_.interface), plan_.link, toml_string(input_.volume),
+            input_.with_peers ? "peers = true\n" : "",
+            port == usual_probe_port ? "" : fmt::format("peer_port = {}\n", port));
+        if (input_.with_quorum) {
+            content += fmt::format("\n[quorum]\nvolumes = [{}]\n", toml_string(input_.volume));
+        }
+        content += corosync_section(input_.conf.path);
+        auto what = fmt::format(
+            "on every node: write the diskhb configuration; a firewall must accept UDP port {} "
+            "from the other nodes, for the probes that find a faulty network",
+            port);
+        if (input_.with_peers) {
+            what +=
+                "; with peers = true, the ring also carries other traffic between the nodes, "
+                "unencrypted, while the network is lost (--no-peers leaves that out)";
+        }
+        plan_.steps.push_back({what, {}, input_.config_path, std::move(content), false});
     }
 
     void add_pcs_steps() {
@@ -324,7 +334,8 @@ class planner {
         for (const unsigned link : networks_of(conf)) {
             if (is_used(conf, link) &&
                 conf.links[link].ping_timeout_ms > timers.network_ping_timeout_ms) {
-                add_manual_step(fmt::format("to detect a network failure sooner: set "
+                add_manual_step(fmt::format("to detect a network failure sooner, and to be able to "
+                                            "avoid a faulty network: set "
                                             "knet_ping_interval: {} and knet_ping_timeout: {} for "
                                             "link {} in corosync.conf on all nodes, and reload",
                                             timers.network_ping_interval_ms,

@@ -31,6 +31,7 @@
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/daemon/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/drill/cut_guard.hpp"
 #include "plugin/net/netlink.hpp"
 
 namespace diskhb::cli {
@@ -310,6 +311,7 @@ int run_remove(const setup_command& command) {
     }
     input.record = read_record(command.conf);
     input.is_in_maintenance = daemon::is_in_maintenance();
+    input.has_nft = !drill::nft_program().empty();
     input.keep_timers = command.keep_timers;
     input.running = ask_what_runs();
     input.cib = stored_cib();

@@ -50,6 +50,16 @@ TEST_F(removal_test, needs_quorum_without_the_device) {
     EXPECT_TRUE(is_refused_with("the nodes have 3 votes"));
 }
 
+TEST_F(removal_test, deletes_the_table_of_avoided_links_where_nft_is_installed) {
+    removal_facts input;
+    input.running.emplace();
+    for (const bool has_nft : {true, false}) {
+        input.has_nft = has_nft;
+        const auto text = to_text(plan_removal(input));
+        EXPECT_EQ(text.find("delete table inet diskhb_avoid") != std::string::npos, has_nft);
+    }
+}
+
 TEST_F(removal_test, stops_daemons_only_after_corosync_has_released_them) {
     removal_facts input;
     input.ring_links = {1};
