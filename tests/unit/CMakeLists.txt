@@ -46,9 +46,9 @@ set(single_threaded
     quorumd/volume/mismatch_file_test.cpp quorumd/vote/word_exchange_test.cpp
     ringd/config/address_conflict_test.cpp ringd/config/config_test.cpp
     ringd/config/node_list_test.cpp ringd/config/route_config_test.cpp
-    ringd/config/volume_roles_test.cpp
+    ringd/config/path_config_test.cpp ringd/config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
-    ringd/link/change_log_test.cpp
+    ringd/link/change_log_test.cpp ringd/path/path_report_test.cpp
     ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
     ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
@@ -105,7 +105,7 @@ each_by_itself(
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
     quorumd/lease/lease_repair_test.cpp quorumd/lease/lease_survivor_test.cpp
     quorumd/lease/neighbourhood_test.cpp quorumd/lease/timing_test.cpp
-    quorumd/volume/mismatch_file_test.cpp
+    quorumd/volume/mismatch_file_test.cpp ringd/config/path_config_test.cpp
     quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp daemon/firewall_test.cpp)
 # -Og compiles gtest's macros fastest.
 add_headers(diskhb_test_headers ${plugin_headers} <gmock/gmock.h>)
