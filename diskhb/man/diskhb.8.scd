@@ -209,8 +209,9 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	and a line says that its volume is read less often; see *poll_spare_ms* in diskhb.toml(5). A terminal that is too
 	narrow for all columns shows only the more important ones. *--json* adds all counters.
 
-	With *peers* = true, it also shows each address of the other nodes as _network_, _ring_ or _NO REPLY_ (it does not answer
-	probes, and its traffic does not use the ring).
+	_paths_ shows whether Corosync reaches each node over _network_, _ring_ or _none_, and why a link is avoided or the ring
+	stands back: see diskhbd(8), "PATHS". With *peers* = true, it also shows each address of the other nodes as
+	_network_, _ring_ or _NO REPLY_ (it does not answer probes, and its traffic does not use the ring).
 
 	*--cluster*
 		Also shows the state that every node of the cluster reports: whether it is quorate, whether it runs on network or
@@ -352,6 +353,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	Reports whether the cluster runs on network or ring, and each change, within about 100 ms after knet notices it. Prints
 	a line for each event, with the time in UTC and the new state, until SIGTERM or SIGINT. Needs no diskhbd. Only members
 	of the cluster count. A dead node remains a member until totem removes it, so its loss appears as _network-lost_ first.
+	If diskhbd avoids the link or the ring stands back, _network-lost_ and _ring-lost_ name the cause.
 
 	_started_
 		The state at the start, with all faults.
@@ -526,6 +528,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	the ring's addresses, the link, timers that suit the volume, the services, and the resource agents. Steps that
 	pcs or crmsh does not support are marked, and done in another way or left to you: with either shell, corosync.conf
 	is edited directly for the timers of the network links. To start a second ring, you restart the daemons yourself.
+	A new diskhb.toml has *avoid_faulty_network* = true; an existing one is never changed.
 
 	*--volume* _VOLUME_
 		The shared block device.
@@ -564,8 +567,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Does not set up resource agents, for a cluster without Pacemaker.
 
 	*--no-peers*
-		Leaves *peers* = true out of a new diskhb.toml, so that the ring carries only Corosync's traffic. An existing
-		diskhb.toml is never changed.
+		Leaves *peers* = true out of a new diskhb.toml, so that the ring carries only Corosync's traffic.
 
 *setup* *--pcs* | *--crm* *--remove*
 	Prints the shell commands that take the resource agents, the quorum device and all rings of diskhb.toml out of the running
@@ -573,8 +575,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	ran first, then on the others. After a failure, run it again.
 
 	corosync.conf returns to its state before *setup*. Values and comments that you have changed since then stay. _two_node_ and
-	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces are
-	deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes and Pacemaker's alerts are not changed.
+	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces and
+	the nftables table are deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes and Pacemaker's alerts are not changed.
 
 	Exits with 10, also without *--apply*, unless all nodes are members, have quorum without the device, and are known to reach
 	each other over a network. With more than two nodes, this needs diskhb-watch.service on the other nodes. Also exits with 10

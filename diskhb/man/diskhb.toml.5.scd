@@ -11,11 +11,11 @@ _/etc/diskhb/diskhb.toml_
 # DESCRIPTION
 
 A TOML file with one table *[[ring]]* for each ring of diskhbd(8), one table *[quorum]* for
-diskhb-quorumd(8), tables *[[route]]* for other traffic over a ring, and up to three others. It is short, and the
+diskhb-quorumd(8), tables *[[route]]* for other traffic over a ring, and up to four others. It is short, and the
 same on all nodes, or on all nodes of a site: nodes, node ids, ring addresses, UDP ports, timers and votes come from
 corosync.conf(5). Each daemon reads its own tables and ignores those of the others.
 
-Each daemon reads it at start. A change needs a restart of the daemon, except for the nodes of a ring and *peer_addresses*, which
+Each daemon reads it at start. A change needs a restart of the daemon, except for the nodes of a ring, *peer_addresses* and *[paths]*, which
 _systemctl reload diskhbd_ applies. An unknown key, or a value of a wrong type or out of range, ends
 the daemon with exit code 3 and a one-line error that names file, line, column, key, value
 and the allowed values. The option *--check* of each daemon finds such errors without starting it.
@@ -105,7 +105,8 @@ Each ring has a link, a volume and an interface of its own; no two rings may sha
 
 *peer_port* = _1024..65534_
 	The UDP port for the probes, and the TCP port for *diskhb drill*; the same on all nodes. Default: 5404.
-	The firewall must accept both on the network and on *dhb0r*.
+	The firewall must accept both on the network and on *dhb0r*. If no ring has *peers*, the first ring's *peer_port*
+	is that of *avoid_faulty_network*.
 
 ## Send and receive volumes
 
@@ -180,6 +181,20 @@ volume, and the matching timers of Corosync. The keys for polling, beats and que
 	ring can drop packets, and diskhbd warns.
 
 Times in *\_ms* may have decimals.
+
+# [paths]
+
+Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
+
+*avoid_faulty_network* = true | false
+	Whether Corosync is kept off a network link that loses packets, drops large ones, is slow or flaps, while the ring is
+	good. Both nodes of the link need true, nft(8), and an open UDP port *peer_port*. A link is avoided only if it uses
+	UDP, and if Corosync can return to it within the token timeout; *diskhbd --check* names the others.
+	Default: false; *diskhb setup* writes true.
+
+*max_on_ring_s* = _10..86400_
+	A node that alone has lost its network leaves the ring after this time if the others are quorate without it, so that
+	they take over its resources. It returns with its network. Needs three nodes. Default: no limit.
 
 # [[route]]
 

@@ -24,7 +24,7 @@ corosync.conf(5), all other settings from diskhb.toml(5). Format the volume once
 *diskhb format*, see diskhb(8).
 
 A failure of the ring alone does not affect a cluster whose network works. _choosing.md_ of the documentation lists the cases
-in which a ring does harm, such as a ring that reaches only some of the nodes.
+in which a ring does harm.
 
 - Packets are dropped rather than delivered late, and a sender never waits: the interface is always drained,
   full queues drop packets, and both sides drop packets that are older than *ttl_ms*.
@@ -84,9 +84,23 @@ node on which diskhbd has not been reloaded yet.
 _operating.md_ of the documentation has the steps to add and remove a node.
 
 The rings continue to work during a reload: interfaces stay up, incarnations do not change, no packet is dropped. A
-reload changes only the nodes and *peer_addresses*. Interfaces, links, volumes, times, *peers*, *peer_port* and *[[route]]*
+reload changes only the nodes, *peer_addresses* and *[paths]*. Interfaces, links, volumes, times, *peers*, *peer_port* and *[[route]]*
 (including the users that a carrier serves) need _systemctl restart diskhbd_. Corosync can keep running: it resends
 the packets that are lost on the ring meanwhile.
+
+# PATHS
+
+diskhbd decides for each other node which path Corosync should use; _faulty-network.md_ of the documentation has the rules. Each
+change is one message in the journal, with its cause, and shows in *diskhb status*.
+
+The ring *stands back* from a node without a network if it joins only some of the live nodes, if it keeps stalling, or
+after *max_on_ring_s*. diskhbd then drops knet's packets and ICMP to and from that node on the ring, and the cluster
+splits as it would without diskhb.
+
+With *avoid_faulty_network* in diskhb.toml(5), diskhbd probes the other nodes on each network link every 100 ms, on UDP
+port 5404. It *avoids* a faulty link: the nftables table _inet diskhb_avoid_ stops knet's packets to that address and
+port, so that knet takes the link down. diskhbd runs nft(8) to create the table when it is first needed. Its entries
+expire within a second unless diskhbd renews them; the empty table remains.
 
 # ROUTES
 
