@@ -7,6 +7,7 @@ kill, stop: SIGKILL or SIGSTOP. volume: the node's requests fail, or hang, in tu
 with DISKHB_SOAK=1. The node's kernel must let Corosync through within 1 s, and Corosync must be back on the
 network before it loses the token.
 """
+import datetime
 import random
 import signal
 import sys
@@ -15,7 +16,7 @@ import time
 from fault_lab import FaultLab, blocks_a_link, require_paths
 from meter import Meter
 from sandbox import wait_until
-from scenario import SOAK, run, settle, token_ms
+from scenario import SOAK, copy_logs, run, settle, token_ms
 
 LOSS_PERCENT = 5
 EXPIRY_MS = 1000
@@ -60,18 +61,20 @@ def blocked_for_ms(node, since):
 def play_round(lab, report, meter, name, number):
     """Returns the times until the block was gone and the network link was up, and the standstill."""
     node = wait_until(lambda: blocking_node(lab), AVOIDS_AGAIN_S, "the network of n1 to be avoided")
-    report.step(f"{name} on {node.name}, round {number + 1}")
+    report.step(f"{name} on {node.name}, round {number + 1}, at {datetime.datetime.now():%T.%f}")
     began = time.monotonic()
     repair = BLOWS[name](lab, node, number)
     blocked_ms = blocked_for_ms(node, time.monotonic())
     report.check(blocked_ms <= EXPIRY_MS or report.stalls.during(began, time.monotonic()),
                  f"{name}: {node.name} has blocked the network for {blocked_ms:.0f} ms more")
-    wait_until(lambda: lab.is_connected(node, 0), 30, f"the network link of {node.name} to be up")
+    wait_until(lambda: lab.is_connected(node, 0) and all(lab.is_connected(peer, 0, node) for peer in lab.nodes if peer is not node),
+               30, f"the network link of {node.name} to be up at both ends")
     back_ms = (time.monotonic() - began) * 1000
     meter.run_until(began + token_ms(lab) / 1000 + 2)
     end = time.monotonic()
     longest_ms = max((until - since for each in lab.nodes for since, until in meter.pauses(each, began, end)), default=0) * 1000
-    report.check(longest_ms < token_ms(lab), f"{name}: a pause of {longest_ms:.0f} ms has outlasted the token")
+    # Messages may wait for longer than the token does: back on the faulty network, some must be sent again and again.
+    report.check(not any("token timed out" in each.log_text() for each in lab.nodes), f"{name}: the token was lost")
     report.measured("block gone, network link up, longest pause [ms]", f"{blocked_ms:.0f}, {back_ms:.0f}, {longest_ms:.0f}")
     repair()
     return blocked_ms, back_ms, longest_ms
@@ -88,6 +91,7 @@ def fail_safe(lab, report):
     meter.stream.run_for(token_ms(lab) / 1000)
     meter.check_unshaken(report)
     report.check_exact(meter.stream.stop())
+    report.measured("logs", copy_logs(lab, report.name))
 
 
 which = sys.argv[1] if len(sys.argv) > 1 else "all"
