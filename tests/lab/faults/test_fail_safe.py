@@ -58,11 +58,15 @@ def blocked_for_ms(node, since):
     return (certain - since) * 1000
 
 
+def lost_tokens(lab):
+    return sum(node.log_text().count("token timed out") for node in lab.nodes)
+
+
 def play_round(lab, report, meter, name, number):
     """Returns the times until the block was gone and the network link was up, and the standstill."""
     node = wait_until(lambda: blocking_node(lab), AVOIDS_AGAIN_S, "the network of n1 to be avoided")
     report.step(f"{name} on {node.name}, round {number + 1}, at {datetime.datetime.now():%T.%f}")
-    began = time.monotonic()
+    lost_before, began = lost_tokens(lab), time.monotonic()
     repair = BLOWS[name](lab, node, number)
     blocked_ms = blocked_for_ms(node, time.monotonic())
     report.check(blocked_ms <= EXPIRY_MS or report.stalls.during(began, time.monotonic()),
@@ -74,7 +78,7 @@ def play_round(lab, report, meter, name, number):
     end = time.monotonic()
     longest_ms = max((until - since for each in lab.nodes for since, until in meter.pauses(each, began, end)), default=0) * 1000
     # Messages may wait for longer than the token does: back on the faulty network, some must be sent again and again.
-    report.check(not any("token timed out" in each.log_text() for each in lab.nodes), f"{name}: the token was lost")
+    report.check(lost_tokens(lab) == lost_before, f"{name}: the token was lost")
     report.measured("block gone, network link up, longest pause [ms]", f"{blocked_ms:.0f}, {back_ms:.0f}, {longest_ms:.0f}")
     repair()
     return blocked_ms, back_ms, longest_ms
