@@ -18,7 +18,8 @@ namespace {
 
 using std::chrono::steady_clock;
 
-// Only outgoing packets: what the other node still sends is of use until it blocks the link too.
+// No large packet may fail in sendto(): knet would take that for the result of an MTU probe, find no
+// valid MTU, and not use the link when it returns (libknet 1.25, threads_pmtud.c).
 constexpr const char* table_script = R"(add table inet diskhb_avoid
 delete table inet diskhb_avoid
 table inet diskhb_avoid {
@@ -28,10 +29,13 @@ table inet diskhb_avoid {
     set rejected6 { type ipv6_addr . inet_service; flags timeout; timeout 1s; }
     chain output {
         type filter hook output priority -300; policy accept;
-        ip daddr . udp dport @rejected4 reject
-        ip6 daddr . udp dport @rejected6 reject
-        ip daddr . udp dport @links4 drop
-        ip6 daddr . udp dport @links6 drop
+        meta length < 400 ip daddr . udp dport @rejected4 reject
+        meta length < 400 ip6 daddr . udp dport @rejected6 reject
+    }
+    chain input {
+        type filter hook input priority -300; policy accept;
+        ip saddr . udp dport @links4 drop
+        ip6 saddr . udp dport @links6 drop
     }
 }
 )";
