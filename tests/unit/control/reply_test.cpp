@@ -48,6 +48,7 @@ void expect_read_whole(const std::string& name) {
 TEST(earlier_reply, is_parsed_completely) {
     expect_read_whole<ring_daemon_status>("diskhbd");
     expect_read_whole<ring_daemon_status>("diskhbd-sites");
+    expect_read_whole<ring_daemon_status>("diskhbd-paths");
     expect_read_whole<copy_daemon_status>("diskhb-copyd");
     expect_read_whole<quorum_daemon_status>("diskhb-quorumd");
 }
