@@ -53,7 +53,7 @@ in which a ring does harm.
 
 The interface is persistent: it remains, with its address and routes, when diskhbd ends, so a restart of diskhbd does
 not affect Corosync's sockets. While diskhbd does not run, packets to the interface are dropped.
-_ip link delete dhb0_ removes it.
+_ip link delete dhb0_ removes it. Its owner is root, so that no other user can attach to it.
 
 diskhbd sets the following, and checks and repairs it every two seconds:
 
@@ -71,6 +71,10 @@ stays down until it is set up again. Other software must not change the interfac
 configure it as unmanaged in NetworkManager or systemd-networkd, and let the firewall pass UDP on
 the link's port (5405 + link number) between the ring addresses. That does not keep systemd-networkd from removing
 rules and unreachable routes, which have no interface: see _peers.md_ of the documentation.
+
+A network driver that hangs can block all changes of interfaces and routes. After 0.5 s, the log and *diskhb status*
+report that the kernel does not answer netlink. The ring continues, and traffic of routes and *peers* keeps its path.
+Do not restart diskhbd then: it cannot start until the kernel answers.
 
 diskhbd refuses an existing interface of that name that is not a TUN, or that another process uses.
 
@@ -131,9 +135,9 @@ each change, which routes are carried and which nodes are ready. A report is val
 
 # PEERS
 
-With *peers* = true in diskhb.toml(5), diskhbd probes each address of the other nodes every 200 ms, on UDP port 5404.
-It also asks Corosync for its link states every 2 s. While an address does not answer reliably, or Corosync keeps reaching its node
-only over a ring, table 217001 has a route to it by *dhb0r*, with the smaller of the MTUs of network and
+With *peers* = true in diskhb.toml(5), diskhbd probes each address of the other nodes every 100 ms, on UDP port 5404.
+While an address does not answer reliably, or Corosync keeps reaching its node
+only over a ring, table 217001 has routes to it and to that node's floating addresses by *dhb0r*, with the smaller of the MTUs of network and
 ring. While this table has a route, there are rules with the priorities 21 to 25. They lead this host's own TCP, UDP and
 ICMP packets to the table, except those to the UDP ports of knet and of the probes.
 
@@ -143,9 +147,16 @@ its reply must also pass the firewall: each node injects them into its *dhb0r*, 
 Routes and rules have the protocol number 217. After a crash, the routes are gone at once; the rules have no effect, and
 the next start removes them. diskhbd restores within a second what another program removes.
 
+Meanwhile diskhbd renews an element of the nftables table _inet diskhb_peers_. If it freezes, the element expires after
+0.9 s, and packets bypass table 217001 by the mark 0xd9000000/0xff000000.
+
 *dhb0r* has the address 127.0.0.217 and a loose _rp_filter_, so that the kernel accepts packets from a node that has
 switched first. Sender and receiver both check the addresses and ports of each packet. The packets have the priority and the
 limits of routed packets.
+
+If the writes of DRBD or a cluster file system wait for the ring, freeing memory can wait for diskhbd. With CAP_SYS_RESOURCE,
+diskhbd prevents this (PR_SET_IO_FLUSHER in prctl(2)). The unit does not grant it: add it to _CapabilityBoundingSet=_ and
+_AmbientCapabilities=_ with _systemctl edit diskhbd_.
 
 *--check* warns of other rules with a priority from 1 to 25, of strict reverse-path filters, and of firewall tables that pass
 a TCP or UDP packet on the network's interface but drop it on *dhb0r*. It judges interfaces, addresses, protocols, destination ports and
@@ -239,7 +250,8 @@ The unit has Type=notify. It is ready when the interfaces are up, so that Corosy
 state of the rings. If this node is not found in corosync.conf because its name or address is not available yet, or if
 a ring address is a name that does not resolve yet, diskhbd waits, as for a volume: it reports
 ready, *systemctl status* and *diskhb status* show what it waits for, and it retries every second. After an error
-in a file it ends with exit code 3, and stays down until it is started manually. The main loop triggers the watchdog.
+in a file it ends with exit code 3, and stays down until it is started manually. The main loop triggers the watchdog,
+also while a volume or a network driver hangs.
 Corosync's unit wants this unit, but does not require it. Messages go to the journal, one for each change of a ring or a
 node; losses are summarized over at least ten seconds.
 

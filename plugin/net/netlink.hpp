@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The rtnetlink requests needed for a ring's interface and for routes, using libmnl. Not
-// thread-safe. Every request waits up to two seconds for the kernel's reply. References:
+// thread-safe. A request can block without limit, unless limit_waiting() was called. References:
 // rtnetlink(7), linux/rtnetlink.h, linux/pkt_sched.h.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -20,6 +22,8 @@ struct nlmsghdr;
 
 namespace diskhb::net {
 
+class netlink_thread;
+
 // The protocol number (rtm_protocol) that marks the routes to the peers' addresses on a ring. No
 // well-known daemon uses this number.
 inline constexpr std::uint8_t route_protocol = 216;
@@ -33,6 +37,9 @@ inline constexpr std::uint32_t carried_table = 217;
 inline constexpr std::uint32_t peer_table_id = 217001;
 inline constexpr std::uint32_t peer_priority_first = 21;
 inline constexpr std::uint32_t peer_priority_last = 25;
+// Packets with this mark skip those rules. It is set only after diskhbd has frozen.
+inline constexpr std::uint32_t peer_mark_mask = 0xff000000;
+inline constexpr std::uint32_t peer_expired_mark = std::uint32_t{carried_protocol} << 24;
 
 // Metric of the guard routes: unreachable routes that catch packets for a peer while the ring's
 // interface is down. The metric is so high that any other route to the address takes precedence.
@@ -99,13 +106,15 @@ struct peer_rule {
     // The first and the last port, at most 65534; zeros: any, and also a lookup without ports.
     std::pair<std::uint16_t, std::uint16_t> destination_ports{};
     std::pair<std::uint16_t, std::uint16_t> source_ports{};
+    bool is_for_expired = false;  // matches only packets with peer_expired_mark
     bool operator==(const peer_rule&) const = default;
 };
 
 // How the kernel would reach an address.
 struct way_to {
     int interface_index = 0;
-    bool on_link = false;  // the address is reached without a gateway
+    bool on_link = false;                // the address is reached without a gateway
+    std::optional<ip_address> source{};  // what a socket without an address gets
 };
 
 // The routing table entry that the kernel would use for an address.
@@ -122,6 +131,12 @@ class netlink {
     ~netlink();
     netlink(const netlink&) = delete;
     netlink& operator=(const netlink&) = delete;
+
+    // From now on, a request that takes too long begins a stall, in which all requests fail with
+    // ETIMEDOUT and all lists are empty. netlink_thread.hpp describes these three functions.
+    void limit_waiting(std::chrono::milliseconds request, std::chrono::milliseconds total);
+    void recover();
+    std::optional<std::chrono::nanoseconds> stall() const;
 
     // Returns ENODEV if there is no such interface.
     int find_link(const std::string& name, link_info& found);
@@ -167,7 +182,8 @@ class netlink {
     bool has_foreign_peer_rules();
 
     // Returns ENETUNREACH or a similar error if there is no route. With `tcp_source`, looks up the
-    // route for a TCP connection from this address of the host.
+    // route for a TCP connection from this address of the host, or from an unbound socket if the
+    // address is all zeros.
     int find_way(const ip_address& destination, way_to& found,
                  const std::optional<ip_address>& tcp_source = {});
     int find_entry(const ip_address& destination, route_entry& found);
@@ -182,11 +198,13 @@ class netlink {
     using message_handler = std::function<void(const nlmsghdr&)>;
     // Sends the request, and reads until the acknowledgement or the end of the dump.
     int talk(nlmsghdr& request, const message_handler& handler);
+    int talk_on_this_thread(nlmsghdr& request, const message_handler& handler);
     // Calls the handler for each routing rule of IPv4 and IPv6.
     void for_each_rule(const message_handler& handler);
 
     mnl_socket* socket_ = nullptr;
     std::uint32_t sequence_ = 0;
+    std::unique_ptr<netlink_thread> thread_;  // null until limit_waiting()
 };
 
 }  // namespace diskhb::net

@@ -97,6 +97,8 @@ void network_judge::take(const probe_reply& reply) {
 void network_judge::take_small(const probe_reply& reply) {
     const std::uint64_t lost = reply.round - answered_[0] - 1;
     verdict_.answered = lost == 0 ? std::min(verdict_.answered + 1, forget_after) : 1;
+    verdict_.lag =
+        static_cast<unsigned>(std::min<std::uint64_t>(round_ - reply.round, forget_after));
     count_gap(std::min<std::uint64_t>(lost, lost_after),
               static_cast<unsigned>(std::min<std::uint64_t>(lost, 2)));
     // knet has adapted to a limit that was always there.
@@ -104,7 +106,9 @@ void network_judge::take_small(const probe_reply& reply) {
     if (small_only_ == size_after && now_.large_bytes != 0 && now_.large_bytes <= proven_bytes_) {
         accuse(network_fault::size, now_.large_bytes);
     }
-    slow_ = reply.round_trip > now_.delay_most ? std::min(slow_ + 1, delay_after) : 0;
+    // After an outage, the probes that have waited for ARP are answered all at once.
+    const unsigned more = std::exchange(timed_in_, round_) == round_ ? 0 : 1;
+    slow_ = reply.round_trip > now_.delay_most ? std::min(slow_ + more, delay_after) : 0;
     if (slow_ == delay_after) {
         accuse(network_fault::delay,
                std::chrono::duration<double, std::milli>(reply.round_trip).count());

@@ -21,6 +21,7 @@ struct network_verdict {
     bool is_proven = false;  // a probe has been answered, so no firewall drops them all
     unsigned missed = 0;     // probe intervals since the last reply arrived
     unsigned answered = 0;   // small probes that were answered in a row
+    unsigned lag = 0;        // probe intervals that the last of them took
     double loss_share = 0;   // of the recent small probes; an outage counts as a few
     // Lasts until the network has been steady. The figure is the one that began it: percent of
     // loss, bytes, milliseconds of delay, or seconds between two outages.
@@ -90,8 +91,9 @@ class network_judge {
     std::deque<gap> gaps_;
     std::uint32_t proven_bytes_ = 0;
     unsigned small_only_ = 0;  // small replies since the last large one
-    unsigned slow_ = 0;        // slow replies in a row
-    bool is_outage_ = false;   // knet has confirmed the present silence
+    unsigned slow_ = 0;        // rounds with only slow replies, in a row
+    std::uint64_t timed_in_ = 0;
+    bool is_outage_ = false;  // knet has confirmed the present silence
     std::uint64_t outage_end_ = 0;
     unsigned steady_ = steady_least;
     std::uint64_t fault_end_ = 0;
