@@ -576,7 +576,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	corosync.conf returns to its state before *setup*. Values and comments that you have changed since then stay. _two_node_ and
 	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces and
-	the nftables table are deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes and Pacemaker's alerts are not changed.
+	the nftables tables are deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes and Pacemaker's alerts are not changed.
 
 	Exits with 10, also without *--apply*, unless all nodes are members, have quorum without the device, and are known to reach
 	each other over a network. With more than two nodes, this needs diskhb-watch.service on the other nodes. Also exits with 10

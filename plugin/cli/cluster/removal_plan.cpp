@@ -174,9 +174,11 @@ void clean_node(const removal_facts& input, setup_plan& plan) {
             .may_fail = true;
     }
     if (input.has_nft) {
-        // Adding the table first makes the command succeed if there is none.
-        add_step(plan, "on every node: delete the nftables table of avoid_faulty_network",
-                 {"nft", "add table inet diskhb_avoid; delete table inet diskhb_avoid"})
+        // Adding a table first makes the command succeed if there is none.
+        add_step(plan, "on every node: delete the nftables tables of diskhbd",
+                 {"nft",
+                  "add table inet diskhb_avoid; delete table inet diskhb_avoid; "
+                  "add table inet diskhb_peers; delete table inet diskhb_peers"})
             .may_fail = true;
     }
     if (input.is_in_maintenance) {
