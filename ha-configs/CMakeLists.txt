@@ -43,7 +43,8 @@ function(install_page source destination)
     install(FILES ${adapted} DESTINATION ${destination} COMPONENT diskhb)
 endfunction()
 install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
-foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/emergency admin/messages admin/metrics
+foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/emergency admin/faulty-network
+        admin/messages admin/metrics
         admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/routes
         admin/security admin/storage admin/suitable-storage admin/timers admin/troubleshooting admin/two-sites
         design/architecture design/channel design/engine design/format design/glossary design/hacking
