@@ -85,7 +85,6 @@ peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& c
       ring_(ring),
       log_(log),
       timer_(loop),
-      kernel_(kernel),
       routes_(kernel),
       watch_(watch),
       inbox_(loop, peer_messages_most,
@@ -262,10 +261,6 @@ void peer_service::keep_routes() {
         }
     }
     auto [errors, floating] = routes_.keep(wanted);
-    if (kernel_.stall()) {
-        has_to_route_ = true;  // the routes stay as they are until the kernel answers
-        return;
-    }
     floating_ = std::move(floating);
     ring_.peers().set(wanted.all, wanted.network_ports, floating_);
     for (auto& [address, state] : paths_) {

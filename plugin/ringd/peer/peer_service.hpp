@@ -81,7 +81,6 @@ class peer_service {
     running_ring& ring_;
     spdlog::logger& log_;
     boost::asio::steady_timer timer_;
-    const net::netlink& kernel_;
     peer_routes routes_;
     peer_expiry expiry_;
     floating_claims claims_;
