@@ -18,8 +18,8 @@ namespace {
 
 using std::chrono::steady_clock;
 
-// No large packet may fail in sendto(): knet would take that for the result of an MTU probe, find no
-// valid MTU, and not use the link when it returns (libknet 1.25, threads_pmtud.c).
+// No large packet may fail in sendto(): knet would take that for the result of an MTU probe, find
+// no valid MTU, and not use the link when it returns (libknet 1.25, threads_pmtud.c).
 constexpr const char* table_script = R"(add table inet diskhb_avoid
 delete table inet diskhb_avoid
 table inet diskhb_avoid {
