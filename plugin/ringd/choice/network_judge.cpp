@@ -102,7 +102,7 @@ void network_judge::take_small(const probe_reply& reply) {
     count_gap(std::min<std::uint64_t>(lost, lost_after),
               static_cast<unsigned>(std::min<std::uint64_t>(lost, 2)));
     // knet has adapted to a limit that was always there.
-    small_only_ = std::min(small_only_ + 1, size_after);
+    small_only_ = lost == 0 ? std::min(small_only_ + 1, size_after) : 0;
     if (small_only_ == size_after && now_.large_bytes != 0 && now_.large_bytes <= proven_bytes_) {
         accuse(network_fault::size, now_.large_bytes);
     }

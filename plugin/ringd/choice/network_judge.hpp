@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Judges the network to one address of another node by the replies to probes
-// (doc/design/paths.md, "A faulty network"). A pure state machine; not thread-safe.
+// (doc/design/path-choice.md, "A faulty network"). A pure state machine; not thread-safe.
 //
 // It counts probes instead of time, and a probe is lost only once a later one was answered. So a
 // node that stalls, at either end, does not look like a faulty network.
@@ -90,7 +90,7 @@ class network_judge {
     std::uint32_t life_ = 0;
     std::deque<gap> gaps_;
     std::uint32_t proven_bytes_ = 0;
-    unsigned small_only_ = 0;  // small replies since the last large one
+    unsigned small_only_ = 0;  // small replies in a row since the last large one
     unsigned slow_ = 0;        // rounds with only slow replies, in a row
     std::uint64_t timed_in_ = 0;
     bool is_outage_ = false;  // knet has confirmed the present silence
