@@ -47,7 +47,8 @@ foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/emergency 
         admin/messages admin/metrics
         admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/routes
         admin/security admin/storage admin/suitable-storage admin/timers admin/troubleshooting admin/two-sites
-        design/architecture design/channel design/engine design/format design/glossary design/hacking
+        design/architecture design/channel design/path-choice
+        design/engine design/format design/glossary design/hacking
         design/library design/quorum design/replication design/timeouts)
     install_page(${PROJECT_SOURCE_DIR}/diskhb/doc/${page}.md share/doc/diskhb)
 endforeach()

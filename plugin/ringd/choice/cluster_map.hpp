@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Who reaches whom, by the views that one node can read (doc/design/paths.md, "Sides"). No I/O.
+// Who reaches whom, by the views that one node can read (doc/design/path-choice.md, "Sides"). No
+// I/O.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Decides, for each other node, which path Corosync should use now (doc/design/paths.md). A pure
-// state machine, step(input, now) -> decision. Not thread-safe.
+// Decides, for each other node, which path Corosync should use now (doc/design/path-choice.md). A
+// pure state machine, step(input, now) -> decision. Not thread-safe.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Each rule of doc/design/paths.md, with its times.
+// Each rule of doc/design/path-choice.md, with its times.
 #include <gtest/gtest.h>
 
 #include "path_world.hpp"
