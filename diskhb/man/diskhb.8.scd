@@ -528,7 +528,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	the ring's addresses, the link, timers that suit the volume, the services, and the resource agents. Steps that
 	pcs or crmsh does not support are marked, and done in another way or left to you: with either shell, corosync.conf
 	is edited directly for the timers of the network links. To start a second ring, you restart the daemons yourself.
-	A new diskhb.toml has *avoid_faulty_network* = true; an existing one is never changed.
+	A new diskhb.toml has *avoid_faulty_network* = true if corosync.conf sets _knet_mtu_; an existing one is never changed.
 
 	*--volume* _VOLUME_
 		The shared block device.

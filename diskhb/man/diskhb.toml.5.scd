@@ -189,8 +189,8 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 *avoid_faulty_network* = true | false
 	Whether Corosync is kept off a network link that loses packets, drops large ones, is slow or flaps, while the ring is
 	good. Both nodes of the link need true, nft(8), and an open UDP port *peer_port*. A link is avoided only if it uses
-	UDP, and if Corosync can return to it within the token timeout; *diskhbd --check* names the others.
-	Default: false; *diskhb setup* writes true.
+	UDP, if corosync.conf sets *totem.knet_mtu*, and if Corosync can return to it within the token timeout; *diskhbd --check* names the others.
+	Default: false; *diskhb setup* writes true if *totem.knet_mtu* is set.
 
 *max_on_ring_s* = _10..86400_
 	A node that alone has lost its network leaves the ring after this time if the others are quorate without it, so that

@@ -250,20 +250,27 @@ class planner {
 
     void add_config_step() {
         const auto port = free_probe_port(input_.conf);
+        // Only the administrator knows an MTU that all networks of all nodes carry.
+        const bool avoids = input_.conf.totem.knet_mtu_bytes != 0;
+        const bool probes = avoids || input_.with_peers;
         auto content = fmt::format(
             "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
-            "interface = {}\nlink = {}\nvolume = {}\n{}{}\n[paths]\navoid_faulty_network = true\n",
+            "interface = {}\nlink = {}\nvolume = {}\n{}{}{}",
             toml_string(input_.interface), plan_.link, toml_string(input_.volume),
             input_.with_peers ? "peers = true\n" : "",
-            port == usual_probe_port ? "" : fmt::format("peer_port = {}\n", port));
+            !probes || port == usual_probe_port ? "" : fmt::format("peer_port = {}\n", port),
+            avoids ? "\n[paths]\navoid_faulty_network = true\n" : "");
         if (input_.with_quorum) {
             content += fmt::format("\n[quorum]\nvolumes = [{}]\n", toml_string(input_.volume));
         }
         content += corosync_section(input_.conf.path);
-        auto what = fmt::format(
-            "on every node: write the diskhb configuration; a firewall must accept UDP port {} "
-            "from the other nodes, for the probes that find a faulty network",
-            port);
+        std::string what = "on every node: write the diskhb configuration";
+        if (probes) {
+            what += fmt::format(
+                "; a firewall must accept UDP port {} from the other nodes, for the probes of the "
+                "network",
+                port);
+        }
         if (input_.with_peers) {
             what +=
                 "; with peers = true, the ring also carries other traffic between the nodes, "

@@ -224,7 +224,8 @@ class checker {
             advice("totem.knet_mtu", fmt::format("{} bytes", conf_.totem.knet_mtu_bytes),
                    "also limits the packets on the ring: with larger packets, the ring would carry "
                    "several times as much while the network is down",
-                   "remove the line: knet determines the MTU of each link");
+                   "remove the line, unless you use avoid_faulty_network: knet determines the MTU "
+                   "of each link");
         }
     }
 

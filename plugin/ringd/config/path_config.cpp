@@ -25,6 +25,15 @@ unsigned votes_of(const corosync::corosync_conf& conf, std::size_t index) {
 
 void choose_avoidable(const nodelist_facts& facts, path_config& paths) {
     const corosync::totem_values& totem = facts.conf.totem;
+    // knet uses no link whose last MTU probe has failed, and may probe again only many seconds
+    // after the link has returned (libknet 1.25, threads_pmtud.c).
+    if (totem.knet_mtu_bytes == 0) {
+        paths.problems.emplace_back(
+            "no link is avoided: Corosync might not return to it within the token while knet "
+            "probes "
+            "the MTU; set totem.knet_mtu to the network's MTU in corosync.conf on all nodes");
+        return;
+    }
     for (unsigned number = 0; number < corosync::link_count_max; ++number) {
         const corosync::knet_link& link = facts.conf.links[number];
         if (!link.configured || facts.ring_links.contains(number)) {

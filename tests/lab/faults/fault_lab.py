@@ -68,7 +68,10 @@ class FaultLab(Lab):
     With `slew`, the clock of n1 gains (1) or loses (-1) a twelfth, which is chrony's highest rate."""
 
     def __init__(self, name, path_keys=AVOID, older=(), slew=0, **options):
-        super().__init__(name, **options)
+        timers = options.pop("timers", None) or {}
+        if options.get("ring", True) and AVOID in path_keys:
+            timers = {"knet_mtu": 1500, **timers}  # the key has no effect without it
+        super().__init__(name, timers=timers, **options)
         self.path_keys = path_keys
         self.slew = slew
         self.has_earlier_daemons = bool(older)

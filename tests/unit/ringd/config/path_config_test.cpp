@@ -23,7 +23,7 @@ class path_config_test : public testing::Test {
 
     // Link 0 is the network.
     std::string conf_text(bool has_ring) const {
-        auto text = fmt::format("totem {{\ncluster_name: tide\n{}", totem);
+        auto text = fmt::format("totem {{\ncluster_name: tide\n{}{}", mtu, totem);
         if (!network.empty()) {
             text += fmt::format("interface {{\nlinknumber: 0\n{}}}\n", network);
         }
@@ -67,6 +67,7 @@ class path_config_test : public testing::Test {
     }
 
     unsigned nodes = 3;
+    std::string mtu = "knet_mtu: 1500\n";
     std::string totem = "token: 5000\n";
     std::string network = "knet_ping_interval: 400\nknet_ping_timeout: 1200\n";
 };
@@ -126,6 +127,13 @@ TEST_F(path_config_test, avoids_no_link_to_which_corosync_would_return_after_the
     totem = network = "";
     EXPECT_EQ(with(avoid).paths.rules.avoidable, 0) << "with the default timers of Corosync";
     EXPECT_THAT(with("").paths.problems, IsEmpty());
+}
+
+TEST_F(path_config_test, avoids_no_link_while_knet_probes_the_mtu) {
+    mtu = "";
+    EXPECT_EQ(with(avoid).paths.rules.avoidable, 0);
+    EXPECT_THAT(with(avoid).paths.problems, ElementsAre(HasSubstr("set totem.knet_mtu")));
+    EXPECT_FALSE(after_setup(before_setup()).paths.avoids_faulty_network);
 }
 
 TEST_F(path_config_test, avoids_no_link_over_sctp) {
