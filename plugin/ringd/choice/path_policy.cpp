@@ -142,17 +142,17 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
         state.excluded_changed_at = at.now;
     }
     const bool do_views_agree = at.now - state.excluded_changed_at >= views_agree;
-    if (state.has_network || !at.input.has_corosync) {
-        state.own = stand_back::no;
-    } else if (has_left_) {
+    const bool is_needed = at.input.has_corosync && !state.has_network;
+    // A diskhbd that has just started has no view for a moment.
+    const bool has_news = state.is_present && (peer.view || do_views_agree);
+    if (is_needed && has_left_) {
         state.own = stand_back::time_limit;
-    } else if (state.is_distrusted) {
+    } else if (is_needed && state.is_distrusted) {
         state.own = stand_back::unsteady;
-    } else if (gap != nullptr && (do_views_agree || state.own != stand_back::no)) {
+    } else if (is_needed && gap != nullptr && (do_views_agree || state.own != stand_back::no)) {
         state.own = stand_back::partial;
         choice.gap = *gap;
-    } else if (state.is_present && (peer.view || do_views_agree)) {
-        // A diskhbd that has just started has no view for a moment.
+    } else if (!is_needed || has_news) {
         state.own = stand_back::no;
     }
     entry.stands_back = state.own;
