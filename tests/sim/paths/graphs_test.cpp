@@ -57,7 +57,7 @@ TEST(all_graphs, of_up_to_four_nodes) {
 }
 
 // With DISKHB_SOAK, also the million in which the network itself is partial.
-TEST(all_graphs, of_five_nodes) { try_graphs(5, std::getenv("DISKHB_SOAK") != nullptr); }
+TEST(all_graphs, of_five_nodes) { try_graphs(5, sim::seeds_of(0, 1) == 1); }
 
 void change_at_random(path_world& world, unsigned nodes, test::sim_random& random) {
     const auto one = static_cast<unsigned>(random.between(1, nodes));

@@ -36,7 +36,7 @@ class graph {
 
   private:
     static unsigned bit(unsigned one, unsigned other) {
-        return 1U << (pairs_of(std::max(one, other) - 1) + std::min(one, other) - 1);
+        return 1U << (pairs_of(std::max(one, other) - 1) + std::min(one, other) - 1) % 32;
     }
     unsigned bits_ = 0;
 };
