@@ -25,7 +25,8 @@ from scenario import SOAK, wait_link
 from stream import Stream
 
 FEATURE = "test"
-RING = ["set_datagrams", "daemon_messages", "notes"]
+REFERENCE_RING = ["set_datagrams", "daemon_messages"]
+RING = [*REFERENCE_RING, "notes"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 CUT_S = 3
 # Time until every node has read and acknowledged the first block of a restarted node.
@@ -192,7 +193,7 @@ if which == "feature":
     parts = "", os.path.join(build_dir(), "test_feature"), ((RING, []),
                                                             ([*RING, FEATURE], [FEATURE]))
 else:
-    parts = reference(), build_dir(), ((RING, []), (RING, []))
+    parts = reference(), build_dir(), ((REFERENCE_RING, []), (RING, []))
     if parts[0] is None:
         print("the programs of the reference commit are not in the cache: skipped")
         sys.exit(77)
