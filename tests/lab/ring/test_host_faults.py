@@ -118,8 +118,9 @@ def hung_driver(lab, report):
     wait_until(lambda: "interface_error" not in node.ring_status(), 10, "the end of the stall")
     peers.wait_way(lab, "network")
     peers.wait_flowing(connections)
-    routes = node.run(["ip", "route", "show", "table", "all", "proto", "217"]).stdout
-    report.check(not routes, f"routes over the ring remain: {routes}")
+    # They have expired during the stall; diskhbd removes them in its next round of upkeep.
+    wait_until(lambda: not node.run(["ip", "route", "show", "table", "all", "proto", "217"]).stdout, 3,
+               "the removal of the routes over the ring")
     log = node.log_text(LOG)
     report.check("answers netlink requests again" in log and "repaired" not in log and "taken down" not in log, log)
     verdict = stream.stop()
