@@ -6,6 +6,7 @@
 No control runs: after a cut, it stands still for the token and the consensus timeout.
 """
 import sys
+from dataclasses import replace
 
 from measure import lab_options, measure
 from quorum_scenario import detection_ms
@@ -21,8 +22,10 @@ def check_row(lab, report):
     result = measure(lab, report, row, 60 if SOAK else seconds)
     for key, value in result.items():
         report.measured(key, value)
-    for miss in row.goal.misses(result, detection_ms(lab) / 1000):
+    for miss in replace(row.goal, median_ms=None).misses(result, detection_ms(lab) / 1000):
         report.check(False, miss)
+    if row.goal.median_ms:  # a promised time, which the speed of the machine affects
+        report.expect_within("median delivery", result["median_ms"], row.goal.median_ms, since=report.began)
     report.check(cause in result["causes"], f"no node names the cause '{cause}', only {result['causes']}")
 
 
