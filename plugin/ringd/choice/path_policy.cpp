@@ -40,10 +40,10 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     }
     const cluster_map map(rules.node_id, std::move(views));
     follow_time_limit(at, map);
-    const bool is_ring_needed = std::ranges::none_of(
+    is_ring_needed_ = std::ranges::none_of(
         map.sides(), [&](const network_side& side) { return is_quorate(at, map, side); });
     for (std::size_t index = 0; index < input.peers.size(); ++index) {
-        view.entries[index].ring = offer_to(at, input.peers[index], is_ring_needed);
+        view.entries[index].ring = offer_to(at, input.peers[index]);
     }
     const auto excluded = map.excluded();
     for (std::size_t index = 0; index < input.peers.size(); ++index) {
@@ -69,24 +69,41 @@ void path_policy::follow_ring(const moment& at, const peer_sight& peer, peer_sta
     if (has_stumbled) {
         state.steady_since = at.now;
     }
-    const bool is_stalled = peer.silent_for && *peer.silent_for >= token;
-    const bool was_needed = at.input.has_corosync && peer.view && !state.has_network;
-    if (is_stalled && was_needed) {
-        state.stall = *peer.silent_for;
+    follow_stalls(at, peer, state);
+    if (at.now - state.steady_since >= forget_after) {
+        state.steady_needed = {};
+        state.rest = rest_least;
+    }
+}
+
+void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const {
+    const time token = at.rules.token;
+    const time silent = peer.silent_for.value_or(time{0});
+    const bool has_no_network = at.input.has_corosync && !state.has_network;
+    const bool was_needed = has_no_network && peer.view;
+    if (silent < falter) {
+        const time added = std::exchange(state.to_add, {});
+        state.earlier = std::max(time{0}, state.earlier + added - at.passed / forgiven_part);
+        state.is_stalled = false;
+    } else if (was_needed && silent + (is_ring_needed_ ? time{0} : state.earlier) >= token) {
         if (!std::exchange(state.is_stalled, true)) {
             state.steady_needed = std::max(steady_tokens * token,
                                            std::min<time>(4 * state.steady_needed, steady_most));
         }
+        state.stall = silent + state.earlier;
+        state.to_add = -state.earlier;
+        state.steady_since = at.now;
         state.is_distrusted = true;
+    } else if (was_needed && !is_ring_needed_ && !state.is_stalled) {
+        state.to_add = silent - falter;
     }
-    state.is_stalled = state.is_stalled && is_stalled;
-    const time steady = at.now - state.steady_since;
-    if (!was_needed || steady >= state.steady_needed) {
+
+    // A node without a view has no Corosync, and begins anew. But a diskhbd that has only been
+    // restarted has none for a moment either.
+    state.without_view = peer.view ? time{0} : state.without_view + at.passed;
+    const bool is_new = !peer.view && (state.without_view >= stumble || state.stall >= 2 * token);
+    if (!has_no_network || is_new || at.now - state.steady_since >= state.steady_needed) {
         state.is_distrusted = false;
-    }
-    if (steady >= forget_after) {
-        state.steady_needed = {};
-        state.rest = rest_least;
     }
 }
 
@@ -101,6 +118,10 @@ bool path_policy::is_quorate(const moment& at, const cluster_map& map,
 }
 
 void path_policy::follow_time_limit(const moment& at, const cluster_map& map) {
+    const bool are_others_quorate = std::ranges::any_of(map.sides(), [&](const network_side& side) {
+        return side.size() > 1 && is_quorate(at, map, side);
+    });
+    (are_others_quorate ? others_quorate_at_ : others_inquorate_at_) = at.now;
     const bool is_alone =
         at.input.has_corosync &&
         std::ranges::none_of(states_, [](const auto& each) { return each.second.has_network; });
@@ -110,20 +131,17 @@ void path_policy::follow_time_limit(const moment& at, const cluster_map& map) {
         return;
     }
     alone_since_ = alone_since_.value_or(at.now);
-    const bool are_others_quorate = std::ranges::any_of(map.sides(), [&](const network_side& side) {
-        return side.size() > 1 && is_quorate(at, map, side);
-    });
-    if (are_others_quorate) {
-        others_quorate_at_ = at.now;
-        has_left_ = has_left_ || at.now - *alone_since_ >= *at.rules.on_ring_most;
-    } else if (at.now - others_quorate_at_ >= at.rules.token) {
+    if (at.now - others_quorate_at_ >= at.rules.token) {
         has_left_ = false;
+    } else if (at.now - others_inquorate_at_ >= steady_tokens * at.rules.token) {
+        // Not sooner: if this node left while another joins, it would stay quorate beside them.
+        has_left_ = has_left_ || at.now - *alone_since_ >= *at.rules.on_ring_most;
     }
 }
 
-ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer, bool is_ring_needed) {
+ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
     peer_state& state = states_.at(peer.node_id);
-    if (is_ring_needed && is_beating(peer)) {
+    if (is_ring_needed_ && is_beating(peer)) {
         state.is_distrusted = false;
     }
     if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token) && !has_left_) {

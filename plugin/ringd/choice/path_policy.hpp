@@ -64,6 +64,8 @@ class path_policy {
     // The steady time after a stall, in tokens. It grows fourfold with each further one.
     static constexpr int steady_tokens = 3;
     static constexpr std::chrono::minutes steady_most{15};
+    // Stalls add up, each less `falter`. The sum shrinks by this part of the time between them.
+    static constexpr int forgiven_part = 10;
     // How long a ring must be steady to replace a network; doubled if it stumbles as such.
     static constexpr std::chrono::seconds rest_least{2};
     static constexpr std::chrono::seconds rest_most{64};
@@ -88,6 +90,9 @@ class path_policy {
         bool is_stalled = false;
         bool is_distrusted = false;
         time stall{0};
+        time earlier{0};  // the sum of earlier stalls
+        time to_add{0};   // when the present one ends
+        time without_view{0};
         time steady_needed{0};
         time rest = rest_least;
         time avoided_at{0};
@@ -105,9 +110,10 @@ class path_policy {
     };
 
     void follow_ring(const moment& at, const peer_sight& peer, peer_state& state);
+    void follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const;
     bool is_quorate(const moment& at, const cluster_map& map, const network_side& side) const;
     void follow_time_limit(const moment& at, const cluster_map& map);
-    ring_offer offer_to(const moment& at, const peer_sight& peer, bool is_ring_needed);
+    ring_offer offer_to(const moment& at, const peer_sight& peer);
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
                      path_entry& entry);
     void choose_network(const moment& at, const peer_sight& peer, path_entry& entry);
@@ -117,6 +123,8 @@ class path_policy {
     std::optional<time> last_step_;
     std::optional<time> alone_since_;
     time others_quorate_at_{0};
+    time others_inquorate_at_{0};
+    bool is_ring_needed_ = false;  // no side is quorate without it
     bool has_left_ = false;
 };
 

@@ -78,9 +78,9 @@ def no_ring(name):
     return once("no ring", lambda lab: lab.node(name).end_process("diskhbd"), at_s=-10)
 
 
-def stutter(name):
-    return Fault("stutter", ((5, lambda lab: lab.volume_fault("hang", [lab.node(name)])),
-                             (14, lambda lab: lab.volume_fault("heal", [lab.node(name)]))), period_s=14)
+def stutter(name, works_s=5, period_s=14):
+    return Fault("stutter", ((works_s, lambda lab: lab.volume_fault("hang", [lab.node(name)])),
+                             (period_s, lambda lab: lab.volume_fault("heal", [lab.node(name)]))), period_s=period_s)
 
 
 CUT = once("cut", lambda lab: lab.cut("n1"))
@@ -89,9 +89,12 @@ LARGE = once("large", lambda lab: lab.drop("n1", "meta length > 1000"))
 QUEUE = once("queue", lambda lab: lab.fill_queue("n1"))
 FLAP = Fault("flap", ((0, lambda lab: lab.cut("n1")), (5, lambda lab: lab.heal("n1"))), period_s=8)
 RING_LOST = once("ring lost", lambda lab: lab.node("n3").end_process("diskhbd", signal.SIGKILL), at_s=6)
+CRASHES = Fault("crashes", ((5, lambda lab: lab.node("n3").end_process("diskhbd", signal.SIGKILL)),
+                            (9, lambda lab: lab.node("n3").start_diskhbd())), period_s=9)
 
 CARRIED = Goal(3, same_membership=True)
 NO_HARM = Goal(5, above_control=True)
+ONE_STALL = Goal(8, above_control=True)  # the cut, and stalls that add up to a token
 AVOIDED = Goal(6, median_ms=20)
 
 PLAIN = [
@@ -100,6 +103,8 @@ PLAIN = [
     Row("ring-lost", "node 1 is cut off, and node 3 loses its ring 6 s later", CUT, NO_HARM, RING_LOST),
     Row("stutter", "node 1 is cut off, and its storage stops for 9 s of every 14", CUT, NO_HARM, stutter("n1"), volume="nbd"),
     Row("stutter-other", "node 1 is cut off, and the storage of node 3 does so", CUT, NO_HARM, stutter("n3"), volume="nbd"),
+    Row("stutter-short", "node 1 is cut off, and its storage stops for 4 s of every 6", CUT, ONE_STALL, stutter("n1", 2, 6), volume="nbd"),
+    Row("crashes", "node 1 is cut off, and diskhbd of node 3 is dead for 4 s of every 9", CUT, ONE_STALL, CRASHES),
     Row("slew", "node 1 is cut off, and its clock is slewed to run 8.33 % fast", CUT, CARRIED, slew=1),
     Row("slew-back", "node 1 is cut off, and its clock is slewed to run 8.33 % slow", CUT, CARRIED, slew=-1),
     *(Row(f"loss-{percent}", f"node 1's port loses {percent} % of the packets", loss(percent), AVOIDED) for percent in (5, 10, 30)),

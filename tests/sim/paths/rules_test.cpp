@@ -69,6 +69,7 @@ TEST_F(three_nodes, change_nothing_for_a_restart_of_diskhbd) {
     cut_node_1();
     for (const unsigned node : {1U, 2U, 3U}) {
         set_ring(node, false);
+        world_.restart(node);  // a daemon that has ended counts no stalls
         world_.run(3s);
         world_.restart(node);
         world_.run(900ms);
@@ -139,6 +140,46 @@ TEST_F(three_nodes, stay_apart_while_the_storage_of_either_side_stutters) {
         EXPECT_TRUE(world_.choice(1, 2).is_in_effect);
         world_.network = graph::whole(3);
         world_.run(1s);
+    }
+}
+
+TEST_F(three_nodes, add_up_stalls_that_are_each_shorter_than_the_token) {
+    cut_node_1();
+    stall(1, 4s);
+    world_.run(2s);
+    EXPECT_EQ(world_.changes(), 0U);
+    for (int round = 0; round < 20; ++round) {
+        stall(1, 4s);
+        world_.run(2s);
+        ASSERT_TRUE(is_node_1_apart()) << round;
+    }
+}
+
+TEST_F(three_nodes, forgive_short_stalls_that_are_rare_or_leave_no_quorum) {
+    cut_node_1();
+    for (int round = 0; round < 20; ++round) {
+        stall(1, 3s);
+        world_.run(30s);
+    }
+    world_.network = {};
+    world_.run(1s);
+    for (int round = 0; round < 20; ++round) {
+        stall(1, 4s);
+        world_.run(2s);
+    }
+    EXPECT_EQ(world_.changes(), 0U);
+}
+
+TEST_F(three_nodes, stay_apart_while_a_diskhbd_keeps_crashing) {
+    cut_node_1();
+    for (int round = 0; round < 20; ++round) {
+        stall(3, 5s);
+        world_.restart(3);
+        world_.old = {3};  // its first beats have no view
+        world_.run(500ms);
+        world_.old = {};
+        world_.run(4s);
+        ASSERT_TRUE(round == 0 || is_node_1_apart()) << round;
     }
 }
 
@@ -243,6 +284,17 @@ TEST_F(three_nodes, let_a_node_leave_that_has_lived_on_the_ring_for_too_long) {
     // The others need it again.
     world_.network = {};
     EXPECT_LE(wait_for_whole(), token + 1s);
+}
+
+TEST_F(three_nodes, let_no_node_leave_while_another_joins) {
+    world_.rules(1).on_ring_most = 30s;
+    world_.network = {};
+    world_.run(60s);
+    world_.network.set(2, 3, true);
+    world_.run(token + token * 6 / 5);  // Corosync's token and consensus
+    EXPECT_EQ(world_.changes(), 0U);
+    world_.run(token);
+    EXPECT_TRUE(is_node_1_apart());
 }
 
 TEST_F(three_nodes, let_no_node_leave_that_a_quorum_needs) {
