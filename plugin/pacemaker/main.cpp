@@ -5,6 +5,7 @@
 
 #include <cstdio>
 
+#include "plugin/pacemaker/fencing_history.hpp"
 #include "plugin/pacemaker/pacemaker_state.hpp"
 
 namespace {

@@ -15,22 +15,14 @@
 #include <crm/common/ipc_pacemakerd.h>
 #include <crm/common/logging.h>
 #include <crm/common/results.h>
-// crm/stonith-ng.h (Pacemaker 2.1) uses the C++ keyword `namespace` as a parameter name. The macro
-// below renames it there. All headers that stonith-ng.h includes are included before the macro, so
-// that it does not change them.
-#include <dlfcn.h>
-#define namespace namespace_
-#include <crm/stonith-ng.h>
-#undef namespace
+
+#include "plugin/pacemaker/xml.hpp"
 
 namespace diskhb::pacemaker {
 
 namespace {
 
 constexpr const char* client_name = "diskhb";
-constexpr int fencer_timeout_s = 3;
-
-std::string text_of(const char* text) { return text == nullptr ? std::string() : text; }
 
 void take_ping(pcmk_ipc_api_t*, enum pcmk_ipc_event event, crm_exit_t status, void* data,
                void* target) {
@@ -55,34 +47,9 @@ void take_ping(pcmk_ipc_api_t*, enum pcmk_ipc_event event, crm_exit_t status, vo
     }
 }
 
-// An attribute of an element; empty if missing.
-std::string attribute(const xmlNode* element, const char* name) {
-    xmlChar* const value = xmlGetProp(element, reinterpret_cast<const xmlChar*>(name));
-    const std::string text = text_of(reinterpret_cast<const char*>(value));
-    xmlFree(value);
-    return text;
-}
-
-const xmlNode* child_of(const xmlNode* parent, std::string_view name) {
-    const xmlNode* each = parent == nullptr ? nullptr : parent->children;
-    while (each != nullptr && name != reinterpret_cast<const char*>(each->name)) {
-        each = each->next;
-    }
-    return each;
-}
-
-template <class Visit>
-void for_each_child(const xmlNode* parent, std::string_view name, Visit visit) {
-    for (const xmlNode* each = child_of(parent, name); each != nullptr; each = each->next) {
-        if (name == reinterpret_cast<const char*>(each->name)) {
-            visit(each);
-        }
-    }
-}
-
 void take_options(const xmlNode* configuration, control::cib_status& result) {
-    constexpr std::array wanted = {"stonith-enabled", "no-quorum-policy", "maintenance-mode",
-                                   "node-health-strategy", "have-watchdog"};
+    constexpr std::array wanted = {"stonith-enabled",  "fencing-enabled",      "no-quorum-policy",
+                                   "maintenance-mode", "node-health-strategy", "have-watchdog"};
     for_each_child(child_of(configuration, "crm_config"), "cluster_property_set",
                    [&](const xmlNode* set) {
                        for_each_child(set, "nvpair", [&](const xmlNode* pair) {
@@ -122,21 +89,6 @@ void take_cib(const xmlNode* cib, control::cib_status& result) {
         });
         result.nodes.push_back(state);
     });
-}
-
-control::fencing_event event_of(const stonith_history_t& entry) {
-    control::fencing_event event;
-    event.target = text_of(entry.target);
-    event.action = text_of(entry.action);
-    event.state = stonith_op_state_str(static_cast<enum op_state>(entry.state));
-    event.origin = text_of(entry.origin);
-    event.by = text_of(entry.delegate);
-    event.client = text_of(entry.client);
-    event.reason = text_of(entry.exit_reason);
-    if (entry.completed != 0) {
-        event.completed_at_s = entry.completed;
-    }
-    return event;
 }
 
 }  // namespace
@@ -190,44 +142,6 @@ control::cib_status ask_cib() {
         xmlFreeDoc(document->doc);
     }
     (void)cib->cmds->signoff(cib.get());
-    return result;
-}
-
-control::fencing_status ask_fencer() {
-    control::fencing_status result;
-    const std::unique_ptr<stonith_t, void (*)(stonith_t*)> fencer(stonith_api_new(),
-                                                                  stonith_api_delete);
-    if (fencer == nullptr) {
-        result.error = "out of memory";
-        return result;
-    }
-    // Passing a descriptor pointer lets connect() work without a main loop.
-    int descriptor = -1;
-    int error = fencer->cmds->connect(fencer.get(), client_name, &descriptor);
-    if (error != pcmk_ok) {
-        result.error = pcmk_strerror(error);
-        return result;
-    }
-    stonith_history_t* history = nullptr;
-    error =
-        fencer->cmds->history(fencer.get(), st_opt_sync_call, nullptr, &history, fencer_timeout_s);
-    result.connected = error == pcmk_ok;
-    if (!result.connected) {
-        result.error = pcmk_strerror(error);
-    }
-    for (const stonith_history_t* each = history; each != nullptr; each = each->next) {
-        result.history.push_back(event_of(*each));
-    }
-    stonith_history_free(history);
-    (void)fencer->cmds->disconnect(fencer.get());
-    // Newest first; pending actions count as the newest.
-    std::stable_sort(
-        result.history.begin(), result.history.end(),
-        [](const control::fencing_event& one, const control::fencing_event& other) {
-            return other.completed_at_s &&
-                   (!one.completed_at_s || *one.completed_at_s > *other.completed_at_s);
-        });
-    result.history.resize(std::min(result.history.size(), fencing_events_max));
     return result;
 }
 

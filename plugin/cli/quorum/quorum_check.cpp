@@ -61,7 +61,8 @@ class checker {
                     "quorum.device.sync_timeout = {0} ms is longer than the watchdog timeout on "
                     "SBD's device ({1} ms), which overrides SBD_WATCHDOG_TIMEOUT: SBD would "
                     "distrust Corosync's quorum; lower sync_timeout, or stop the cluster, run sbd "
-                    "-d {2} -1 {3} -4 {4} create, and set stonith-timeout to more than {4} s",
+                    "-d {2} -1 {3} -4 {4} create, and set stonith-timeout (or fencing-timeout) to "
+                    "more than {4} s",
                     sync_timeout.count(), device.watchdog->count(), device.path, needed_s,
                     2 * needed_s));
         }

@@ -10,6 +10,7 @@ be without diskhb.
     test_pacemaker.py last-node   two nodes and a quorum disk: changed parameters take effect without
                                   a restart, and the last node keeps its resources without a ring
 """
+import json
 import os
 import signal
 import sys
@@ -234,6 +235,13 @@ def isolated(cluster):
     report.check(n2.run(["diskhb", "verdict"], check=False).returncode == 1, "isolated is no success")
     wait_until(pacemaker.fenced, 60, "the fencing of n2", 0.5)
     report.check(all(line.endswith(" n2") for line in pacemaker.fenced()), f"fenced {pacemaker.fenced()}")
+
+    def fenced_by_history():
+        said = lab.nodes[0].run([lab.binary("bin/pacemaker-state")]).stdout
+        return [event for event in json.loads(said)["fencing"]["history"] if event["state"] == "completed"]
+    wait_until(fenced_by_history, 30, "the fencing in the history", 1)
+    event = fenced_by_history()[0]
+    report.check(event["target"] == "n2" and abs(event["completed_at_s"] - time.time()) < 120, f"history: {event}")
     for name in ("web", "store"):
         wait_until(lambda name=name: pacemaker.where(name) not in ([], ["n2"]), 30, f"{name} elsewhere", 0.5)
 
