@@ -87,6 +87,13 @@ std::size_t encrypted_bytes(std::size_t plain_bytes, const knet_traits& knet) no
     return (knet.has_cipher ? padded_bytes : plain_bytes) + knet.hash_bytes;
 }
 
+// A cipher in counter mode has the salt, but no padding.
+bool has_encrypted_size(std::size_t size, std::size_t plain_bytes,
+                        const knet_traits& knet) noexcept {
+    return size == encrypted_bytes(plain_bytes, knet) ||
+           (knet.has_cipher && size == plain_bytes + cipher_block_bytes + knet.hash_bytes);
+}
+
 bool is_icmp(const ip_packet& packet) noexcept {
     return packet.protocol ==
            (packet.source.family == ip_family::v4 ? protocol_icmp : protocol_icmpv6);
@@ -191,8 +198,8 @@ datagram_role role_of(std::span<const std::byte> bytes, const knet_traits& knet)
         return type == packet_type::control ? datagram_role::keepalive : datagram_role::other;
     }
     const std::size_t size = packet->payload.size() - udp_header_bytes;
-    if (knet.encrypted && (size == encrypted_bytes(knet_ping_bytes, knet) ||
-                           size == encrypted_bytes(knet_pmtud_reply_bytes, knet))) {
+    if (knet.encrypted && (has_encrypted_size(size, knet_ping_bytes, knet) ||
+                           has_encrypted_size(size, knet_pmtud_reply_bytes, knet))) {
         return datagram_role::keepalive;
     }
     // knet often finds the MTU by bisection from above, so its probes are larger than half of it.

@@ -68,7 +68,7 @@ std::optional<transport_header> parse_transport(std::span<const std::byte> bytes
 struct knet_traits {
     std::uint16_t port = 0;        // UDP
     bool encrypted = false;        // a cipher or a hash is in use, so the packet types are hidden
-    bool has_cipher = false;       // AES in CBC mode
+    bool has_cipher = false;       // AES, in CBC or counter mode
     std::uint32_t hash_bytes = 0;  // size of the signature of each packet
     std::uint32_t mtu_bytes = 0;   // of the interface
 };

@@ -8,6 +8,7 @@
 #include <memory>
 #include <thread>
 
+#include "plugin/corosync/cmap.hpp"
 #include "plugin/corosync/quorum.hpp"
 #include "plugin/corosync/votequorum.hpp"
 
@@ -67,6 +68,22 @@ result<corosync::quorum_state> read_quorum_state() {
     return service.state();
 }
 
+// Corosync's map has only the keys that the file had at the last reload.
+result<std::map<std::string, std::string>> read_crypto_keys() {
+    boost::asio::io_context never_run;
+    corosync::cmap map(never_run, {});
+    if (const auto error = map.connect()) {
+        return error;
+    }
+    std::map<std::string, std::string> keys;
+    for (const char* const key : corosync::crypto_keys) {
+        if (const auto value = map.text(key)) {
+            keys[key] = *value;
+        }
+    }
+    return keys;
+}
+
 }  // namespace
 
 corosync::link_report ask_corosync() {
@@ -75,6 +92,11 @@ corosync::link_report ask_corosync() {
 
 vote_count ask_votes(const corosync::link_report& links) {
     return ask_in_time<vote_count>([links] { return read_votes(links); });
+}
+
+void take_running_crypto(corosync::totem_values& totem) {
+    corosync::set_crypto(totem, ask_in_time<std::map<std::string, std::string>>(read_crypto_keys),
+                         corosync::is_encryption_enforced());
 }
 
 bool ask_quorate() {

@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/corosync/link_states.hpp"
 
 namespace diskhb::cli {
@@ -22,6 +23,9 @@ vote_count ask_votes(const corosync::link_report& links);
 
 // Whether this node is quorate, as Pacemaker sees it. Otherwise like ask_corosync().
 bool ask_quorate();
+
+// Replaces the cipher and the hash by those that the running Corosync uses.
+void take_running_crypto(corosync::totem_values& totem);
 
 // The exit code and the message for a failed connection to Corosync.
 setup_error connection_error(const corosync::error_code& error);

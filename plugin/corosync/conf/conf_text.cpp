@@ -10,9 +10,9 @@ namespace {
 // Corosync reads each line into a 512-byte buffer, including the line feed and the
 // terminating zero.
 constexpr std::size_t line_bytes_max = 510;
-constexpr std::size_t path_bytes_max = 254;  // ICMAP_KEYNAME_MAXLEN - 1
-constexpr std::size_t depth_max = 32;        // our own limit; Corosync has none
-constexpr std::string_view blanks = " \t";
+constexpr std::size_t path_bytes_max = 254;     // ICMAP_KEYNAME_MAXLEN - 1
+constexpr std::size_t depth_max = 32;           // our own limit; Corosync has none
+constexpr std::string_view blanks = " \t\xa0";  // the last since Corosync 3.1.8
 
 std::string_view trim_left(std::string_view text) {
     const auto first = text.find_first_not_of(blanks);
@@ -27,7 +27,7 @@ std::string_view trim_right(std::string_view text, std::string_view what) {
 // The name before ':' or '{'. Like Corosync, ignores a colon at the end of a section's name:
 // "totem: {" opens the section "totem".
 std::string_view name_before(std::string_view line, std::size_t mark) {
-    return trim_right(trim_left(line.substr(0, mark)), " \t:{");
+    return trim_right(trim_left(line.substr(0, mark)), " \t\xa0:{");
 }
 
 class text_parser {

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "base/content_of.hpp"
 #include "plugin/corosync/conf/conf_text.hpp"
 
 namespace diskhb::corosync {
@@ -179,17 +180,6 @@ net::ip_preference preference_of(const std::string& ip_version) {
     return ip_version == "ipv4-6" ? net::ip_preference::v4_first : net::ip_preference::v6_first;
 }
 
-void read_crypto(const item_finder& finder, totem_values& totem) {
-    if (finder.text("totem.secauth", "off") == "on") {
-        totem.crypto_cipher = "aes256";
-        totem.crypto_hash = "sha256";
-    }
-    totem.crypto_cipher = finder.word("totem.crypto_cipher", totem.crypto_cipher,
-                                      {"none", "aes256", "aes192", "aes128"});
-    totem.crypto_hash = finder.word("totem.crypto_hash", totem.crypto_hash,
-                                    {"none", "md5", "sha1", "sha256", "sha384", "sha512"});
-}
-
 // The token timeout grows with the number of nodes that have an address on link 0
 // (totem_volatile_config_read).
 void read_token(const item_finder& finder, const std::vector<conf_node>& nodes,
@@ -214,7 +204,6 @@ totem_values read_totem(const item_finder& finder, const std::vector<conf_node>&
     totem.link_mode = finder.word("totem.link_mode", "passive", {"passive", "active", "rr"});
     totem.ip_version = preference_of(
         finder.word("totem.ip_version", "ipv6-4", {"ipv4", "ipv6", "ipv6-4", "ipv4-6"}));
-    read_crypto(finder, totem);
     read_token(finder, nodes, totem);
     totem.token_retransmits_before_loss =
         finder.number("totem.token_retransmits_before_loss_const", retransmits_before_loss_default);
@@ -265,6 +254,28 @@ bool has_interface_section(const conf_text& text, std::size_t number) {
 
 }  // namespace
 
+void set_crypto(totem_values& totem, const std::map<std::string, std::string>& given,
+                bool is_enforced) {
+    const auto value_or = [&](const char* key, const char* otherwise) {
+        const auto found = given.find(key);
+        return found == given.end() ? std::string(otherwise) : found->second;
+    };
+    const bool is_on = value_or("totem.secauth", is_enforced ? "on" : "off") == "on";
+    totem.crypto_cipher = value_or("totem.crypto_cipher", is_on ? "aes256" : "none");
+    totem.crypto_hash = value_or("totem.crypto_hash", is_on ? "sha256" : "none");
+}
+
+// `corosync -v` prints this word among its features. The program is read instead of run, so that
+// the daemons start no process for it.
+bool is_encryption_enforced() {
+    static const bool is_enforced = [] {
+        auto program = content_of("/usr/local/sbin/corosync");
+        program = program.empty() ? content_of("/usr/sbin/corosync") : program;
+        return program.find(" enforce_encryption") != std::string::npos;
+    }();
+    return is_enforced;
+}
+
 std::uint32_t totem_values::hash_bytes() const noexcept {
     constexpr std::pair<std::string_view, std::uint32_t> sizes[] = {
         {"md5", 16}, {"sha1", 20}, {"sha256", 32}, {"sha384", 48}, {"sha512", 64}};
@@ -287,7 +298,8 @@ const conf_node* corosync_conf::find_node(std::uint32_t node_id) const noexcept 
     return found == nodes.end() ? nullptr : &*found;
 }
 
-corosync_conf parse_corosync_conf(std::string_view text, const std::string& path) {
+corosync_conf parse_corosync_conf(std::string_view text, const std::string& path,
+                                  bool is_encryption_enforced) {
     auto parsed = parse_conf_text(text, path);
     number_interfaces(parsed, path);
     corosync_conf conf;
@@ -305,6 +317,13 @@ corosync_conf parse_corosync_conf(std::string_view text, const std::string& path
                         [&](const conf_node& node) { return !node.ring_address[number].empty(); });
     }
     conf.items = std::move(parsed.items);
+    std::map<std::string, std::string> crypto;
+    for (const char* const key : crypto_keys) {
+        if (const auto value = conf.find(key)) {
+            crypto[key] = *value;
+        }
+    }
+    set_crypto(conf.totem, crypto, is_encryption_enforced);
     return conf;
 }
 
@@ -322,7 +341,7 @@ corosync_conf read_corosync_conf(const std::string& path) {
                                       "addresses from it",
                                       path, std::strerror(error)));
     }
-    return parse_corosync_conf(text, path);
+    return parse_corosync_conf(text, path, is_encryption_enforced());
 }
 
 }  // namespace diskhb::corosync

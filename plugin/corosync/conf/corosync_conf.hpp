@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -51,8 +52,17 @@ struct totem_values {
     std::uint32_t netmtu_bytes = 0;    // 0: not set
 
     bool encrypted() const noexcept { return crypto_cipher != "none" || crypto_hash != "none"; }
-    std::uint32_t hash_bytes() const noexcept;  // size of a digest of crypto_hash; 0 for "none"
+    std::uint32_t hash_bytes() const noexcept;  // size of a digest; 0 for "none" or an unknown hash
 };
+
+inline constexpr std::array crypto_keys = {"totem.secauth", "totem.crypto_cipher",
+                                           "totem.crypto_hash"};
+// Sets cipher and hash from those of crypto_keys that are given. Any name is accepted, since newer
+// releases take theirs from knet.
+void set_crypto(totem_values& totem, const std::map<std::string, std::string>& given,
+                bool is_enforced);
+// Whether the installed Corosync encrypts even without these keys.
+bool is_encryption_enforced();
 
 // A knet link with its effective timers.
 struct knet_link {
@@ -90,7 +100,8 @@ struct corosync_conf {
 
 // Throws setup_error(exit_config) with "PATH:LINE: reason" for a file that Corosync would reject,
 // and for a nodelist that knet would reject (missing, duplicate or too large node ids).
-corosync_conf parse_corosync_conf(std::string_view text, const std::string& path);
+corosync_conf parse_corosync_conf(std::string_view text, const std::string& path,
+                                  bool is_encryption_enforced = false);
 
 // Reads and parses a file. Throws setup_error with exit_config or exit_permission if
 // it cannot be read.

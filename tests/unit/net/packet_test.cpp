@@ -78,6 +78,8 @@ TEST(packet_role, is_recognized_by_its_size_if_knet_encrypts) {
     constexpr knet_traits aes_sha256{knet_port, true, true, 32, 16000};
     for (const auto& [size, role] : {std::pair{64U, keepalive},
                                      {80, keepalive},
+                                     {57, keepalive},  // in counter mode
+                                     {74, keepalive},
                                      {0, token},
                                      {96, token},
                                      {128, token},

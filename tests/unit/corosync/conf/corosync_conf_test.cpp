@@ -121,6 +121,20 @@ TEST(corosync_conf, knows_whether_knet_encrypts) {
                      .totem.encrypted());
 }
 
+TEST(corosync_conf, takes_the_ciphers_and_defaults_of_newer_releases) {
+    const auto newer = parse("totem {\ncrypto_cipher: aes256-ctr\ncrypto_hash: sha3\n}\n").totem;
+    EXPECT_TRUE(newer.encrypted());
+    EXPECT_EQ(newer.hash_bytes(), 0U);
+    const auto enforced = parse_corosync_conf(
+                              "totem {\ntoken:\xa0"
+                              "5000\n}\n",
+                              "c", true)
+                              .totem;
+    EXPECT_EQ(enforced.crypto_cipher + " " + enforced.crypto_hash, "aes256 sha256");
+    EXPECT_EQ(enforced.token_ms, 5000U);
+    EXPECT_FALSE(parse_corosync_conf("totem {\n}\n", "c", false).totem.encrypted());
+}
+
 TEST(corosync_conf, takes_the_last_of_repeated_keys) {
     EXPECT_EQ(parse("totem {\ntoken: 1000\ntoken: 2000\n}\n").totem.token_ms, 2000U);
 }
