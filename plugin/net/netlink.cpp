@@ -117,8 +117,8 @@ int netlink::talk(nlmsghdr& message, const message_handler& handler) {
 }
 
 int netlink::talk_on_this_thread(nlmsghdr& message, const message_handler& handler) {
-    const bool dump = (message.nlmsg_flags & NLM_F_DUMP) == NLM_F_DUMP;
-    if (!dump) {
+    const bool is_dump = (message.nlmsg_flags & NLM_F_DUMP) == NLM_F_DUMP;
+    if (!is_dump) {
         message.nlmsg_flags |= NLM_F_ACK;
     }
     message.nlmsg_seq = ++sequence_;
@@ -149,6 +149,22 @@ int netlink::talk_on_this_thread(nlmsghdr& message, const message_handler& handl
             return 0;
         }
     }
+}
+
+int netlink::dump(nlmsghdr& message, const message_handler& handler) {
+    constexpr int attempts = 8;
+    int error = 0;
+    for (int attempt = 0; attempt < attempts && error != ETIMEDOUT; ++attempt) {
+        std::vector<netlink_thread::message> answers;
+        error = talk(message, [&](const nlmsghdr& answer) { answers.push_back(copy_of(answer)); });
+        if (error == 0) {
+            for (const auto& answer : answers) {
+                handler(*reinterpret_cast<const nlmsghdr*>(answer.data()));
+            }
+            break;
+        }
+    }
+    return error;
 }
 
 int netlink::find_link(const std::string& name, link_info& found) {
@@ -245,10 +261,7 @@ std::vector<interface_address> netlink::addresses() {
                 {static_cast<int>(fixed.ifa_index), name.data(), *address, fixed.ifa_prefixlen});
         }
     };
-    // If addresses change during the dump, it may be inconsistent (NLM_F_DUMP_INTR): repeat it.
-    for (int attempt = 0; attempt < 3 && talk(message.header(), add) != 0; ++attempt) {
-        found.clear();
-    }
+    dump(message.header(), add);
     return found;
 }
 
@@ -301,7 +314,7 @@ std::vector<host_route> netlink::own_routes() {
         auto& filter = message.fixed<rtmsg>();
         filter.rtm_family = family;
         filter.rtm_protocol = route_protocol;
-        talk(message.header(), [&](const nlmsghdr& answer) {
+        dump(message.header(), [&](const nlmsghdr& answer) {
             const auto& fixed = fixed_part<rtmsg>(answer);
             if (answer.nlmsg_type != RTM_NEWROUTE || fixed.rtm_protocol != route_protocol ||
                 fixed.rtm_table != RT_TABLE_MAIN) {
@@ -322,7 +335,7 @@ qdisc_info netlink::root_qdisc(int index) {
     request message(RTM_GETQDISC, NLM_F_DUMP);
     message.fixed<tcmsg>().tcm_family = AF_UNSPEC;
     qdisc_info found;
-    talk(message.header(), [&](const nlmsghdr& answer) {
+    dump(message.header(), [&](const nlmsghdr& answer) {
         const auto& fixed = fixed_part<tcmsg>(answer);
         if (answer.nlmsg_type != RTM_NEWQDISC || fixed.tcm_ifindex != index ||
             fixed.tcm_parent != TC_H_ROOT) {

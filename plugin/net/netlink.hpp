@@ -148,7 +148,7 @@ class netlink {
     // net.ipv4.conf.all (ip-sysctl.rst).
     int loosen_reverse_path_filter(int index);
 
-    // The addresses of all interfaces.
+    // The addresses of all interfaces; empty if the kernel has not answered.
     std::vector<interface_address> addresses();
     // Adds the address as /32 or /128. Returns EEXIST if it already exists.
     int add_address(int index, const ip_address& address);
@@ -198,6 +198,9 @@ class netlink {
     using message_handler = std::function<void(const nlmsghdr&)>;
     // Sends the request, and reads until the acknowledgement or the end of the dump.
     int talk(nlmsghdr& request, const message_handler& handler);
+    // Like talk(), but the handler gets a whole dump or nothing. Repeats a dump that fails, as it
+    // does if its objects change meanwhile (NLM_F_DUMP_INTR).
+    int dump(nlmsghdr& request, const message_handler& handler);
     int talk_on_this_thread(nlmsghdr& request, const message_handler& handler);
     // Calls the handler for each routing rule of IPv4 and IPv6.
     void for_each_rule(const message_handler& handler);

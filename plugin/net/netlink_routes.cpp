@@ -119,7 +119,7 @@ std::vector<prefix_route> netlink::prefix_routes() {
         auto& filter = message.fixed<rtmsg>();
         filter.rtm_family = family;
         filter.rtm_protocol = carried_protocol;
-        talk(message.header(), [&](const nlmsghdr& answer) {
+        dump(message.header(), [&](const nlmsghdr& answer) {
             const auto& fixed = fixed_part<rtmsg>(answer);
             if (answer.nlmsg_type != RTM_NEWROUTE || fixed.rtm_protocol != carried_protocol) {
                 return;
@@ -135,7 +135,7 @@ std::vector<prefix_route> netlink::foreign_routes(ip_family family) {
     request message(RTM_GETROUTE, NLM_F_DUMP);
     const std::uint8_t wanted = family == ip_family::v4 ? AF_INET : AF_INET6;
     message.fixed<rtmsg>().rtm_family = wanted;
-    talk(message.header(), [&](const nlmsghdr& answer) {
+    dump(message.header(), [&](const nlmsghdr& answer) {
         const auto& fixed = fixed_part<rtmsg>(answer);
         if (answer.nlmsg_type == RTM_NEWROUTE && fixed.rtm_type == RTN_UNICAST &&
             fixed.rtm_family == wanted && fixed.rtm_protocol != carried_protocol &&
@@ -176,7 +176,7 @@ void netlink::for_each_rule(const message_handler& handler) {
     for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
         request message(RTM_GETRULE, NLM_F_DUMP);
         message.fixed<fib_rule_hdr>().family = family;
-        talk(message.header(), handler);
+        dump(message.header(), handler);
     }
 }
 

@@ -75,6 +75,9 @@ void ring_interface::withdraw() {
 
 void ring_interface::find_conflicts() {
     const auto present = host_addresses(kernel_);
+    if (present.empty()) {  // the kernel has not answered, so nothing is known to have changed
+        return;
+    }
     own_conflict_ = own_conflict(config_, present);
     peer_conflict_.clear();
     for (const auto& peer : config_.peers) {
