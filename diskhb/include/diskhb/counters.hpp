@@ -8,7 +8,7 @@ namespace diskhb {
 
 // One entry per counter: its name, also used in `diskhb status --json`, and what it has counted
 // since the node started. Every cause of frame loss and every reason for a flusher wake-up has its
-// own counter.
+// own counter. New counters are appended, so that the others keep their numbers.
 #define DISKHB_COUNTERS(X)                                                                   \
     X(frames_submitted, "frames accepted from clients")                                      \
     X(frames_written, "frames written to the volume")                                        \

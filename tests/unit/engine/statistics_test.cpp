@@ -22,6 +22,12 @@ TEST(statistics, name_and_explain_every_counter) {
     EXPECT_STREQ(counter_name(static_cast<counter>(counter_count)), "unknown");
 }
 
+TEST(statistics, keep_the_numbers_of_released_counters) {
+    EXPECT_EQ(static_cast<std::size_t>(counter::count_), counter_count);
+    // The last counter of 0.1.0: one that is inserted before it moves it.
+    EXPECT_EQ(static_cast<std::size_t>(counter::echo_requests), 55U);
+}
+
 TEST(statistics, count_every_reason_for_rejecting_a_block) {
     const auto first = static_cast<std::size_t>(counter::rejected_empty_block);
     for (int value = static_cast<int>(errc::empty_block); value <= static_cast<int>(errc::lapped);
