@@ -78,8 +78,7 @@ toml::table parse_toml(std::string_view text, const std::string& path) {
             toml_section(root, "diskhb.toml", path)
                 .fail(name,
                       "is not a valid table; valid tables are [corosync], [control], [process], "
-                      "[[ring]], "
-                      "[[route]] and [quorum]");
+                      "[paths], [[ring]], [[route]] and [quorum]");
         }
     }
     return root;
