@@ -5,10 +5,11 @@
 add_library(diskhb STATIC
     base/clock.cpp base/realtime_thread.cpp
     format/batch.cpp format/datagram_set.cpp format/envelope.cpp format/error.cpp
-    format/extension.cpp format/features.cpp
+    format/extension.cpp format/features.cpp format/format_1.cpp
     format/frame.cpp format/geometry.cpp format/node_statement.cpp format/quorum_block.cpp
     format/slot_map.cpp format/superblock.cpp format/table_block.cpp
-    device/io_error.cpp device/path_device.cpp device/posix_queue.cpp device/same_place.cpp
+    device/io_error.cpp device/path_device.cpp device/posix_queue.cpp device/process_queue.cpp
+    device/same_place.cpp
     device/uring_queue.cpp device/volume.cpp device/volume_error.cpp device/volume_format.cpp
     log/counters.cpp log/liveness.cpp log/peer_reader.cpp log/send_log.cpp
     engine/flusher.cpp engine/flusher_loop.cpp engine/message_service.cpp engine/node.cpp
@@ -30,14 +31,29 @@ each_by_itself(format/features.cpp)  # tests/lab replaces its object file
 target_include_directories(diskhb
     PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
     PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+target_compile_features(diskhb PUBLIC cxx_std_20)
 target_link_libraries(diskhb
     PUBLIC Boost::headers Threads::Threads
-    PRIVATE diskhb_flags PkgConfig::liburing PkgConfig::isal PkgConfig::blkid fmt::fmt
-    nlohmann_json::nlohmann_json)
+    PRIVATE PkgConfig::diskhb_needs fmt::fmt
+    $<BUILD_INTERFACE:diskhb_flags> $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+add_library(diskhb::diskhb ALIAS diskhb)
+if(NOT PROJECT_IS_TOP_LEVEL)
+    return()
+endif()
 
-# For third-party programs: the static library, its headers, and a file for pkg-config.
-install(TARGETS diskhb ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT dev)
+# For third-party programs: the static library, its headers, and the files for CMake and pkg-config.
+# They find the prefix by their own place.
+install(TARGETS diskhb EXPORT diskhb-targets
+    ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT dev INCLUDES DESTINATION include)
 install(DIRECTORY include/diskhb DESTINATION include COMPONENT dev)
+include(CMakePackageConfigHelpers)
+write_basic_package_version_file(diskhb-config-version.cmake COMPATIBILITY AnyNewerVersion)
+install(FILES diskhb-config.cmake ${CMAKE_CURRENT_BINARY_DIR}/diskhb-config-version.cmake
+    DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/diskhb COMPONENT dev)
+install(EXPORT diskhb-targets NAMESPACE diskhb:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/diskhb
+    COMPONENT dev)
+file(RELATIVE_PATH up_to_prefix ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
+file(RELATIVE_PATH down_to_libdir ${CMAKE_INSTALL_PREFIX} ${CMAKE_INSTALL_FULL_LIBDIR})
 configure_file(diskhb.pc.in diskhb.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/diskhb.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
@@ -47,7 +63,7 @@ add_library(diskhb_internal INTERFACE)
 target_include_directories(diskhb_internal INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(diskhb_internal INTERFACE diskhb diskhb_flags fmt::fmt)
 
-if(NOT DISKHB_DEMO)
+if(NOT DISKHB_DEMO AND NOT DISKHB_LIBRARY_ONLY)
     add_subdirectory(examples)
     add_subdirectory(man)
 endif()

@@ -123,8 +123,9 @@ struct ring_status {
     std::vector<receive_status> receive;
     replication_status copy;
     std::vector<ring_peer_status> peers;
-    named_counts counters;  // counters of the ring; names from counter_name()
-    named_counts packets;   // counters of the interface; names from tunnel_counter_name()
+    named_counts counters;          // counters of the ring; names from counter_name()
+    named_counts packets;           // counters of the interface; names from tunnel_counter_name()
+    std::optional<std::string> io;  // in use: "uring" or "posix"; missing until the node has joined
     // The members below are missing if neither a route nor `peers` uses the ring.
     std::optional<std::string> route_interface;
     std::optional<named_counts> routed;  // names from route_counter_name()
@@ -135,7 +136,7 @@ BOOST_DESCRIBE_STRUCT(ring_status, (),
                        ttl_ms, write_latency_us_p50, write_latency_us_p99, read_latency_us_p50,
                        read_latency_us_p99, io_pending_ms, program_version, features,
                        features_in_use, features_waiting, read_deadline_ms, receive, copy, peers,
-                       counters, packets, route_interface, routed))
+                       counters, packets, io, route_interface, routed))
 
 struct carried_node {
     std::uint32_t node = 0;

@@ -51,6 +51,7 @@ class queue {
     // Returns immediately if wake() was called since the last wait, so no wake-up is lost.
     virtual void wait(std::chrono::nanoseconds timeout) noexcept = 0;
     virtual void wake() noexcept = 0;
+    virtual bool is_uring() const noexcept { return false; }
 };
 
 // Identifies the disk or file behind an open device: two values are equal only if they refer to the
@@ -90,7 +91,8 @@ class device_source {
 boost::system::error_code transfer(queue& on, const request& wanted,
                                    std::chrono::nanoseconds timeout) noexcept;
 
-enum class backend { automatic, uring, posix };
+// abandonable: like automatic, but a timeout holds without io_uring too (process_queue.hpp).
+enum class backend { automatic, uring, posix, abandonable };
 
 // A device node or a regular file, opened with O_DIRECT (EINVAL if the file system does not support
 // it). backend::automatic selects io_uring for block devices if the kernel allows it, and
@@ -98,7 +100,7 @@ enum class backend { automatic, uring, posix };
 class path_source final : public device_source {
   public:
     enum class access { read_only, read_write };
-    path_source(std::string path, access mode, backend how = backend::automatic)
+    path_source(std::string path, access mode, backend how = backend::abandonable)
         : path_(std::move(path)), mode_(mode), how_(how) {}
     result<std::unique_ptr<block_device>> open() override;
     std::string name() const override { return path_; }

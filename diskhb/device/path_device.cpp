@@ -20,6 +20,7 @@
 #include "device/claim.hpp"
 #include "device/open_file.hpp"
 #include "device/posix_queue.hpp"
+#include "device/process_queue.hpp"
 #include "device/uring_queue.hpp"
 
 namespace diskhb::device {
@@ -137,10 +138,13 @@ class path_device final : public block_device {
     std::unique_ptr<queue> make_queue(unsigned depth) override {
         depth = std::clamp(depth, 1U, depth_max);
         const bool wants_uring =
-            how_ == backend::uring || (how_ == backend::automatic && is_block_device(file_->fd()));
+            how_ == backend::uring || (how_ != backend::posix && is_block_device(file_->fd()));
         if (wants_uring) {
             if (auto ring = make_uring_queue(file_, depth, geometry_.block_bytes)) {
                 return ring;
+            }
+            if (how_ == backend::abandonable && depth == 1) {
+                return make_process_queue(file_, geometry_.block_bytes);
             }
         }
         return make_posix_queue(file_, depth, geometry_.block_bytes);

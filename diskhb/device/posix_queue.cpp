@@ -19,20 +19,6 @@ namespace {
 
 static_assert(sizeof(std::atomic<std::uint32_t>) == sizeof(std::uint32_t));
 
-int do_transfer(int fd, const request& wanted) noexcept {
-    const auto offset = static_cast<off_t>(wanted.offset);
-    ssize_t moved = 0;
-    do {
-        moved = wanted.what == operation::read
-                    ? pread(fd, wanted.buffer.data(), wanted.buffer.size(), offset)
-                    : pwrite(fd, wanted.buffer.data(), wanted.buffer.size(), offset);
-    } while (moved < 0 && errno == EINTR);
-    if (moved < 0) {
-        return wanted.what == operation::write ? error_of_write(errno) : errno;
-    }
-    return static_cast<std::size_t>(moved) == wanted.buffer.size() ? 0 : EIO;
-}
-
 class posix_queue final : public queue {
   public:
     posix_queue(std::shared_ptr<const open_file> file, unsigned depth, std::uint32_t block_bytes)
@@ -42,7 +28,7 @@ class posix_queue final : public queue {
 
     void submit(const request& wanted) noexcept override {
         const int error =
-            is_aligned(wanted, block_bytes_) ? do_transfer(file_->fd(), wanted) : EINVAL;
+            is_aligned(wanted, block_bytes_) ? transfer_and_block(file_->fd(), wanted) : EINVAL;
         done_.push_back({wanted.tag, error});
     }
 
@@ -92,6 +78,20 @@ class posix_queue final : public queue {
 };
 
 }  // namespace
+
+int transfer_and_block(int fd, const request& wanted) noexcept {
+    const auto offset = static_cast<off_t>(wanted.offset);
+    ssize_t moved = 0;
+    do {
+        moved = wanted.what == operation::read
+                    ? pread(fd, wanted.buffer.data(), wanted.buffer.size(), offset)
+                    : pwrite(fd, wanted.buffer.data(), wanted.buffer.size(), offset);
+    } while (moved < 0 && errno == EINTR);
+    if (moved < 0) {
+        return wanted.what == operation::write ? error_of_write(errno) : errno;
+    }
+    return static_cast<std::size_t>(moved) == wanted.buffer.size() ? 0 : EIO;
+}
 
 std::unique_ptr<queue> make_posix_queue(std::shared_ptr<const open_file> file, unsigned depth,
                                         std::uint32_t block_bytes) {

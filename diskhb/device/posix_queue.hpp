@@ -11,6 +11,9 @@
 
 namespace diskhb::device {
 
+// Returns 0, or the error of a completion.
+int transfer_and_block(int fd, const request& wanted) noexcept;
+
 std::unique_ptr<queue> make_posix_queue(std::shared_ptr<const open_file> file, unsigned depth,
                                         std::uint32_t block_bytes);
 

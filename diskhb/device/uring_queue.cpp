@@ -152,6 +152,8 @@ class uring_queue final : public queue {
         }
     }
 
+    bool is_uring() const noexcept override { return true; }
+
     void wake() noexcept override {
         // Pairs with the exchange in wait(). Each change to true is followed by a write to the
         // eventfd, which ends the current or the next sleep.

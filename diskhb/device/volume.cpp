@@ -83,17 +83,18 @@ result<std::unique_ptr<aligned_buffer>> read_head(block_device& device,
     return read_bytes(device, 0, bytes, timeout);
 }
 
-result<format::superblock> read_first(block_device& device, std::chrono::nanoseconds timeout) {
+result<format::superblock> read_first(block_device& device, std::chrono::nanoseconds timeout,
+                                      superblock_decoder decode) {
     const auto head = read_head(device, timeout);
     if (!head) {
         return head.error();
     }
-    return format::decode_superblock((*head)->span(), 0);
+    return decode((*head)->span(), 0);
 }
 
 // Reads the superblock copy at the offset given by the first superblock's geometry.
 result<format::superblock> read_copy(block_device& device, const format::geometry& geometry,
-                                     std::chrono::nanoseconds timeout) {
+                                     std::chrono::nanoseconds timeout, superblock_decoder decode) {
     const std::uint64_t offset = geometry.superblock_copy_offset();
     if (device.size_bytes() < geometry.volume_bytes ||
         device.block_bytes() > geometry.block_bytes) {
@@ -103,10 +104,11 @@ result<format::superblock> read_copy(block_device& device, const format::geometr
     if (!block) {
         return block.error();
     }
-    return format::decode_superblock((*block)->span(), offset);
+    return decode((*block)->span(), offset);
 }
 
-result<format::superblock> search_copy(block_device& device, std::chrono::nanoseconds timeout) {
+result<format::superblock> search_copy(block_device& device, std::chrono::nanoseconds timeout,
+                                       superblock_decoder decode) {
     const std::uint64_t offset = superblock_tail_offset(device.size_bytes());
     const std::uint64_t end = round_down(device.size_bytes(), device.block_bytes());
     if (end - offset < block_bytes_min) {
@@ -116,7 +118,7 @@ result<format::superblock> search_copy(block_device& device, std::chrono::nanose
     if (!tail) {
         return tail.error();
     }
-    return find_superblock_copy((*tail)->span(), device.size_bytes());
+    return find_superblock_copy((*tail)->span(), device.size_bytes(), decode);
 }
 
 }  // namespace
@@ -132,7 +134,8 @@ std::uint64_t superblock_tail_offset(std::uint64_t device_bytes) noexcept {
 }
 
 result<format::superblock> find_superblock_copy(std::span<const std::byte> tail,
-                                                std::uint64_t device_bytes) {
+                                                std::uint64_t device_bytes,
+                                                superblock_decoder decode) {
     const std::uint64_t tail_offset = superblock_tail_offset(device_bytes);
     boost::system::error_code likely = errc::empty_block;
     for (std::uint64_t block_bytes = block_bytes_min; block_bytes <= block_bytes_max;
@@ -143,8 +146,7 @@ result<format::superblock> find_superblock_copy(std::span<const std::byte> tail,
             continue;
         }
         const std::uint64_t offset = end - block_bytes;
-        auto found =
-            format::decode_superblock(tail.subspan(offset - tail_offset, block_bytes), offset);
+        auto found = decode(tail.subspan(offset - tail_offset, block_bytes), offset);
         if (found) {
             return found;
         }
@@ -161,9 +163,14 @@ bool may_copy_stand_for(const boost::system::error_code& first) noexcept {
     return first == errc::torn || first == errc::malformed || first == errc::misplaced;
 }
 
-superblock_pair read_superblocks(block_device& device, std::chrono::nanoseconds timeout) {
-    auto first = read_first(device, timeout);
-    auto copy = first ? read_copy(device, first->geometry, timeout) : search_copy(device, timeout);
+superblock_pair read_superblocks(block_device& device, std::chrono::nanoseconds timeout,
+                                 superblock_decoder decode) {
+    auto first = read_first(device, timeout, decode);
+    if (!first && first.error() == errc::timed_out) {
+        return {first, first};  // a second read would double the time that the caller allows
+    }
+    auto copy = first ? read_copy(device, first->geometry, timeout, decode)
+                      : search_copy(device, timeout, decode);
     return {std::move(first), std::move(copy)};
 }
 
@@ -199,7 +206,7 @@ result<opened_volume> open_volume(device_source& source, const std::string& clus
     }
     auto found = format::decode_superblock((*head)->span(), 0);
     if (!found && may_copy_stand_for(found.error())) {
-        if (auto copy = search_copy(**device, timeout)) {
+        if (auto copy = search_copy(**device, timeout, format::decode_superblock)) {
             found = std::move(copy);
         }
     }

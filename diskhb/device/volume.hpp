@@ -28,12 +28,17 @@ inline constexpr std::size_t superblock_head_bytes = format::block_bytes_max;
 // The offset is a multiple of block_bytes_max, less than 2 * block_bytes_max before the end.
 std::uint64_t superblock_tail_offset(std::uint64_t device_bytes) noexcept;
 
+// format::decode_superblock, or format::decode_any_superblock.
+using superblock_decoder = result<format::superblock> (*)(std::span<const std::byte> block,
+                                                          std::uint64_t offset);
+
 // Searches for the superblock copy if its offset is unknown because the first superblock is
 // unusable. Pure function; `tail` contains the data from superblock_tail_offset(device_bytes) to
 // the end of the device. Fails if the device has grown since it was formatted. On failure, returns
 // the error from the most likely location.
-result<format::superblock> find_superblock_copy(std::span<const std::byte> tail,
-                                                std::uint64_t device_bytes);
+result<format::superblock> find_superblock_copy(
+    std::span<const std::byte> tail, std::uint64_t device_bytes,
+    superblock_decoder decode = format::decode_superblock);
 
 // Whether the superblock copy may be used if reading the first superblock returned this error. True
 // only if the first one is damaged: if it is missing or replaced by other data, the volume was
@@ -56,7 +61,8 @@ struct superblock_pair {
 
 // Reads and decodes both superblocks. Errors: those of decode_superblock, device errors, and
 // timed_out, after which an I/O is still in flight.
-superblock_pair read_superblocks(block_device& device, std::chrono::nanoseconds timeout);
+superblock_pair read_superblocks(block_device& device, std::chrono::nanoseconds timeout,
+                                 superblock_decoder decode = format::decode_superblock);
 
 // The purpose for which a volume is opened. With an unknown read-only compatible feature, it can be
 // opened for reading only.
@@ -64,7 +70,7 @@ enum class volume_use { reading, writing };
 
 // Checks a superblock against its device and the expected cluster name (empty: any). Errors:
 // truncated if the device is smaller than the volume, malformed if the device has larger blocks
-// than the volume, wrong_cluster, unknown_read_only_feature.
+// than the volume, wrong_cluster; for writing also format_1 and unknown_read_only_feature.
 boost::system::error_code check_superblock(const format::superblock& found,
                                            std::uint64_t device_bytes,
                                            std::uint32_t device_block_bytes,
@@ -72,7 +78,7 @@ boost::system::error_code check_superblock(const format::superblock& found,
                                            volume_use use = volume_use::writing) noexcept;
 
 // Opens the device, and reads and checks its superblock. May block in open(2), and in pread(2) if
-// io_uring is not used; otherwise `timeout` applies to each I/O. Errors: those of
+// the source's backend uses it; otherwise `timeout` applies to each I/O. Errors: those of
 // device_source::open, decode_superblock and check_superblock, and timed_out. To limit memory use,
 // returns timed_out immediately while several I/Os from earlier calls by this thread are still
 // hanging.

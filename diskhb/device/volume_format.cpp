@@ -20,27 +20,27 @@ constexpr std::uint64_t cleared_tail_bytes = 256 << 10;
 class volume_writer {
   public:
     volume_writer(block_device& device, const format::superblock& content,
-                  const format_options& options)
+                  const format_options& options, std::vector<extent> clear)
         : content_(content),
           options_(options),
           queue_(device.make_queue(1)),
           zeros_(std::make_unique<aligned_buffer>(chunk_bytes_max)),
           work_(std::make_unique<aligned_buffer>(chunk_bytes_max)),
-          clear_(extents_to_clear(content.geometry, device.size_bytes(), options.fill_rings)) {
+          clear_(std::move(clear)) {
         for (const extent& each : clear_) {
             all_bytes_ += 2 * each.bytes;
         }
     }
 
-    error_code run() {
-        const std::uint64_t copy_offset = content_.geometry.superblock_copy_offset();
+    // Clears the extents, then writes a superblock at each offset.
+    error_code run(const std::vector<std::uint64_t>& offsets) {
         error_code error = over_all_extents(operation::write);
         error = error ? error : flush();
         error = error ? error : over_all_extents(operation::read);
-        error = error ? error : write_superblock(copy_offset);
-        error = error ? error : flush();
-        error = error ? error : write_superblock(0);
-        error = error ? error : flush();
+        for (const std::uint64_t offset : offsets) {
+            error = error ? error : write_superblock(offset);
+            error = error ? error : flush();
+        }
         if (error == errc::timed_out) {
             // The queue and the buffers are leaked on purpose: the kernel may still access them.
             [[maybe_unused]] auto* const kept = queue_.release();
@@ -172,7 +172,36 @@ format::superblock make_superblock(const std::string& cluster_name,
 
 boost::system::error_code write_volume(block_device& device, const format::superblock& content,
                                        const format_options& options) {
-    return volume_writer(device, content, options).run();
+    auto clear = extents_to_clear(content.geometry, device.size_bytes(), options.fill_rings);
+    return volume_writer(device, content, options, std::move(clear))
+        .run({content.geometry.superblock_copy_offset(), 0});
+}
+
+format::superblock upgraded(format::superblock content) {
+    content.version = format::format_version;
+    return content;
+}
+
+boost::system::error_code upgrade_volume(block_device& device, const superblock_pair& found,
+                                         const format_options& options) {
+    const format::superblock content = upgraded(*found.best());
+    const format::geometry& geometry = content.geometry;
+    std::vector<extent> clear;
+    if (found.best()->version != content.version) {
+        clear.push_back({geometry.table_offset(), 2 * geometry.table_bytes()});
+        for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
+            clear.push_back({geometry.log_offset(slot), geometry.block_bytes});
+        }
+    }
+    // The superblock that the content comes from is overwritten last.
+    std::vector<std::uint64_t> offsets;
+    if (!found.copy || *found.copy != content) {
+        offsets.push_back(geometry.superblock_copy_offset());
+    }
+    if (!found.first || *found.first != content) {
+        offsets.insert(found.first ? offsets.end() : offsets.begin(), 0);
+    }
+    return volume_writer(device, content, options, std::move(clear)).run(offsets);
 }
 
 }  // namespace diskhb::device

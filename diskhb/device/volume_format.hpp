@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "device/block_device.hpp"
+#include "device/volume.hpp"
 #include "format/superblock.hpp"
 
 namespace diskhb::device {
@@ -65,5 +66,15 @@ std::vector<extent> extents_to_clear(const format::geometry& geometry, std::uint
 // errors; io_failed if the data read back differs; timed_out, after which the process should exit.
 boost::system::error_code write_volume(block_device& device, const format::superblock& content,
                                        const format_options& options);
+
+// Converts a volume of format 1 in place, or completes a conversion that was interrupted. `found`
+// is the result of read_superblocks() with decode_any_superblock. One superblock is intact at all
+// times, and none has format 2 before the blocks of the nodes are cleared. Errors: as for
+// write_volume(). REQUIRES: found.best() has a value, and no node uses the volume.
+boost::system::error_code upgrade_volume(block_device& device, const superblock_pair& found,
+                                         const format_options& options);
+
+// What upgrade_volume() writes as superblock.
+format::superblock upgraded(format::superblock content);
 
 }  // namespace diskhb::device

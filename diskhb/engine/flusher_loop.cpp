@@ -58,6 +58,8 @@ bool flusher_loop::open(ring_engine& engine) {
         return false;
     }
     queue_ = std::move(opened->queue);
+    backend_.store(queue_->is_uring() ? io_backend::uring : io_backend::posix,
+                   std::memory_order_relaxed);
     engine.flusher().attach(*queue_, context_.waker, std::move(opened->identity));
     context_.waker->use(queue_.get());
     return true;

@@ -20,6 +20,8 @@ class flusher_loop {
     // Whether the flusher has lost the volume and has not yet written to it again. Callable from
     // any thread.
     bool is_lost() const noexcept { return is_lost_.load(std::memory_order_relaxed); }
+    // How the volume was last written; automatic before it is opened. Callable from any thread.
+    io_backend backend() const noexcept { return backend_.load(std::memory_order_relaxed); }
     volume_state state() const { return state_.get(); }
     // Must be called only on the loop's own thread.
     bool is_open() const noexcept { return queue_ != nullptr; }
@@ -33,6 +35,7 @@ class flusher_loop {
     loop_resources context_;
     std::unique_ptr<device::queue> queue_;
     std::atomic<bool> is_lost_{false};
+    std::atomic<io_backend> backend_{io_backend::automatic};
     shared_volume_state state_;
 };
 

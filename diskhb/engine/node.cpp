@@ -330,6 +330,7 @@ diskhb::statistics node::implementation::statistics() const {
     diskhb::statistics now;
     now.volume = path_;
     now.is_realtime = is_realtime_.load(std::memory_order_relaxed);
+    now.backend = flusher_.loop->backend();
     now.incarnation = engine_.incarnation();
     const auto read_state = areas_[0].loop->state();
     // If reading works but writing does not, report the flusher's state.

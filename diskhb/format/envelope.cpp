@@ -68,6 +68,10 @@ void seal(std::span<std::byte> block, const envelope& fields) noexcept {
     store(block, checksum_at, checksum(block));
 }
 
+bool has_right_checksum(std::span<const std::byte> whole) noexcept {
+    return load<std::uint32_t>(whole, checksum_at) == checksum(whole);
+}
+
 result<envelope> unseal(std::span<const std::byte> block, block_kind kind) noexcept {
     if (block.size() < envelope_bytes) {
         return errc::truncated;
@@ -89,7 +93,7 @@ result<envelope> unseal(std::span<const std::byte> block, block_kind kind) noexc
         return errc::truncated;
     }
     const auto whole = block.first(length_bytes);
-    if (load<std::uint32_t>(whole, checksum_at) != checksum(whole)) {
+    if (!has_right_checksum(whole)) {
         return errc::torn;
     }
     envelope found;

@@ -50,6 +50,10 @@ void seal(std::span<std::byte> block, const envelope& fields) noexcept;
 // are meaningful only in an intact block. `block` may be longer than the length in the envelope.
 result<envelope> unseal(std::span<const std::byte> block, block_kind kind) noexcept;
 
+// Whether the checksum in the envelope is that of the span. REQUIRES: whole.size() >=
+// envelope_bytes.
+bool has_right_checksum(std::span<const std::byte> whole) noexcept;
+
 // The format version of a block if the block has the magic for `kind`, otherwise 0. Checks nothing
 // else. Used to explain the error other_version.
 std::uint16_t peek_version(std::span<const std::byte> block, block_kind kind) noexcept;

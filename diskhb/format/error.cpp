@@ -13,8 +13,8 @@ struct description {
 };
 
 constexpr const char* format_1_sentence =
-    "The volume uses format 1, which diskhb " DISKHB_VERSION
-    " does not support: stop diskhb on all nodes and format it again (diskhb format --force).";
+    "The volume uses format 1: stop diskhb on all nodes, and convert it with diskhb format "
+    "--upgrade.";
 
 // No default case, so that the compiler reports a missing enumerator.
 description describe(errc code) noexcept {

@@ -145,6 +145,9 @@ result<superblock> decode_superblock(std::span<const std::byte> block, std::uint
 }
 
 boost::system::error_code check_writable(const superblock& content) noexcept {
+    if (content.version != format_version) {
+        return errc::format_1;
+    }
     const std::uint64_t unknown = content.read_only_features & ~known_read_only_features;
     return unknown == 0 ? boost::system::error_code()
                         : unknown_feature(errc::unknown_read_only_feature, unknown);

@@ -40,7 +40,8 @@ struct superblock {
     std::uint64_t program_version = 0;  // version of the program that formatted the volume
     std::uint32_t seal_kind = 0;        // 0: blocks have no authentication tags
     std::uint32_t seal_key_id = 0;
-    std::uint32_t unknown_records = 0;  // number of records skipped when decoding; not written
+    std::uint32_t unknown_records = 0;       // number of records skipped when decoding; not written
+    std::uint16_t version = format_version;  // 1 only from decode_any_superblock(); not written
     bool operator==(const superblock&) const = default;
 };
 
@@ -54,8 +55,8 @@ void encode_superblock(std::span<std::byte> block, const superblock& content,
 // malformed.
 result<superblock> decode_superblock(std::span<const std::byte> block, std::uint64_t offset);
 
-// Returns unknown_read_only_feature plus the bit number if this program must not write to the
-// volume.
+// Returns format_1, or unknown_read_only_feature plus the bit number, if this program must not
+// write to the volume.
 boost::system::error_code check_writable(const superblock& content) noexcept;
 
 // The text form from RFC 4122, in lower case.

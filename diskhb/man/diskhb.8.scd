@@ -100,12 +100,16 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		use. A diskhb volume is first observed for some seconds, and refused if diskhbd or diskhb-quorumd on any node
 		writes to it.
 
+	*--upgrade*
+		Converts a volume of format 1 in place, instead of formatting it: cluster, uuid and layout stay. Refuses while a node
+		writes to it. If it is interrupted, run it again. Changes nothing on a volume of format 2. Takes no other option but *--json*.
+
 	*--json*
 		Prints the new volume as JSON, as *info* does.
 
 *info* _VOLUME_
 	Shows the cluster, uuid and layout of a volume, the state of both superblocks, the size and sector sizes of its
-	device, and the nodes that have written to it. If the first superblock is damaged, its copy is used.
+	device, and the nodes that have written to it. If the first superblock is damaged, its copy is used. Also reads format 1.
 
 *dump* _VOLUME_
 	Shows the last blocks of each node: its state, incarnation (a random number drawn at each start), beat, the extent of
@@ -666,7 +670,7 @@ _bad_magic_
 _other_version_
 	A format version that this program does not support.
 _format_1_
-	A volume of format 1, which current versions of diskhb do not support: format it again.
+	A volume of format 1: convert it with *format --upgrade*.
 _unknown_incompatible_feature_
 	The volume has a feature that this program does not support but would need: upgrade diskhb. The message names the bit
 	of the feature.

@@ -161,7 +161,8 @@ volume, and the matching timers of Corosync. The keys for polling, beats and que
 
 *io* = "auto" | "uring" | "posix"
 	How the volume is read and written: by io_uring(7), by pread(2) and pwrite(2), or by the method that
-	suits the volume. Default: "auto".
+	suits the volume. Where io_uring is not allowed, "uring" works as "posix", with a warning. *diskhb status* shows the
+	method in use. Default: "auto".
 
 *mtu* = _1280..65535_
 	Size of the largest packet in bytes. While only the ring works, knet splits Corosync's messages to this size, so it

@@ -103,6 +103,9 @@ control::ring_status status_of(const ring_snapshot& ring) {
     status.incarnation = incarnation_text(engine.incarnation);
     status.memory_bytes = engine.memory_bytes;
     status.realtime = engine.is_realtime;
+    if (engine.backend != io_backend::automatic) {
+        status.io = engine.backend == io_backend::uring ? "uring" : "posix";
+    }
     status.slow_polling = engine.is_spare;
     status.ttl_ms = to_ms(config.engine.ttl);
     status.write_latency_us_p50 = to_us(engine.write_latency_p50);

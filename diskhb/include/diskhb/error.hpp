@@ -45,7 +45,7 @@ enum class errc {
     io_failed = 44,        // the device reported an error
     same_volume = 45,      // a receive volume is the send volume or a copy of it
     other_measures = 46,   // a receive volume's geometry differs from the send volume's
-    format_1 = 47,         // the volume uses format 1, which is no longer supported
+    format_1 = 47,         // the volume uses format 1, and needs `diskhb format --upgrade`
     slot_reassigned = 48,  // `diskhb slot` has given our slot to another node, or us another one
 
     // The volume requires a feature unknown to this program. The feature's bit number (0 .. 63) is

@@ -12,6 +12,7 @@
 
 #include "diskhb/counters.hpp"
 #include "diskhb/node_note.hpp"
+#include "diskhb/node_options.hpp"
 
 namespace diskhb {
 
@@ -101,6 +102,7 @@ struct statistics {
     std::array<std::uint64_t, counter_count> counters{};
     std::vector<peer_status> peers;                  // sorted by node id
     std::vector<receive_area_status> receive_areas;  // in the order of node_options::receive_from
+    io_backend backend = io_backend::automatic;      // in use; automatic until the node has joined
 
     std::uint64_t operator[](counter which) const noexcept {
         return counters[static_cast<std::size_t>(which)];

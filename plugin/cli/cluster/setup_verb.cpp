@@ -171,17 +171,19 @@ std::vector<net::ip_prefix> networks_of_host(net::netlink& netlink,
 }
 
 // Returns false if no readable volume is found, which usually means that the device is not
-// formatted yet. Throws if the volume belongs to another cluster and must not be touched.
+// formatted yet. Throws if the volume belongs to another cluster or has format 1, and must not be
+// touched.
 bool is_formatted_for(const std::string& volume, const std::string& cluster_name) {
-    std::string found;
-    try {
-        found = open_for_reading(volume).superblock.cluster_name;
-    } catch (const setup_error& problem) {
-        if (problem.exit_code() == exit_permission) {
-            throw;
+    device::path_source source(volume, device::path_source::access::read_only);
+    const auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
+    if (!opened) {
+        const auto problem = volume_error(volume, opened.error());
+        if (problem.exit_code() == exit_permission || opened.error() == errc::format_1) {
+            throw problem;
         }
         return false;
     }
+    const std::string& found = opened->superblock.cluster_name;
     if (found != cluster_name) {
         throw setup_error(exit_cluster, fmt::format("{}: belongs to cluster '{}', not to '{}'",
                                                     volume, found, cluster_name));
@@ -266,6 +268,7 @@ int run_check(const setup_command& command) {
     auto input = gather_setup({command.conf, command.config, command.socket});
     try {
         input.links = ask_corosync();
+        take_running_crypto(input.conf.totem);
     } catch (const setup_error& problem) {
         input.links_problem = problem.what();
     }

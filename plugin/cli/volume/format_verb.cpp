@@ -13,6 +13,7 @@
 #include "device/io_error.hpp"
 #include "device/same_place.hpp"
 #include "device/volume_format.hpp"
+#include "format/format_1.hpp"
 #include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
@@ -36,6 +37,7 @@ struct format_command {
     unsigned slots = 16;
     std::string ring_size;
     bool force = false;
+    bool upgrade = false;
     bool json = false;
 };
 
@@ -126,6 +128,8 @@ std::string describe_content(const std::string& object, const std::string& path,
         const auto volume =
             fmt::format("a diskhb volume of cluster {}", printable(found->cluster_name));
         content = content.empty() ? volume : volume + " and " + content;
+    } else if (found.error() == errc::format_1) {
+        content = "a diskhb volume of format 1, which --upgrade converts";
     } else if (is_volume_of_another_program(found.error())) {
         content = fmt::format("a diskhb volume that this program cannot read ({})",
                               error_name(static_cast<errc>(found.error().value())));
@@ -152,9 +156,10 @@ void refuse_live_volume(const std::string& path, device::block_device& device,
 
 // Like refuse_live_volume(), for a volume format that this program cannot read: a newer one, or the
 // previous one.
-void refuse_live_unknown_volume(const std::string& path, device::block_device& device) {
+void refuse_live_unknown_volume(const std::string& path, device::block_device& device,
+                                std::uint64_t tables_end = 0) {
     fmt::print(stderr, "diskhb: {}: checking for 11 seconds that no node is using it\n", path);
-    if (is_written_to(path, device)) {
+    if (is_written_to(path, device, tables_end)) {
         throw setup_error(exit_in_use, fmt::format("{}: in use: a node is writing to it; stop "
                                                    "diskhbd and diskhb-quorumd on all nodes first",
                                                    path));
@@ -205,8 +210,9 @@ class progress_line {
     bool on_terminal_ = isatty(STDERR_FILENO) == 1;
 };
 
-void write(const format_command& command, const claim& claimed, device::block_device& device,
-           const format::superblock& content) {
+using volume_change = std::function<boost::system::error_code(const device::format_options&)>;
+
+void write(const format_command& command, const claim& claimed, const volume_change& change) {
     progress_line line;
     device::format_options options;
     options.fill_rings = !claimed.is_block_device();
@@ -216,14 +222,15 @@ void write(const format_command& command, const claim& claimed, device::block_de
                    : boost::system::error_code(errno, boost::system::system_category());
     };
     options.progress = [&line](std::uint64_t done, std::uint64_t all) { line.show(done, all); };
-    const auto error = device::write_volume(device, content, options);
+    const auto error = change(options);
     if (error == errc::io_failed) {
         throw setup_error(exit_volume, fmt::format("{}: the data read back differs from the data "
                                                    "written; the device or its cache is faulty",
                                                    command.path));
     }
     if (error) {
-        throw setup_error(exit_volume, fmt::format("{}: not formatted: {}", command.path,
+        throw setup_error(exit_volume, fmt::format("{}: not {}: {}", command.path,
+                                                   command.upgrade ? "upgraded" : "formatted",
                                                    device::describe_io_error(error)));
     }
 }
@@ -264,6 +271,10 @@ void report(const format_command& command, const format::superblock& made) {
         output.volume = printable(command.path);
         static_cast<control::superblock_output&>(output) = cli::output_of(made);
         print_output(output);
+    } else if (command.upgrade) {
+        fmt::print("{}: has format {}: cluster {}, {} slots, rings of {}\n", command.path,
+                   made.version, printable(made.cluster_name), geometry.slots,
+                   size_text(geometry.log_bytes));
     } else if (!command.copy_of.empty()) {
         fmt::print("{}: ready to hold a copy of {}: cluster {}, {} slots, rings of {}\n",
                    command.path, command.copy_of, printable(made.cluster_name), geometry.slots,
@@ -317,12 +328,35 @@ void refuse_unshared(const format_command& command) {
     }
 }
 
+// The object that was claimed, even if its path now refers to a different one.
+std::string path_of(const claim& claimed) { return fmt::format("/proc/self/fd/{}", claimed.fd()); }
+
+int run_upgrade(const format_command& command) {
+    const claim claimed(command.path);
+    const auto device = open_device(path_of(claimed), device::path_source::access::read_write);
+    const auto found = device::read_superblocks(*device, io_timeout, format::decode_any_superblock);
+    if (!found.best()) {
+        throw volume_error(command.path, found.best().error());
+    }
+    const auto content = device::upgraded(*found.best());
+    if (const auto error =
+            device::check_superblock(content, device->size_bytes(), device->block_bytes(), "")) {
+        throw volume_error(command.path, error);
+    }
+    if (found.first != content || found.copy != content) {
+        refuse_live_unknown_volume(command.path, *device, content.geometry.scratch_offset());
+        write(command, claimed,
+              [&](const auto& options) { return device::upgrade_volume(*device, found, options); });
+    }
+    report(command, content);
+    return exit_ok;
+}
+
 int run_format(const format_command& command) {
     check_usage(command);
     refuse_unshared(command);
     const claim claimed(command.path);
-    // Open the object that was claimed, even if the path now refers to a different one.
-    const auto object = fmt::format("/proc/self/fd/{}", claimed.fd());
+    const auto object = path_of(claimed);
     const auto device = open_device(object, device::path_source::access::read_write);
     const auto superblock = choose_superblock(command, claimed, *device);
     const auto earlier = device::read_superblocks(*device, io_timeout);
@@ -337,7 +371,8 @@ int run_format(const format_command& command) {
         refuse_live_unknown_volume(command.path, *device);
     }
     refuse_or_announce(command, content);
-    write(command, claimed, *device, superblock);
+    write(command, claimed,
+          [&](const auto& options) { return device::write_volume(*device, superblock, options); });
     report(command, superblock);
     return exit_ok;
 }
@@ -361,15 +396,22 @@ verb add_format(CLI::App& app) {
     auto* const ring_size =
         command->add_option("--ring-size", options->ring_size,
                             "size of the log of each node, a power of two such as 4M");
+    auto* const copy_of =
+        command
+            ->add_option("--copy-of", options->copy_of,
+                         "format it as a replica of this volume, for diskhb-copyd to write to")
+            ->excludes(cluster)
+            ->excludes(slots)
+            ->excludes(ring_size);
+    auto* const force =
+        command->add_flag("--force", options->force, "overwrite whatever the device holds");
     command
-        ->add_option("--copy-of", options->copy_of,
-                     "format it as a replica of this volume, for diskhb-copyd to write to")
-        ->excludes(cluster)
-        ->excludes(slots)
-        ->excludes(ring_size);
-    command->add_flag("--force", options->force, "overwrite whatever the device holds");
+        ->add_flag("--upgrade", options->upgrade,
+                   "convert a volume of format 1; it keeps cluster, uuid and layout")
+        ->excludes(cluster, slots, ring_size, copy_of, force);
     command->add_flag("--json", options->json, "print the result as JSON");
-    return {command, [options] { return run_format(*options); }};
+    return {command,
+            [options] { return options->upgrade ? run_upgrade(*options) : run_format(*options); }};
 }
 
 }  // namespace diskhb::cli

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "format/format_1.hpp"
 #include "format/program_version.hpp"
 #include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/text.hpp"
@@ -56,9 +57,29 @@ std::vector<std::uint32_t> find_written_nodes(const std::string& path, device::b
     return nodes;
 }
 
+// In format 1, the node with id N has slot N - 1.
+std::vector<std::uint32_t> find_nodes_of_format_1(const std::string& path,
+                                                  device::block_device& device,
+                                                  const format::superblock& content) {
+    const auto& geometry = content.geometry;
+    volume_io reader(path, device, geometry.block_bytes);
+    const auto is_written = [&](std::uint64_t offset, format::block_kind kind) {
+        return format::is_block_of_format_1(reader.read(offset, geometry.block_bytes), kind,
+                                            content.volume_uuid);
+    };
+    std::vector<std::uint32_t> nodes;
+    for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
+        if (is_written(geometry.table_offset(slot), format::block_kind::table) ||
+            is_written(geometry.quorum_offset(slot), format::block_kind::quorum)) {
+            nodes.push_back(slot + 1U);
+        }
+    }
+    return nodes;
+}
+
 volume_info gather(const std::string& path) {
     const auto device = open_device(path, device::path_source::access::read_only);
-    const auto pair = device::read_superblocks(*device, io_timeout);
+    const auto pair = device::read_superblocks(*device, io_timeout, format::decode_any_superblock);
     if (!pair.either()) {
         throw volume_error(path, pair.either().error());
     }
@@ -77,7 +98,9 @@ volume_info gather(const std::string& path) {
     info.unreadable = device::check_superblock(
         info.content, info.device_bytes, device->block_bytes(), "", device::volume_use::reading);
     if (!info.unreadable) {
-        info.written_nodes = find_written_nodes(path, *device, info.content);
+        info.written_nodes = info.content.version == 1
+                                 ? find_nodes_of_format_1(path, *device, info.content)
+                                 : find_written_nodes(path, *device, info.content);
     }
     return info;
 }
@@ -134,7 +157,7 @@ void print_text(const std::string& path, const volume_info& info) {
     line("formatted", fmt::format("{} by {}", time_text(info.content.formatted_at_s),
                                   format::version_text(info.content.program_version)));
     line("format",
-         fmt::format("{}, features: {}", format::format_version, features_text(info.content)));
+         fmt::format("{}, features: {}", info.content.version, features_text(info.content)));
     line("superblock", superblock_line(info));
     line("superblock copy",
          info.copy_state == "ok" ? "ok" : in_colour(colour::bad, info.copy_state));
@@ -160,7 +183,11 @@ int run_info(const info_command& command) {
     } else {
         print_text(command.path, info);
     }
-    if (info.unusable) {
+    if (info.unusable == errc::format_1) {
+        // No failure: by the exit code, udev gives the volume to the daemons, which name the
+        // remedy.
+        fmt::print(stderr, "diskhb: {}\n", volume_error(command.path, info.unusable).what());
+    } else if (info.unusable) {
         throw volume_error(command.path, info.unusable);
     }
     return exit_ok;

@@ -16,7 +16,7 @@ constexpr auto look_interval = std::chrono::milliseconds(50);
 // The longest write interval that can be configured (diskhb.toml(5)). If a block advertises a
 // longer one, this value is used instead.
 constexpr std::chrono::milliseconds write_interval_max{10000};
-// Large enough to contain the tables of every format version so far.
+// Contains the tables, unless the blocks are very large.
 constexpr std::uint64_t foreign_bytes_max = 4U << 20U;
 constexpr auto foreign_look_interval = std::chrono::milliseconds(250);
 
@@ -94,9 +94,11 @@ node_trace trace_of(const std::string& path, device::block_device& device,
     return look(reader, volume).nodes[node_id];
 }
 
-bool is_written_to(const std::string& path, device::block_device& device) {
+bool is_written_to(const std::string& path, device::block_device& device,
+                   std::uint64_t tables_end) {
     const std::uint64_t whole = device.size_bytes() / device.block_bytes() * device.block_bytes();
-    const auto bytes = static_cast<std::size_t>(std::min(whole, foreign_bytes_max));
+    const auto bytes =
+        static_cast<std::size_t>(std::min(whole, tables_end != 0 ? tables_end : foreign_bytes_max));
     volume_io reader(path, device, bytes);
     const auto begin = reader.read(0, bytes);
     const std::vector<std::byte> first(begin.begin(), begin.end());

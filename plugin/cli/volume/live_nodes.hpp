@@ -31,8 +31,10 @@ struct node_trace {
 node_trace trace_of(const std::string& path, device::block_device& device,
                     const format::superblock& volume, std::uint32_t node_id);
 
-// For a volume of unknown format: whether its first 4 MiB change within 10.5 s, which is longer
-// than any node's write interval. Throws setup_error if the device cannot be read.
-bool is_written_to(const std::string& path, device::block_device& device);
+// For a volume of another format: whether the place of its tables changes within 10.5 s, which is
+// longer than any node's write interval. Throws setup_error if the device cannot be read.
+// `tables_end` is 0 if it is not known.
+bool is_written_to(const std::string& path, device::block_device& device,
+                   std::uint64_t tables_end = 0);
 
 }  // namespace diskhb::cli

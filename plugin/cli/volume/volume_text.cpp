@@ -26,7 +26,7 @@ control::superblock_output output_of(const format::superblock& content) {
     return {printable(content.cluster_name),
             format::to_string(content.volume_uuid),
             time_text(content.formatted_at_s),
-            format::format_version,
+            content.version,
             geometry.block_bytes,
             geometry.slots,
             geometry.log_bytes,

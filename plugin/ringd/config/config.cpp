@@ -46,7 +46,7 @@ nanoseconds default_ttl(const corosync::knet_link& link, bool can_starve) {
 const char* backend_name(io_backend backend) {
     switch (backend) {
         case io_backend::uring:
-            return "io_uring";
+            return "io_uring, if this host allows it";
         case io_backend::posix:
             return "pread and pwrite";
         case io_backend::automatic:

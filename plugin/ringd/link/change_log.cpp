@@ -129,6 +129,7 @@ std::vector<log_line> change_log::observe(const statistics& now, std::chrono::na
     std::vector<log_line> lines;
     observe_restores(now, lines);
     observe_ring(now, lines);
+    observe_backend(now, lines);
     observe_stall(now, clock, lines);
     observe_areas(now, lines);
     observe_peers(now, clock, lines);
@@ -192,6 +193,15 @@ void change_log::observe_restores(const statistics& now, std::vector<log_line>& 
         lines.push_back({log_level::warning,
                          "this machine was restored to an earlier state, probably from a snapshot; "
                          "diskhbd is rejoining the ring, and some packets were lost"});
+    }
+}
+
+void change_log::observe_backend(const statistics& now, std::vector<log_line>& lines) {
+    if (std::exchange(backend_, now.backend) != now.backend && now.backend == io_backend::posix &&
+        config_.engine.backend == io_backend::uring) {
+        lines.push_back({log_level::warning,
+                         "io = \"uring\", but this host does not allow io_uring: using pread and "
+                         "pwrite. Check kernel.io_uring_disabled, or remove the key"});
     }
 }
 

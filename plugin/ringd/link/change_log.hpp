@@ -48,6 +48,7 @@ class change_log {
     void observe_stall(const statistics& now, std::chrono::nanoseconds clock,
                        std::vector<log_line>& lines);
     void observe_restores(const statistics& now, std::vector<log_line>& lines);
+    void observe_backend(const statistics& now, std::vector<log_line>& lines);
     void observe_peers(const statistics& now, std::chrono::nanoseconds clock,
                        std::vector<log_line>& lines);
     bool is_our_delay(const statistics& now, std::chrono::nanoseconds clock);
@@ -71,6 +72,7 @@ class change_log {
     std::uint64_t failed_before_ = 0;        // failed reads and writes at the last observation
     std::uint64_t failed_before_stall_ = 0;  // failed reads and writes before the stall
     std::uint64_t restores_ = 0;
+    io_backend backend_ = io_backend::automatic;
     std::chrono::nanoseconds our_delay_until_{0};
     std::optional<std::chrono::nanoseconds> losses_logged_;
     std::array<std::uint64_t, counter_count> counters_{};

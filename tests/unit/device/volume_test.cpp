@@ -137,7 +137,7 @@ TEST_P(volume_on, of_format_1_is_refused_with_one_line) {
     EXPECT_EQ(refused.error(), errc::format_1);
     const auto line = volume_error("/dev/x", refused.error());
     EXPECT_EQ(line.exit_code(), exit_format);
-    EXPECT_NE(std::string(line.what()).find("format it again"), std::string::npos);
+    EXPECT_NE(std::string(line.what()).find("diskhb format --upgrade"), std::string::npos);
 }
 
 TEST_P(volume_on, refuses_another_cluster_name) {
