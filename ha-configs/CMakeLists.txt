@@ -1,18 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Units, rules and examples for administrators, and the Debian packages:
-#   cpack --config BUILD/CPackConfig.cmake -G DEB
-set(DISKHB_UNIT_DIR /usr/lib/systemd/system CACHE PATH "Where systemd finds units of packages")
-set(DISKHB_UDEV_DIR /usr/lib/udev/rules.d CACHE PATH "Where udev finds rules of packages")
-
-install(FILES diskhbd.service diskhb-quorumd.service diskhb-copyd.service diskhb-metrics.service
-    diskhb-watch.service diskhb-storage.service diskhb-drill.service diskhb-drill.timer
-    DESTINATION ${DISKHB_UNIT_DIR} COMPONENT diskhb)
-configure_file(package-hook package-hook @ONLY)
-install(PROGRAMS trigger-volumes ${CMAKE_CURRENT_BINARY_DIR}/package-hook
-    DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT diskhb)
+# Units, rules and examples for administrators, and the Debian packages (see build-packages).
+install_for_prefix(FILE ${DISKHB_UNIT_DIR} diskhb diskhbd.service diskhb-quorumd.service
+    diskhb-copyd.service diskhb-metrics.service diskhb-watch.service diskhb-storage.service
+    diskhb-drill.service diskhb-drill.timer)
+install_for_prefix(PROGRAM ${DISKHB_LIBEXEC_DIR} diskhb trigger-volumes package-hook)
 install(PROGRAMS check-agents-removal DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)
-install(FILES 66-diskhb.rules DESTINATION ${DISKHB_UDEV_DIR} COMPONENT diskhb)
-install(FILES diskhb.sysusers DESTINATION /usr/lib/sysusers.d RENAME diskhb.conf COMPONENT diskhb)
+install_for_prefix(FILE ${DISKHB_UDEV_DIR} diskhb 66-diskhb.rules)
+install(FILES diskhb.sysusers DESTINATION lib/sysusers.d RENAME diskhb.conf COMPONENT diskhb)
+# Corosync and the daemons look in /etc, whatever the prefix.
 install(FILES corosync-uidgid DESTINATION /etc/corosync/uidgid.d RENAME diskhb COMPONENT diskhb)
 install(DIRECTORY DESTINATION /etc/diskhb COMPONENT diskhb)
 install(FILES bash-completion DESTINATION share/bash-completion/completions RENAME diskhb
@@ -59,7 +54,7 @@ install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/admin/drill-tim
     ../diskhb/doc/admin/measure-report.png DESTINATION share/doc/diskhb COMPONENT diskhb)
 
 install(FILES corosync-qdevice.service DESTINATION ${DISKHB_UNIT_DIR} COMPONENT qdevice-shim)
-install(PROGRAMS corosync-qdevice-tool DESTINATION sbin COMPONENT qdevice-shim)
+install_for_prefix(PROGRAM sbin qdevice-shim corosync-qdevice-tool)
 
 # --- Debian packages ---------------------------------------------------------------------------
 # cpack does not build all targets first (CMAKE_SKIP_INSTALL_ALL_DEPENDENCY): no package contains
@@ -150,7 +145,7 @@ set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_DEV_PACKAGE_SHLIBDEPS OFF)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
-    "libboost-dev (>= 1.81) | libboost1.81-dev, liburing-dev, libisal-dev, libblkid-dev, libfmt-dev")
+    "libboost-dev (>= 1.81) | libboost1.81-dev, liburing-dev, libisal-dev, libblkid-dev, libfmt-dev, pkgconf")
 set(CPACK_COMPONENT_DEV_DESCRIPTION "Messages between nodes over a shared disk: headers and library
 For programs that send datagrams or messages over a shared block volume.")
 

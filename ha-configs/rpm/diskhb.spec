@@ -120,21 +120,23 @@ cmake --build --preset product %{?_smp_mflags}
 DESTDIR=%{buildroot} cmake --install %{build_folder} --prefix %{_prefix}
 # Only Debian needs these.
 rm -r %{buildroot}%{documents}-* %{buildroot}%{documents}/changelog.gz %{buildroot}%{documents}/copyright
+# The daemons do not start without /etc/diskhb/diskhb.toml. A preset in /etc overrides this one.
+mkdir -p %{buildroot}%{units}-preset
+printf 'enable %%s\n' %{daemons} >%{buildroot}%{units}-preset/80-diskhb.preset
 
 # In a scriptlet, $1 is the number of versions of the package that are installed after this step.
 %post
 %{helpers}/package-hook add-account
 %{reload_units}
 if [ "$1" -eq 1 ]; then
-    # The daemons do not start without /etc/diskhb/diskhb.toml.
-    systemctl --quiet enable %{daemons} || :
+    systemctl --quiet --no-reload preset %{daemons} || :
 fi
 [ -d /run/systemd/system ] || exit 0
 if [ "$1" -eq 1 ]; then
-    systemctl start diskhb-copyd.service diskhbd.service || :
-    if systemctl --quiet is-active corosync.service; then
-        systemctl start diskhb-quorumd.service || :
-    fi
+    for unit in %{daemons}; do
+        [ $unit != diskhb-quorumd.service ] || systemctl --quiet is-active corosync.service || continue
+        ! systemctl --quiet is-enabled $unit || systemctl start $unit || :
+    done
 else
     systemctl try-restart diskhb-copyd.service diskhbd.service %{monitors} || :
     %{helpers}/package-hook keep-quorumd
@@ -183,6 +185,7 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %{helpers}/package-hook
 %{helpers}/trigger-volumes
 %{units}/diskhb*
+%{units}-preset/80-diskhb.preset
 %{_prefix}/lib/sysusers.d/diskhb.conf
 %{_prefix}/lib/udev/rules.d/66-diskhb.rules
 %{_datadir}/bash-completion/completions/diskhb*
@@ -213,6 +216,7 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %license LICENSE
 %{_includedir}/diskhb
 %{_libdir}/libdiskhb.a
+%{_libdir}/cmake/diskhb
 %{_libdir}/pkgconfig/diskhb.pc
 %dir %{documents}
 %dir %{documents}/examples

@@ -51,8 +51,12 @@ make_base() {
 
 version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")
 architecture=$(dpkg --print-architecture)
-build_packages() {
-    mkdir -p packages && cpack --config "$build/CPackConfig.cmake" -B "$folder/packages"
+build_packages() { # or takes those in the folder DISKHB_PACKAGES
+    if [ -n "${DISKHB_PACKAGES:-}" ]; then
+        cp -r "$DISKHB_PACKAGES" packages
+    else
+        mkdir -p packages && cpack --config "$build/CPackConfig.cmake" -B "$folder/packages"
+    fi
 }
 package() { # NAME: prints the path of its .deb file
     case $1 in

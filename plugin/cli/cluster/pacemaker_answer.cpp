@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <filesystem>
 
 #include "plugin/cli/common/daemon_status.hpp"
 #include "plugin/cli/common/reply_text.hpp"
@@ -144,6 +145,15 @@ std::string fencing_text(const control::fencing_status& fencing) {
 }
 
 }  // namespace
+
+std::string default_pacemaker_helper() {
+    namespace fs = std::filesystem;
+    const fs::path helper = DISKHB_LIBEXEC_DIR "/pacemaker-state";  // may be absolute
+    std::error_code ignored;
+    const auto own =
+        fs::read_symlink("/proc/self/exe", ignored).parent_path().parent_path() / helper;
+    return fs::exists(own, ignored) ? own : "/usr" / helper;
+}
 
 control::pacemaker_status ask_pacemaker(const std::string& helper,
                                         std::chrono::milliseconds timeout) {

@@ -11,7 +11,8 @@
 
 namespace diskhb::cli {
 
-inline constexpr const char* pacemaker_helper_default = DISKHB_LIBEXEC_DIR "/pacemaker-state";
+// The helper below the prefix of this program if it is there, otherwise below /usr.
+std::string default_pacemaker_helper();
 
 // Runs the helper, and kills it after `timeout`. Always sets `error`, which is empty if the helper
 // responds. Thread-safe.

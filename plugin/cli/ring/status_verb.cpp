@@ -30,7 +30,7 @@ namespace {
 struct status_command {
     std::string socket = control_socket_default;
     std::string config = daemon::config_path_default;
-    std::string pacemaker_helper = pacemaker_helper_default;
+    std::string pacemaker_helper = default_pacemaker_helper();
     bool cluster = false;
     bool json = false;
 };
@@ -139,7 +139,7 @@ std::string ring_lines(const control::ring_status& ring) {
     if (ring.interface_error) {
         text += fmt::format("  {}\n", in_colour(colour::bad, *ring.interface_error));
     }
-    text += fmt::format("  volume {}\n", ring.volume);
+    text += fmt::format("  volume {}{}\n", ring.volume, ring.io ? ", io " + *ring.io : "");
     if (ring.slow_polling == true && state == "running") {
         text += "  no traffic needs this ring now, so its volume is read less often\n";
     }

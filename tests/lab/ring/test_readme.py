@@ -20,7 +20,7 @@ ELSEWHERE = (
     "tests/demo",  # lab.demo, lab.demo_two_sites
     "tests/run",  # runs this test
     "tests/install-packages", "cmake --preset", "cmake --build",  # tests/run, with the preset release
-    "cpack ", "apt-get install",  # admin.packages, tests/guests
+    "ha-configs/build-packages", "apt-get install",  # admin.from_clone, admin.packages, tests/guests
     "diskhb setup --pcs", "diskhb setup --crm",  # lab.pacemaker_setup_pcs, lab.pacemaker_setup_crm
     "diskhb drill --all --report",  # lab.drill
 )
@@ -44,7 +44,7 @@ def readme_text():
 def readme_commands(text):
     """The command lines of the code blocks, in order, without comments."""
     lines = re.findall(r"^ {4,}(\S.*)$", text, re.MULTILINE)
-    begins = re.compile(r"^(diskhbd?|corosync-|systemctl|systemd-|cmake|cpack|tests/|apt|pcs|crm|ip)\b")
+    begins = re.compile(r"^(diskhbd?|corosync-|systemctl|systemd-|cmake|ha-configs/|tests/|apt|pcs|crm|ip)\b")
     return [re.sub(r"\s+#.*", "", line) for line in lines if begins.match(line)]
 
 
