@@ -183,7 +183,8 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
     choice.stands_back = std::max(theirs, state.own);
     choice.stall = state.stall;
     choice.steady_needed = state.steady_needed;
-    if (choice.stands_back == stand_back::no) {
+    const bool seems_dead = peer.silent_for >= 2 * at.rules.token;
+    if (choice.stands_back == stand_back::no || seems_dead) {
         state.seen_apart = {};
     } else if (is_beating(peer)) {
         state.seen_apart += choice.stands_back == stand_back::unsteady ? at.passed : arrival;

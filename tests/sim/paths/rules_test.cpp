@@ -286,6 +286,16 @@ TEST_F(three_nodes, let_a_node_leave_that_has_lived_on_the_ring_for_too_long) {
     EXPECT_LE(wait_for_whole(), token + 1s);
 }
 
+TEST_F(three_nodes, tell_nothing_about_a_node_that_dies_during_a_stand_back) {
+    world_.rules(1).on_ring_most = 10s;
+    cut_node_1();
+    world_.run(20s);
+    ASSERT_TRUE(world_.choice(1, 3).is_in_effect);
+    world_.network = {};
+    stall(3, 20s);
+    EXPECT_FALSE(world_.choice(1, 3).is_in_effect);
+}
+
 TEST_F(three_nodes, let_no_node_leave_while_another_joins) {
     world_.rules(1).on_ring_most = 30s;
     world_.network = {};
