@@ -95,6 +95,7 @@ CRASHES = Fault("crashes", ((5, lambda lab: lab.node("n3").end_process("diskhbd"
 CARRIED = Goal(3, same_membership=True)
 NO_HARM = Goal(5, above_control=True)
 ONE_STALL = Goal(8, above_control=True)  # the cut, and stalls that add up to a token
+ONE_SPLIT = Goal(15, above_control=True)  # the first stall may also cost the token, and so a new membership
 AVOIDED = Goal(6, median_ms=20)
 
 PLAIN = [
@@ -104,7 +105,7 @@ PLAIN = [
     Row("stutter", "node 1 is cut off, and its storage stops for 9 s of every 14", CUT, NO_HARM, stutter("n1"), volume="nbd"),
     Row("stutter-other", "node 1 is cut off, and the storage of node 3 does so", CUT, NO_HARM, stutter("n3"), volume="nbd"),
     Row("stutter-short", "node 1 is cut off, and its storage stops for 4 s of every 6", CUT, ONE_STALL, stutter("n1", 2, 6), volume="nbd"),
-    Row("crashes", "node 1 is cut off, and diskhbd of node 3 is dead for 4 s of every 9", CUT, ONE_STALL, CRASHES),
+    Row("crashes", "node 1 is cut off, and diskhbd of node 3 is dead for 4 s of every 9", CUT, ONE_SPLIT, CRASHES),
     Row("slew", "node 1 is cut off, and its clock is slewed to run 8.33 % fast", CUT, CARRIED, slew=1),
     Row("slew-back", "node 1 is cut off, and its clock is slewed to run 8.33 % slow", CUT, CARRIED, slew=-1),
     *(Row(f"loss-{percent}", f"node 1's port loses {percent} % of the packets", loss(percent), AVOIDED) for percent in (5, 10, 30)),
