@@ -65,7 +65,7 @@ copy_target open_target(const std::string& source_path, const format::superblock
         outcome.io_errno = engine::errno_of(found.error());
         outcome.is_refused =
             found.error().category() == error_category() && found.error() != errc::timed_out;
-        if (outcome.is_refused) {
+        if (outcome.is_refused && found.error() != errc::format_1) {
             outcome.error += fmt::format("; make it one with: diskhb format {} --copy-of {}",
                                          target_path, source_path);
         }

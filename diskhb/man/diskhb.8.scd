@@ -102,7 +102,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--upgrade*
 		Converts a volume of format 1 in place, instead of formatting it: cluster, uuid and layout stay. Refuses while a node
-		writes to it. If it is interrupted, run it again. Changes nothing on a volume of format 2. Takes no other option but *--json*.
+		writes to it, or if it has been given other content. If it is interrupted, run it again. On a volume of format 2, it only
+		rewrites a superblock that is damaged. Takes no other option but *--json*.
 
 	*--json*
 		Prints the new volume as JSON, as *info* does.

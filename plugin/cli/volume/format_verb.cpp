@@ -129,7 +129,8 @@ std::string describe_content(const std::string& object, const std::string& path,
             fmt::format("a diskhb volume of cluster {}", printable(found->cluster_name));
         content = content.empty() ? volume : volume + " and " + content;
     } else if (found.error() == errc::format_1) {
-        content = "a diskhb volume of format 1, which --upgrade converts";
+        content += content.empty() ? "a diskhb volume of format 1, which --upgrade converts"
+                                   : " over a diskhb volume of format 1";
     } else if (is_volume_of_another_program(found.error())) {
         content = fmt::format("a diskhb volume that this program cannot read ({})",
                               error_name(static_cast<errc>(found.error().value())));
@@ -344,6 +345,13 @@ int run_upgrade(const format_command& command) {
         throw volume_error(command.path, error);
     }
     if (found.first != content || found.copy != content) {
+        // A partition table or a RAID signature may leave the start of a superblock in place.
+        if (const auto other = known_content(path_of(claimed), command.path); !other.empty()) {
+            throw setup_error(
+                exit_in_use,
+                fmt::format("{}: holds {} over an earlier volume; an upgrade would destroy that",
+                            command.path, other));
+        }
         refuse_live_unknown_volume(command.path, *device, content.geometry.scratch_offset());
         write(command, claimed,
               [&](const auto& options) { return device::upgrade_volume(*device, found, options); });

@@ -83,6 +83,9 @@ volume_info gather(const std::string& path) {
     if (!pair.either()) {
         throw volume_error(path, pair.either().error());
     }
+    if (!pair.best() && pair.either()->version == 1) {
+        throw volume_error(path, pair.best().error());  // a remnant, which no upgrade accepts
+    }
     volume_info info;
     info.content = *pair.either();
     info.first_state =
