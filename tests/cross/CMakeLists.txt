@@ -18,11 +18,11 @@ set(sources
     engine/slot_watch_test.cpp engine/statistics_test.cpp device/volume_test.cpp
     device/volume_upgrade_test.cpp)
 list(TRANSFORM sources PREPEND ../unit/)
-add_executable(portable_tests ${sources})
+add_executable(portable_tests plain_mutexes.cpp ${sources})
 set_target_properties(portable_tests PROPERTIES UNITY_BUILD OFF)
 target_link_libraries(portable_tests PRIVATE diskhb_test_support diskhb_cli GTest::gmock GTest::gtest_main)
 target_compile_options(portable_tests PRIVATE -Wno-restrict)
 target_precompile_headers(portable_tests PRIVATE ${library_headers} <gmock/gmock.h>)
 
-add_executable(exchange exchange.cpp)
+add_executable(exchange exchange.cpp plain_mutexes.cpp)
 target_link_libraries(exchange PRIVATE diskhb diskhb_flags)
