@@ -44,7 +44,7 @@ def format_1(lab, report):
         volume.write(image.read())
     check_info(1)
     node.start_diskhbd()
-    wait_until(lambda: REMEDY in node.ring_status()["error"], 10, "the refusal of diskhbd")
+    wait_until(lambda: REMEDY in node.log_text("/var/log/diskhbd.log"), 10, "the refusal of diskhbd")
     node.end_process("diskhbd")
     for words in ([node.program("bin/diskhbd"), "--check"], [diskhb, "dump", device],
                   [diskhb, "setup", "--crm", "--link", "1", "--volume", device]):
