@@ -317,8 +317,9 @@ result<std::chrono::nanoseconds> node::implementation::echo(
     if (token == 0) {
         return errc::full;
     }
+    const std::uint64_t stored = little_endian(token);
     const auto error = submit(to, packet_type::control, format::frame_kind::echo_request,
-                              std::as_bytes(std::span(&token, 1)));
+                              std::as_bytes(std::span(&stored, 1)));
     const auto took = echoes_.wait(token, error ? std::chrono::nanoseconds(0) : timeout);
     if (error) {
         return error;
