@@ -20,8 +20,9 @@ BOOST_DESCRIBE_STRUCT(command_output, (), (schema_version))
 struct diagnostic_output {
     std::string severity;  // "error", "unknown", "advice", "note"
     std::string text;
+    std::string subject;  // "configuration", "ring", "network", "quorum", "storage", "firewall"
 };
-BOOST_DESCRIBE_STRUCT(diagnostic_output, (), (severity, text))
+BOOST_DESCRIBE_STRUCT(diagnostic_output, (), (severity, text, subject))
 
 struct check_output : command_output {
     bool safe = false;

@@ -11,6 +11,7 @@
 #include "plugin/control/maintenance_output.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/report_output.hpp"
+#include "plugin/control/setup_output.hpp"
 #include "plugin/control/slot_output.hpp"
 #include "plugin/control/volume_output.hpp"
 
@@ -41,6 +42,7 @@ int main(int count, char** words) {
     const std::filesystem::path folder = words[1];
     std::filesystem::create_directories(folder);
     write_schema<capture_output>(folder, "capture");
+    write_schema<cluster_check_output>(folder, "check");
     write_schema<copy_output>(folder, "copy now");
     write_schema<copy_daemon_status>(folder, "copy status");
     write_schema<drill_output>(folder, "drill");
@@ -56,6 +58,7 @@ int main(int count, char** words) {
     write_schema<volumes_outcome>(folder, "quorum volumes");
     write_schema<report_output>(folder, "report");
     write_schema<check_output>(folder, "setup");
+    write_schema<setup_output>(folder, "setup plan");
     write_schema<slot_output>(folder, "slot");
     write_schema<status_output>(folder, "status");
     write_schema<verdict_output>(folder, "verdict");

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "control/control_request.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/copyd/copy_protocol.hpp"
 #include "plugin/daemon/control_server.hpp"
-#include "plugin/ringd/config/config.hpp"
 
 namespace spdlog {
 class logger;

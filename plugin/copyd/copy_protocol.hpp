@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "copy/copy_job.hpp"
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/config/ring_config.hpp"
 
 namespace diskhb::copyd {
 

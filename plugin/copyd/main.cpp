@@ -8,6 +8,7 @@
 #include "plugin/copyd/target_check.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
+#include "plugin/daemon/startup_wait.hpp"
 
 namespace {
 
@@ -26,7 +27,8 @@ int run(const program_options& chosen) {
         return exit_ok;
     }
     const auto log = make_logger("diskhb-copyd");
-    auto waiting = startup_of("diskhb-copyd", chosen.config, &daemon_config::copy_socket);
+    startup_options waiting{"diskhb-copyd",
+                            [path = chosen.config] { return sockets_in(path).copy_socket; }};
     waiting.announces_maintenance = false;  // its account may have no access to Corosync
     const auto config = wait_for_config(waiting, read, *log);
     if (!config) {

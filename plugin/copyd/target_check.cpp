@@ -8,7 +8,7 @@
 #include "copy/copy_target.hpp"
 #include "device/volume.hpp"
 #include "device/volume_error.hpp"
-#include "plugin/daemon/service_account.hpp"
+#include "plugin/host/service_account.hpp"
 
 namespace diskhb::copyd {
 namespace {

@@ -26,6 +26,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "plugin/config/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
 
 namespace diskhb::daemon {

@@ -46,8 +46,6 @@ void avoid_oom_killer(spdlog::logger& log);
 // and continues. Call before any other thread starts.
 void become_io_flusher(spdlog::logger& log);
 
-// Lower than that of Corosync, which uses the highest priority.
-inline constexpr int realtime_priority = 50;
 // Switches the process to SCHED_RR. Call before any other thread starts.
 void become_realtime(spdlog::logger& log);
 

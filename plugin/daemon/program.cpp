@@ -10,7 +10,7 @@
 #include <exception>
 
 #include "diskhb/error.hpp"
-#include "plugin/daemon/cluster_config.hpp"
+#include "plugin/config/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/daemon/process.hpp"
 

@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "plugin/daemon/cluster_config.hpp"
+#include "plugin/config/cluster_config.hpp"
 
 namespace spdlog {
 class logger;

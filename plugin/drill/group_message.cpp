@@ -135,7 +135,8 @@ class reader {
 };
 
 template <class Codec, class Message>
-requires std::same_as<std::remove_const_t<Message>, view_request>
+requires std::same_as<std::remove_const_t<Message>, view_request> ||
+    std::same_as<std::remove_const_t<Message>, check_request>
 void describe(Codec& codec, Message& message) { codec.field(message.token); }
 
 template <class Codec, class Message>
@@ -269,6 +270,10 @@ void describe(Codec& codec, Message& message) {
     codec.choice(message.protocols.configured, dlm_protocol::sctp);
     codec.choice(message.protocols.running, dlm_protocol::sctp);
 }
+
+template <class Codec, class Message>
+requires std::same_as<std::remove_const_t<Message>, note_message>
+void describe(Codec& codec, Message& message) { codec.field(message.json); }
 
 // The kind of a message is its index in the variant.
 template <std::size_t Kind = 0>

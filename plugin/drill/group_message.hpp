@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "plugin/corosync/cpg.hpp"
+#include "plugin/host/dlm.hpp"
 #include "plugin/watch/interconnect.hpp"
 
 namespace diskhb::drill {
@@ -149,19 +150,24 @@ struct drill_tcp_report {
     std::vector<tcp_book> connections;
 };
 
-enum class dlm_protocol : std::uint8_t { unknown = 0, tcp = 1, sctp = 2 };
-struct dlm_protocols {
-    dlm_protocol configured = dlm_protocol::unknown;  // unknown: dlm.conf cannot be read
-    dlm_protocol running = dlm_protocol::unknown;     // unknown: DLM is stopped
-};
 // Sent before each `view`. A message of its own, because older nodes would reject a longer `view`.
 struct dlm_view {
     dlm_protocols protocols;
 };
 
+// Sent before each `view`, and in reply to check_request: a control::node_note as JSON.
+struct note_message {
+    std::vector<std::byte> json;
+};
+
+// Asks the services in the group to check their nodes.
+struct check_request {
+    std::uint64_t token = 0;
+};
+
 using group_message =
     std::variant<view_request, view, drill_begin, drill_phase, drill_data, drill_end, drill_report,
-                 drill_passed, drill_tcp_report, dlm_view>;
+                 drill_passed, drill_tcp_report, dlm_view, note_message, check_request>;
 
 // Lists, texts and payloads that are too long are truncated.
 std::vector<std::byte> encode(const group_message& message);

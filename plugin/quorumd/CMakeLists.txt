@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# diskhb-quorumd. The directories config, volume and vote use only lease; the daemon uses all four.
+# diskhb-quorumd. The directories volume and vote use only lease; the daemon uses all three.
 
 # The decisions of the lease and the checks of a volume, without I/O.
 add_library(diskhb_quorumd_lease STATIC
@@ -13,11 +13,9 @@ add_library(diskhb_quorumd_lease STATIC
 target_include_directories(diskhb_quorumd_lease PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_quorumd_lease PUBLIC diskhb_internal)
 
-# Configuration, reports and device identification; also used by the CLI.
-add_library(diskhb_quorumd_config STATIC
-    config/quorum_check.cpp config/quorum_config.cpp config/sbd_settings.cpp quorum_log.cpp quorum_status.cpp
-    volume/device_identity.cpp)
-target_link_libraries(diskhb_quorumd_config PUBLIC
+# Reports and device identification; also used by the CLI.
+add_library(diskhb_quorumd_report STATIC quorum_log.cpp quorum_status.cpp volume/device_identity.cpp)
+target_link_libraries(diskhb_quorumd_report PUBLIC
     diskhb_quorumd_lease diskhb_daemon nlohmann_json::nlohmann_json)
 
 # Access to Corosync, the volumes and the host. A library, so that tests
@@ -28,7 +26,7 @@ add_library(diskhb_quorumd STATIC
     volume/disk_thread.cpp volume/disk_volume.cpp volume/grant_memory.cpp volume/mismatch_file.cpp
     vote/process_watch.cpp vote/gather_watch.cpp vote/settings_watch.cpp vote/vote_session.cpp vote/vote_thread.cpp
     vote/vote_worker.cpp vote/word_exchange.cpp)
-target_link_libraries(diskhb_quorumd PUBLIC diskhb_quorumd_config diskhb_corosync)
+target_link_libraries(diskhb_quorumd PUBLIC diskhb_quorumd_report diskhb_corosync)
 
 add_executable(diskhb-quorumd main.cpp)
 target_link_libraries(diskhb-quorumd PRIVATE diskhb_quorumd)

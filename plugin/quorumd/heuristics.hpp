@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "plugin/daemon/child_process.hpp"
-#include "plugin/quorumd/config/quorum_config.hpp"
+#include "plugin/config/quorum_config.hpp"
+#include "plugin/host/child_process.hpp"
 
 namespace diskhb::quorumd {
 

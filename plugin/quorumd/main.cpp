@@ -3,10 +3,10 @@
 #include <fmt/core.h>
 #include <spdlog/logger.h>
 
+#include "plugin/config/quorum_config.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/daemon/startup_wait.hpp"
-#include "plugin/quorumd/config/quorum_config.hpp"
 #include "plugin/quorumd/quorum_daemon.hpp"
 #include "plugin/quorumd/volume_check.hpp"
 

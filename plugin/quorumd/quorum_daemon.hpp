@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "base/clock.hpp"
+#include "plugin/config/quorum_config.hpp"
 #include "plugin/daemon/control_server.hpp"
-#include "plugin/quorumd/config/quorum_config.hpp"
 #include "plugin/quorumd/heuristics.hpp"
 #include "plugin/quorumd/lease/lease.hpp"
 #include "plugin/quorumd/quorum_status.hpp"

@@ -34,6 +34,12 @@ void quorum_daemon::handle_options(const device_options& in_force) {
     if (is_stopping_) {
         return;
     }
+    if (in_force.model.empty() && !votes_in_force_) {
+        log_.warn(
+            "Corosync does not count the quorum device yet; when it runs on all nodes, run "
+            "corosync-cfgtool -R");
+        return;
+    }
     if (in_force.model.empty()) {
         log_.error(
             "corosync.conf no longer has a quorum device: exiting; if this is intended, run "

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "plugin/quorumd/config/quorum_config.hpp"
+#include "plugin/config/quorum_config.hpp"
 #include "plugin/quorumd/lease/lease.hpp"
 #include "plugin/quorumd/volume/volume_snapshot.hpp"
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/clock.hpp"
-#include "plugin/daemon/service_account.hpp"
+#include "plugin/host/service_account.hpp"
 #include "plugin/quorumd/volume/disk_thread.hpp"
 #include "plugin/quorumd/volume/disk_volume.hpp"
 

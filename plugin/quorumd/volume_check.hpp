@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "plugin/quorumd/config/quorum_config.hpp"
+#include "plugin/config/quorum_config.hpp"
 #include "plugin/quorumd/lease/majority.hpp"
 
 namespace diskhb::quorumd {

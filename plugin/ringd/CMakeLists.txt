@@ -9,9 +9,7 @@ target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal)
 # layers, each of which uses only the layers before it: choice; config; tunnel and copy; link; path;
 # route and peer; the files in this directory.
 add_library(diskhb_ringd STATIC
-    config/address_conflict.cpp config/config.cpp config/node_list.cpp config/route_config.cpp
-    config/path_config.cpp config/peer_config.cpp config/scheduling_config.cpp config/tuning_config.cpp
-    config/volume_check.cpp config/volume_roles.cpp
+    config/address_conflict.cpp config/node_list.cpp config/volume_check.cpp
     tunnel/route_table.cpp tunnel/route_tunnel.cpp tunnel/tun_device.cpp tunnel/tun_reader.cpp
     tunnel/peer_table.cpp tunnel/tunnel.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "control/ring_status.hpp"
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/ringd/link/ring_snapshot.hpp"
 
 namespace diskhb::ringd {

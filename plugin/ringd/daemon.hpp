@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "control/control_request.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/daemon/control_server.hpp"
 #include "plugin/net/netlink.hpp"
-#include "plugin/ringd/config/config.hpp"
 #include "plugin/ringd/config/node_list.hpp"
 #include "plugin/ringd/control_protocol.hpp"
 #include "plugin/ringd/copy/copy_service.hpp"

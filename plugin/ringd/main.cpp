@@ -5,12 +5,13 @@
 
 #include <utility>
 
-#include "plugin/daemon/peer_obstacles.hpp"
+#include "plugin/config/ring_config.hpp"
+#include "plugin/config/tuning_config.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
+#include "plugin/daemon/startup_wait.hpp"
+#include "plugin/host/peer_obstacles.hpp"
 #include "plugin/ringd/config/address_conflict.hpp"
-#include "plugin/ringd/config/config.hpp"
-#include "plugin/ringd/config/tuning_config.hpp"
 #include "plugin/ringd/config/volume_check.hpp"
 #include "plugin/ringd/daemon.hpp"
 
@@ -54,7 +55,8 @@ int run(const program_options& chosen) {
     }
     const auto log = make_logger("diskhbd");
     auto config = wait_for_config(
-        startup_of("diskhbd", chosen.config, &daemon_config::control_socket), read, *log);
+        {"diskhbd", [path = chosen.config] { return sockets_in(path).control_socket; }}, read,
+        *log);
     if (!config) {
         return exit_ok;
     }

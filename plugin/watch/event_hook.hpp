@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/daemon/child_process.hpp"
+#include "plugin/host/child_process.hpp"
 
 namespace diskhb::watch {
 

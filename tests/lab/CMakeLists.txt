@@ -11,10 +11,10 @@ use_headers(diskhb_plugin_headers cpg_stream)
 if(DISKHB_DEMO)
     # The diskhb command with two verbs.
     add_executable(diskhb_command programs/demo_verbs.cpp ${plugin}/cli/main.cpp
-        ${plugin}/cli/common/json_output.cpp ${plugin}/cli/common/text.cpp ${plugin}/cli/ring/ping_verb.cpp
-        ${plugin}/cli/volume/device_facts.cpp ${plugin}/cli/volume/format_verb.cpp
-        ${plugin}/cli/volume/live_nodes.cpp ${plugin}/cli/volume/unknown_data.cpp
-        ${plugin}/cli/volume/volume_access.cpp ${plugin}/cli/volume/volume_text.cpp
+        ${plugin}/text/json_output.cpp ${plugin}/text/text.cpp ${plugin}/cli/ring/ping_verb.cpp
+        ${plugin}/volume/device_facts.cpp ${plugin}/cli/volume/format_verb.cpp
+        ${plugin}/volume/live_nodes.cpp ${plugin}/volume/unknown_data.cpp
+        ${plugin}/volume/volume_access.cpp ${plugin}/volume/volume_text.cpp
         ${plugin}/quorumd/volume/device_identity.cpp)
     set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb
         RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)

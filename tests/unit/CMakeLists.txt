@@ -5,16 +5,17 @@
 set(single_threaded
     base/cpu_budget_test.cpp base/latency_test.cpp base/unslewed_time_test.cpp
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
-    cli/cluster/drill_check_test.cpp cli/cluster/page_test.cpp
-    cli/cluster/removal_plan_test.cpp cli/cluster/setup_quorum_test.cpp
-    cli/common/copy_lag_test.cpp cli/common/text_test.cpp cli/common/verdict_test.cpp
-    cli/common/version_text_test.cpp
-    cli/quorum/quorum_check_test.cpp cli/quorum/quorum_report_test.cpp
+    drill/drill_check_test.cpp drill/page_test.cpp
+    setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp
+    health/protection_test.cpp
+    cli/common/copy_lag_test.cpp text/text_test.cpp health/verdict_test.cpp
+    text/version_text_test.cpp
+    health/quorum_check_test.cpp volume/quorum_report_test.cpp
     cli/quorum/volume_change_test.cpp
     cli/report/report_test.cpp
     cli/ring/copy_attributes_test.cpp
-    cli/volume/path_silence_test.cpp cli/volume/slot_capture_test.cpp
-    cli/volume/slot_plan_test.cpp cli/volume/slot_report_test.cpp
+    host/path_silence_test.cpp cli/volume/slot_capture_test.cpp
+    volume/slot_plan_test.cpp volume/slot_report_test.cpp
     control/record_test.cpp control/reply_test.cpp
     copy/slot_copier_test.cpp
     corosync/conf/corosync_conf_test.cpp corosync/conf/timer_advice_test.cpp
@@ -33,7 +34,7 @@ set(single_threaded
     log/send_log_test.cpp
     net/ip_prefix_test.cpp net/packet_test.cpp
     quorumd/quorum_status_test.cpp
-    quorumd/config/quorum_config_test.cpp
+    config/quorum_config_test.cpp
     quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
     quorumd/lease/lease_clock_test.cpp quorumd/lease/lease_former_test.cpp
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
@@ -44,17 +45,17 @@ set(single_threaded
     quorumd/lease/poll_plan_test.cpp quorumd/lease/timeouts_doc_test.cpp
     quorumd/lease/volume_agreement_test.cpp quorumd/lease/withdrawal_test.cpp
     quorumd/volume/mismatch_file_test.cpp quorumd/vote/word_exchange_test.cpp
-    ringd/config/address_conflict_test.cpp ringd/config/config_test.cpp
-    ringd/config/node_list_test.cpp ringd/config/route_config_test.cpp
-    ringd/config/path_config_test.cpp ringd/config/volume_roles_test.cpp
+    ringd/config/address_conflict_test.cpp config/ring_config_test.cpp
+    ringd/config/node_list_test.cpp config/route_config_test.cpp
+    config/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
     ringd/link/change_log_test.cpp ringd/path/path_report_test.cpp
     ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
     ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
     watch/interconnect_test.cpp watch/stream_record_test.cpp
-    cli/cluster/maintenance_check_test.cpp cli/cluster/dlm_check_test.cpp
-    ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp daemon/firewall_test.cpp
+    health/maintenance_check_test.cpp health/dlm_check_test.cpp
+    ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp host/firewall_test.cpp
     engine/hot_policy_test.cpp device/volume_upgrade_test.cpp)
 foreach(source ${single_threaded})
     file(STRINGS ${source} starts_thread REGEX "std::j?thread|std::async|boost/asio")
@@ -65,12 +66,12 @@ endforeach()
 set(threaded
     base/realtime_thread_test.cpp
     channel/channel_test.cpp channel/greeting_test.cpp
-    cli/common/file_test.cpp
-    cli/volume/volume_meter_test.cpp
+    host/file_test.cpp
+    volume/volume_meter_test.cpp
     control/copy_now_test.cpp
     copy/copy_job_test.cpp
     corosync/corosync_library_test.cpp
-    daemon/child_process_test.cpp daemon/service_account_test.cpp daemon/startup_wait_test.cpp
+    host/child_process_test.cpp host/service_account_test.cpp daemon/startup_wait_test.cpp
     device/block_device_test.cpp device/io_error_test.cpp device/volume_test.cpp
     engine/node_sites_test.cpp engine/node_test.cpp engine/receive_queue_test.cpp
     engine/receiver_test.cpp engine/send_queue_test.cpp
@@ -92,21 +93,23 @@ list(SORT single_threaded COMPARE FILE_BASENAME)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
+    config/route_config_test.cpp
     base/cpu_budget_test.cpp base/realtime_thread_test.cpp base/unslewed_time_test.cpp
-    cli/cluster/page_test.cpp device/volume_upgrade_test.cpp
-    cli/cluster/removal_plan_test.cpp cli/cluster/setup_quorum_test.cpp
-    cli/cluster/maintenance_check_test.cpp
+    drill/page_test.cpp device/volume_upgrade_test.cpp
+    setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp
+    health/protection_test.cpp
+    health/maintenance_check_test.cpp
     cli/quorum/volume_change_test.cpp
     cli/report/report_test.cpp
-    cli/volume/slot_report_test.cpp
+    volume/slot_report_test.cpp
     format/table_block_test.cpp
     log/clock_watch_test.cpp log/peer_reader_limits_test.cpp
     quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
     quorumd/lease/lease_repair_test.cpp quorumd/lease/lease_survivor_test.cpp
     quorumd/lease/neighbourhood_test.cpp quorumd/lease/timing_test.cpp
-    quorumd/volume/mismatch_file_test.cpp ringd/config/path_config_test.cpp
-    quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp daemon/firewall_test.cpp)
+    quorumd/volume/mismatch_file_test.cpp config/path_config_test.cpp
+    quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp host/firewall_test.cpp)
 # -Og compiles gtest's macros fastest.
 add_headers(diskhb_test_headers ${plugin_headers} <gmock/gmock.h>)
 target_link_libraries(diskhb_test_headers PRIVATE GTest::gmock)

@@ -11,22 +11,22 @@
 #include <random>
 #include <utility>
 
-#include "plugin/cli/cluster/cluster_session.hpp"
-#include "plugin/cli/cluster/corosync_answer.hpp"
-#include "plugin/cli/cluster/drill_check.hpp"
-#include "plugin/cli/cluster/drill_page.hpp"
-#include "plugin/cli/cluster/drill_text.hpp"
-#include "plugin/cli/cluster/last_drill.hpp"
-#include "plugin/cli/cluster/pacemaker_health.hpp"
-#include "plugin/cli/cluster/setup_facts.hpp"
-#include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/page_file.hpp"
-#include "plugin/cli/common/reply_text.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/drill/drill_check.hpp"
+#include "plugin/drill/drill_page.hpp"
 #include "plugin/drill/drill_script.hpp"
+#include "plugin/drill/drill_text.hpp"
 #include "plugin/drill/network_cut.hpp"
+#include "plugin/facts/node_survey.hpp"
+#include "plugin/host/corosync_answer.hpp"
+#include "plugin/host/last_drill.hpp"
+#include "plugin/host/pacemaker_health.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/reply_text.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/watch/service/cluster_session.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -61,20 +61,12 @@ std::uint64_t random_number() {
     return (std::uint64_t{source()} << 32) | source();
 }
 
-// Makes the timer check use median latencies, because a single stall of the host distorts diskhbd's
-// p99 latencies for several minutes.
-void use_median_latencies(std::vector<control::ring_status>& rings) {
-    for (auto& ring : rings) {
-        ring.write_latency_us_p99 = ring.write_latency_us_p50;
-        ring.read_latency_us_p99 = ring.read_latency_us_p50;
-    }
-}
-
 class drill_run {
   public:
     drill_run(const drill_command& command, drill_record& record)
         : command_(command),
           record_(record),
+          config_(read_host_config(command.config).with_ring()),
           session_(options_of(command), handlers()),
           timer_(session_.loop()) {
         facts_.conf = session_.conf();
@@ -94,9 +86,9 @@ class drill_run {
     }
 
   private:
-    static cluster_session::options options_of(const drill_command& command) {
+    cluster_session::options options_of(const drill_command& command) const {
         cluster_session::options how;
-        how.config = command.config;
+        how.config = config_;
         how.socket = command.socket;
         how.in_group = true;
         how.may_cut = true;
@@ -151,14 +143,13 @@ class drill_run {
         return call;
     }
 
-    std::vector<diagnostic> check_files() {
-        auto input = gather_setup({facts_.conf.path, command_.config, command_.socket});
+    std::vector<finding> check_files() {
+        // Check only this node, because every other node reports its own links.
+        const auto input = survey_node(config_, command_.socket);
         record_.daemon = input.status;
-        if (input.status) {
-            use_median_latencies(input.status->rings);
+        if (!input.links) {
+            (void)ask_corosync();  // throws with the exit code for the cause
         }
-        // Check only the links of this node, because every other node reports its own links.
-        input.links = ask_corosync();
         return check_setup(input);
     }
 
@@ -365,6 +356,7 @@ class drill_run {
     drill_command command_;
     drill_record& record_;
     drill_facts& facts_ = record_.facts;
+    host_config config_;
     cluster_session session_;
     boost::asio::steady_timer timer_;
     std::map<std::uint32_t, corosync::group_member> answered_;

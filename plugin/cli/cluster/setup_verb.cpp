@@ -1,400 +1,356 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// diskhb setup: prints or runs the steps that add a ring with pcs or crmsh, or checks whether a
-// cluster with a ring is safe.
+// diskhb setup: adds ring, quorum device and agents to a running cluster, or removes them.
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <filesystem>
-#include <memory>
-
 #include "diskhb/copy.hpp"
-#include "diskhb/node.hpp"
-#include "plugin/cli/cluster/corosync_answer.hpp"
-#include "plugin/cli/cluster/dlm_check.hpp"
-#include "plugin/cli/cluster/network_users.hpp"
-#include "plugin/cli/cluster/removal.hpp"
-#include "plugin/cli/cluster/setup_apply.hpp"
-#include "plugin/cli/cluster/setup_facts.hpp"
-#include "plugin/cli/cluster/setup_plan.hpp"
-#include "plugin/cli/cluster/setup_quorum.hpp"
-#include "plugin/cli/cluster/setup_slots.hpp"
-#include "plugin/cli/common/configured_rings.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/table.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/cli/common/verdict.hpp"
-#include "plugin/cli/common/waiting.hpp"
-#include "plugin/cli/volume/volume_access.hpp"
-#include "plugin/cli/volume/volume_meter.hpp"
-#include "plugin/corosync/conf/link_roles.hpp"
-#include "plugin/corosync/link_states.hpp"
-#include "plugin/daemon/cluster_config.hpp"
-#include "plugin/daemon/maintenance.hpp"
-#include "plugin/drill/cut_guard.hpp"
-#include "plugin/net/netlink.hpp"
+#include "plugin/config/ring_config.hpp"
+#include "plugin/facts/cluster_survey.hpp"
+#include "plugin/health/protection.hpp"
+#include "plugin/host/remote.hpp"
+#include "plugin/setup/job_process.hpp"
+#include "plugin/setup/setup_survey.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/table.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 namespace {
 
-namespace fs = std::filesystem;
-
-struct setup_command {
+struct setup_command : setup_wish {
     bool pcs = false;
     bool crm = false;
     bool check = false;
     bool apply = false;
-    bool remove = false;
-    bool keep_timers = false;
+    bool all = false;
+    bool local = false;
+    bool together = false;
     bool json = false;
-    bool with_quorum = false;
-    bool without_agents = false;
-    bool without_peers = false;
-    std::string volume;
-    std::string interface = interface_default;
-    std::optional<unsigned> link;
-    std::string network;
-    std::string conf;
-    std::string config = daemon::config_path_default;
-    std::string socket = control_socket_default;
-    unsigned seconds = 3;
 };
 
-// Recommends timers for the measured latency of the volume. If the volume is not measured, for
-// example because it is not formatted yet, assumes a slow array.
-corosync::timers timers_for(const setup_command& command, bool is_formatted, std::size_t nodes) {
-    corosync::ring_times times{50'000, 500'000};
-    if (is_formatted && command.seconds != 0) {
-        const auto measured = measure_volume({command.volume, std::chrono::seconds(command.seconds),
-                                              false, [](auto) { return true; }});
-        const auto& write = measured.write.value_or(measured.read);
-        const auto poll_us = static_cast<std::uint64_t>(
-            std::chrono::duration_cast<std::chrono::microseconds>(node_options().poll_idle)
-                .count());
-        const auto one_way = [&](double write_us, double read_us) {
-            return corosync::one_way_us(static_cast<std::uint64_t>(write_us),
-                                        static_cast<std::uint64_t>(read_us), poll_us);
-        };
-        times = {one_way(write.p999_us, measured.read.p999_us),
-                 one_way(write.max_us, measured.read.max_us)};
+// The arguments that ask for the same on another node.
+word_list arguments_of(const setup_wish& wish) {
+    const setup_wish usual;
+    word_list words{"setup"};
+    const auto add = [&](bool is_given, const word_list& more) {
+        words.insert(words.end(), more.begin(), is_given ? more.end() : more.begin());
+    };
+    add(!wish.shell.empty(), {"--" + wish.shell});
+    add(wish.remove, {"--remove"});
+    add(!wish.remove, {"--volume", wish.volume});
+    add(wish.interface != usual.interface, {"--interface", wish.interface});
+    add(wish.link.has_value(), {"--link", std::to_string(wish.link.value_or(0))});
+    add(!wish.network.empty(), {"--network", wish.network});
+    add(wish.with_quorum, {"--quorum"});
+    add(wish.without_agents, {"--no-agents"});
+    add(wish.without_peers, {"--no-peers"});
+    add(wish.keep_timers, {"--keep-timers"});
+    add(wish.seconds != usual.seconds, {"--seconds", std::to_string(wish.seconds)});
+    add(!wish.conf.empty(), {"--corosync", wish.conf});
+    add(wish.config != usual.config, {"--config", wish.config});
+    add(wish.socket != control_socket_default, {"--socket", wish.socket});
+    return words;
+}
+
+word_list joined(word_list words, const word_list& more) {
+    words.insert(words.end(), more.begin(), more.end());
+    return words;
+}
+
+void refuse_bad_options(const setup_command& command) {
+    if (command.pcs + command.crm + command.check > 1) {
+        throw setup_error(exit_usage, "choose at most one of --pcs, --crm and --check");
     }
-    return corosync::advise_timers(times, static_cast<unsigned>(nodes));
-}
-
-// The interface of this host that has the node's address on this link; nullopt if there is none.
-std::optional<std::string> interface_of(const corosync::corosync_conf& conf,
-                                        const corosync::conf_node& node, unsigned link,
-                                        const std::vector<net::interface_address>& present) {
-    const auto address = net::resolve(node.ring_address[link], conf.totem.ip_version);
-    const auto found = std::ranges::find_if(
-        present, [&](const auto& each) { return address && each.address == *address; });
-    return found == present.end() ? std::nullopt : std::optional(found->interface);
-}
-
-// Refuses to guess which link is the ring: a link whose address this host does not have may be the
-// ring that was added on another node, or a network whose interface is down.
-void refuse_missing_address(const corosync::corosync_conf& conf, const corosync::conf_node& node,
-                            const std::vector<net::interface_address>& present) {
-    for (unsigned link = 0; link < conf.links.size(); ++link) {
-        if (!node.ring_address[link].empty() && !interface_of(conf, node, link, present)) {
-            throw setup_error(
-                exit_config,
-                fmt::format("{}: link {} has the address {}, which no interface of this host has; "
-                            "if another node added this link as the ring, add --link {}; if it is "
-                            "a network, configure the address first",
-                            conf.path, link, node.ring_address[link], link));
+    for (const auto& word : arguments_of(command)) {
+        if (printable(word) != word) {
+            throw setup_error(exit_usage, fmt::format("'{}' has a control character, an invisible "
+                                                      "one, or is not UTF-8; type it again",
+                                                      printable(word)));
         }
     }
-}
-
-// Rejects a link that exists but is a network: one whose address belongs to another interface, or
-// one that knet prefers to all links that are not among `rings`.
-void refuse_network(const corosync::corosync_conf& conf, const corosync::conf_node& node,
-                    unsigned link, const std::string& interface,
-                    const std::vector<net::interface_address>& present,
-                    const std::vector<unsigned>& rings) {
-    if (node.ring_address[link].empty()) {
-        return;
+    if (const auto problem = ringd::interface_problem(command.interface); !problem.empty()) {
+        throw setup_error(exit_usage,
+                          fmt::format("--interface '{}' {}", command.interface, problem));
     }
-    const auto found = interface_of(conf, node, link, present);
-    if (found && *found != interface) {
-        throw setup_error(exit_config,
-                          fmt::format("link {} cannot be the ring: its address {} is on interface "
-                                      "{}; correct --link, or the link in diskhb.toml",
-                                      link, node.ring_address[link], *found));
-    }
-    for (const unsigned other : corosync::network_links(conf, rings)) {
-        if (other != link && !corosync::takes_precedence(conf, link, other)) {
-            return;
-        }
-    }
-    throw setup_error(exit_config,
-                      fmt::format("{}: link {} cannot be the ring, because knet would prefer it to "
-                                  "all other links; correct --link, or the link in diskhb.toml; if "
-                                  "it is the ring, set knet_link_priority to 10 for the network",
-                                  conf.path, link));
-}
-
-// The link of the ring according to --link and diskhb.toml.
-std::optional<unsigned> known_link(const setup_command& command, bool has_config) {
-    if (!has_config) {
-        return command.link;
-    }
-    const auto rings = configured_rings(command.config);
-    const auto ring = std::ranges::find(rings, command.interface, &configured_ring::interface);
-    if (ring == rings.end()) {
-        throw setup_error(exit_config,
-                          fmt::format("{}: has no [[ring]] with the interface {}; add it, or name "
-                                      "the interface of the ring with --interface",
-                                      command.config, command.interface));
-    }
-    if (ring->link >= corosync::link_count_max || command.link.value_or(ring->link) != ring->link) {
-        throw setup_error(exit_config,
-                          fmt::format("{}: the ring {} has link {}{}", command.config,
-                                      command.interface, ring->link,
-                                      command.link ? "; leave out --link, or correct the file"
-                                                   : ", but the highest number is 7"));
-    }
-    return ring->link;
-}
-
-std::vector<net::ip_prefix> networks_of_host(net::netlink& netlink,
-                                             const std::vector<net::interface_address>& present) {
-    std::vector<net::ip_prefix> networks;
-    for (const auto& route : netlink.foreign_routes(net::ip_family::v4)) {
-        networks.push_back(route.destination);
-    }
-    for (const auto& each : present) {
-        networks.push_back(net::network_of(each.address, each.prefix_bits));
-    }
-    return networks;
-}
-
-// Returns false if no readable volume is found, which usually means that the device is not
-// formatted yet. Throws if the volume belongs to another cluster or has format 1, and must not be
-// touched.
-bool is_formatted_for(const std::string& volume, const std::string& cluster_name) {
-    device::path_source source(volume, device::path_source::access::read_only);
-    const auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
-    if (!opened) {
-        const auto problem = volume_error(volume, opened.error());
-        if (problem.exit_code() == exit_permission || opened.error() == errc::format_1) {
-            throw problem;
-        }
-        return false;
-    }
-    const std::string& found = opened->superblock.cluster_name;
-    if (found != cluster_name) {
-        throw setup_error(exit_cluster, fmt::format("{}: belongs to cluster '{}', not to '{}'",
-                                                    volume, found, cluster_name));
-    }
-    return true;
-}
-
-// The record leads back to the file before the first run, also after a run that has failed half
-// way or has added only a part. Without diskhb.toml, an existing record is a leftover.
-setup_plan plan_with_record(plan_facts input) {
-    if (input.has_config) {
-        input.record = read_record(input.conf.path);
-    }
-    auto plan = input.with_quorum ? plan_with_quorum(input) : plan_setup(input);
-    if (!plan.new_conf.empty()) {
-        plan.record = conf_record{input.conf_text, plan.new_conf};
-        if (input.record) {
-            plan.record->before =
-                undone(input.conf_text, input.conf, input.ring_links, *input.record);
-        }
-    }
-    return plan;
-}
-
-setup_plan make_plan(const setup_command& command) {
-    if (command.volume.empty() || command.volume.front() != '/') {
+    if (!command.remove && !command.check && !command.volume.starts_with('/')) {
         throw setup_error(exit_usage,
                           "--volume: name the shared block device by its absolute path, preferably "
                           "under /dev/disk/by-id");
     }
-    plan_facts input;
-    input.shell = command.pcs ? cluster_shell::pcs : cluster_shell::crm;
-    input.conf_text = daemon::read_text(command.conf);
-    input.conf = corosync::parse_corosync_conf(input.conf_text, command.conf);
-    refuse_unfit(input.conf);
-    std::error_code ignored;
-    input.has_config = fs::exists(fs::symlink_status(command.config, ignored));
-    input.ring_link = known_link(command, input.has_config);
-    if (input.has_config) {
-        input.ring_links = links_of(configured_rings(command.config));
-    }
-    net::netlink netlink;
-    const auto present = netlink.addresses();
-    input.host_networks = networks_of_host(netlink, present);
-    const auto* const node = corosync::find_local_node(input.conf, corosync::read_host_identity());
-    if (node != nullptr) {
-        input.node_name = node->name;
-        if (input.ring_link) {
-            refuse_network(input.conf, *node, *input.ring_link, command.interface, present,
-                           input.ring_links);
-        } else {
-            refuse_missing_address(input.conf, *node, present);
-        }
-    } else if (command.apply) {
-        throw setup_error(exit_config,
-                          fmt::format("{}: this host is not in the nodelist: neither its name nor "
-                                      "its addresses are there",
-                                      command.conf));
-    }
-    input.volume = command.volume;
-    input.interface = command.interface;
-    input.network = command.network;
-    input.config_path = command.config;
-    input.has_quorum_config = input.has_config && has_quorum_section(command.config);
-    input.running = ask_what_runs();
-    const auto users = find_network_users(input.conf, {}, {});
-    input.has_dlm_on_tcp =
-        (users.has_dlm_resource || !users.dlm_lockspaces.empty()) && !users.dlm_uses_sctp;
-    input.cib = stored_cib();
-    input.is_formatted = is_formatted_for(command.volume, input.conf.totem.cluster_name);
-    look_at_slots(input);
-    input.with_quorum = command.with_quorum;
-    input.with_shim = has_qdevice_shim();
-    input.with_agents = !command.without_agents;
-    input.with_peers = !command.without_peers;
-    const auto nodes = std::max<std::size_t>(input.conf.nodes.size(), 2);
-    input.timers = timers_for(command, input.is_formatted, nodes);
-    return plan_with_record(std::move(input));
 }
 
-int run_check(const setup_command& command) {
-    auto input = gather_setup({command.conf, command.config, command.socket});
-    try {
-        input.links = ask_corosync();
-        take_running_crypto(input.conf.totem);
-    } catch (const setup_error& problem) {
-        input.links_problem = problem.what();
+// What `diskhb check` finds without the help of the other nodes.
+int run_node_check(const setup_command& command) {
+    auto config = read_host_config_if_any(command.config);
+    config.corosync_conf = command.conf.empty() ? config.corosync_conf : command.conf;
+    auto input = survey_node(config, command.socket);
+    if (input.users.has_dlm || input.users.dlm_uses_sctp) {
+        ask_others(input.cluster, config, command.socket);
+        add_dlm_of_cluster(input);
     }
-    if (const auto found = check_dlm_of_cluster(input.users, command.config, command.socket)) {
-        input.of_host.push_back(*found);
-    }
-    const auto diagnostics = check_setup(input);
+    const auto found = check_setup(input);
     if (command.json) {
-        print_output(output_of(diagnostics));
+        print_output(output_of(found));
     } else {
-        fmt::print("{}", folded(setup_check_text(diagnostics), terminal_width()));
+        fmt::print("{}", folded(setup_check_text(found), terminal_width()));
     }
-    return is_safe(diagnostics) ? exit_ok : exit_failed;
+    return is_safe(found) ? exit_ok : exit_failed;
 }
 
-int run_remove(const setup_command& command) {
-    removal_facts input;
-    input.shell = command.pcs ? cluster_shell::pcs : cluster_shell::crm;
-    input.conf_text = daemon::read_text(command.conf);
-    input.conf = corosync::parse_corosync_conf(input.conf_text, command.conf);
-    input.config_path = command.config;
-    std::error_code error;
-    if (!fs::exists(command.config, error) && !error) {
-        fmt::print("# {} does not exist: there is nothing to remove on this node\n",
-                   command.config);
-        return exit_ok;
+void print_lines(const word_list& lines, const char* prefix, std::size_t from = 0) {
+    constexpr std::size_t columns = 80;
+    for (const auto& line : std::span(lines).subspan(std::min(from, lines.size()))) {
+        std::istringstream parts(folded(printable(line), columns - std::strlen(prefix)));
+        for (std::string part; std::getline(parts, part);) {
+            fmt::print("{}{}\n", prefix, part);
+        }
     }
-    const auto host = daemon::real_host();
-    const auto& node = daemon::local_node(input.conf, host);
-    const auto present = net::netlink().addresses();
-    const auto rings = configured_rings(command.config);
-    const auto ring_links = links_of(rings);
-    for (const auto& ring : rings) {
-        if (ring.link >= corosync::link_count_max) {
+    (void)std::fflush(stdout);
+}
+
+void print_diff(const std::string& path, const std::optional<std::string>& content) {
+    if (content) {
+        const auto diff = daemon::run_one(
+            {{"diff", "-NU1", "--label", path, "--label", path, "--", path, "-"}, *content},
+            std::chrono::seconds(10));
+        std::istringstream lines(diff.exit_code == 1 ? diff.output : *content);
+        for (std::string line; std::getline(lines, line);) {
+            std::ranges::replace(line, '\t', ' ');
+            fmt::print("# {}\n", printable(line.substr(0, line.find('\r'))));
+        }
+    }
+}
+
+control::setup_output output_of(const plan_facts& input, const setup_plan& plan) {
+    control::setup_output output;
+    output.state = "planned";
+    output.changed = plan.changes_anything();
+    output.needs_all = plan.needs_all;
+    output.price = plan.price;
+    output.notes = plan.notes;
+    if (plan.format) {
+        output.steps.push_back("format " + input.wish.volume +
+                               ", which must be empty, and measure it");
+    }
+    for (const auto& step : plan.steps) {
+        if (!step.actions.empty()) {
+            output.steps.push_back(step.what);
+        }
+    }
+    if (!plan.obstacles.empty()) {
+        output.error = plan.obstacles.front().what();
+        output.exit_code = plan.obstacles.front().exit_code();
+    }
+    if (plan.new_conf != input.conf_text) {
+        output.corosync_conf = plan.new_conf;
+    }
+    if (!input.wish.remove && plan.new_config != input.config.text) {
+        output.config = plan.new_config;
+    }
+    return output;
+}
+
+// All is a comment but the last line, so that a shell can read the plan.
+void print_plan(const setup_command& command, const plan_facts& input,
+                const control::setup_output& output) {
+    print_lines(output.error.empty() ? word_list()
+                                     : word_list{"Do not run these steps now: " + output.error},
+                "# ");
+    print_lines(output.changed ? output.price : word_list{"There is nothing to change."}, "# ");
+    print_lines(output.notes, "# ! ");
+    for (std::size_t index = 0; index < output.steps.size(); ++index) {
+        print_lines({fmt::format("{}. {}", index + 1, output.steps[index])}, "# ");
+    }
+    print_diff(input.conf.path, output.corosync_conf);
+    print_diff(input.config.path, output.config);
+    if (!output.waiting_for.empty()) {
+        print_lines({fmt::format("Run it also on {}, in any order; the last node finishes the job.",
+                                 fmt::join(output.waiting_for, ", "))},
+                    "# ");
+    }
+    if (output.changed) {
+        fmt::print("diskhb {}{} --apply\n", daemon::command_line(arguments_of(command)),
+                   command.all     ? " --all"
+                   : command.local ? " --local"
+                                   : "");
+    }
+}
+
+control::setup_output answer_of(const remote_node& node) {
+    // A login script may print lines before the answer.
+    const auto& text = node.result.output;
+    control::setup_output output;
+    control::read_json(
+        control::json::parse(text.substr(std::min(text.size(), text.find("{\n"))), nullptr, false),
+        output);
+    if (output.state.empty()) {
+        node.throw_if_failed();
+        throw setup_error(exit_failed,
+                          node.name + ": the answer over ssh is not that of diskhb setup");
+    }
+    output.error = output.error.empty() ? "" : node.name + ": " + output.error;
+    return output;
+}
+
+// Has each node that ssh reaches make its plan, and adds it to `own`. Returns these nodes.
+std::vector<remote_node> plan_on_others(const setup_command& command, const plan_facts& input,
+                                        control::setup_output& own) {
+    auto nodes = other_nodes(input.conf);
+    if (command.remove ? command.all : !command.local && command.shell.empty()) {
+        auto unmeasured = command;
+        unmeasured.seconds = 0;
+        run_on(nodes, joined(arguments_of(unmeasured), {"--local", "--json"}),
+               std::chrono::seconds(60));
+    }
+    for (const auto& node : nodes) {
+        if (!node.is_reached()) {
+            own.waiting_for.push_back(node.name);
             continue;
         }
-        refuse_network(input.conf, node, ring.link, ring.interface, present, ring_links);
-        input.ring_links.push_back(ring.link);
-        if (net::link_info link;
-            net::netlink().find_link(ring.interface, link) == 0 && link.kind == "tun") {
-            input.interfaces.push_back(ring.interface);
+        const auto theirs = answer_of(node);
+        own.changed |= theirs.changed;
+        own.needs_all |= theirs.needs_all;
+        if (own.error.empty()) {
+            std::tie(own.error, own.exit_code) = std::tie(theirs.error, theirs.exit_code);
         }
     }
-    input.record = read_record(command.conf);
-    input.is_in_maintenance = daemon::is_in_maintenance();
-    input.has_nft = !drill::nft_program().empty();
-    input.keep_timers = command.keep_timers;
-    input.running = ask_what_runs();
-    input.cib = stored_cib();
-    input.with_shim = has_qdevice_shim();
-    remove_from_cluster(input, command.socket, command.apply);
-    return exit_ok;
+    std::erase_if(nodes, [](const auto& node) { return !node.is_reached(); });
+    return nodes;
 }
 
-// Waits while `is_due` holds for another node. `what` completes the text "node 2 ...".
-void wait_for_peers(const std::string& socket, std::chrono::seconds timeout, const char* what,
-                    bool (*is_due)(const peer_facts&)) {
-    try {
-        wait_while(timeout, true, [&] {
-            const auto status = ask_status<control::ring_daemon_status>(socket);
-            const auto peers = facts_of(status, ask_corosync(), "").peers;
-            const auto due = std::ranges::find_if(peers, is_due);
-            return due == peers.end() ? "" : fmt::format("node {} {}", due->node_id, what);
-        });
-    } catch (const setup_error&) {
-        // The check that follows reports a daemon that does not respond.
+void print_end(const setup_command& command, const plan_facts& input, unsigned link,
+               const control::setup_output& output) {
+    print_lines(output.notes, "! ");
+    const auto name = input.node.value_or(corosync::conf_node()).name;
+    if (output.state == "waiting") {
+        auto next = command;
+        // Scripts for pcs and crmsh may take the link from here.
+        next.link = command.shell.empty() || command.remove ? command.link : link;
+        const auto nodes = input.conf.nodes.size();
+        print_lines({fmt::format("{} is ready ({} of {}). Next, on {}, in any order:", name,
+                                 nodes - output.waiting_for.size(), nodes,
+                                 fmt::join(output.waiting_for, ", "))},
+                    "");
+        fmt::print("diskhb {} --apply\n", daemon::command_line(arguments_of(next)));
+    } else if (command.remove) {
+        const bool is_alone = !output.needs_all && !command.all;
+        fmt::print("{}: {}\n", in_colour(colour::good, "done"),
+                   !output.changed ? "there is nothing to remove on this node"
+                   : is_alone
+                       ? "diskhb is removed here; run the same on each node that has diskhb.toml"
+                       : "diskhb is removed from all nodes; the volume is unchanged");
+    } else {
+        const auto config = read_host_config(command.config);
+        const auto state = judge_cluster(
+            ask_here(config, corosync::read_corosync_conf(input.conf.path), command.socket)
+                .cluster);
+        fmt::print("{}{}", folded(headline(state), terminal_width()),
+                   !output.changed                   ? "Nothing was changed.\n"
+                   : state.level == protection::full ? "Next, prove it: diskhb drill\n"
+                                                     : "");
     }
 }
 
-// Gives a new ring time to connect. A node that is not heard soon has not been set up yet. knet
-// needs two pongs for a new link.
-void wait_for_ring(const std::string& socket) {
-    wait_for_peers(socket, std::chrono::seconds(2), "is not heard over the volume yet",
-                   [](const peer_facts& peer) { return peer.on_network && !peer.heard; });
-    wait_for_peers(socket, std::chrono::seconds(15), "is not connected over the ring yet",
-                   [](const peer_facts& peer) { return peer.heard && !peer.on_ring; });
+int apply(const setup_command& command, const plan_facts& input, const setup_plan& plan,
+          std::vector<remote_node> others, bool together) {
+    const auto arguments = arguments_of(command);
+    // Each of them returns when it waits for this node.
+    run_on(others,
+           joined(arguments, together ? word_list{"--local", "--json", "--apply", "--together"}
+                                      : word_list{"--local", "--json", "--apply"}),
+           std::chrono::seconds(600));
+    word_list changed;
+    for (const auto& node : others) {
+        const auto theirs = answer_of(node);
+        if (theirs.state == "failed") {
+            throw setup_error(theirs.exit_code, theirs.error);
+        }
+        std::ranges::transform(theirs.steps, std::back_inserter(changed),
+                               [&](const auto& step) { return node.name + ": " + step; });
+    }
+    control::setup_output shown;
+    const auto show = [&](const control::setup_output& now) {
+        if (!command.json) {
+            print_lines(now.price, "", shown.price.size());
+            print_lines(now.steps, "- ", shown.steps.size());
+        }
+        shown = now;
+    };
+    print_lines(command.json ? word_list() : changed, "- ");
+    auto output = follow_job(
+        daemon::command_line(arguments) + (together ? " --together" : ""),
+        [&](const job_report& report) { run_job(input, together, report); }, show);
+    output.changed |= !changed.empty();
+    output.steps = joined(changed, output.steps);
+    if (command.json) {
+        print_output(output);
+    }
+    if (output.state == "failed") {
+        throw setup_error(output.exit_code, printable(output.error));
+    }
+    if (!command.json) {
+        print_end(command, input, plan.link, output);
+    }
+    return exit_ok;
 }
 
 int run_setup(setup_command command) {
-    if (command.pcs + command.crm + command.check != 1) {
-        throw setup_error(exit_usage, "choose one of --pcs, --crm and --check");
-    }
-    command.conf = command.conf.empty() ? corosync_path_in(command.config)
-                                        : fs::absolute(command.conf).string();
-    if (command.remove) {
-        return run_remove(command);
-    }
+    command.shell = command.pcs ? "pcs" : command.crm ? "crm" : "";
+    refuse_bad_options(command);
     if (command.check) {
-        return run_check(command);
+        return run_node_check(command);
     }
-    const auto plan = make_plan(command);
-    if (command.apply) {
-        apply_plan(plan, command.conf, [&](precondition) { wait_for_ring(command.socket); });
-    } else {
-        fmt::print("{}", to_text(plan));
+    auto input = survey_for_plan(command);
+    if (!command.apply && !command.remove) {
+        measure_for_plan(input);
     }
-    return exit_ok;
+    const auto plan = plan_for(input);
+    auto output = output_of(input, plan);
+    const auto others = plan_on_others(command, input, output);
+    if (!command.apply) {
+        output.waiting_for.resize(output.changed ? output.waiting_for.size() : 0);
+        command.json ? print_output(output) : print_plan(command, input, output);
+    }
+    if (!output.error.empty() && (command.apply || command.remove)) {
+        throw setup_error(output.exit_code, printable((command.remove ? "removal refused: "
+                                                                      : "nothing was changed: ") +
+                                                      output.error));
+    }
+    return command.apply ? apply(command, input, plan, others, command.together || output.needs_all)
+                         : exit_ok;
 }
 
 }  // namespace
 
 verb add_setup(CLI::App& app) {
     auto options = std::make_shared<setup_command>();
+    options->socket = control_socket_default;
     CLI::App* const command = app.add_subcommand(
-        "setup", "Add or remove a ring with pcs or crmsh, or check the configuration");
-    command->add_flag("--pcs", options->pcs, "use pcs");
-    command->add_flag("--crm", options->crm, "use crmsh");
-    command->add_flag("--check", options->check,
-                      "check the running cluster and suggest a fix for each problem");
-    command->add_flag("--apply", options->apply,
-                      "run the steps on this host; on the other nodes, add --link");
+        "setup", "Add a ring and a quorum disk to a running cluster, or remove them");
     command->add_option("--volume", options->volume, "the shared block device");
-    command->add_option("--interface", options->interface, "name of the ring's network interface")
-        ->capture_default_str();
-    command
-        ->add_option("--link", options->link,
-                     "the ring's Corosync link number; required if another node has added "
-                     "the link")
-        ->check(CLI::Range(0U, static_cast<unsigned>(corosync::link_count_max - 1)));
-    command->add_option("--network", options->network,
-                        "IPv4 network of the ring; default: a free private one");
     command->add_flag("--quorum", options->with_quorum,
                       "also set up a quorum device on the volume");
+    command->add_flag("--apply", options->apply, "take the steps; without it, only print the plan");
     command->add_flag("--no-agents", options->without_agents, "do not set up resource agents");
     command->add_flag("--no-peers", options->without_peers,
                       "let the ring carry only Corosync's traffic");
+    auto* const remove = command->add_flag(
+        "--remove", options->remove, "take agents, quorum device and all rings out of the cluster");
+    auto* const all =
+        command->add_flag("--all", options->all, "with --remove: on all nodes, by ssh");
+    command
+        ->add_flag("--keep-timers", options->keep_timers,
+                   "with --remove: do not restore the former values in corosync.conf")
+        ->needs(remove);
+    command->add_flag("--local", options->local, "do not use ssh; run this on each node")
+        ->excludes(all);
+    command->add_flag("--json", options->json, "print JSON");
+    command->add_option("--interface", options->interface, "name of the ring's network interface")
+        ->capture_default_str();
+    command->add_option("--link", options->link, "the ring's Corosync link; default: found out")
+        ->check(CLI::Range(0U, static_cast<unsigned>(corosync::link_count_max - 1)));
+    command->add_option("--network", options->network,
+                        "IPv4 network of the ring; default: a free private one");
     command->add_option("--seconds", options->seconds, "how long to measure the volume, in seconds")
         ->check(CLI::Range(0, 3600))
         ->capture_default_str();
@@ -402,15 +358,12 @@ verb add_setup(CLI::App& app) {
                         "corosync.conf; default: the file that the daemons read");
     command->add_option("--config", options->config, "diskhb.toml")->capture_default_str();
     add_socket_option(*command, options->socket);
-    command->add_flag("--json", options->json, "with --check: print JSON");
-    auto* const remove = command->add_flag(
-        "--remove", options->remove, "take agents, quorum device and all rings out of the cluster");
+    command->add_flag("--pcs", options->pcs, "like --local, and let pcs copy corosync.conf");
+    command->add_flag("--crm", options->crm, "like --local, and let crmsh copy corosync.conf");
+    command->add_flag("--check", options->check, "like diskhb check --local");
+    command->add_flag("--together", options->together, "")->group("");
     remove->excludes("--check", "--volume", "--interface", "--link", "--network", "--quorum",
                      "--no-agents", "--no-peers");
-    command
-        ->add_flag("--keep-timers", options->keep_timers,
-                   "with --remove: do not restore the former values in corosync.conf")
-        ->needs(remove);
     return {command, [options] { return run_setup(*options); }};
 }
 

@@ -10,17 +10,17 @@
 
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/cluster/corosync_answer.hpp"
-#include "plugin/cli/cluster/network_users.hpp"
-#include "plugin/cli/common/configured_rings.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/cli/common/verdict.hpp"
+#include "plugin/config/cluster_config.hpp"
+#include "plugin/config/host_config.hpp"
 #include "plugin/corosync/link_states.hpp"
-#include "plugin/daemon/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/facts/network_users.hpp"
+#include "plugin/health/verdict.hpp"
+#include "plugin/host/corosync_answer.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -34,43 +34,43 @@ struct verdict_command {
 };
 
 // The rings in the configuration file, used if diskhbd is not responding.
-std::vector<ring_facts> rings_of_file(const std::string& path, const std::string& interface) {
+std::vector<ring_facts> rings_of_file(const host_config& config, const std::string& interface) {
     std::vector<ring_facts> rings;
     bool is_there = interface.empty();
-    for (const auto& each : configured_rings(path)) {
+    for (const auto& each : config.with_ring().rings) {
         ring_facts ring;
         ring.interface = each.interface;
         ring.link = each.link;
         rings.push_back(ring);
         is_there = is_there || each.interface == interface;
     }
-    if (rings.empty()) {
-        throw setup_error(exit_config, fmt::format("{}: no [[ring]] is configured", path));
-    }
     if (!is_there) {
-        throw setup_error(exit_usage, fmt::format("{}: no ring {} is configured", path, interface));
+        throw setup_error(exit_usage,
+                          fmt::format("{}: no ring {} is configured", config.path, interface));
     }
     return rings;
 }
 
-node_facts gather(const verdict_command& command) {
+node_facts gather(const verdict_command& command, std::optional<host_config>& config) {
     const auto links = ask_corosync();
     const auto answer = ask_status_if_any<control::ring_daemon_status>(command.socket);
     if (!answer.status) {
-        return facts_without_daemon(rings_of_file(command.config, command.ring), links,
-                                    answer.problem);
+        config = read_host_config(command.config);
+        return facts_without_daemon(rings_of_file(*config, command.ring), links, answer.problem);
     }
     return facts_of(*answer.status, links, command.ring);
 }
 
 // Returns nullopt if that is not known. A name server or a file server may be lost with the
 // network, and must not delay the verdict for long.
-std::optional<std::vector<std::string>> what_needs_the_network(const verdict_command& command) {
-    std::packaged_task<network_users()> search([config = command.config, socket = command.socket] {
-        const auto root = daemon::parse_toml(daemon::read_text(config), config);
+std::optional<std::vector<std::string>> what_needs_the_network(const verdict_command& command,
+                                                               std::optional<host_config> known) {
+    std::packaged_task<network_users()> search([known = std::move(known), command] {
+        const auto config = known ? *known : read_host_config(command.config);
         return find_network_users(
-            daemon::read_cluster(root, config, daemon::real_host()), configured_rings(config),
-            ask_status_if_any<control::ring_daemon_status>(socket, std::chrono::milliseconds(500))
+            daemon::read_cluster(config.root, config.path, daemon::real_host()), config,
+            ask_status_if_any<control::ring_daemon_status>(command.socket,
+                                                           std::chrono::milliseconds(500))
                 .status);
     });
     auto users = search.get_future();
@@ -101,7 +101,8 @@ bool may_be_quorate() {
 }
 
 int run_verdict(const verdict_command& command) {
-    auto facts = gather(command);
+    std::optional<host_config> config;  // read only if it is needed
+    auto facts = gather(command, config);
     facts.in_maintenance = daemon::is_outage_planned();
     facts.may_be_quorate = !facts.does_ring_stand_back() || may_be_quorate();
     auto report = judge(facts);
@@ -111,7 +112,7 @@ int run_verdict(const verdict_command& command) {
         fmt::print("{}{}", to_attributes(report), maintenance_attribute(report.maintenance));
         return exit_ok;
     }
-    const auto needs = what_needs_the_network(command);
+    const auto needs = what_needs_the_network(command, std::move(config));
     if (command.json) {
         auto output = output_of(report, facts);
         output.needs_network = needs;
@@ -119,8 +120,7 @@ int run_verdict(const verdict_command& command) {
     } else {
         fmt::print("{}", to_text(report, facts));
         for (const auto& name : needs.value_or(std::vector<std::string>{"(not known)"})) {
-            fmt::print("  needs the network: {}; see diskhb setup --check\n",
-                       in_colour(colour::bad, name));
+            fmt::print("  needs the network: {}; see diskhb check\n", in_colour(colour::bad, name));
         }
     }
     return report.how == verdict::ok || (report.how == verdict::maintenance && report.network)

@@ -12,14 +12,14 @@
 #include <memory>
 #include <optional>
 
-#include "plugin/cli/cluster/cluster_session.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/path_text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/text/path_text.hpp"
 #include "plugin/watch/event_hook.hpp"
 #include "plugin/watch/event_text.hpp"
+#include "plugin/watch/service/cluster_session.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -82,7 +82,7 @@ class watcher {
   private:
     static cluster_session::options options_of(const watch_command& command) {
         cluster_session::options how;
-        how.config = command.config;
+        how.config = read_host_config(command.config).with_ring();
         how.socket = command.socket;
         how.poll_interval = std::chrono::milliseconds(command.interval_ms);
         how.in_group = how.serves = command.serve;

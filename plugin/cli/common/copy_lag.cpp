@@ -6,7 +6,7 @@
 
 #include "device/same_place.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
+#include "plugin/host/daemon_status.hpp"
 
 namespace diskhb::cli {
 namespace {

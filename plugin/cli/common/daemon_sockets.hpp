@@ -7,7 +7,7 @@
 
 #include "diskhb/copy.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/quorumd/config/quorum_config.hpp"
+#include "plugin/config/quorum_config.hpp"
 
 namespace diskhb::cli {
 

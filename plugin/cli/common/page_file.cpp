@@ -10,8 +10,8 @@
 
 #include "base/printable.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/file.hpp"
-#include "plugin/daemon/programs.hpp"
+#include "plugin/host/file.hpp"
+#include "plugin/host/programs.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "plugin/cli/common/page.hpp"
+#include "plugin/text/page.hpp"
 
 namespace diskhb::cli {
 

@@ -19,6 +19,7 @@ verb add_format(CLI::App& app);
 verb add_info(CLI::App& app);
 verb add_dump(CLI::App& app);
 verb add_slot(CLI::App& app);
+verb add_check(CLI::App& app);
 verb add_status(CLI::App& app);
 verb add_ping(CLI::App& app);
 verb add_measure(CLI::App& app);

@@ -4,12 +4,12 @@
 
 #include <memory>
 
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/quorum/quorum_commands.hpp"
-#include "plugin/cli/quorum/quorum_report.hpp"
-#include "plugin/cli/volume/volume_access.hpp"
-#include "plugin/cli/volume/volume_text.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/volume/quorum_report.hpp"
+#include "plugin/volume/volume_access.hpp"
+#include "plugin/volume/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {

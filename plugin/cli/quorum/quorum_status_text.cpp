@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "plugin/cli/common/reply_text.hpp"
-#include "plugin/cli/common/table.hpp"
-#include "plugin/cli/common/text.hpp"
-#include "plugin/cli/common/version_text.hpp"
+#include "plugin/text/reply_text.hpp"
+#include "plugin/text/table.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/text/version_text.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -5,13 +5,13 @@
 #include <memory>
 #include <string>
 
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/quorum/quorum_attributes.hpp"
 #include "plugin/cli/quorum/quorum_commands.hpp"
 #include "plugin/cli/quorum/quorum_status_text.hpp"
+#include "plugin/config/quorum_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/quorumd/config/quorum_config.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/text/json_output.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -12,15 +12,15 @@
 
 #include "control/control_client.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/reply_text.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/quorum/quorum_commands.hpp"
 #include "plugin/cli/quorum/volume_change.hpp"
+#include "plugin/config/quorum_config.hpp"
 #include "plugin/control/quorum_status.hpp"
-#include "plugin/daemon/service_account.hpp"
-#include "plugin/quorumd/config/quorum_config.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/host/service_account.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/reply_text.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/reply_text.hpp"
+#include "plugin/text/reply_text.hpp"
 
 namespace diskhb::cli {
 

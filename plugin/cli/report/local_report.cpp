@@ -7,11 +7,11 @@
 #include <set>
 #include <sstream>
 
-#include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/report/report_archive.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
-#include "plugin/daemon/cluster_config.hpp"
-#include "plugin/daemon/programs.hpp"
+#include "plugin/config/cluster_config.hpp"
+#include "plugin/config/host_config.hpp"
+#include "plugin/host/programs.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -73,14 +73,16 @@ class report_collector {
     control::report_part read_settings() {
         control::report_part part{"diskhb.toml", options_.config, {}, {}};
         try {
-            settings_ = toml::parse(daemon::read_text(options_.config));
+            const auto written = daemon::read_text(options_.config);
+            settings_ = toml::parse(written);
             remove_arguments(settings_, false, secrets_);
             std::ostringstream text;
             text << settings_ << "\n";
             part.text = text.str();
-            const auto shared = volumes_in(options_.config).shared;
+            const auto config = parse_host_config(written, options_.config);
+            const auto shared = config.shared_volumes();
             volumes_.insert(shared.begin(), shared.end());
-            for (const auto& ring : configured_rings(options_.config)) {
+            for (const auto& ring : config.rings) {
                 volumes_.insert(ring.written.begin(), ring.written.end());
                 volumes_.insert(ring.received.begin(), ring.received.end());
             }
@@ -101,7 +103,7 @@ class report_collector {
     }
     // `socket_key`: the key in diskhb.toml for the socket of the daemon that the verb queries.
     void plan_verb(const std::string& name, word_list words, const char* socket_key = "") {
-        words.insert(words.begin(), own_program());
+        words.insert(words.begin(), daemon::own_program());
         if (const auto socket = settings_.at_path(socket_key).value<std::string>()) {
             words.push_back("--socket=" + *socket);
         }
@@ -112,7 +114,7 @@ class report_collector {
         plan("versions.txt", {"sh", "-c",
                               "exec 2>&1; \"$0\" --version; corosync -v; pacemakerd --version; cat "
                               "/etc/os-release /proc/uptime; date -Iseconds; uname -a",
-                              own_program()});
+                              daemon::own_program()});
         plan("network.txt",
              {"sh", "-c", "ip -s address && ip route show table all && ip rule && tc qdisc"});
         plan("disks.txt", {"lsblk", "--output", "NAME,MAJ:MIN,SIZE,RO,TYPE,TRAN,STATE,GROUP,MODE"});
@@ -222,11 +224,9 @@ control::report_node collect_local_report(const report_options& options) {
     return node;
 }
 
-std::string own_program() { return std::filesystem::read_symlink("/proc/self/exe"); }
-
 std::string corosync_conf_path(const std::string& config) {
     try {
-        return volumes_in(config).corosync_conf;
+        return read_host_config(config).corosync_conf;
     } catch (const setup_error&) {
         return corosync_path_default;
     }

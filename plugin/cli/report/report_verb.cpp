@@ -7,20 +7,19 @@
 #include <filesystem>
 #include <memory>
 
-#include "plugin/cli/cluster/setup_plan.hpp"
-#include "plugin/cli/common/file.hpp"
-#include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/report/local_report.hpp"
 #include "plugin/cli/report/report_archive.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
-#include "plugin/daemon/cluster_config.hpp"
-#include "plugin/daemon/programs.hpp"
+#include "plugin/config/cluster_config.hpp"
+#include "plugin/host/file.hpp"
+#include "plugin/host/programs.hpp"
+#include "plugin/text/json_output.hpp"
 
 namespace diskhb::cli {
 namespace {
 
-constexpr std::chrono::seconds ssh_timeout{10};
+constexpr std::chrono::seconds connect_timeout{10};
 constexpr std::chrono::seconds gzip_timeout{60};
 
 struct report_command {
@@ -35,7 +34,7 @@ struct report_command {
 // The call that prints the report of a node. `host`: empty for this node.
 daemon::program_call report_call(const report_options& options, const std::string& host) {
     daemon::program_call call{
-        {own_program(), "report", "--print", "--json", "--config=" + options.config,
+        {daemon::own_program(), "report", "--print", "--json", "--config=" + options.config,
          fmt::format("--hours={}", options.hours), fmt::format("--timeout={}", options.timeout_s)}};
     if (options.no_journal) {
         call.words.emplace_back("--no-journal");
@@ -43,12 +42,9 @@ daemon::program_call report_call(const report_options& options, const std::strin
     if (host.empty()) {
         return call;
     }
-    std::string line;  // for the shell on the other node
-    for (const auto& word : call.words) {
-        line += cli::quoted(word) + " ";
-    }
     return {{"ssh", "-T", "-oBatchMode=yes",
-             fmt::format("-oConnectTimeout={}", ssh_timeout.count()), "--", host, line}};
+             fmt::format("-oConnectTimeout={}", connect_timeout.count()), "--", host,
+             daemon::command_line(call.words)}};
 }
 
 // The other nodes in corosync.conf. Throws setup_error.
@@ -101,7 +97,7 @@ std::vector<control::report_node> collect_reports(const report_command& command)
     }
     hosts.insert(hosts.begin(), corosync::read_host_identity().node_name);
     const auto timeout =
-        std::chrono::seconds(command.options.timeout_s) + journal_timeout + ssh_timeout;
+        std::chrono::seconds(command.options.timeout_s) + journal_timeout + connect_timeout;
     fmt::print(stderr, "diskhb: collecting from {}, for at most {} s\n", fmt::join(hosts, ", "),
                timeout.count());
     const auto results = daemon::run_programs(calls, timeout);

@@ -7,9 +7,9 @@
 #include <array>
 #include <cstdint>
 
-#include "plugin/cli/common/reply_text.hpp"
-#include "plugin/cli/common/verdict.hpp"
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/health/verdict.hpp"
+#include "plugin/text/reply_text.hpp"
 
 namespace diskhb::cli {
 

@@ -9,14 +9,14 @@
 #include "control/control_request.hpp"
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/ring/copy_attributes.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/control/command_output.hpp"
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -9,19 +9,23 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <memory>
 #include <thread>
 
-#include "plugin/cli/cluster/maintenance_check.hpp"
-#include "plugin/cli/common/configured_rings.hpp"
+#include "base/printable.hpp"
 #include "plugin/cli/common/daemon_sockets.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/file.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/waiting.hpp"
+#include "plugin/config/host_config.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/corosync/maintenance_group.hpp"
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/facts/cluster_survey.hpp"
+#include "plugin/health/maintenance_check.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/host/file.hpp"
+#include "plugin/host/remote.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/waiting.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -36,6 +40,8 @@ struct maintenance_command {
     daemon_sockets sockets;
     std::string copy_socket = ringd::copy_socket_path_default;
     unsigned timeout_s = 60;
+    bool all = false;
+    host_config settings;  // from `config`
     bool json = false;
 };
 
@@ -58,14 +64,28 @@ bool is_there(const std::string& socket) {
     return answer.status || daemon::is_maintenance_reply(answer.problem);
 }
 
+// Empty if corosync.conf cannot be read, which must not prevent the end of a maintenance.
+watch::node_names names_in(const host_config& config) {
+    watch::node_names names;
+    try {
+        for (const auto& node : corosync::read_corosync_conf(config.corosync_conf).nodes) {
+            names[node.node_id] = node.name;
+        }
+    } catch (const setup_error&) {
+        names.clear();
+    }
+    return names;
+}
+
 // The daemons are in the order in which they stop. The vote goes first, while the ring still
 // protects the membership; diskhb-copyd goes last, to copy the farewell block of diskhbd.
 maintenance_facts gather_maintenance(const maintenance_command& command) {
     maintenance_facts facts;
     facts.is_requested = daemon::is_in_maintenance();
-    const auto rings = configured_rings(command.config);
-    facts.ring_links = links_of(rings);
-    const bool has_device = has_quorum_section(command.config) || is_there(command.sockets.quorum);
+    facts.cluster.names = names_in(command.settings);
+    const auto& rings = command.settings.rings;
+    facts.ring_links = command.settings.links();
+    const bool has_device = command.settings.has_quorum || is_there(command.sockets.quorum);
     if (has_device) {
         facts.quorum = add_daemon<control::quorum_daemon_status>(command.sockets.quorum, facts);
     }
@@ -136,8 +156,17 @@ void remove_request() {
     (void)fsync(folder.get());
 }
 
-maintenance_facts turn_on(const maintenance_command& command) {
+// With what the other nodes know: a fault between two of them does not show here.
+maintenance_facts gather_for_guard(const maintenance_command& command) {
     auto facts = gather_maintenance(command);
+    if (facts.corosync_problem.empty()) {
+        ask_others(facts.cluster, command.settings, command.sockets.ring);
+    }
+    return facts;
+}
+
+maintenance_facts turn_on(const maintenance_command& command) {
+    auto facts = gather_for_guard(command);
     if (output_of(facts).state == "on") {
         return facts;
     }
@@ -154,7 +183,7 @@ maintenance_facts turn_on(const maintenance_command& command) {
     for (const auto daemons = facts.daemons; const auto& each : daemons) {
         release_volumes(command, each.name);
         // The network or a node may have failed in the meantime.
-        facts = gather_maintenance(command);
+        facts = gather_for_guard(command);
         if (const auto why = maintenance_refusal(facts); !why.empty()) {
             remove_request();
             throw setup_error(exit_unsafe, "maintenance refused: " + why);
@@ -194,9 +223,36 @@ int print_state(const maintenance_command& command, const maintenance_facts& fac
     if (command.json) {
         print_output(output);
     } else {
-        fmt::print("{}", to_text(output));
+        fmt::print("{}", to_text(output, facts.cluster.names));
     }
     return output.state == "incomplete" ? exit_failed : exit_ok;
+}
+
+// All nodes at once: a ring that reaches only some of them protects none.
+maintenance_facts turn_all(const maintenance_command& command, bool is_on) {
+    auto others = other_nodes(corosync::read_corosync_conf(command.settings.corosync_conf));
+    if (const auto why = is_on ? maintenance_refusal(gather_for_guard(command)) : "";
+        !why.empty()) {
+        throw setup_error(exit_unsafe, "maintenance refused: " + why);
+    }
+    const std::string word = is_on ? "on" : "off";
+    auto there = std::async(std::launch::async, [&] {
+        run_on(others,
+               {"maintenance", word, "--config", command.config, "--timeout",
+                std::to_string(command.timeout_s)},
+               std::chrono::seconds(3 * command.timeout_s + 60));
+    });
+    (is_on ? turn_on : turn_off)(command);
+    there.get();
+    std::vector<std::string> missing;
+    for (const auto& node : others) {
+        node.is_reached() ? node.throw_if_failed() : missing.push_back(printable(node.name));
+    }
+    if (!missing.empty()) {
+        fmt::print(stderr, "ssh does not reach {}: run diskhb maintenance {} there\n",
+                   fmt::join(missing, ", "), word);
+    }
+    return gather_maintenance(command);
 }
 
 }  // namespace
@@ -219,11 +275,16 @@ verb add_maintenance(CLI::App& app) {
         each->add_flag("--json", options->json, "print JSON");
     }
     for (CLI::App* const each : {on, off}) {
+        each->add_flag("--all", options->all, "on all nodes, by ssh");
         each->add_option("--timeout", options->timeout_s, "how long to wait, in seconds")
             ->check(CLI::Range(1, 86400))
             ->capture_default_str();
     }
     return {command, [=] {
+                options->settings = read_host_config(options->config);
+                if (options->all) {
+                    return print_state(*options, turn_all(*options, on->parsed()));
+                }
                 const auto action = on->parsed()    ? turn_on
                                     : off->parsed() ? turn_off
                                                     : gather_maintenance;

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "diskhb/statistics.hpp"
-#include "plugin/cli/common/reply_text.hpp"
+#include "plugin/text/reply_text.hpp"
 
 namespace diskhb::cli {
 

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "control/ring_status.hpp"
-#include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/control/quorum_status.hpp"
+#include "plugin/host/last_drill.hpp"
 
 namespace diskhb::cli {
 

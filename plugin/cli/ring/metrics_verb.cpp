@@ -19,11 +19,11 @@
 
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/daemon_sockets.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/file.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/ring/metrics.hpp"
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/host/file.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "plugin/cli/common/reply_text.hpp"
-#include "plugin/cli/common/text.hpp"
+#include "plugin/text/reply_text.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 

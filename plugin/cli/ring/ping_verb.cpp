@@ -13,11 +13,11 @@
 #include "control/control_client.hpp"
 #include "control/ring_status.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/interrupt.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/control/command_output.hpp"
+#include "plugin/text/interrupt.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 namespace {

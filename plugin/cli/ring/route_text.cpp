@@ -5,9 +5,9 @@
 
 #include <string>
 
-#include "plugin/cli/common/relay_firewall.hpp"
-#include "plugin/cli/common/reply_text.hpp"
-#include "plugin/cli/common/text.hpp"
+#include "plugin/health/relay_firewall.hpp"
+#include "plugin/text/reply_text.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cstdio>
+#include <future>
 #include <memory>
 #include <string>
 #include <utility>
@@ -10,19 +11,21 @@
 #include "control/ring_status.hpp"
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/cluster/cluster_status.hpp"
-#include "plugin/cli/cluster/pacemaker_answer.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/path_text.hpp"
-#include "plugin/cli/common/reply_text.hpp"
-#include "plugin/cli/common/table.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/cli/common/version_text.hpp"
 #include "plugin/cli/ring/peer_text.hpp"
 #include "plugin/cli/ring/route_text.hpp"
-#include "plugin/daemon/cluster_config.hpp"
+#include "plugin/config/cluster_config.hpp"
+#include "plugin/facts/cluster_survey.hpp"
+#include "plugin/health/protection.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/host/pacemaker_answer.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/path_text.hpp"
+#include "plugin/text/reply_text.hpp"
+#include "plugin/text/table.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/text/version_text.hpp"
+#include "plugin/watch/service/cluster_status.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -32,6 +35,7 @@ struct status_command {
     std::string config = daemon::config_path_default;
     std::string pacemaker_helper = default_pacemaker_helper();
     bool cluster = false;
+    bool verbose = false;
     bool json = false;
 };
 
@@ -181,6 +185,21 @@ std::string status_lines(const control::ring_daemon_status& status) {
     return text + (status.peers ? peer_path_lines(*status.peers) : "") + route_lines(status.routes);
 }
 
+using lazy_config = std::shared_future<host_config>;
+
+// The headline and the rows. Without the files, this node's Corosync and diskhbd still tell much.
+std::string summary(const status_command& command, const lazy_config& config) {
+    cluster_picture picture;
+    std::string text;
+    try {
+        picture = survey_cluster(config.get(), command.socket);
+    } catch (const setup_error& problem) {
+        picture = ask_here({}, {}, command.socket).cluster;
+        text = fmt::format("also: {}\n", printable(problem.what()));
+    }
+    return to_text(judge_cluster(picture), picture.local_node_id) + text;
+}
+
 // The replies from the other nodes and from Pacemaker, or the reason why a reply is missing. A
 // missing reply does not make the command fail.
 struct cluster_answer {
@@ -188,10 +207,10 @@ struct cluster_answer {
     std::string text;
 };
 
-cluster_answer ask_around(const status_command& command) {
+cluster_answer ask_around(const status_command& command, const lazy_config& config) {
     cluster_answer answer;
     try {
-        const auto picture = ask_cluster(command.config, command.socket);
+        const auto picture = ask_cluster(config.get().with_ring(), command.socket);
         answer.output = output_of(picture);
         answer.text = "\n" + cluster_text(picture);
     } catch (const setup_error& problem) {
@@ -204,9 +223,14 @@ cluster_answer ask_around(const status_command& command) {
 }
 
 int run_status(const status_command& command) {
+    const lazy_config config = std::async(std::launch::deferred, read_host_config, command.config);
+    if (!command.json) {
+        fmt::print("{}", folded(summary(command, config), terminal_width()));
+        (void)std::fflush(stdout);
+    }
     cluster_answer cluster;
     if (command.cluster) {
-        cluster = ask_around(command);
+        cluster = ask_around(command, config);
     }
     control::json reply;
     try {
@@ -228,7 +252,9 @@ int run_status(const status_command& command) {
         return exit_ok;
     }
     const auto text = status_lines(read_status<control::ring_daemon_status>(reply));
-    fmt::print("{}", folded(text + cluster.text, terminal_width()));
+    if (command.verbose || command.cluster) {
+        fmt::print("\n{}", folded(text + cluster.text, terminal_width()));
+    }
     return exit_ok;
 }
 
@@ -236,16 +262,15 @@ int run_status(const status_command& command) {
 
 verb add_status(CLI::App& app) {
     auto options = std::make_shared<status_command>();
-    CLI::App* const command =
-        app.add_subcommand("status", "Show the rings and peers of the running diskhbd");
+    CLI::App* const command = app.add_subcommand(
+        "status", "Show whether the cluster is protected, and the state of each node");
+    command->add_flag("-v,--verbose", options->verbose,
+                      "also show the rings, peers and counters of this node");
     add_socket_option(*command, options->socket);
-    auto* const cluster = command->add_flag("--cluster", options->cluster,
-                                            "also query every node in the cluster, and Pacemaker");
-    command
-        ->add_option("--config", options->config,
-                     "the configuration file to read the cluster's name from")
-        ->needs(cluster)
-        ->capture_default_str();
+    auto* const cluster =
+        command->add_flag("--cluster", options->cluster,
+                          "like --verbose, and also each node's own view, and Pacemaker");
+    command->add_option("--config", options->config, "diskhb.toml")->capture_default_str();
     command
         ->add_option("--pacemaker-helper", options->pacemaker_helper,
                      "the program that queries Pacemaker")

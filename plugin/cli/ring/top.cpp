@@ -9,11 +9,11 @@
 #include <limits>
 
 #include "diskhb/statistics.hpp"
-#include "plugin/cli/common/path_text.hpp"
-#include "plugin/cli/common/reply_text.hpp"
-#include "plugin/cli/common/table.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/ring/peer_text.hpp"
+#include "plugin/text/path_text.hpp"
+#include "plugin/text/reply_text.hpp"
+#include "plugin/text/table.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 

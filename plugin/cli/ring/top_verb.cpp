@@ -11,11 +11,11 @@
 
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/daemon_sockets.hpp"
-#include "plugin/cli/common/daemon_status.hpp"
-#include "plugin/cli/common/interrupt.hpp"
-#include "plugin/cli/common/table.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/ring/top.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/text/interrupt.hpp"
+#include "plugin/text/table.hpp"
 
 namespace diskhb::cli {
 namespace {

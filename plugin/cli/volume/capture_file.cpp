@@ -9,11 +9,11 @@
 
 #include "diskhb/error.hpp"
 #include "format/datagram_set.hpp"
-#include "plugin/cli/common/file.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/volume/pcapng.hpp"
-#include "plugin/cli/volume/slot_report.hpp"
-#include "plugin/cli/volume/volume_text.hpp"
+#include "plugin/host/file.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/volume/slot_report.hpp"
+#include "plugin/volume/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {

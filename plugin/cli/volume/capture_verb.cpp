@@ -11,15 +11,15 @@
 #include <thread>
 
 #include "base/clock.hpp"
-#include "plugin/cli/common/configured_rings.hpp"
-#include "plugin/cli/common/interrupt.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/volume/capture_file.hpp"
-#include "plugin/cli/volume/volume_access.hpp"
-#include "plugin/cli/volume/volume_text.hpp"
+#include "plugin/config/host_config.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/text/interrupt.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/volume/volume_access.hpp"
+#include "plugin/volume/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {

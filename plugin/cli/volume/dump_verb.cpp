@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/cli/volume/slot_report.hpp"
-#include "plugin/cli/volume/volume_access.hpp"
-#include "plugin/cli/volume/volume_text.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/volume/slot_report.hpp"
+#include "plugin/volume/volume_access.hpp"
+#include "plugin/volume/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -14,15 +14,15 @@
 #include "device/same_place.hpp"
 #include "device/volume_format.hpp"
 #include "format/format_1.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/cli/volume/device_facts.hpp"
-#include "plugin/cli/volume/live_nodes.hpp"
-#include "plugin/cli/volume/unknown_data.hpp"
-#include "plugin/cli/volume/volume_access.hpp"
-#include "plugin/cli/volume/volume_text.hpp"
 #include "plugin/quorumd/volume/device_identity.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/volume/device_facts.hpp"
+#include "plugin/volume/live_nodes.hpp"
+#include "plugin/volume/unknown_data.hpp"
+#include "plugin/volume/volume_access.hpp"
+#include "plugin/volume/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {

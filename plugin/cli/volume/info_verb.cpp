@@ -6,13 +6,13 @@
 
 #include "format/format_1.hpp"
 #include "format/program_version.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/cli/volume/device_facts.hpp"
-#include "plugin/cli/volume/slot_change.hpp"
-#include "plugin/cli/volume/volume_access.hpp"
-#include "plugin/cli/volume/volume_text.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/volume/device_facts.hpp"
+#include "plugin/volume/slot_change.hpp"
+#include "plugin/volume/volume_access.hpp"
+#include "plugin/volume/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "plugin/cli/common/text.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -5,9 +5,9 @@
 #include <chrono>
 #include <string>
 
-#include "plugin/cli/common/page.hpp"
-#include "plugin/cli/volume/volume_meter.hpp"
 #include "plugin/control/volume_output.hpp"
+#include "plugin/text/page.hpp"
+#include "plugin/volume/volume_meter.hpp"
 
 namespace diskhb::cli {
 

@@ -12,17 +12,17 @@
 #include "device/same_place.hpp"
 #include "diskhb/copy.hpp"
 #include "diskhb/node.hpp"
-#include "plugin/cli/common/configured_rings.hpp"
 #include "plugin/cli/common/copy_lag.hpp"
-#include "plugin/cli/common/interrupt.hpp"
-#include "plugin/cli/common/json_output.hpp"
 #include "plugin/cli/common/page_file.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/volume/measure_page.hpp"
-#include "plugin/cli/volume/volume_meter.hpp"
+#include "plugin/config/host_config.hpp"
 #include "plugin/control/volume_output.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
+#include "plugin/text/interrupt.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/volume/volume_meter.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -85,14 +85,26 @@ class progress_bar {
     bool shown_ = false;
 };
 
+// A measurement needs no diskhb.toml, so one that cannot be read counts as none.
+const host_config& config_of_host() {
+    static const auto config = [] {
+        try {
+            return read_host_config(daemon::config_path_default);
+        } catch (const setup_error&) {
+            return host_config();
+        }
+    }();
+    return config;
+}
+
 std::optional<corosync::corosync_conf> read_conf(const measure_command& command) {
     if (!command.conf_path.empty()) {
         return corosync::read_corosync_conf(command.conf_path);
     }
-    if (access(corosync_path_default, F_OK) != 0) {
+    if (access(config_of_host().corosync_conf.c_str(), F_OK) != 0) {
         return std::nullopt;
     }
-    return corosync::read_corosync_conf(corosync_path_default);
+    return corosync::read_corosync_conf(config_of_host().corosync_conf);
 }
 
 diagnostics gather(const measure_command& command) {
@@ -135,7 +147,7 @@ diagnostics gather(const measure_command& command) {
     if (conf) {
         found.conf_path = conf->path;
         found.warnings = corosync::check_timers(*conf, command.link, found.ring, found.advised,
-                                                ring_links_of_host());
+                                                config_of_host().links());
     }
     return found;
 }

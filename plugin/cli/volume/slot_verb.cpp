@@ -4,18 +4,23 @@
 
 #include <filesystem>
 
-#include "plugin/cli/common/configured_rings.hpp"
-#include "plugin/cli/common/json_output.hpp"
-#include "plugin/cli/common/table.hpp"
-#include "plugin/cli/common/text.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/cli/volume/slot_change.hpp"
-#include "plugin/cli/volume/volume_text.hpp"
+#include "plugin/config/host_config.hpp"
 #include "plugin/control/slot_output.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/text/json_output.hpp"
+#include "plugin/text/table.hpp"
+#include "plugin/text/text.hpp"
+#include "plugin/volume/slot_change.hpp"
+#include "plugin/volume/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {
+
+struct named_volumes {
+    std::vector<std::string> shared;
+    std::vector<std::string> received;
+};
 
 struct slot_command {
     std::vector<std::string> nodes;
@@ -53,7 +58,7 @@ void add_to_scope(slot_scope& scope, slot_volume volume) {
 }
 
 // A list goes on without a volume that cannot be opened; a change does not.
-void open_scope(slot_scope& scope, const configured_volumes& configured, bool writes) {
+void open_scope(slot_scope& scope, const named_volumes& configured, bool writes) {
     int exit_code = exit_ok;
     const auto open = [&](const std::string& path, bool is_replica) {
         try {
@@ -80,22 +85,20 @@ void open_scope(slot_scope& scope, const configured_volumes& configured, bool wr
 
 slot_scope scope_of(const slot_command& command, bool writes) {
     const bool is_named = !command.volumes.empty();
-    auto configured = is_named && !std::filesystem::exists(command.config)
-                          ? configured_volumes()
-                          : volumes_in(command.config);
-    if (is_named) {
-        configured.shared = command.volumes;
-        configured.received.clear();
+    const auto config = (is_named ? read_host_config_if_any : read_host_config)(command.config);
+    named_volumes configured{is_named ? command.volumes : config.shared_volumes(), {}};
+    for (const auto& ring : is_named ? std::vector<configured_ring>() : config.rings) {
+        std::ranges::copy(ring.received, std::back_inserter(configured.received));
     }
     if (configured.shared.empty()) {
         throw setup_error(exit_config, command.config + ": names no volume; use --volume");
     }
     slot_scope scope;
     open_scope(scope, configured, writes);
-    if (!std::filesystem::exists(configured.corosync_conf)) {
+    if (!std::filesystem::exists(config.corosync_conf)) {
         return scope;
     }
-    const auto conf = corosync::read_corosync_conf(configured.corosync_conf);
+    const auto conf = corosync::read_corosync_conf(config.corosync_conf);
     const auto& cluster = scope.volumes.front().opened.superblock.cluster_name;
     if (conf.totem.cluster_name == cluster) {
         for (const auto& node : conf.nodes) {

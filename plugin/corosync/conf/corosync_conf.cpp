@@ -292,6 +292,17 @@ std::optional<std::string> corosync_conf::find(std::string_view item_path) const
     return item == nullptr ? std::nullopt : std::optional(item->value);
 }
 
+std::map<std::string, std::string> corosync_conf::values(std::string_view prefix) const {
+    std::map<std::string, std::string> found;
+    for (const auto& item : items) {
+        if (item.path.starts_with(prefix) &&
+            !(item.path.ends_with(".quorum_votes") && item.value == "1")) {
+            found[item.path] = item.value;
+        }
+    }
+    return found;
+}
+
 const conf_node* corosync_conf::find_node(std::uint32_t node_id) const noexcept {
     const auto found = std::find_if(nodes.begin(), nodes.end(),
                                     [&](const conf_node& node) { return node.node_id == node_id; });

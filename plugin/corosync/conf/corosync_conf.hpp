@@ -18,6 +18,9 @@
 
 namespace diskhb::corosync {
 
+// Proxmox VE copies this file over corosync.conf, unless that has a higher config_version.
+inline constexpr const char* proxmox_master_path = "/etc/pve/corosync.conf";
+
 inline constexpr std::size_t link_count_max = 8;     // INTERFACE_MAX
 inline constexpr std::uint32_t node_id_max = 65535;  // with knet; udp and udpu have no limit
 inline constexpr std::uint16_t default_port = 5405;  // for link 0; link N uses default_port + N
@@ -93,6 +96,13 @@ struct corosync_conf {
 
     // The last value given for a path, as in Corosync's map.
     std::optional<std::string> find(std::string_view item_path) const;
+    // The values whose paths have this prefix. Omits "quorum_votes: 1", a default that pcs deletes.
+    std::map<std::string, std::string> values(std::string_view prefix = "") const;
+    // Whether the quorum device is that of diskhb. corosync-qdisk has the same model, but keys of
+    // its own.
+    bool has_our_device() const {
+        return find("quorum.device.model") == "disk" && values("quorum.device.disk.").empty();
+    }
     const conf_node* find_node(std::uint32_t node_id) const noexcept;
     // Whether Corosync asks for SCHED_RR at the highest priority (exec/main.c).
     bool is_realtime() const { return find("system.sched_rr").value_or("yes") == "yes"; }

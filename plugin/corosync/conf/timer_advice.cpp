@@ -283,6 +283,26 @@ timers advise_timers(const ring_times& times, unsigned nodes) {
     return chosen;
 }
 
+timers needed_timers(const corosync_conf& conf, const ring_times& times) {
+    const auto nodes = static_cast<unsigned>(std::max<std::size_t>(conf.nodes.size(), 2));
+    timers chosen = advise_timers(times, nodes);
+    std::uint64_t needed_ms = chosen.token_ms;
+    if (conf.totem.token_ms < needed_ms) {
+        // A short token needs a quick switch. With these timers, a drill, or a link that diskhbd
+        // has avoided, also returns to the network within 3 s.
+        chosen.network_ping_interval_ms = knet_tick_ms;
+        chosen.network_ping_timeout_ms = 4 * knet_tick_ms;
+        const std::uint64_t stall_ms =
+            std::max<std::uint64_t>(to_ms_up(4 * times.one_way_us_max), spare_poll_ms(nodes));
+        const std::uint64_t over_ms = 5 * knet_tick_ms + stall_ms + rotation_ms(times, nodes);
+        needed_ms = std::max<std::uint64_t>(
+            3000, over_ms * (10 * retransmits + 2) / (10 * retransmits - 8));
+    }
+    const std::uint64_t added_ms = std::uint64_t{nodes - 2} * conf.totem.token_coefficient_ms;
+    chosen.token_ms = conf.totem.token_ms >= needed_ms ? 0 : round_up(needed_ms - added_ms, 500);
+    return chosen;
+}
+
 std::vector<timer_diagnostic> check_timers(const corosync_conf& conf, std::size_t ring_link,
                                            const ring_times& times, const timers& advised,
                                            std::span<const unsigned> other_rings) {

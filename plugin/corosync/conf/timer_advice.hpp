@@ -55,6 +55,10 @@ struct timers {
 // `nodes` must be at least 2.
 timers advise_timers(const ring_times& times, unsigned nodes);
 
+// The timers that a ring needs in this cluster. token_ms is 0 if the present token will do: it
+// must outlast the switch to the ring and the stalls that were measured, but no longer one.
+timers needed_timers(const corosync_conf& conf, const ring_times& times);
+
 struct timer_diagnostic {
     // `unsafe`: the ring can make the cluster less reliable than it would be without a ring.
     // `advice`: the cluster is no worse off, but tolerates fewer failures than it could.

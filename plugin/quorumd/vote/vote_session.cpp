@@ -127,7 +127,9 @@ std::optional<session_failure> vote_session::check_settings() {
         return cannot_connect("votequorum and cmap", found.error());
     }
     const std::string differs = difference(*found, options_.expected);
-    if (differs.empty()) {
+    // A device that Corosync does not count yet may register. So it votes from the moment of the
+    // reload that adds it, and the cluster never expects votes that nobody casts.
+    if (differs.empty() || (found->model.empty() && found->votes == 0)) {
         return std::nullopt;
     }
     return session_failure{

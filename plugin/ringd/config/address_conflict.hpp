@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "plugin/config/ring_config.hpp"
 #include "plugin/net/netlink.hpp"
-#include "plugin/ringd/config/config.hpp"
 
 namespace diskhb::ringd {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/config/ring_config.hpp"
 
 namespace diskhb::ringd {
 

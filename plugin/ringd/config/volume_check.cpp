@@ -9,7 +9,7 @@
 
 #include "device/volume.hpp"
 #include "device/volume_error.hpp"
-#include "plugin/daemon/service_account.hpp"
+#include "plugin/host/service_account.hpp"
 
 namespace diskhb::ringd {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/config/ring_config.hpp"
 
 namespace diskhb::ringd {
 

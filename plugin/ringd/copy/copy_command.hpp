@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "plugin/daemon/child_process.hpp"
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/config/ring_config.hpp"
+#include "plugin/host/child_process.hpp"
 #include "plugin/ringd/copy/copy_runner.hpp"
 
 namespace spdlog {

@@ -11,7 +11,7 @@
 #include <functional>
 #include <string>
 
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/ringd/copy/copy_message.hpp"
 
 namespace diskhb::ringd {

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "control/control_request.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/daemon/control_server.hpp"
 #include "plugin/net/datagram_inbox.hpp"
-#include "plugin/ringd/config/config.hpp"
 #include "plugin/ringd/copy/copy_command.hpp"
 #include "plugin/ringd/copy/copy_message.hpp"
 #include "plugin/ringd/copy/copy_network.hpp"

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "plugin/config/ring_config.hpp"
 #include "plugin/daemon/message_ids.hpp"
-#include "plugin/ringd/config/config.hpp"
 
 namespace diskhb::ringd {
 

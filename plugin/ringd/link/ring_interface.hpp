@@ -19,8 +19,8 @@
 #include <string>
 #include <vector>
 
+#include "plugin/config/ring_config.hpp"
 #include "plugin/net/netlink.hpp"
-#include "plugin/ringd/config/config.hpp"
 #include "plugin/ringd/tunnel/tun_device.hpp"
 
 namespace diskhb::ringd {

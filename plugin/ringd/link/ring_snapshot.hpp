@@ -7,7 +7,7 @@
 
 #include "control/ring_status.hpp"
 #include "diskhb/statistics.hpp"
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/ringd/tunnel/route_tunnel.hpp"
 #include "plugin/ringd/tunnel/tunnel.hpp"
 

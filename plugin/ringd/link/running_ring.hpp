@@ -10,7 +10,7 @@
 #include <span>
 #include <string>
 
-#include "plugin/ringd/config/config.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/ringd/link/change_log.hpp"
 #include "plugin/ringd/link/ring_interface.hpp"
 #include "plugin/ringd/link/ring_snapshot.hpp"

@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "plugin/daemon/programs.hpp"
+#include "plugin/host/programs.hpp"
 #include "plugin/ringd/path/expiring_set.hpp"
 
 namespace diskhb::ringd {

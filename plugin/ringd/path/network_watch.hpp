@@ -7,8 +7,8 @@
 #include <map>
 #include <memory>
 
+#include "plugin/config/peer_config.hpp"
 #include "plugin/ringd/choice/network_judge.hpp"
-#include "plugin/ringd/config/peer_config.hpp"
 #include "plugin/ringd/path/probe_socket.hpp"
 
 namespace diskhb::ringd {

@@ -11,7 +11,7 @@
 #include <thread>
 #include <utility>
 
-#include "plugin/daemon/programs.hpp"
+#include "plugin/host/programs.hpp"
 #include "plugin/net/netlink.hpp"
 #include "plugin/ringd/path/expiring_set.hpp"
 

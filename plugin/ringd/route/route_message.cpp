@@ -3,9 +3,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "plugin/config/route_config.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/daemon/control_reply.hpp"
-#include "plugin/ringd/config/route_config.hpp"
 
 namespace diskhb::ringd {
 

@@ -17,10 +17,10 @@
 #include <vector>
 
 #include "control/ring_status.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/net/datagram_inbox.hpp"
 #include "plugin/net/gateway_probe.hpp"
 #include "plugin/net/netlink.hpp"
-#include "plugin/ringd/config/config.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/route/route_message.hpp"
 #include "plugin/ringd/route/route_policy.hpp"

@@ -13,7 +13,7 @@
 #include <span>
 #include <vector>
 
-#include "plugin/ringd/config/peer_config.hpp"
+#include "plugin/config/peer_config.hpp"
 #include "plugin/ringd/tunnel/replaceable.hpp"
 #include "plugin/ringd/tunnel/route_table.hpp"
 

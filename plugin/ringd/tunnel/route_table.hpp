@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "plugin/config/route_config.hpp"
 #include "plugin/net/packet.hpp"
-#include "plugin/ringd/config/route_config.hpp"
 #include "plugin/ringd/tunnel/replaceable.hpp"
 
 namespace diskhb::ringd {

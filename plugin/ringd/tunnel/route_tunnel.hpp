@@ -13,8 +13,8 @@
 #include <span>
 #include <string>
 
+#include "plugin/config/ring_config.hpp"
 #include "plugin/net/netlink.hpp"
-#include "plugin/ringd/config/config.hpp"
 #include "plugin/ringd/tunnel/peer_table.hpp"
 #include "plugin/ringd/tunnel/route_table.hpp"
 #include "plugin/ringd/tunnel/route_window.hpp"

@@ -7,11 +7,11 @@
 
 #include <deque>
 
-#include "plugin/cli/cluster/drill_text.hpp"
-#include "plugin/cli/cluster/last_drill.hpp"
 #include "plugin/drill/drill_participant.hpp"
 #include "plugin/drill/drill_script.hpp"
+#include "plugin/drill/drill_text.hpp"
 #include "plugin/drill/network_cut.hpp"
+#include "plugin/host/last_drill.hpp"
 
 namespace diskhb::drill {
 namespace {
@@ -396,10 +396,10 @@ TEST(last_drill, counts_only_if_it_is_known_recent_and_in_the_past) {
     constexpr std::time_t limit = now - 15 * 86400;
     EXPECT_FALSE(cli::is_drill_due(now - 3599, now));
     EXPECT_TRUE(cli::is_drill_due(now - 3600, now));
-    EXPECT_EQ(cli::last_drill_finding(limit, now).how_bad, cli::diagnostic::severity::note);
+    EXPECT_EQ(cli::last_drill_finding(limit, now).how_bad, finding::severity::note);
     for (const auto& last : std::vector<cli::last_drill>{std::nullopt, 0, now + 1, limit - 1}) {
         EXPECT_TRUE(cli::is_drill_due(last, now));
-        EXPECT_EQ(cli::last_drill_finding(last, now).how_bad, cli::diagnostic::severity::advice);
+        EXPECT_EQ(cli::last_drill_finding(last, now).how_bad, finding::severity::advice);
     }
 }
 

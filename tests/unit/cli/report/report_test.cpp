@@ -4,7 +4,7 @@
 
 #include "plugin/cli/report/report_archive.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
-#include "plugin/daemon/programs.hpp"
+#include "plugin/host/programs.hpp"
 
 namespace diskhb::cli {
 namespace {

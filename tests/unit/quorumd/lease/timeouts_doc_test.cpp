@@ -10,8 +10,8 @@
 #include <sstream>
 #include <vector>
 
-#include "plugin/cli/quorum/quorum_check.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/health/quorum_check.hpp"
 #include "plugin/quorumd/lease/timing.hpp"
 #include "support/source_path.hpp"
 

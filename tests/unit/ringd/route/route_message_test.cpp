@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "plugin/ringd/config/route_config.hpp"
+#include "plugin/config/route_config.hpp"
 #include "plugin/ringd/copy/copy_message.hpp"
 #include "support/sim_random.hpp"
 

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// diskhb.toml as the commands need it: what the file says, whether or not the cluster is ready for
+// it. A command reads it once, and passes it on. Thread-safe.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "plugin/config/cluster_config.hpp"
+
+namespace diskhb::cli {
+
+inline constexpr const char* corosync_path_default = "/etc/corosync/corosync.conf";
+
+struct configured_ring {
+    std::string interface;
+    unsigned link = 0;
+    std::vector<std::string> written;   // the volume that this node writes to, then the copy target
+    std::vector<std::string> received;  // the receive volumes, which this node only reads
+    bool has_peers = false;
+};
+
+struct host_config {
+    std::string path = daemon::config_path_default;
+    std::optional<std::string> text;  // unset if there is no such file
+    toml::table root;
+    std::string corosync_conf = corosync_path_default;
+    std::vector<configured_ring> rings;  // in file order
+    bool has_quorum = false;
+    std::vector<std::string> quorum_volumes;  // those that [quorum] names, also the new ones
+
+    std::vector<unsigned> links() const;
+    // Of rings and the quorum device, without copy targets.
+    std::vector<std::string> shared_volumes() const;
+    // Throws setup_error(exit_config) if there is no ring.
+    const host_config& with_ring() const;
+};
+
+// These throw setup_error with the daemons' messages: exit_config, exit_permission.
+host_config parse_host_config(const std::string& text, const std::string& path);
+host_config read_host_config(const std::string& path);
+// A file that does not exist configures nothing.
+host_config read_host_config_if_any(const std::string& path);
+
+// Why diskhbd or diskhb-quorumd would not start with this file on this host; empty if both would.
+// May resolve host names.
+std::vector<std::string> refusals_of(const host_config& config, const daemon::host_questions& host);
+
+}  // namespace diskhb::cli

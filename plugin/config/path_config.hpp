@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The table [paths] of diskhb.toml, combined with corosync.conf: what the choice between network
+// and ring needs (doc/admin/faulty-network.md). Errors are thrown as setup_error(exit_config).
+#pragma once
+
+#include <array>
+#include <string>
+#include <vector>
+
+#include "plugin/config/peer_config.hpp"
+#include "plugin/ringd/choice/path_rules.hpp"
+
+namespace diskhb::ringd {
+
+struct path_config {
+    struct link {
+        std::uint16_t port = 0;
+        std::chrono::milliseconds ping_gap{0};  // knet sends something at least this often
+    };
+
+    bool avoids_faulty_network = false;
+    path_rules rules;
+    std::map<std::uint32_t, std::string> names;  // of all nodes
+    std::array<link, corosync::link_count_max> links;
+    std::vector<std::string> problems;  // why a key has no effect, with the remedy
+};
+
+// The longest time from a failure of diskhbd until Corosync's token is back on a link that it was
+// kept off: the block expires, knet gets its pongs, and totem sends the token again.
+std::chrono::milliseconds return_time(const corosync::totem_values& totem,
+                                      const corosync::knet_link& link) noexcept;
+
+path_config read_paths(const toml::table& root, const std::string& path,
+                       const nodelist_facts& facts);
+
+// Human-readable lines; empty if no key is set.
+std::string describe(const path_config& paths);
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The one form in which every check states what it has found.
+#pragma once
+
+#include <array>
+#include <string>
+
+namespace diskhb {
+
+// Result of a check. `unknown`: the check was not possible, which never counts as `yes`.
+enum class answer { yes, no, unknown };
+
+constexpr const char* name_of(answer value) noexcept {
+    return value == answer::yes ? "yes" : value == answer::no ? "no" : "unknown";
+}
+
+struct finding {
+    enum class severity {
+        error,    // unsafe, or does not work
+        unknown,  // the check was not possible
+        advice,   // works, but could work better
+        note,     // a consequence of the configuration that the administrator should know about
+    };
+    severity how_bad = severity::error;
+    std::string text;       // one line: the problem and its value
+    std::string fix{};      // empty if `text` says what to do, or if there is nothing to do
+    std::string subject{};  // a word or a key, such as "quorum"
+
+    std::string line() const { return fix.empty() ? text : text + "; " + fix; }
+    bool operator==(const finding&) const = default;
+};
+
+constexpr const char* name_of(finding::severity how_bad) noexcept {
+    constexpr std::array names = {"error", "unknown", "advice", "note"};
+    return names[static_cast<std::size_t>(how_bad)];
+}
+
+}  // namespace diskhb

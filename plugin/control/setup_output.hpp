@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The output of `diskhb check --json` and `diskhb setup --json`; see command_output.hpp.
+#pragma once
+
+#include "plugin/control/command_output.hpp"
+
+namespace diskhb::control {
+
+// One row of `diskhb status`; diskhb(8) lists the words.
+struct node_row {
+    std::uint32_t node = 0;
+    std::string name;
+    std::string network;
+    std::string ring;
+    std::string volume;
+    std::string vote;
+};
+BOOST_DESCRIBE_STRUCT(node_row, (), (node, name, network, ring, volume, vote))
+
+struct cluster_check_output : check_output {
+    std::string state;  // "protected", "degraded", "not protected", "unknown"
+    std::string reason;
+    std::vector<node_row> nodes;
+    std::uint32_t corosync_conf_digest = 0;  // the same for files with the same values
+};
+BOOST_DESCRIBE_STRUCT(cluster_check_output, (check_output),
+                      (state, reason, nodes, corosync_conf_digest))
+
+// What a node tells the others beside its view of the links.
+struct node_note {
+    std::string ring_use;  // which traffic other than Corosync's is on the ring now
+    std::string choice;    // why the ring stands back, or why a link is avoided
+    bool ring_stands_back = false;
+    std::vector<std::string> problems;          // of a diskhbd that runs
+    std::optional<cluster_check_output> check;  // only on request
+};
+BOOST_DESCRIBE_STRUCT(node_note, (), (ring_use, choice, ring_stands_back, problems, check))
+
+struct setup_output : command_output {
+    std::string state;       // "planned", "running", "waiting", "done", "failed"
+    bool changed = false;    // in a plan: whether --apply would change anything
+    bool needs_all = false;  // all nodes take the steps together
+    std::vector<std::string> price;
+    std::vector<std::string> steps;  // planned, or taken
+    std::vector<std::string> notes;
+    std::vector<std::string> waiting_for;  // the nodes on which the command must still run
+    std::string error;                     // in a plan: why --apply would be refused now
+    int exit_code = 0;                     // of that error
+    // Only in a plan, and only if it changes them: the new content of the files.
+    std::optional<std::string> corosync_conf;
+    std::optional<std::string> config;
+};
+BOOST_DESCRIBE_STRUCT(setup_output, (command_output),
+                      (state, changed, needs_all, price, steps, notes, waiting_for, error,
+                       exit_code, corosync_conf, config))
+
+}  // namespace diskhb::control

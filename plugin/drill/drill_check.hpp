@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Checks whether a fire drill would be safe now, and derives its time limits. Pure functions;
+// thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "control/ring_status.hpp"
+#include "plugin/control/finding.hpp"
+#include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/drill/group_message.hpp"
+#include "plugin/host/pacemaker_health.hpp"
+#include "plugin/watch/event_text.hpp"
+#include "plugin/watch/interconnect.hpp"
+
+namespace diskhb::cli {
+
+// Derived from the timers in corosync.conf.
+struct drill_limits {
+    std::uint32_t detection_ms = 0;    // maximum time until knet detects a cut network
+    std::uint32_t silence_ms = 0;      // a longer gap between messages means the ring has failed
+    std::uint32_t return_ms = 0;       // maximum time until knet reuses a restored network
+    std::uint32_t hop_max_ms = 0;      // maximum latency from node to node over the ring
+    std::uint32_t latency_max_ms = 0;  // maximum latency of a message on the ring
+    std::uint32_t token_ms = 0;
+    // Whether the cluster would survive a ring failure during the drill.
+    bool leave_room() const noexcept { return silence_ms + return_ms < token_ms; }
+};
+drill_limits limits_of(const corosync::corosync_conf& conf,
+                       const std::vector<unsigned>& ring_links);
+
+// The result of one check. `text` describes what was found, what is wrong and how to correct it, or
+// what could not be determined.
+struct drill_precondition {
+    std::string what;
+    answer is_good = answer::unknown;
+    std::string text;
+};
+
+struct drill_facts {
+    corosync::corosync_conf conf;
+    std::vector<unsigned> ring_links;
+    drill_limits limits;
+    bool for_all = false;
+    watch::interconnect_state state;             // as seen by this node
+    std::map<std::uint32_t, drill::view> views;  // from nodes that replied, including this one
+    std::vector<finding> setup;                  // findings of check_setup()
+    pacemaker_health pacemaker;
+    watch::node_names names;
+};
+std::vector<drill_precondition> check_drill(const drill_facts& facts);
+// True if every check has passed.
+bool is_safe(const std::vector<drill_precondition>& checks) noexcept;
+
+// Longer than network_judge::flap_window, whose intervals stretch under load.
+inline constexpr std::chrono::seconds drill_spacing{35};
+// How long the cut must wait. With `peers` it drops the probes, so diskhbd would take it for
+// flapping soon after another outage, and avoid the network beyond the end of the drill.
+std::chrono::milliseconds wait_before_cut(const control::ring_daemon_status& status);
+
+}  // namespace diskhb::cli

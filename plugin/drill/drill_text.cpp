@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/drill/drill_text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "plugin/control/finding.hpp"
+#include "plugin/text/table.hpp"
+#include "plugin/text/text.hpp"
+
+namespace diskhb::cli {
+
+using drill::drill_report;
+using drill::drill_result;
+
+namespace {
+
+constexpr const char* part_names[drill::latency_parts] = {"before", "switching", "on_ring",
+                                                          "after"};
+
+std::string ms_text(std::uint64_t us) {
+    return us >= 100'000 ? fmt::format("{:.0f}", static_cast<double>(us) / 1000)
+                         : fmt::format("{:.1f}", static_cast<double>(us) / 1000);
+}
+
+std::string optional_ms(const std::optional<std::uint32_t>& ms) {
+    return ms ? fmt::format("{} ms", *ms) : "-";
+}
+
+control::nullable<std::uint32_t> or_null(const std::optional<std::uint32_t>& value) {
+    return value ? control::nullable<std::uint32_t>(*value) : std::nullopt;
+}
+
+std::uint64_t longest_gap_us(const drill_report& report) {
+    std::uint64_t longest = 0;
+    for (const auto& sender : report.senders) {
+        longest = std::max(longest, sender.longest_gap_us);
+    }
+    return longest;
+}
+
+control::drill_node output_of(const drill_report& report) {
+    control::drill_node node;
+    node.detected_ms = or_null(report.detected_ms);
+    node.back_ms = or_null(report.back_ms);
+    node.longest_gap_us = longest_gap_us(report);
+    for (std::size_t part = 0; part < report.latency.size() && part < drill::latency_parts;
+         ++part) {
+        const auto& each = report.latency[part];
+        node.latency.push_back(
+            {part_names[part], {each.messages, each.us_p50, each.us_p99, each.us_max}});
+    }
+    node.quorum_losses = report.quorum_losses;
+    node.membership_changes = report.membership_changes;
+    node.ring_losses = report.ring_losses;
+    node.problem = report.problem;
+    for (const auto& each : report.senders) {
+        node.senders.push_back({each.node_id, each.received, each.lost, each.duplicated,
+                                each.reordered, each.corrupt, each.is_complete,
+                                each.longest_gap_us});
+    }
+    return node;
+}
+
+}  // namespace
+
+std::string checks_text(const std::vector<drill_precondition>& checks) {
+    std::string text;
+    for (const auto& each : checks) {
+        const bool is_good = each.is_good == answer::yes;
+        const auto word = fmt::format("{:<9}", is_good                      ? "ok"
+                                               : each.is_good == answer::no ? "UNSAFE"
+                                                                            : "UNKNOWN");
+        text += fmt::format("  {}{:<11}{}\n", in_colour(is_good ? colour::good : colour::bad, word),
+                            each.what, each.text);
+    }
+    return text;
+}
+
+std::vector<control::drill_check_output> output_of(const std::vector<drill_precondition>& checks) {
+    std::vector<control::drill_check_output> output;
+    for (const auto& each : checks) {
+        output.push_back(
+            {each.what, each.is_good == answer::yes, diskhb::name_of(each.is_good), each.text});
+    }
+    return output;
+}
+
+std::string connections_text(const std::vector<control::drill_connection>& connections) {
+    using control::drill_connection;
+    if (connections.empty()) {
+        return {};
+    }
+    const auto missing = std::ranges::count(connections, false, &drill_connection::measured);
+    std::vector<std::string> parts;
+    if (missing != std::ssize(connections)) {
+        parts.push_back(fmt::format(
+            "{} measured, {} lost, longest pause {} ms", std::ssize(connections) - missing,
+            std::ranges::count(connections, true, &drill_connection::lost),
+            std::ranges::max(connections, {}, &drill_connection::longest_pause_ms)
+                .longest_pause_ms));
+    }
+    if (missing != 0) {
+        parts.push_back(fmt::format(
+            "{} NOT MEASURED, because they could not be opened: all nodes need peers = true, and a "
+            "firewall must accept TCP on peer_port (default 5404)",
+            missing));
+    }
+    return fmt::format("TCP connections between the nodes: {}", fmt::join(parts, "; "));
+}
+
+std::string result_text(const drill_result& result, const watch::node_names& names) {
+    table nodes({{"node", 0, true},
+                 {"noticed", 2},
+                 {"back", 3},
+                 {"longest gap"},
+                 {"p99 before", 4},
+                 {"p99 on the ring", 1},
+                 {"p99 after", 5}});
+    for (const auto& [node_id, report] : result.reports) {
+        const auto latency = [&part = report.latency](std::size_t index) {
+            return index < part.size() ? ms_text(part[index].us_p99) + " ms" : std::string("-");
+        };
+        nodes.add({watch::name_of_node(node_id, names), optional_ms(report.detected_ms),
+                   optional_ms(report.back_ms), ms_text(longest_gap_us(report)) + " ms", latency(0),
+                   latency(2), latency(3)});
+    }
+    auto text = nodes.text(terminal_width());
+    text += fmt::format("  messages delivered: {} of {}, {} lost\n", result.delivered,
+                        result.expected, result.lost);
+    if (const auto tcp = connections_text(output_of(result, names).connections); !tcp.empty()) {
+        text += "  " + tcp + "\n";
+    }
+    for (const auto& failure : result.failures) {
+        text += "  " + in_colour(colour::bad, printable(failure)) + "\n";
+    }
+    return text +
+           (result.has_passed
+                ? in_colour(colour::good, "passed") +
+                      fmt::format(": network loss detected after {} ms, no messages lost, longest "
+                                  "gap {} ms; the ring works\n",
+                                  result.detected_ms.value_or(0), ms_text(result.longest_gap_us))
+                : in_colour(colour::bad, "FAILED") + "\n");
+}
+
+control::drill_result_output output_of(const drill_result& result, const watch::node_names& names) {
+    control::drill_result_output output;
+    output.passed = result.has_passed;
+    output.failures = result.failures;
+    output.detected_ms = or_null(result.detected_ms);
+    output.longest_gap_us = result.longest_gap_us;
+    output.expected = result.expected;
+    output.delivered = result.delivered;
+    output.lost = result.lost;
+    for (const auto& [node_id, report] : result.reports) {
+        auto& node = output.nodes.emplace_back(output_of(report));
+        node.node = node_id;
+        node.name = watch::name_of_node(node_id, names);
+    }
+    for (const auto& [node_id, books] : result.connections) {
+        for (const auto& each : books) {
+            output.connections.push_back({node_id, each.node_id, printable(each.address),
+                                          each.was_connected, each.is_lost, each.longest_pause_ms});
+        }
+    }
+    return output;
+}
+
+}  // namespace diskhb::cli

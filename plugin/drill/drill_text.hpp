@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The results of a fire drill, as text and for --json. Pure functions; thread-safe.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "plugin/control/cluster_output.hpp"
+#include "plugin/drill/drill_check.hpp"
+#include "plugin/drill/drill_script.hpp"
+#include "plugin/watch/event_text.hpp"
+
+namespace diskhb::cli {
+
+std::string checks_text(const std::vector<drill_precondition>& checks);
+std::vector<control::drill_check_output> output_of(const std::vector<drill_precondition>& checks);
+
+std::string result_text(const drill::drill_result& result, const watch::node_names& names);
+control::drill_result_output output_of(const drill::drill_result& result,
+                                       const watch::node_names& names);
+// One line without a line feed; empty if there are no connections.
+std::string connections_text(const std::vector<control::drill_connection>& connections);
+
+}  // namespace diskhb::cli

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/facts/cluster_survey.hpp"
+
+#include "plugin/watch/service/cluster_status.hpp"
+
+namespace diskhb::cli {
+
+local_answers ask_here(const host_config& config, const corosync::corosync_conf& conf,
+                       const std::string& socket) {
+    local_answers found;
+    auto& picture = found.cluster;
+    picture.cluster_name = conf.totem.cluster_name;
+    picture.wants_vote = conf.has_our_device();
+    for (const auto& node : conf.nodes) {
+        picture.names[node.node_id] = node.name;
+    }
+    try {
+        found.daemon.status = ask_status<control::ring_daemon_status>(socket);
+    } catch (const setup_error& problem) {
+        found.daemon.problem = problem.what();
+        if (problem.exit_code() == exit_permission) {
+            picture.silence = {finding::severity::unknown, problem.what(), "", "ring"};
+        }
+    }
+    try {
+        const auto links = ask_corosync();
+        picture.votes = ask_votes(links);
+        found.links = links;
+    } catch (const setup_error& problem) {
+        const bool is_denied = problem.exit_code() == exit_permission;
+        picture.silence = {is_denied ? finding::severity::unknown : finding::severity::error,
+                           problem.what(), "", "quorum"};
+    }
+    picture.wants_vote |= conf.nodes.empty() && picture.votes && picture.votes->has_device;
+    add_own_sight(picture, found.daemon, found.links.value_or(corosync::link_report()),
+                  config.links());
+    return found;
+}
+
+void ask_others(cluster_picture& picture, const host_config& config, const std::string& socket,
+                bool with_checks) {
+    try {
+        auto told = picture.silence ? cluster_picture() : ask_cluster(config, socket, with_checks);
+        picture.views.merge(told.views);
+        picture.notes.merge(told.notes);
+        picture.dlm.merge(told.dlm);
+    } catch (const setup_error&) {
+        // What the others know stays unknown.
+    }
+}
+
+cluster_picture survey_cluster(const host_config& config, const std::string& socket) {
+    auto picture =
+        ask_here(config, corosync::read_corosync_conf(config.corosync_conf), socket).cluster;
+    ask_others(picture, config, socket);
+    return picture;
+}
+
+}  // namespace diskhb::cli

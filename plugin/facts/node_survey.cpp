@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/facts/node_survey.hpp"
+
+#include <fmt/format.h>
+
+#include <unistd.h>
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "base/content_of.hpp"
+#include "diskhb/error.hpp"
+#include "plugin/daemon/maintenance.hpp"
+#include "plugin/drill/cut_guard.hpp"
+#include "plugin/facts/cluster_survey.hpp"
+#include "plugin/facts/network_users.hpp"
+#include "plugin/facts/quorum_survey.hpp"
+#include "plugin/health/cib.hpp"
+#include "plugin/health/dlm_check.hpp"
+#include "plugin/health/relay_firewall.hpp"
+#include "plugin/host/last_drill.hpp"
+#include "plugin/host/peer_obstacles.hpp"
+#include "plugin/host/programs.hpp"
+#include "plugin/host/service_account.hpp"
+#include "plugin/volume/device_facts.hpp"
+
+namespace diskhb::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+bool exists_anywhere(std::initializer_list<const char*> paths) {
+    return std::any_of(paths.begin(), paths.end(), [](const char* path) {
+        std::error_code ignored;
+        return fs::exists(fs::symlink_status(path, ignored));
+    });
+}
+
+// Without systemd, something else starts the daemons, so assume that they are enabled.
+bool is_enabled(const std::string& unit) {
+    if (!exists_anywhere({"/run/systemd/system"})) {
+        return true;
+    }
+    const auto path = "/etc/systemd/system/corosync.service.wants/" + unit;
+    return exists_anywhere({path.c_str()});
+}
+
+void look_at_volumes(const std::vector<configured_ring>& rings, const std::string& sys_root,
+                     setup_check_facts& input) {
+    const auto look_at = [&](const std::string& volume, unsigned link, daemon::volume_access how) {
+        const auto number = device_number(volume);
+        input.paths.push_back(
+            {volume, link, path_silences(number, sys_root), daemon::is_loop_device(volume)});
+        if (const auto why = why_unseen(volume); !why.empty()) {
+            input.unseen.push_back(fmt::format("{}: {}", volume, why));
+        } else if (const auto read_only = why_read_only(volume);
+                   !read_only.empty() && how == daemon::volume_access::write) {
+            input.read_only.push_back(fmt::format("{}: read-only ({})", volume, read_only));
+        }
+        if (auto why = daemon::why_closed_to_service(volume, how); !why.empty()) {
+            input.closed.push_back(std::move(why));
+        }
+    };
+    for (const auto& ring : rings) {
+        for (const auto& volume : ring.written) {
+            look_at(volume, ring.link, daemon::volume_access::write);
+        }
+        for (const auto& volume : ring.received) {
+            look_at(volume, ring.link, daemon::volume_access::read);
+        }
+    }
+}
+
+void look_at_peers(const control::peers_status& peers, const daemon::firewall& firewall,
+                   std::vector<finding>& found) {
+    const auto advise = [&](const std::string& text) {
+        found.push_back({finding::severity::advice, "peers: " + text, "", "firewall"});
+    };
+    daemon::address_pairs sources;
+    for (const auto& path : peers.paths) {
+        const auto remote = net::parse_ip_address(path.address);
+        if (const auto source = net::parse_ip_address(path.source); source && remote) {
+            sources.emplace(*source, *remote);
+        }
+        if (!path.error.empty()) {
+            advise(path.error);
+        } else if (path.way == "ring") {
+            advise(fmt::format("traffic to node {} at {} goes over the ring; repair that network",
+                               path.node, path.address));
+        } else if (!path.network_answers) {
+            advise(
+                fmt::format("node {} at {} does not answer probes reliably; check that diskhbd "
+                            "runs there with peers = "
+                            "true, and that both firewalls accept UDP port {}, also on {}",
+                            path.node, path.address, peers.port, peers.interface));
+        }
+    }
+    std::ranges::for_each(daemon::peer_obstacles(sources, peers.interface, firewall), advise);
+}
+
+void look_at_firewall(const daemon::firewall& firewall, setup_check_facts& input) {
+    if (!input.status) {
+        return;
+    }
+    if (input.status->peers) {
+        look_at_peers(*input.status->peers, firewall, input.of_host);
+    }
+    for (const auto& route : input.status->routes) {
+        if (const auto warning = relay_firewall_warning(route, firewall); !warning.empty()) {
+            input.of_host.push_back(
+                {finding::severity::advice, fmt::format("route {}: {}", route.name, warning)});
+        }
+    }
+}
+
+daemon::firewall_packet packet_on(const configured_ring& ring,
+                                  const corosync::corosync_conf& conf) {
+    daemon::firewall_packet packet{.interface = ring.interface};
+    const auto* const own = corosync::find_local_node(conf, corosync::read_host_identity());
+    for (const auto& node : conf.nodes) {
+        const auto text = ring.link < node.ring_address.size() ? node.ring_address[ring.link] : "";
+        if (const auto address = net::resolve(text, conf.totem.ip_version)) {
+            (&node == own ? packet.local : packet.remote) = *address;
+            packet.family = address->family;
+        }
+    }
+    return packet;
+}
+
+dlm_facts find_dlm_facts(const corosync::corosync_conf& conf,
+                         const std::vector<configured_ring>& rings,
+                         const daemon::firewall& firewall) {
+    dlm_facts facts{read_dlm_protocols(conf.path)};
+    if (!involves_sctp(facts.local)) {
+        return facts;
+    }
+    const auto results =
+        daemon::run_programs({daemon::program_call{{"modprobe", "--dry-run", "--verbose", "sctp"}}},
+                             std::chrono::seconds(2));
+    // Hardening guides disable the module with "install sctp /bin/false".
+    const bool is_loadable =
+        results[0].exit_code == 0 && results[0].output.find("install ") == std::string::npos;
+    facts.has_sctp = is_loadable || !content_of("/proc/net/sctp/snmp").empty();
+    facts.firewall = firewall;
+    for (const auto& ring : rings) {
+        facts.ring_packets.push_back(packet_on(ring, conf));
+    }
+    return facts;
+}
+
+void look_at_files(const host_config& config, bool is_watch, setup_check_facts& input) {
+    const auto add = [&](const std::string& text,
+                         finding::severity how_bad = finding::severity::error) {
+        input.of_host.push_back({how_bad, text});
+    };
+    const auto& path = input.conf.path;
+    auto host = daemon::real_host();
+    host.corosync_conf = [&](const std::string&) { return input.conf; };
+    std::ranges::for_each(refusals_of(config, host), add);
+    if (input.conf.has_our_device() && !config.has_quorum) {
+        add(config.path +
+            ": has no [quorum], but corosync.conf has the quorum device; run diskhb setup again");
+    }
+    for (const auto& file : {config.path, path}) {
+        if (!daemon::why_closed_to_service(file, daemon::volume_access::read).empty()) {
+            add(
+                fmt::format("{}: the daemons' user {} is not allowed to read it: give the file "
+                            "mode 644, and its folders mode 755",
+                            file, daemon::service_account));
+        }
+    }
+    // The node that asks the watch compares this file with its own, which it has tested.
+    if (is_watch) {
+        return;
+    }
+    try {
+        if (const auto master = master_of(path);
+            master && master->values() != input.conf.values()) {
+            add(
+                fmt::format("{} differs from its master {}, which may replace it; run diskhb setup "
+                            "again, or make both the same",
+                            path, master->path));
+        }
+        if (geteuid() != 0) {
+            add(path + ": only root can have Corosync test it", finding::severity::unknown);
+        } else if (const auto why = refusal_of_corosync(daemon::read_text(path)); !why.empty()) {
+            add(fmt::format("{}: Corosync would refuse it: {}", path, why));
+        }
+    } catch (const setup_error& problem) {
+        add(problem.what(), problem.exit_code() == exit_config ? finding::severity::error
+                                                               : finding::severity::unknown);
+    }
+}
+
+// What the sandbox of diskhb-watch hides: the volumes and Pacemaker's configuration.
+void look_as_root(const host_config& config, setup_check_facts& input) {
+    input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
+    input.users = find_network_users(input.conf, config, input.status);
+    std::ranges::move(floating_addresses(stored_cib(), input.conf.nodes.size(), input.has_pcs),
+                      std::back_inserter(input.of_host));
+    if (daemon::is_in_maintenance()) {
+        input.closed.emplace_back(std::string("the volumes were not checked: ") +
+                                  daemon::maintenance_text);
+        return;
+    }
+    look_at_volumes(config.rings, "/sys", input);
+    try {
+        for (auto& each :
+             config.has_quorum ? check_quorum(survey_quorum(config)) : std::vector<finding>()) {
+            each.subject = "quorum";
+            input.of_host.push_back(std::move(each));
+        }
+    } catch (const setup_error& problem) {
+        input.of_host.push_back({finding::severity::error, problem.what()});
+    }
+}
+
+}  // namespace
+
+std::optional<corosync::corosync_conf> master_of(const std::string& conf_path) {
+    if (conf_path != corosync_path_default || !exists_anywhere({corosync::proxmox_master_path})) {
+        return std::nullopt;
+    }
+    return corosync::read_corosync_conf(corosync::proxmox_master_path);
+}
+
+qdevice_unit find_qdevice_unit() {
+    for (const char* const folder : {"/etc", "/usr/local/lib", "/usr/lib", "/lib"}) {
+        const auto text =
+            content_of(fmt::format("{}/systemd/system/corosync-qdevice.service", folder));
+        if (!text.empty()) {
+            return text.find("diskhb-quorumd") != std::string::npos ? qdevice_unit::shim
+                                                                    : qdevice_unit::real;
+        }
+    }
+    return qdevice_unit::none;
+}
+
+std::vector<finding> firewall_of_rings(const corosync::corosync_conf& conf,
+                                       const std::vector<configured_ring>& rings,
+                                       const daemon::firewall& firewall) {
+    std::vector<finding> found;
+    for (const auto& ring : rings) {
+        auto packet = packet_on(ring, conf);
+        packet.protocol = "udp";
+        packet.port = conf.links[ring.link].port;
+        std::ranges::move(obstacles_for("Corosync", packet, firewall), std::back_inserter(found));
+    }
+    return found;
+}
+
+setup_check_facts survey_node(const host_config& config, const std::string& socket, bool is_watch) {
+    setup_check_facts input;
+    input.conf = corosync::read_corosync_conf(config.corosync_conf);
+    input.ring_links = config.links();
+    input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
+    input.has_nft = !drill::nft_program().empty();
+    input.has_shim = find_qdevice_unit() == qdevice_unit::shim;
+    input.is_enabled = is_enabled("diskhbd.service");
+    input.is_quorum_enabled = is_enabled("diskhb-quorumd.service");
+    auto answers = ask_here(config, input.conf, socket);
+    input.status = std::move(answers.daemon.status);
+    input.status_problem = answers.daemon.problem;
+    input.links = answers.links;
+    input.cluster = answers.cluster;
+    look_at_files(config, is_watch, input);
+    if (!is_watch) {
+        look_as_root(config, input);
+    }
+    const auto firewall = daemon::read_firewall();
+    look_at_firewall(firewall, input);
+    std::ranges::move(firewall_of_rings(input.conf, config.rings, firewall),
+                      std::back_inserter(input.of_host));
+    std::ranges::move(check_dlm(find_dlm_facts(input.conf, config.rings, firewall)),
+                      std::back_inserter(input.of_host));
+    if (input.links) {
+        take_running_crypto(input.conf.totem);
+    }
+    return input;
+}
+
+void add_dlm_of_cluster(setup_check_facts& input) {
+    auto& cluster = input.cluster;
+    cluster.dlm[cluster.local_node_id] = read_dlm_protocols(input.conf.path);  // root may read more
+    std::map<std::string, drill::dlm_protocols> nodes;
+    for (const auto& node : input.conf.nodes) {
+        nodes[cluster.name(node.node_id)] = cluster.dlm[node.node_id];
+    }
+    if (input.users.has_dlm || input.users.dlm_uses_sctp) {
+        input.of_host.push_back(compare_dlm(nodes));
+    }
+}
+
+}  // namespace diskhb::cli

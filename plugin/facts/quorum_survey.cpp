@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/facts/quorum_survey.hpp"
+
+#include <fmt/format.h>
+#include "plugin/config/sbd_settings.hpp"
+#include "plugin/host/service_account.hpp"
+#include "plugin/volume/device_facts.hpp"
+#include "plugin/volume/volume_access.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+sbd_device_facts read_sbd_device(const std::string& path) {
+    constexpr std::size_t sector_bytes = 4096;
+    try {
+        const auto device = open_device(path, device::path_source::access::read_only);
+        volume_io reader(path, *device, sector_bytes);
+        const auto timeout = quorumd::watchdog_in_header(reader.read(0, sector_bytes));
+        return {path, timeout, timeout ? "" : path + ": has no SBD header"};
+    } catch (const setup_error& problem) {
+        return {path, std::nullopt, problem.what()};
+    }
+}
+
+quorum_volume_facts read_quorum_volume(const std::string& path, const std::string& cluster_name) {
+    quorum_volume_facts facts;
+    facts.path = path;
+    try {
+        const auto volume = open_for_reading(path, cluster_name);
+        facts.content = volume.superblock;
+        facts.slots = read_quorum_table(path, volume);
+        facts.owners = facts.slots.front().slots;
+        facts.device = quorumd::identify_device(path);
+        facts.paths = path_silences(device_number(path));
+        if (const auto why = why_read_only(path); !why.empty()) {
+            facts.error = fmt::format(
+                "{}: read-only ({}), but every node must write to it: map it read-write on this "
+                "host (blockdev --setrw, or at the array)",
+                path, why);
+        } else {
+            facts.error = daemon::why_closed_to_service(path, daemon::volume_access::write);
+        }
+    } catch (const setup_error& problem) {
+        facts.error = problem.what();
+    }
+    return facts;
+}
+
+}  // namespace
+
+std::vector<sbd_device_facts> read_sbd_devices() {
+    std::vector<sbd_device_facts> devices;
+    for (const auto& path : quorumd::sbd_devices(quorumd::sbd_settings())) {
+        devices.push_back(read_sbd_device(path));
+    }
+    return devices;
+}
+
+quorum_check_facts survey_quorum(const host_config& config) {
+    quorum_check_facts input;
+    input.config = quorumd::config_in(config.root, config.path, quorumd::real_quorum_host());
+    input.conf = corosync::read_corosync_conf(input.config.corosync_conf_path);
+    for (const auto& ring : config.rings) {
+        std::ranges::copy(ring.written, std::back_inserter(input.ring_volumes));
+    }
+    for (const auto& path : input.config.volumes) {
+        input.volumes.push_back(read_quorum_volume(path, input.config.cluster_name));
+    }
+    input.sbd_devices = read_sbd_devices();
+    return input;
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What is known about all nodes of a running cluster, and whether they need the ring now. Pure
+// functions; thread-safe.
+#pragma once
+
+#include "control/ring_status.hpp"
+#include "plugin/control/finding.hpp"
+#include "plugin/control/setup_output.hpp"
+#include "plugin/drill/group_message.hpp"
+#include "plugin/host/corosync_answer.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/watch/event_text.hpp"
+
+namespace diskhb::cli {
+
+struct cluster_picture {
+    std::string cluster_name;
+    std::uint32_t local_node_id = 0;
+    watch::node_names names;  // from the nodelist
+    // From this node, and from those whose diskhb-watch has replied.
+    std::map<std::uint32_t, drill::view> views;
+    std::map<std::uint32_t, control::node_note> notes;
+    std::map<std::uint32_t, drill::dlm_protocols> dlm;
+    std::optional<vote_count> votes;
+    std::optional<finding> silence;  // why Corosync has not answered, or diskhbd was not asked
+    std::vector<std::uint32_t> in_maintenance;
+    std::vector<std::uint32_t> unseen;  // this node cannot read the volume that they write to
+    bool wants_vote = false;            // corosync.conf has our quorum device
+
+    std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
+    // Whether two nodes reach each other this way. knet counts a link as connected only while its
+    // pings are answered, so one of them can tell; if they disagree, the worse answer counts.
+    answer reach(std::uint32_t one, std::uint32_t other, bool watch::node_view::*way) const;
+};
+
+using ring_answer = status_answer<control::ring_daemon_status>;
+
+// A node's view and note, from the reply of its diskhbd and from its links.
+drill::view view_of(const ring_answer& daemon, const corosync::link_report& links,
+                    const std::vector<unsigned>& ring_links);
+control::node_note note_of(const ring_answer& daemon);
+
+// Adds what this node knows by itself.
+void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
+                   const corosync::link_report& links, const std::vector<unsigned>& ring_links);
+
+// What needs the ring now, with the remedy; empty if nothing does. With `must_know_all`, so does a
+// pair of nodes that is not known to reach each other over the network.
+std::string ring_need(const cluster_picture& picture, bool must_know_all);
+
+// The nodes that are not members, in a sentence with the remedy; empty if there are none.
+std::string missing_members(const cluster_picture& picture);
+
+}  // namespace diskhb::cli

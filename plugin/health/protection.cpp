@@ -1,0 +1,347 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/health/protection.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "plugin/text/table.hpp"
+#include "plugin/text/text.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+using node_way = bool watch::node_view::*;
+constexpr node_way by_network = &watch::node_view::on_network;
+constexpr node_way by_ring = &watch::node_view::on_ring;
+constexpr const char* not_known = "unknown";
+
+class cluster_judge {
+  public:
+    explicit cluster_judge(const cluster_picture& picture) : picture_(picture) {
+        for (const auto& [node_id, name] : picture.names) {
+            const bool is_reached = node_id == picture.local_node_id ||
+                                    picture.reach(picture.local_node_id, node_id,
+                                                  &watch::node_view::is_member) == answer::yes;
+            if (picture.votes ? picture.votes->members.contains(node_id) : is_reached) {
+                members_.push_back(node_id);
+            }
+        }
+    }
+
+    cluster_state make() {
+        judge_corosync();
+        for (const auto& [node_id, view] : picture_.views) {
+            if (!picture_.silence || picture_.silence->how_bad == error) {
+                judge_daemon(node_id, view);
+            }
+        }
+        for (const auto& [node_id, name] : picture_.names) {
+            if (!picture_.silence) {
+                state_.rows.push_back(is_member(node_id) ? judge_member(node_id)
+                                                         : judge_absent(node_id));
+            }
+        }
+        for (const auto& [node_id, note] : picture_.notes) {
+            if (!note.ring_use.empty() && concerns_.empty()) {
+                add(protection::degraded, {advice, of(node_id, note.ring_use), "", "network"});
+            }
+        }
+        for (const auto& [level, found] : concerns_) {
+            state_.findings.push_back(found);
+        }
+        state_.level = concerns_.empty() ? protection::full : concerns_.begin()->first;
+        state_.reason = concerns_.empty()
+                            ? fmt::format("cluster {} keeps running if its network fails",
+                                          printable(picture_.cluster_name))
+                            : state_.findings.front().line();
+        return std::move(state_);
+    }
+
+  private:
+    using enum finding::severity;
+
+    void add(protection level, finding found) {
+        found.text = printable(found.text);
+        if (std::ranges::none_of(concerns_,
+                                 [&](const auto& each) { return each.second == found; })) {
+            concerns_.emplace(level, std::move(found));
+        }
+    }
+    bool is_member(std::uint32_t node_id) const {
+        return std::ranges::count(members_, node_id) != 0;
+    }
+    bool is_in_maintenance(std::uint32_t node_id) const {
+        return std::ranges::count(picture_.in_maintenance, node_id) != 0;
+    }
+    std::string of(std::uint32_t node_id, const std::string& text) const {
+        return picture_.silence ? text : picture_.name(node_id) + ": " + text;
+    }
+    const drill::view* view(std::uint32_t node_id) const {
+        const auto found = picture_.views.find(node_id);
+        return found == picture_.views.end() ? nullptr : &found->second;
+    }
+    bool is_blind(std::uint32_t node_id) const {
+        return view(node_id) != nullptr &&
+               std::ranges::none_of(view(node_id)->rings, &drill::ring_view::works);
+    }
+    bool is_heard(std::uint32_t node_id) const {
+        return std::ranges::any_of(picture_.views, [&](const auto& each) {
+            return std::ranges::count(each.second.heard, node_id) != 0;
+        });
+    }
+
+    // The other members for which reach() gives this answer.
+    std::vector<std::uint32_t> where(std::uint32_t node_id, node_way way, answer wanted) const {
+        std::vector<std::uint32_t> found;
+        std::ranges::copy_if(members_, std::back_inserter(found), [&](auto other) {
+            return other != node_id && picture_.reach(node_id, other, way) == wanted;
+        });
+        return found;
+    }
+
+    // A node that is itself cut off cannot tell that of a node that has not answered.
+    bool is_cut_off(std::uint32_t node_id, node_way way) const {
+        const auto own = picture_.local_node_id;
+        return where(node_id, way, answer::yes).empty() &&
+               !where(node_id, way, answer::no).empty() &&
+               (view(node_id) != nullptr || members_.size() == 2 ||
+                !where(own, way, answer::yes).empty());
+    }
+
+    // The members that this one does not reach, although they are not cut off.
+    std::vector<std::uint32_t> gaps(std::uint32_t node_id, node_way way) const {
+        auto found = where(node_id, way, answer::no);
+        std::erase_if(found, [&](auto other) { return is_cut_off(other, way); });
+        return found;
+    }
+
+    std::string word(std::uint32_t node_id, node_way way) const {
+        return is_cut_off(node_id, way)                   ? "lost"
+               : !gaps(node_id, way).empty()              ? "partial"
+               : members_.size() == 1                     ? "-"
+               : where(node_id, way, answer::yes).empty() ? not_known
+                                                          : "ok";
+    }
+
+    void judge_corosync() {
+        if (picture_.silence) {
+            add(picture_.silence->how_bad == error ? protection::none : protection::unknown,
+                *picture_.silence);
+        } else if (picture_.votes && !picture_.votes->is_quorate) {
+            add(protection::none, {error, picture_.name(picture_.local_node_id) + " has no quorum",
+                                   "see corosync-quorumtool", "quorum"});
+        } else if (picture_.votes && picture_.wants_vote && !picture_.votes->has_device) {
+            add(protection::degraded,
+                {error, "the running Corosync lacks the quorum device of corosync.conf",
+                 "run diskhb setup again", "quorum"});
+        }
+        if (!picture_.in_maintenance.empty()) {
+            add(protection::planned,
+                {error,
+                 fmt::format("{} {} in maintenance",
+                             watch::names_of_nodes(picture_.in_maintenance, picture_.names),
+                             picture_.in_maintenance.size() == 1 ? "is" : "are"),
+                 "end it with diskhb maintenance off --all", "storage"});
+        }
+        for (const auto& [node_id, note] : picture_.notes) {
+            // Both ends of a link report the choice; this node's report is enough.
+            if (!note.choice.empty() &&
+                (node_id == picture_.local_node_id || own_choice().empty())) {
+                add(note.ring_stands_back ? protection::none : protection::degraded,
+                    {note.ring_stands_back ? error : advice,
+                     node_id == picture_.local_node_id ? note.choice : of(node_id, note.choice),
+                     "repair the network", "network"});
+            }
+            for (const auto& problem : note.problems) {
+                add(protection::degraded, {error, of(node_id, problem), "", "ring"});
+            }
+        }
+    }
+
+    std::string own_choice() const {
+        const auto own = picture_.notes.find(picture_.local_node_id);
+        return own == picture_.notes.end() ? "" : own->second.choice;
+    }
+
+    bool has_choice(bool ring_stands_back) const {
+        return std::ranges::any_of(picture_.notes, [&](const auto& each) {
+            return !each.second.choice.empty() && each.second.ring_stands_back == ring_stands_back;
+        });
+    }
+
+    void judge_daemon(std::uint32_t node_id, const drill::view& seen) {
+        if (seen.rings.empty()) {
+            add(protection::none, {error, "diskhb.toml has no [[ring]]",
+                                   "run diskhb setup for the steps to add one", "configuration"});
+        }
+        for (const auto& ring : seen.rings) {
+            if (!ring.works && !is_in_maintenance(node_id)) {
+                // Without an interface, the problem is that diskhbd does not answer.
+                add(is_blind(node_id) ? protection::none : protection::degraded,
+                    {error, of(node_id, ring.problem),
+                     ring.interface.empty() ? "" : "check its storage",
+                     ring.interface.empty() ? "ring" : "storage"});
+            }
+        }
+    }
+
+    control::node_row judge_absent(std::uint32_t node_id) {
+        add(protection::degraded,
+            {unknown, picture_.name(node_id) + " is not a member, and may be down",
+             "start Corosync there", "quorum"});
+        return {
+            node_id, picture_.name(node_id), "down", "down", is_heard(node_id) ? "ok" : not_known,
+            "-"};
+    }
+
+    control::node_row judge_member(std::uint32_t node_id) {
+        const auto name = picture_.name(node_id);
+        control::node_row row{
+            node_id, name, word(node_id, by_network), word(node_id, by_ring), volume_word(node_id),
+            "-"};
+        if (row.network == "lost" || row.network == "partial") {
+            judge_network(row);
+        }
+        if (row.ring == "lost" || row.ring == "partial" ||
+            (view(node_id) == nullptr && !is_heard(node_id))) {
+            judge_ring(row);
+        }
+        if (picture_.votes && picture_.wants_vote) {
+            row.vote = picture_.votes->has_device && picture_.votes->voters.contains(node_id)
+                           ? "yes"
+                           : "no";
+        }
+        if (row.vote == "no" && !is_in_maintenance(node_id)) {
+            add(protection::degraded, {error, name + " has no vote of the quorum disk",
+                                       "run diskhb quorum status there", "quorum"});
+        }
+        return row;
+    }
+
+    std::string volume_word(std::uint32_t node_id) const {
+        if (is_in_maintenance(node_id)) {
+            return "maintenance";
+        }
+        if (const auto* const seen = view(node_id)) {
+            const auto is_lost = [](const auto& ring) {
+                return !ring.works && !ring.interface.empty();
+            };
+            return std::ranges::any_of(seen->rings, is_lost) ? "lost"
+                   : is_blind(node_id)                       ? not_known
+                                                             : "ok";
+        }
+        const bool cannot_tell =
+            is_blind(picture_.local_node_id) || std::ranges::count(picture_.unseen, node_id) != 0;
+        return is_heard(node_id) ? "ok" : cannot_tell ? not_known : "silent";
+    }
+
+    void judge_network(control::node_row& row) {
+        const auto missing = where(row.node, by_network, answer::no);
+        const bool is_carried = std::ranges::any_of(missing, [&](auto other) {
+            return picture_.reach(row.node, other, by_ring) == answer::yes;
+        });
+        const bool is_general =
+            std::ranges::all_of(members_, [&](auto each) { return is_cut_off(each, by_network); });
+        if (has_choice(false)) {
+            row.network = "faulty";
+            return;
+        }
+        const auto what =
+            is_general ? "the cluster has lost its network"
+            : row.network == "lost"
+                ? row.name + " has lost its network"
+                : fmt::format("{} has no network to {}", row.name,
+                              watch::names_of_nodes(gaps(row.node, by_network), picture_.names));
+        add(is_carried ? protection::degraded : protection::none,
+            {is_carried ? advice : error, what + (is_carried ? " and runs only on the ring" : ""),
+             "repair the network", "network"});
+    }
+
+    // Adds nothing if another finding has the cause.
+    void judge_ring(const control::node_row& row) {
+        auto missing = where(row.node, by_ring, answer::no);
+        std::erase_if(missing, [&](auto other) {
+            return is_blind(other) || is_in_maintenance(other) ||
+                   (is_cut_off(other, by_ring) && row.ring != "lost");
+        });
+        const bool is_unheard =
+            view(row.node) == nullptr && !is_heard(row.node) && !is_blind(picture_.local_node_id);
+        if ((missing.empty() && !is_unheard) || is_blind(row.node) || is_in_maintenance(row.node) ||
+            has_choice(true)) {
+            return;
+        }
+        // Without another witness, nothing is known about how this node is heard.
+        const bool is_only_witness =
+            row.node == picture_.local_node_id && picture_.views.size() == 1;
+        for (const auto node_id : is_only_witness ? missing : std::vector{row.node}) {
+            const auto name = picture_.name(node_id);
+            if (std::ranges::count(picture_.unseen, node_id) != 0) {
+                add(protection::unknown,
+                    {unknown,
+                     fmt::format("cannot check whether {} is heard over the volume: the volume is "
+                                 "not responding on this node",
+                                 name),
+                     "", "storage"});
+            } else if (is_heard(node_id)) {
+                add(protection::none,
+                    {error,
+                     name +
+                         " is heard over the volume, but Corosync has no connection over the ring",
+                     "check that corosync.conf has the same addresses on all nodes and that the "
+                     "firewall allows UDP",
+                     "ring"});
+            } else {
+                add(protection::none,
+                    {error, name + " is not heard over the volume",
+                     "check that diskhbd is running there and uses the same volume", "ring"});
+            }
+        }
+    }
+
+    const cluster_picture& picture_;
+    std::vector<std::uint32_t> members_;
+    std::multimap<protection, finding> concerns_;
+    cluster_state state_;
+};
+
+}  // namespace
+
+cluster_state judge_cluster(const cluster_picture& picture) {
+    return cluster_judge(picture).make();
+}
+
+const char* name_of(protection level) noexcept {
+    constexpr std::array names = {"not protected", "not protected", "degraded", "unknown",
+                                  "protected"};
+    return names[static_cast<std::size_t>(level)];
+}
+
+std::string headline(const cluster_state& state) {
+    return in_colour(state.level == protection::full ? colour::good : colour::bad,
+                     name_of(state.level)) +
+           ": " + state.reason + "\n";
+}
+
+std::string to_text(const cluster_state& state, std::uint32_t local_node_id) {
+    table rows({{"node", 0, true},
+                {"network", 0, true},
+                {"ring", 0, true},
+                {"volume", 0, true},
+                {"vote", 0, true}});
+    const auto cell = [](const std::string& word) {
+        return word == "ok" || word == "yes" || word == "-" ? word : in_colour(colour::bad, word);
+    };
+    for (const auto& row : state.rows) {
+        rows.add({printable(row.name) + (row.node == local_node_id ? " (here)" : ""),
+                  cell(row.network), cell(row.ring), cell(row.volume), cell(row.vote)});
+    }
+    auto text = headline(state) + (state.rows.empty() ? "" : rows.text(0));
+    constexpr std::size_t findings_shown = 4;  // so that five nodes fit 24 lines
+    for (std::size_t index = 1; index < std::min(state.findings.size(), findings_shown); ++index) {
+        text += "also: " + state.findings[index].line() + "\n";
+    }
+    return text + (state.findings.size() > findings_shown ? "diskhb check lists more\n" : "");
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The one answer to "is my cluster fine?", for `diskhb status`, `diskhb check` and the set-up. Pure
+// functions; thread-safe.
+#pragma once
+
+#include "plugin/health/cluster_picture.hpp"
+
+namespace diskhb::cli {
+
+// From the worst to the best. `planned`: not protected, because of maintenance.
+enum class protection { none, planned, degraded, unknown, full };
+
+struct cluster_state {
+    protection level = protection::full;
+    std::string reason;             // for `level`, with what to do
+    std::vector<finding> findings;  // the one that gives the reason comes first
+    std::vector<control::node_row> rows;
+};
+
+cluster_state judge_cluster(const cluster_picture& picture);
+
+// "protected", "degraded", "not protected" or "unknown".
+const char* name_of(protection level) noexcept;
+
+// That word and the reason, in one line.
+std::string headline(const cluster_state& state);
+
+// The headline, a row for each node, and a few further findings.
+std::string to_text(const cluster_state& state, std::uint32_t local_node_id);
+
+}  // namespace diskhb::cli

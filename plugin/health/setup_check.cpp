@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/health/setup_check.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "plugin/corosync/conf/link_roles.hpp"
+#include "plugin/corosync/conf/timer_advice.hpp"
+#include "plugin/health/protection.hpp"
+
+namespace diskhb::cli {
+
+using severity = finding::severity;
+
+namespace {
+
+// If an array is lost for longer than this, its I/O should fail instead of waiting.
+constexpr std::uint32_t last_path_ms_max = 30'000;
+
+class setup_checker {
+  public:
+    explicit setup_checker(const setup_check_facts& input) : input_(input) {}
+
+    std::vector<finding> make() {
+        found_.add(judge_cluster(picture_of(input_)).findings);
+        found_.turn_to("configuration");
+        found_.add(input_.of_host);
+        check_corosync_conf();
+        for (const auto link : input_.ring_links) {
+            check_link(link);
+        }
+        check_services();
+        found_.turn_to("storage");
+        check_volumes();
+        check_unseen_volumes();
+        for (const auto& volume : input_.paths) {
+            check_paths(volume);
+            check_loop_device(volume);
+        }
+        found_.turn_to("ring");
+        check_scheduling();
+        found_.turn_to("network");
+        for (const auto& each : needs_of(input_.users)) {
+            found_.add(each.found);
+        }
+        check_choice_of_paths();
+        found_.turn_to("quorum");
+        check_quorum_device();
+        return found_.take();
+    }
+
+  private:
+    void add(severity how_bad, const std::string& text) { found_.add(how_bad, text); }
+
+    void check_corosync_conf() {
+        const auto& totem = input_.conf.totem;
+        const auto& path = input_.conf.path;
+        if (totem.transport != "knet") {
+            add(severity::error,
+                fmt::format("{}: totem.transport is {}: only knet supports more than one link",
+                            path, totem.transport));
+        }
+        if (totem.link_mode != "passive") {
+            add(severity::error, fmt::format("{}: totem.link_mode is {}: with a ring it must be "
+                                             "passive; change it while the cluster is stopped",
+                                             path, totem.link_mode));
+        }
+        if (!totem.encrypted()) {
+            add(severity::advice,
+                fmt::format("{}: crypto_cipher and crypto_hash are none: any host that can write "
+                            "to the volume can impersonate any node; set aes256 and sha256 while "
+                            "the cluster is stopped",
+                            path));
+        }
+    }
+
+    void check_link(unsigned link) {
+        const auto& conf = input_.conf;
+        if (link >= conf.links.size() || !conf.links[link].configured) {
+            add(severity::error,
+                fmt::format("{}: there is no link {} for the ring: give each node a ring{}_addr",
+                            conf.path, link, link));
+            return;
+        }
+        if (corosync::network_links(conf, input_.ring_links).empty()) {
+            add(severity::error,
+                fmt::format("{}: the ring is the only link; add a link over the network",
+                            conf.path));
+        }
+        check_timers(link);
+    }
+
+    std::span<const control::ring_status> rings() const {
+        return input_.status ? std::span(input_.status->rings)
+                             : std::span<const control::ring_status>();
+    }
+
+    // The slowest I/O comes and goes with the load, so it gives only advice. If diskhbd is not
+    // responding, assumes a fast volume.
+    void check_timers(unsigned link) {
+        const auto ring = std::ranges::find(rings(), link, &control::ring_status::link);
+        const auto seen = ring == rings().end() ? control::ring_status() : *ring;
+        if (ring != rings().end() &&
+            (seen.write_latency_us_p50 == 0 || seen.read_latency_us_p50 == 0)) {
+            add(severity::unknown, fmt::format("{}: the latency of its volume is not known "
+                                               "yet, so the timers cannot be checked",
+                                               seen.interface));
+        }
+        std::set<std::string> keys;
+        for (const bool is_usual : {true, false}) {
+            const auto us = corosync::one_way_us(
+                static_cast<std::uint64_t>(is_usual ? seen.write_latency_us_p50
+                                                    : seen.write_latency_us_p99),
+                static_cast<std::uint64_t>(is_usual ? seen.read_latency_us_p50
+                                                    : seen.read_latency_us_p99),
+                ring == rings().end() ? 0 : input_.poll_idle_us);
+            const auto advised = corosync::advise_timers(
+                {us, us},
+                static_cast<unsigned>(std::max<std::size_t>(input_.conf.nodes.size(), 2)));
+            const auto sample = is_usual ? ""
+                                         : fmt::format(
+                                               " (by the slowest 1 % of the recent I/O, {} ms one "
+                                               "way; confirm that with diskhb measure)",
+                                               us / 1000);
+            for (const auto& each :
+                 corosync::check_timers(input_.conf, link, {us, us}, advised, input_.ring_links)) {
+                const bool is_unsafe =
+                    is_usual && each.how_bad == corosync::timer_diagnostic::severity::unsafe;
+                // check_corosync_conf() reports the cipher.
+                if ((keys.insert(each.key).second || is_usual) &&
+                    each.key != "totem.crypto_cipher") {
+                    add(is_unsafe ? severity::error : severity::advice,
+                        fmt::format("{} = {}: {}{}; fix: {}", each.key, each.value, each.problem,
+                                    sample, each.fix));
+                }
+            }
+        }
+    }
+
+    void check_quorum_device() {
+        if (!input_.conf.has_our_device()) {
+            return;
+        }
+        if (input_.has_pcs && !input_.has_shim) {
+            add(severity::advice,
+                "pcs is installed, and corosync.conf has a quorum device, but "
+                "corosync-qdevice.service "
+                "is not the substitute of diskhb: without that, pcs cluster start does not start "
+                "Pacemaker; install diskhb-qdevice-shim");
+        }
+        if (!input_.is_quorum_enabled) {
+            add(severity::error,
+                "diskhb-quorumd is not set to start with Corosync: run systemctl enable "
+                "diskhb-quorumd");
+        }
+    }
+
+    void check_volumes() {
+        for (const auto& volume : input_.read_only) {
+            add(severity::error,
+                fmt::format("{}, but this node must write to it: map it read-write on this host "
+                            "(blockdev --setrw, or at the array)",
+                            volume));
+        }
+        for (const auto& volume : input_.closed) {
+            add(severity::error, volume);
+        }
+    }
+
+    void check_unseen_volumes() {
+        for (const auto& volume : input_.unseen) {
+            add(severity::unknown,
+                fmt::format("{}: cannot check whether this node can use it", volume));
+        }
+    }
+
+    // A link tolerates a silence of its ping timeout minus one interval, because the last pong may
+    // already be one interval old when the silence begins.
+    void check_paths(const ring_volume_paths& volume) {
+        const auto* const worst = worst_of(volume.paths);
+        if (worst == nullptr) {
+            add(severity::note, fmt::format("{}: path timeouts were not checked, because this host "
+                                            "shows no iSCSI, FC or NVMe over Fabrics path to it; "
+                                            "for a virtual disk, check them on the hypervisor",
+                                            volume.volume));
+            return;
+        }
+        if (volume.link >= input_.conf.links.size()) {
+            return;
+        }
+        const auto& link = input_.conf.links[volume.link];
+        const auto borne_ms =
+            link.ping_timeout_ms - std::min(link.ping_interval_ms, link.ping_timeout_ms);
+        const auto what = fmt::format("{}: a lost path can block its I/O for up to {}",
+                                      volume.volume, to_text(*worst));
+        if (!worst->is_known) {
+            // Report an unknown timeout as advice, which does not make the cluster unsafe: not
+            // every driver exposes its timeouts, and even a long timeout is only reported as
+            // advice.
+            add(severity::advice,
+                fmt::format("{}; see /usr/share/doc/diskhb/paths.md for the timeouts to set",
+                            what));
+        } else if (!worst->longest_ms || *worst->longest_ms > borne_ms) {
+            add(severity::advice,
+                fmt::format(
+                    "{}; link {} tolerates a stall of only {:.1f} s (knet_ping_timeout minus one "
+                    "interval): after that the ring is down, and so is the cluster if the network "
+                    "is lost; see /usr/share/doc/diskhb/paths.md for shorter timeouts",
+                    what, volume.link, borne_ms / 1000.0));
+        } else {
+            add(severity::note, fmt::format("{}; link {} tolerates a stall of {:.1f} s", what,
+                                            volume.link, borne_ms / 1000.0));
+        }
+        if (volume.paths.size() == 1) {
+            add(severity::note,
+                fmt::format("{}: has only one path; if that path fails, the volume is lost",
+                            volume.volume));
+        }
+        check_last_path(volume);
+    }
+
+    // Reports a long wait after the loss of all paths: while I/O waits for a lost array, diskhbd
+    // cannot reopen the volume.
+    void check_last_path(const ring_volume_paths& volume) {
+        for (const auto& path : volume.paths) {
+            const bool is_native = path.transport.starts_with("NVMe") && path.is_shared;
+            if (is_native && (!path.last_path_ms || *path.last_path_ms > last_path_ms_max)) {
+                add(severity::advice,
+                    fmt::format(
+                        "{}: when all paths are lost, its I/O waits for {} before it fails; "
+                        "set fast_io_fail_tmo for {} (see /usr/share/doc/diskhb/paths.md)",
+                        volume.volume,
+                        path.last_path_ms ? fmt::format("{} s", *path.last_path_ms / 1000)
+                                          : std::string("an unlimited time"),
+                        path.device));
+                return;
+            }
+        }
+    }
+
+    // The kernel's workers for a loop device are ordinary threads, whatever priority diskhbd has.
+    void check_loop_device(const ring_volume_paths& volume) {
+        const auto& conf = input_.conf;
+        if (!volume.is_loop || !conf.is_realtime() || volume.link >= conf.links.size()) {
+            return;
+        }
+        const auto advised = corosync::advise_timers({}, 2);
+        const bool is_unsafe =
+            conf.totem.token_ms < advised.token_ms ||
+            conf.links[volume.link].ping_timeout_ms < advised.ring_ping_timeout_ms;
+        add(is_unsafe ? severity::error : severity::advice,
+            fmt::format(
+                "link {} uses the loop device {}, whose I/O can stall for seconds while a client "
+                "floods Corosync; use a shared disk{}",
+                volume.link, volume.volume,
+                is_unsafe ? fmt::format(", or at least set totem.token to {} and this link's "
+                                        "knet_ping_timeout to {}",
+                                        advised.token_ms, advised.ring_ping_timeout_ms)
+                          : ""));
+        const auto ttl_ms = corosync::loop_ttl_ms(conf.links[volume.link]);
+        for (const auto& ring : rings()) {
+            if (ring.link == volume.link && ring.ttl_ms < ttl_ms) {
+                add(severity::advice,
+                    fmt::format(
+                        "{}: ttl_ms is {}, so stalls of the loop device {} can take link {} "
+                        "down; set ttl_ms = {} in diskhb.toml, and restart diskhbd",
+                        ring.interface, ring.ttl_ms, volume.volume, volume.link, ttl_ms));
+            }
+        }
+    }
+
+    void check_scheduling() {
+        for (const auto& ring : rings()) {
+            if (input_.conf.is_realtime() && ring.realtime == false) {
+                add(severity::advice,
+                    fmt::format("{}: Corosync has real-time priority, but this ring does not, so a "
+                                "client that floods Corosync can stall it; give the node at least "
+                                "two processors, and see realtime in diskhb.toml(5)",
+                                ring.interface));
+            }
+        }
+    }
+
+    void check_services() {
+        if (!input_.is_enabled) {
+            add(severity::error,
+                "diskhbd is not set to start with Corosync: run systemctl enable diskhbd");
+        }
+    }
+
+    void check_choice_of_paths() {
+        if (!input_.status || !input_.status->paths) {
+            return;
+        }
+        const auto& paths = *input_.status->paths;
+        for (const auto& problem : paths.problems) {
+            add(severity::advice, "paths: " + problem);
+        }
+        if (!paths.avoid_faulty_network) {
+            add(severity::note,
+                "Corosync stays on a network that loses packets or flaps; to avoid one, see "
+                "avoid_faulty_network in diskhb.toml(5)");
+        } else if (!input_.has_nft) {
+            add(severity::advice,
+                "paths: avoid_faulty_network has no effect without nft; install nftables");
+        }
+    }
+
+    const setup_check_facts& input_;
+    finding_list found_;
+};
+
+}  // namespace
+
+cluster_picture picture_of(const setup_check_facts& input) {
+    auto picture = input.cluster;
+    add_own_sight(picture, {input.status, input.status_problem},
+                  input.links.value_or(corosync::link_report()), input.ring_links);
+    return picture;
+}
+
+std::vector<finding> check_setup(const setup_check_facts& input) {
+    return setup_checker(input).make();
+}
+
+std::string setup_check_text(std::span<const finding> diagnostics) {
+    return findings_text(diagnostics,
+                         "the cluster will keep running over its ring if the network fails");
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Checks whether a running cluster can survive on its ring when the network fails. Reports unsafe
+// and suboptimal settings, each with a remedy. Pure functions; thread-safe.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "control/ring_status.hpp"
+#include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/corosync/link_states.hpp"
+#include "plugin/health/cluster_picture.hpp"
+#include "plugin/health/findings.hpp"
+#include "plugin/health/network_needs.hpp"
+#include "plugin/host/path_silence.hpp"
+
+namespace diskhb::cli {
+
+// A ring's volume, and how long it stops responding when a path is lost.
+struct ring_volume_paths {
+    std::string volume;
+    unsigned link = 0;
+    std::vector<path_silence> paths;
+    bool is_loop = false;  // a loop device
+};
+
+struct setup_check_facts {
+    corosync::corosync_conf conf;
+    std::vector<unsigned> ring_links;    // from diskhb.toml
+    std::vector<std::string> read_only;  // volumes without write access: path and reason
+    std::vector<std::string> unseen;     // volumes that could not be examined: path and reason
+    std::vector<std::string> closed;     // volumes that the daemons cannot open: path and reason
+    std::vector<ring_volume_paths> paths;
+    network_users users;
+    std::vector<finding> of_host;  // of the files, the firewall, the quorum disk and the last drill
+    std::optional<control::ring_daemon_status> status;  // nullopt if diskhbd is not responding
+    std::string status_problem;                         // why diskhbd is not responding
+    std::optional<corosync::link_report> links;         // nullopt if Corosync is not responding
+    cluster_picture cluster;             // what Corosync and the other nodes have told
+    std::uint64_t poll_idle_us = 10000;  // the receivers' idle polling interval
+    bool has_pcs = false;
+    bool has_nft = true;
+    bool has_shim = false;          // our substitute for corosync-qdevice is installed
+    bool is_enabled = true;         // diskhbd is started with Corosync
+    bool is_quorum_enabled = true;  // diskhb-quorumd is started with Corosync
+};
+
+cluster_picture picture_of(const setup_check_facts& input);
+
+// Returns the findings, sorted by severity.
+std::vector<finding> check_setup(const setup_check_facts& input);
+// Several lines of text: the findings and a summary.
+std::string setup_check_text(std::span<const finding> diagnostics);
+
+}  // namespace diskhb::cli

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/host/corosync_answer.hpp"
+
+#include <fmt/format.h>
+
+#include <boost/algorithm/string/replace.hpp>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <thread>
+
+#include "plugin/corosync/cmap.hpp"
+#include "plugin/corosync/quorum.hpp"
+#include "plugin/corosync/votequorum.hpp"
+#include "plugin/host/programs.hpp"
+
+namespace diskhb::cli {
+
+namespace {
+
+// Corosync's libraries have no timeout, but a resource agent must not hang.
+constexpr std::chrono::seconds corosync_timeout{5};
+
+template <class Answer>
+Answer ask_in_time(std::function<result<Answer>()> query) {
+    // The thread shares ownership of the promise, because it outlives this function if Corosync
+    // hangs.
+    auto promise = std::make_shared<std::promise<result<Answer>>>();
+    auto answer = promise->get_future();
+    std::thread([promise, query] { promise->set_value(query()); }).detach();
+    if (answer.wait_for(corosync_timeout) != std::future_status::ready) {
+        throw setup_error(exit_no_daemon, fmt::format("Corosync has not responded for {} s",
+                                                      corosync_timeout.count()));
+    }
+    const auto report = answer.get();
+    if (!report) {
+        throw connection_error(report.error());
+    }
+    return *report;
+}
+
+result<vote_count> read_votes(const corosync::link_report& links) {
+    boost::asio::io_context never_run;
+    corosync::cmap map(never_run, {});
+    corosync::votequorum service(never_run, {});
+    auto error = map.connect();
+    const bool has_votes = !error && map.text("quorum.provider").has_value();
+    if (error || (has_votes && (error = service.connect()))) {
+        return error;
+    }
+    vote_count count;
+    count.has_device = map.text("quorum.device.model").has_value();
+    std::vector<std::uint32_t> ids{links.local_node_id};
+    std::ranges::transform(links.others, std::back_inserter(ids), &corosync::node_links::node_id);
+    for (const auto id : ids) {
+        if (!has_votes) {
+            const auto status = map.text(fmt::format("runtime.members.{}.status", id));
+            if (status && *status == "joined") {
+                count.members[id] = 1;
+            }
+        } else if (const auto info = service.info(id); !info) {
+            if (info.error() != corosync::to_error(CS_ERR_NOT_EXIST)) {
+                return info.error();
+            }
+        } else if (info->node_state == VOTEQUORUM_NODESTATE_MEMBER) {
+            count.members[id] = info->node_votes;
+            count.needed = info->quorum;
+            count.is_quorate = (info->flags & VOTEQUORUM_INFO_QUORATE) != 0;
+            if ((info->flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0) {
+                count.voters.insert(id);
+            }
+        }
+    }
+    return count;
+}
+
+result<corosync::quorum_state> read_quorum_state() {
+    boost::asio::io_context never_run;
+    corosync::quorum service(never_run, {});
+    if (const auto error = service.connect()) {
+        return error;
+    }
+    return service.state();
+}
+
+// Corosync's map has only the keys that the file had at the last reload.
+result<std::map<std::string, std::string>> read_crypto_keys() {
+    boost::asio::io_context never_run;
+    corosync::cmap map(never_run, {});
+    if (const auto error = map.connect()) {
+        return error;
+    }
+    std::map<std::string, std::string> keys;
+    for (const char* const key : corosync::crypto_keys) {
+        if (const auto value = map.text(key)) {
+            keys[key] = *value;
+        }
+    }
+    return keys;
+}
+
+}  // namespace
+
+corosync::link_report ask_corosync() {
+    return ask_in_time<corosync::link_report>([] { return corosync::read_link_states(); });
+}
+
+vote_count ask_votes(const corosync::link_report& links) {
+    return ask_in_time<vote_count>([links] { return read_votes(links); });
+}
+
+void take_running_crypto(corosync::totem_values& totem) {
+    corosync::set_crypto(totem, ask_in_time<std::map<std::string, std::string>>(read_crypto_keys),
+                         corosync::is_encryption_enforced());
+}
+
+bool ask_quorate() {
+    using corosync::quorum_state;
+    return ask_in_time<quorum_state>(read_quorum_state) == quorum_state::quorate;
+}
+
+std::string refusal_of_corosync(const std::string& conf_text) {
+    // Corosync logs errors wherever the file specifies, so direct them to stderr. Its last line,
+    // "exiting normally", must not appear in the log of the running Corosync.
+    const auto done = daemon::run_one(
+        {{"corosync", "-t", "-c", "/dev/stdin"},
+         conf_text + "\nlogging {\n    to_stderr: yes\nto_logfile: no\nto_syslog: no\n}\n"},
+        std::chrono::seconds(20));
+    constexpr int not_run = 126;  // and above; see timeout(1)
+    if (done.exit_code.value_or(not_run) >= not_run) {
+        throw setup_error(exit_failed, "corosync -t: " + done.problem);
+    }
+    // The reason is in a line such as "parse error in config: ..." or "parser error: FILE:28: ...".
+    const auto at = done.errors.find("parse");
+    const auto reason = at == std::string::npos
+                            ? done.problem
+                            : done.errors.substr(at, done.errors.find('\n', at) - at);
+    return done.exit_code == 0 ? "" : boost::replace_first_copy(reason, "/dev/stdin:", "line ");
+}
+
+setup_error connection_error(const corosync::error_code& error) {
+    if (error == corosync::to_error(CS_ERR_ACCESS) ||
+        error == corosync::to_error(CS_ERR_SECURITY)) {
+        return setup_error(
+            exit_permission,
+            fmt::format("Corosync: {}; run as root or as a user listed in /etc/corosync/uidgid.d",
+                        error.message()));
+    }
+    if (error == corosync::to_error(CS_ERR_LIBRARY)) {
+        return setup_error(exit_no_daemon,
+                           "Corosync: it is not running, or has closed the connection; run "
+                           "systemctl status corosync");
+    }
+    const bool is_running = error == corosync::to_error(CS_ERR_NO_SPACE);
+    return setup_error(exit_no_daemon, fmt::format("Corosync: {}{}", error.message(),
+                                                   is_running ? "" : "; is it running?"));
+}
+
+}  // namespace diskhb::cli

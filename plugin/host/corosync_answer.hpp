@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Queries the link states and votes of the running Corosync. Adds a timeout, because Corosync's
+// libraries have none.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+
+#include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/corosync/link_states.hpp"
+
+namespace diskhb::cli {
+
+// Takes at most five seconds. Throws setup_error: exit_no_daemon, exit_permission. Not thread-safe.
+// For short-lived processes only: leaks a thread if Corosync hangs.
+corosync::link_report ask_corosync();
+
+struct vote_count {
+    std::map<std::uint32_t, std::uint32_t> members;  // votes by node id, without the quorum device
+    std::uint32_t needed = 0;                        // for quorum
+    bool is_quorate = true;
+    bool has_device = false;           // of any model
+    std::set<std::uint32_t> voters{};  // the members for which a device casts its vote
+};
+
+// Queries the nodes of `links`. Otherwise like ask_corosync().
+vote_count ask_votes(const corosync::link_report& links);
+
+// Whether this node is quorate, as Pacemaker sees it. Otherwise like ask_corosync().
+bool ask_quorate();
+
+// Replaces the cipher and the hash by those that the running Corosync uses.
+void take_running_crypto(corosync::totem_values& totem);
+
+// Why Corosync would reject this corosync.conf (corosync(8), -t); empty if it would not. Throws
+// setup_error if that cannot be found out. Needs root, to read the key.
+std::string refusal_of_corosync(const std::string& conf_text);
+
+// The exit code and the message for a failed connection to Corosync.
+setup_error connection_error(const corosync::error_code& error);
+
+}  // namespace diskhb::cli

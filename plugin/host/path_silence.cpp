@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/host/path_silence.hpp"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <fstream>
+
+namespace diskhb::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// A timeout in sysfs, in whole seconds. "off" and negative values mean that there is no timeout.
+struct seconds_attribute {
+    bool is_readable = false;
+    std::optional<std::uint32_t> value;
+};
+
+seconds_attribute read_seconds(const fs::path& file) {
+    std::ifstream input(file);
+    std::string text;
+    if (!std::getline(input, text) || text.empty()) {
+        return {};
+    }
+    std::uint32_t value = 0;
+    const char* const end = text.data() + text.size();
+    const auto [rest, problem] = std::from_chars(text.data(), end, value);
+    const bool is_number = problem == std::errc{} && rest == end;
+    return {true, is_number ? std::optional(value) : std::nullopt};
+}
+
+std::string read_line(const fs::path& file) {
+    std::ifstream input(file);
+    std::string line;
+    std::getline(input, line);
+    return line;
+}
+
+// The address in an NVMe controller's attribute, such as "traddr=10.1.0.5,trsvcid=4420".
+std::string target_of(const std::string& attribute) {
+    constexpr std::string_view key = "traddr=";
+    const auto at = attribute.find(key);
+    return at == std::string::npos
+               ? std::string()
+               : attribute.substr(at + key.size(), attribute.find(',', at) - at - key.size());
+}
+
+// Adds up consecutive waits, and lists them in made_of.
+class wait_sum {
+  public:
+    explicit wait_sum(path_silence& target) : target_(target) { target_.longest_ms = 0; }
+
+    void add(const char* name, const seconds_attribute& seconds, std::uint32_t times = 1) {
+        auto& text = target_.made_of;
+        text += text.empty() ? "" : " + ";
+        if (!seconds.is_readable) {
+            text += fmt::format("{} not known", name);
+            target_.is_known = false;
+            target_.longest_ms.reset();
+            return;
+        }
+        text += fmt::format("{}{} {}", times == 1 ? "" : fmt::format("{} x ", times), name,
+                            seconds.value ? fmt::format("{} s", *seconds.value) : "off");
+        if (!seconds.value) {
+            target_.longest_ms.reset();
+        } else if (target_.longest_ms) {
+            *target_.longest_ms += std::uint64_t{times} * *seconds.value * 1000;
+        }
+    }
+
+  private:
+    path_silence& target_;
+};
+
+// The nearest ancestor directory of `device` whose name starts with `beginning` ("session",
+// "rport-"); empty if there is none.
+fs::path above(const fs::path& device, const std::string& beginning) {
+    for (auto folder = device.parent_path(); folder != folder.root_path();
+         folder = folder.parent_path()) {
+        if (folder.filename().string().starts_with(beginning)) {
+            return folder;
+        }
+    }
+    return {};
+}
+
+std::vector<fs::path> entries_of(const fs::path& folder, const std::string& beginning) {
+    std::vector<fs::path> found;
+    std::error_code ignored;
+    for (const auto& entry : fs::directory_iterator(folder, ignored)) {
+        if (entry.path().filename().string().starts_with(beginning)) {
+            found.push_back(entry.path());
+        }
+    }
+    std::sort(found.begin(), found.end());
+    return found;
+}
+
+// The target is probed when its last reply is noop_out_interval old, and then has noop_out_timeout
+// to reply. If it does not reply, the session has recovery_tmo to recover.
+path_silence of_iscsi(const fs::path& session) {
+    path_silence found;
+    found.transport = "iSCSI";
+    wait_sum sum(found);
+    const auto connections = entries_of(session, "connection");
+    const auto connection = connections.empty() ? session : connections.front();
+    const auto timers = connection / "iscsi_connection" / connection.filename();
+    found.target = read_line(timers / "persistent_address");
+    const auto interval = read_seconds(timers / "recv_tmo");
+    const auto timeout = read_seconds(timers / "ping_tmo");
+    sum.add("noop_out_interval", interval);
+    sum.add("noop_out_timeout", timeout);
+    sum.add("recovery_tmo",
+            read_seconds(session / "iscsi_session" / session.filename() / "recovery_tmo"));
+    if (interval.value == 0U || timeout.value == 0U) {
+        found.longest_ms.reset();  // limited only by the command timeout and the kernel's retries
+    }
+    return found;
+}
+
+// Without fast_io_fail_tmo, I/O to a lost port hangs until the port is removed.
+path_silence of_fc(const fs::path& port) {
+    path_silence found;
+    found.transport = "FC";
+    wait_sum sum(found);
+    const auto timers = port / "fc_remote_ports" / port.filename();
+    const auto fast = read_seconds(timers / "fast_io_fail_tmo");
+    if (fast.is_readable && !fast.value) {
+        sum.add("dev_loss_tmo", read_seconds(timers / "dev_loss_tmo"));
+    } else {
+        sum.add("fast_io_fail_tmo", fast);
+    }
+    return found;
+}
+
+// A keep-alive is sent within one keep-alive timeout, and must be answered within another.
+// Linux 6.1 then lets it time out a second time before it uses another path. The block layer rounds
+// each of the two timeouts up to a full second (tests/guests/run nvme).
+std::optional<path_silence> of_nvme(const fs::path& controller) {
+    const auto transport = read_line(controller / "transport");
+    if (transport.empty() || transport == "pcie" || transport == "loop") {
+        return std::nullopt;
+    }
+    path_silence found;
+    found.device = controller.filename();
+    found.transport = "NVMe/" + transport;
+    found.target = target_of(read_line(controller / "address"));
+    wait_sum sum(found);
+    const auto keep_alive = read_seconds(controller / "kato");
+    sum.add("keep-alive-tmo", keep_alive, 3);
+    sum.add("timer rounding", {true, 2});
+    if (keep_alive.value == 0U) {
+        found.longest_ms.reset();
+    }
+    const auto fast = read_seconds(controller / "fast_io_fail_tmo");
+    const auto last = fast.value ? fast : read_seconds(controller / "ctrl_loss_tmo");
+    if (last.value && found.longest_ms) {
+        found.last_path_ms = *found.longest_ms + std::uint64_t{*last.value} * 1000;
+    }
+    return found;
+}
+
+void add_nvme(const fs::path& disk, std::vector<path_silence>& found) {
+    // With native NVMe multipathing, the disk's sysfs directory is under that of its subsystem,
+    // next to links to the controllers. Otherwise, it is under that of its only controller.
+    const auto folder = disk.parent_path();
+    const bool is_shared = folder.filename().string().starts_with("nvme-subsys");
+    auto controllers = is_shared ? entries_of(folder, "nvme") : std::vector<fs::path>{folder};
+    for (const auto& controller : controllers) {
+        std::error_code ignored;
+        if (!fs::exists(controller / "transport", ignored)) {
+            continue;  // not a controller, but a disk of the subsystem
+        }
+        if (auto path = of_nvme(controller)) {
+            path->is_shared = is_shared;
+            found.push_back(std::move(*path));
+        }
+    }
+}
+
+void add_paths(const fs::path& link, std::vector<path_silence>& found, unsigned depth) {
+    constexpr unsigned depth_max = 8;
+    std::error_code error;
+    auto disk = fs::canonical(link, error);
+    if (error || depth > depth_max) {
+        return;
+    }
+    if (fs::exists(disk / "partition", error)) {
+        disk = disk.parent_path();
+    }
+    if (const auto slaves = entries_of(disk / "slaves", ""); !slaves.empty()) {
+        for (const auto& slave : slaves) {
+            add_paths(slave, found, depth + 1);
+        }
+    } else if (const auto session = above(disk, "session"); !session.empty()) {
+        found.push_back(of_iscsi(session));
+        found.back().device = disk.filename();
+    } else if (const auto port = above(disk, "rport-"); !port.empty()) {
+        found.push_back(of_fc(port));
+        found.back().device = disk.filename();
+    } else if (disk.filename().string().starts_with("nvme")) {
+        add_nvme(disk, found);
+    }
+}
+
+}  // namespace
+
+std::vector<path_silence> path_silences(const std::string& number, const std::string& sys_root) {
+    std::vector<path_silence> found;
+    if (!number.empty()) {
+        add_paths(fs::path(sys_root) / "dev/block" / number, found, 0);
+    }
+    return found;
+}
+
+const path_silence* worst_of(const std::vector<path_silence>& paths) noexcept {
+    const auto rank = [](const path_silence& path) {
+        constexpr std::uint64_t endless = std::uint64_t{1} << 62;
+        return !path.is_known ? 2 * endless : path.longest_ms ? *path.longest_ms : endless;
+    };
+    const auto worst = std::max_element(
+        paths.begin(), paths.end(),
+        [&](const auto& one, const auto& other) { return rank(one) < rank(other); });
+    return worst == paths.end() ? nullptr : &*worst;
+}
+
+std::string to_text(const path_silence& path) {
+    const auto time = !path.is_known    ? std::string("an unknown time")
+                      : path.longest_ms ? fmt::format("{} s", *path.longest_ms / 1000)
+                                        : std::string("an unlimited time");
+    return fmt::format("{} ({}: {})", time, path.transport, path.made_of);
+}
+
+std::string device_number(const std::string& path) {
+    struct stat facts {};
+    return stat(path.c_str(), &facts) == 0 && S_ISBLK(facts.st_mode)
+               ? fmt::format("{}:{}", major(facts.st_rdev), minor(facts.st_rdev))
+               : std::string();
+}
+
+}  // namespace diskhb::cli

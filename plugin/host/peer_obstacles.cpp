@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/host/peer_obstacles.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <tuple>
+#include <utility>
+
+#include "base/content_of.hpp"
+#include "base/printable.hpp"
+#include "plugin/net/floating.hpp"
+
+namespace diskhb::daemon {
+
+namespace {
+
+using words = std::vector<std::string>;
+
+// Bounds the time for the large tables of container hosts.
+constexpr std::size_t tried_ports_max = 256;
+// ssh, diskhbd's probes, DRBD, DLM, and replies
+constexpr std::array<std::uint16_t, 5> ports_always_tried{22, 5404, 7789, 21064, ephemeral_port};
+
+std::string remedy_for(const firewall_table& table, const std::string& chain,
+                       const std::string& network, const firewall_packet& on_ring) {
+    if (table.is_of_firewalld()) {
+        return fmt::format(
+            "run: firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface={} || "
+            "firewall-cmd --get-default-zone) --change-interface={} && firewall-cmd --reload",
+            network, on_ring.interface);
+    }
+    return fmt::format("accept all traffic on {} and save the rules: {}", on_ring.interface,
+                       table.accept_command(chain, on_ring));
+}
+
+// Empty if the table treats the packet on the ring at least as well as on its network.
+std::string obstacle_for(const firewall_table& table, firewall_packet packet,
+                         const std::string& ring) {
+    const auto on_network = table.follow(packet);
+    if (on_network.is_dropped()) {
+        return {};
+    }
+    const auto network = std::exchange(packet.interface, ring);
+    const auto on_ring = table.follow(packet);
+    if (on_ring.is_dropped()) {
+        return fmt::format(
+            "the firewall table {} passes {} packets on {} that it probably drops on {}, for "
+            "example to port {}/{}; give both interfaces the same rules, or {}",
+            table.name, packet.is_outgoing() ? "outgoing" : "incoming", network, ring, packet.port,
+            packet.protocol, remedy_for(table, on_ring.chain, network, packet));
+    }
+    packet.has_reverse_path = false;
+    if (const auto strict = table.follow(packet); strict.is_dropped()) {
+        return fmt::format(
+            "the firewall table {} checks the reverse path, which drops the traffic on the ring; "
+            "{}",
+            table.name,
+            table.is_of_firewalld() ? "set IPv6_rpfilter=no in firewalld.conf"
+                                    : remedy_for(table, strict.chain, network, packet));
+    }
+    if (on_network.changes_tracking && !on_ring.changes_tracking) {
+        return fmt::format(
+            "the firewall table {} changes connection tracking for {} but not for {}, so running "
+            "connections may be dropped on the ring; give both interfaces the same rules",
+            table.name, network, ring);
+    }
+    return {};
+}
+
+std::string first_obstacle(const firewall_table& table, firewall_packet packet,
+                           const std::string& ring) {
+    std::vector<std::uint16_t> ports(ports_always_tried.begin(), ports_always_tried.end());
+    std::ranges::copy(table.ports(), std::back_inserter(ports));
+    ports.resize(std::min(ports.size(), tried_ports_max));
+    for (const auto port : ports) {
+        for (const char* const protocol : {"tcp", "udp"}) {
+            for (const bool is_established : {false, true}) {
+                std::tie(packet.port, packet.protocol, packet.is_established) =
+                    std::tie(port, protocol, is_established);
+                if (auto text = obstacle_for(table, packet, ring); !text.empty()) {
+                    return text;
+                }
+            }
+        }
+    }
+    return {};
+}
+
+// The higher of the two values applies; 1 is strict (ip-sysctl.rst).
+bool has_strict_rp_filter(const std::string& interface) {
+    const auto value = [](const std::string& name) {
+        return content_of(fmt::format("/proc/sys/net/ipv4/conf/{}/rp_filter", name));
+    };
+    return std::max(value("all"), value(interface)).starts_with('1');
+}
+
+// The source that an unbound socket gets through all routing rules, if it is not `own`.
+std::optional<net::ip_address> other_source(net::netlink& kernel, const net::ip_address& own,
+                                            const net::ip_address& remote) {
+    net::way_to way;
+    const int error = kernel.find_way(remote, way, net::ip_address{remote.family});
+    return error == 0 && way.source != own ? way.source : std::nullopt;
+}
+
+}  // namespace
+
+words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_network& network,
+                         const std::string& ring_interface) {
+    words found;
+    for (const auto& table : tables) {
+        for (const auto direction : {packet_direction::incoming, packet_direction::outgoing}) {
+            found.push_back(first_obstacle(
+                table,
+                {direction, network.interface, network.local.family, network.local, network.remote},
+                ring_interface));
+        }
+    }
+    std::erase(found, "");
+    return found;
+}
+
+words peer_obstacles(const address_pairs& sources, const std::string& ring_interface,
+                     const firewall& of_host) {
+    if (sources.empty()) {
+        return {};
+    }
+    words found;
+    std::set<std::string> lines;         // several addresses may give the same one
+    std::set<net::ip_address> followed;  // through the firewall
+    std::set<std::string> strict;
+    net::netlink kernel;
+    if (kernel.has_foreign_peer_rules()) {
+        found.push_back(
+            fmt::format("another program has routing rules with a priority from 1 to {0}: they can "
+                        "keep traffic off the ring, or the rules of diskhbd can bypass them; see "
+                        "ip rule and ip -6 rule, and give them a priority number greater than {0}",
+                        net::peer_priority_last));
+    }
+    auto present = kernel.addresses();
+    std::erase_if(present, [&](const auto& each) { return each.interface == ring_interface; });
+    for (const auto& [source, remote] : sources) {
+        const auto own = std::ranges::find(present, source, &net::interface_address::address);
+        if (own == present.end()) {
+            lines.insert(
+                fmt::format("{} is not an address of this host; check its interface and the cable",
+                            net::to_string(source)));
+            continue;
+        }
+        const auto ordinary = other_source(kernel, source, remote);
+        if (ordinary && !sources.contains(*ordinary) &&
+            std::ranges::count(net::floating_beside(source, own->interface_index, present),
+                               *ordinary) == 0) {
+            lines.insert(fmt::format(
+                "connections to {0} get the source address {1}, which the ring does not carry, "
+                "since it is not among the first {2} addresses of {3}; see ip route get {0}, and "
+                "give that route the source {4}, or bind the services to it",
+                net::to_string(remote), net::to_string(*ordinary), net::floating_most,
+                own->interface, net::to_string(source)));
+        }
+        for (const auto& local : {source, ordinary.value_or(source)}) {
+            if (followed.insert(local).second) {
+                std::ranges::move(
+                    firewall_obstacles(of_host.tables, {own->interface, local, remote},
+                                       ring_interface),
+                    std::inserter(lines, lines.end()));
+            }
+        }
+        if (source.family == net::ip_family::v4 && has_strict_rp_filter(own->interface)) {
+            strict.insert(own->interface);
+        }
+    }
+    for (const auto& interface : strict) {
+        found.push_back(fmt::format(
+            "{0} has a strict rp_filter, which drops packets while one node has returned to the "
+            "network and the other has not; add this line to a file in /etc/sysctl.d, and run "
+            "sysctl --system: net/ipv4/conf/{0}/rp_filter = 2",
+            interface));
+    }
+    for (const auto& problem : of_host.problems) {
+        found.push_back(fmt::format("cannot check whether the firewall accepts traffic on {}: {}",
+                                    ring_interface, problem));
+    }
+    std::ranges::copy(lines, std::back_inserter(found));
+    std::ranges::transform(found, found.begin(), [](const auto& each) { return printable(each); });
+    return found;
+}
+
+}  // namespace diskhb::daemon

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Finds settings of this host that drop the traffic of `peers` when it uses the ring
+// instead of the network. diskhbd cannot see such drops: it only hands the packets to the kernel.
+// Thread-safe.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "plugin/host/firewall.hpp"
+#include "plugin/net/ip_address.hpp"
+
+namespace diskhb::daemon {
+
+// One network that `peers` covers.
+struct peer_network {
+    std::string interface;
+    net::ip_address local;
+    net::ip_address remote;  // of one other node
+};
+
+// One line with a remedy for each table and direction that passes a TCP or UDP packet on the
+// network, but not on the ring's route interface. A pure function.
+std::vector<std::string> firewall_obstacles(const std::vector<firewall_table>& tables,
+                                            const peer_network& network,
+                                            const std::string& ring_interface);
+
+// For each address of this node, the addresses of the other nodes on that network.
+using address_pairs = std::multimap<net::ip_address, net::ip_address>;
+
+// One line with a remedy for each finding: a missing address, a source of ordinary connections that
+// the ring does not carry, a strict rp_filter, firewall rules, or a firewall that cannot be read.
+std::vector<std::string> peer_obstacles(const address_pairs& sources,
+                                        const std::string& ring_interface, const firewall& of_host);
+
+}  // namespace diskhb::daemon

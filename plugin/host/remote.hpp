@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Runs diskhb on other nodes by ssh, which works without Corosync and the daemons. Thread-safe.
+#pragma once
+
+#include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/host/programs.hpp"
+
+namespace diskhb::cli {
+
+inline constexpr std::chrono::seconds ssh_timeout{5};
+
+inline constexpr int ssh_failed = 255;  // its exit code
+
+struct remote_node {
+    std::string name;
+    std::vector<std::string> hosts;  // to try in this order; the one that has answered comes first
+    daemon::program_result result{ssh_failed, "", "", "ssh is not installed"};
+
+    bool is_reached() const { return result.exit_code != ssh_failed; }
+    // The problem of the last run, in the words of diskhb if it has given any. Throws it as a
+    // setup_error with the same exit code; does nothing if there is none.
+    void throw_if_failed() const;
+};
+
+// All nodes but this host, each by its name and by its addresses.
+std::vector<remote_node> other_nodes(const corosync::corosync_conf& conf);
+
+// Runs this program with these arguments on all of the nodes at once, and sets their results.
+void run_on(std::vector<remote_node>& nodes, std::vector<std::string> arguments,
+            std::chrono::seconds timeout);
+
+}  // namespace diskhb::cli

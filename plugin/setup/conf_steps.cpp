@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/setup/conf_steps.hpp"
+
+#include <fmt/format.h>
+
+namespace diskhb::cli {
+
+corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& wanted,
+                                    setup_plan& plan) {
+    const auto& path = input.conf.path;
+    const auto refuse_other = [&](const corosync::corosync_conf& other, const std::string& name) {
+        if (const auto key = foreign_difference(input.conf, other); !key.empty()) {
+            throw setup_error(
+                exit_config,
+                fmt::format("{} differs from {} in {}; make them the same first", path, name, key));
+        }
+    };
+    plan.new_conf = wanted;
+    auto version = version_of(input.conf);
+    // Proxmox VE takes a new master only with a higher version.
+    bool must_raise = wanted != input.conf_text;
+    if (input.master) {
+        refuse_other(*input.master, "its master " + input.master->path);
+        must_raise |=
+            input.master->values() != input.conf.values() && version_of(*input.master) >= version;
+        version = std::max(version, version_of(*input.master));
+    }
+    if (must_raise) {
+        plan.new_conf = with_version(wanted, path, version + 1);
+    }
+    auto planned =
+        corosync::parse_corosync_conf(plan.new_conf, path, corosync::is_encryption_enforced());
+    if (input.agreed) {
+        // Any member of the process group can send a text, so only the keys of the set-up may
+        // change.
+        auto agreed =
+            corosync::parse_corosync_conf(*input.agreed, path, corosync::is_encryption_enforced());
+        refuse_other(agreed, "that of another node");
+        if (agreed.values() != planned.values()) {
+            plan.new_conf = *input.agreed;
+            planned = std::move(agreed);
+        }
+    }
+    return planned;
+}
+
+std::vector<setup_action> push_actions(const plan_facts& input) {
+    const auto& shell = input.wish.shell;
+    if (!input.has_pacemaker || input.master || !input.programs.contains(shell)) {
+        return {};
+    }
+    return {{shell == "pcs" ? word_list{"pcs", "cluster", "sync", "corosync"}
+                            : word_list{"crm", "corosync", "push"}}};
+}
+
+bool is_master_behind(const plan_facts& input, const corosync::corosync_conf& planned) {
+    return input.master && input.master->values() != planned.values();
+}
+
+std::vector<setup_action> reload_actions(const plan_facts& input) {
+    std::vector<setup_action> actions;
+    if (input.master) {
+        // Each write to the master takes effect at once, so it gets the whole file by a rename.
+        const auto fresh = input.master->path + ".new";
+        actions = {{{"cp", input.conf.path, fresh}}, {{"mv", fresh, input.master->path}}};
+    }
+    actions.push_back({{"corosync-cfgtool", "-R"}});
+    return actions;
+}
+
+void require_programs(const plan_facts& input, const word_list& programs, setup_plan& plan) {
+    for (const auto& name : programs) {
+        if (!input.programs.contains(name)) {
+            plan.obstacles.emplace_back(
+                exit_failed,
+                fmt::format("the program {} is missing; install it, or add its folder to $PATH",
+                            name));
+        }
+    }
+}
+
+}  // namespace diskhb::cli

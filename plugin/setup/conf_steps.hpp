@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The steps that bring a new corosync.conf into force, for the set-up and for the removal. Plain
+// files, pcs, crmsh and Proxmox VE differ only here. Pure functions; thread-safe.
+#pragma once
+
+#include "plugin/setup/setup_plan.hpp"
+
+namespace diskhb::cli {
+
+// Sets plan.new_conf: the agreed text, or `wanted` with a higher config_version if that is a
+// change. Throws setup_error(exit_config) if the files of the nodes, or the master, differ in other
+// keys.
+corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& wanted,
+                                    setup_plan& plan);
+
+// The commands that copy the file to the other nodes; none if each node must write its own.
+std::vector<setup_action> push_actions(const plan_facts& input);
+
+bool is_master_behind(const plan_facts& input, const corosync::corosync_conf& planned);
+
+// Writes the master, if there is one, and makes all nodes read their files.
+std::vector<setup_action> reload_actions(const plan_facts& input);
+
+// Adds an obstacle for each of these programs that is not installed.
+void require_programs(const plan_facts& input, const word_list& programs, setup_plan& plan);
+
+}  // namespace diskhb::cli

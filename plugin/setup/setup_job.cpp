@@ -1,0 +1,355 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/setup/setup_job.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "plugin/control/quorum_status.hpp"
+#include "plugin/health/protection.hpp"
+#include "plugin/host/file.hpp"
+#include "plugin/host/programs.hpp"
+#include "plugin/host/service_account.hpp"
+#include "plugin/setup/setup_survey.hpp"
+#include "plugin/setup/team.hpp"
+#include "plugin/text/interrupt.hpp"
+#include "plugin/text/waiting.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto meeting_timeout = 12h;  // the administrator may take a break between two nodes
+constexpr auto greeting_time = 1s;     // in which all who wait have greeted
+constexpr auto command_timeout = 300s;
+constexpr auto state_timeout = 90s;         // longer than `take`, for which a first vote may wait
+constexpr std::size_t networks_max = 4000;  // that fit one message
+
+void perform(const std::vector<setup_action>& actions) {
+    for (const auto& action : actions) {
+        if (!action.file.empty()) {
+            make_folder(std::filesystem::path(action.file).parent_path());
+            replace_file(action.file, action.content);
+            continue;
+        }
+        const auto done = daemon::run_one({action.command, "", true}, command_timeout);
+        if (!done.problem.empty() && !action.may_fail) {
+            throw setup_error(
+                exit_failed,
+                fmt::format("{} failed: {}", daemon::command_line(action.command).substr(0, 120),
+                            done.problem));
+        }
+    }
+}
+
+class setup_job {
+  public:
+    setup_job(plan_facts input, const job_report& report)
+        : input_(std::move(input)),
+          plan_(plan_for(input_)),
+          report_(report),
+          own_id_(input_.node.value_or(corosync::conf_node()).node_id),
+          leader_(own_id_),
+          names_(input_.cluster.names),
+          team_(names_, own_id_) {}
+
+    void run(bool together) {
+        try {
+            output_.needs_all = input_.running_links && meet(together || plan_.needs_all);
+            output_.waiting_for.clear();
+            tell("running");
+            agree();
+            take_steps();
+            tell(output_.waiting_for.empty() ? "done" : "waiting");
+        } catch (const setup_error& problem) {
+            output_.error =
+                problem.what() + std::string(output_.changed
+                                                 ? "; fix the cause, and run the same command again"
+                                                 : "");
+            output_.exit_code = problem.exit_code();
+            tell("failed");
+        }
+    }
+
+  private:
+    using messages = std::map<std::uint32_t, team_message>;
+
+    void tell(const char* state) {
+        output_.state = state;
+        report_(output_);
+    }
+
+    // A node whose plan does not need the others still joins those who wait for it.
+    bool meet(bool must) {
+        const auto began = std::chrono::steady_clock::now();
+        auto settled = began;
+        return team_.meet(plan_.request, [&](const team::requests& waiting) {
+            const auto now = std::chrono::steady_clock::now();
+            if (interrupted || now - began > meeting_timeout) {
+                throw setup_error(exit_failed,
+                                  "the wait for the other nodes has ended; nothing was changed");
+            }
+            settled = waiting.contains(own_id_) ? settled : now;
+            word_list missing;
+            bool has_company = false;
+            for (const auto& [node_id, name] : names_) {
+                const auto found = waiting.find(node_id);
+                if (found == waiting.end()) {
+                    missing.push_back(name);
+                } else if (found->second != plan_.request) {
+                    missing.push_back(fmt::format("{} (which waits with other options: {})", name,
+                                                  found->second));
+                } else {
+                    has_company |= node_id != own_id_;
+                }
+            }
+            if (now - settled < greeting_time) {
+                return true;
+            }
+            if ((must || has_company) && missing != output_.waiting_for) {
+                output_.waiting_for = missing;
+                tell("waiting");
+            }
+            return must || has_company;
+        });
+    }
+
+    // Does the work on this node, and waits until all nodes have done theirs. Throws the first
+    // error of any of them.
+    messages step(const std::function<void(team_message&)>& work) {
+        team_message own;
+        try {
+            if (interrupted) {
+                throw setup_error(exit_failed, "interrupted");
+            }
+            work(own);
+        } catch (const setup_error& problem) {
+            own.error = problem.what();
+            own.exit_code = problem.exit_code();
+        }
+        auto all = team_.exchange(own);
+        for (const auto& [node_id, message] : all) {
+            if (!message.error.empty()) {
+                throw setup_error(
+                    std::clamp(message.exit_code, exit_failed, exit_unsafe),
+                    (all.size() > 1 ? names_.at(node_id) + ": " : "") + message.error);
+            }
+        }
+        return all;
+    }
+
+    void plan_again() {
+        plan_ = plan_for(input_);
+        if (!plan_.obstacles.empty()) {
+            throw setup_error(plan_.obstacles.front());
+        }
+    }
+
+    void record(const std::string& what, const messages& all) {
+        if (std::ranges::any_of(all, [](const auto& each) { return each.second.has_acted; })) {
+            output_.changed = true;
+            output_.steps.push_back(what);
+            tell("running");
+        }
+    }
+
+    // Checks on all nodes before the first change, then chooses one corosync.conf for all.
+    void agree() {
+        const auto checked = step([&](team_message& own) {
+            input_ = output_.needs_all ? survey_for_plan(input_.wish) : input_;
+            plan_again();
+            test_conf();
+            own.has_pacemaker = input_.has_pacemaker;
+            std::ranges::transform(input_.host_networks, std::back_inserter(own.networks),
+                                   [](const auto& each) { return net::to_string(each); });
+            own.networks.resize(std::min(own.networks.size(), networks_max));
+        });
+        leader_ = std::ranges::max_element(checked, {}, [](const auto& each) {
+                      return each.second.has_pacemaker;
+                  })->first;
+        for (const auto& [node_id, message] : checked) {
+            for (const auto& text : message.networks) {
+                input_.other_networks.push_back(
+                    net::parse_ip_prefix(text).value_or(net::ip_prefix()));
+            }
+        }
+        record(
+            "format " + input_.wish.volume, step([&](team_message& own) {
+                own.has_acted = plan_.format && own_id_ == leader_;
+                perform(own.has_acted ? std::vector{*plan_.format} : std::vector<setup_action>());
+            }));
+        const auto offers = step([&](team_message& own) { make_offer(own); });
+        const auto& best = std::ranges::max_element(offers, {}, [](const auto& each) {
+                               return each.second.rank;
+                           })->second;
+        // Where an earlier run has written the file, its daemons must keep running.
+        may_undo_ =
+            std::ranges::all_of(offers, [](const auto& each) { return each.second.has_acted; });
+        step([&](team_message&) {
+            if (best.volume_uuid != input_.volume_uuid) {
+                throw setup_error(exit_volume, input_.wish.volume +
+                                                   " is not the volume that the other nodes see; "
+                                                   "map the same LUN to every node");
+            }
+            input_.agreed = output_.needs_all ? std::optional(best.conf) : std::nullopt;
+            plan_again();
+            test_conf();
+        });
+        output_.price = plan_.price;
+        output_.notes = plan_.notes;
+    }
+
+    void make_offer(team_message& own) {
+        if (const auto& volume = input_.wish.volume; !input_.wish.remove) {
+            survey_volume(input_);
+            if (input_.volume_uuid.empty()) {
+                throw setup_error(
+                    exit_volume,
+                    volume +
+                        " is not the volume that was formatted; map the same LUN to every node");
+            }
+            if (const auto why =
+                    daemon::why_closed_to_service(volume, daemon::volume_access::write);
+                !why.empty()) {
+                throw setup_error(exit_permission, why);
+            }
+            measure_for_plan(input_);
+        }
+        plan_again();
+        own.volume_uuid = input_.volume_uuid;
+        own.rank = plan_.rank;
+        own.conf = plan_.new_conf;
+        own.has_acted = plan_.new_conf != input_.conf_text;
+    }
+
+    void test_conf() const {
+        if (const auto why =
+                plan_.new_conf == input_.conf_text ? "" : refusal_of_corosync(plan_.new_conf);
+            !why.empty()) {
+            throw setup_error(exit_config,
+                              fmt::format("{}: not changed, because Corosync rejects the new "
+                                          "content: {}; to see that content, leave out --apply",
+                                          input_.conf.path, why));
+        }
+    }
+
+    void take_steps() {
+        for (const auto& each : plan_.steps) {
+            try {
+                // The wait is a step of its own, so that it has ended on all nodes before one acts.
+                step([&](team_message&) { await(each.needs); });
+                if (!output_.waiting_for.empty()) {
+                    return;
+                }
+                may_undo_ = may_undo_ && !each.is_commit;
+                record(each.what, step([&](team_message& own) {
+                           own.has_acted =
+                               !each.actions.empty() && (!each.is_for_one || own_id_ == leader_);
+                           perform(own.has_acted ? each.actions : std::vector<setup_action>());
+                       }));
+            } catch (const team_broken&) {
+                throw;
+            } catch (const setup_error& problem) {
+                if (!may_undo_) {
+                    throw;
+                }
+                perform(plan_.undo);
+                throw setup_error(problem.exit_code(),
+                                  problem.what() + std::string("; the files are as before"));
+            }
+        }
+    }
+
+    std::string why_not_ready() {
+        survey_running(input_);
+        const auto& own = input_.cluster.views.at(input_.cluster.local_node_id);
+        if (std::ranges::none_of(own.rings, &drill::ring_view::works)) {
+            return own.rings.empty() ? "diskhbd does not answer" : own.rings.front().problem;
+        }
+        for (const auto& [node_id, name] : names_) {
+            if (node_id != own_id_ && std::ranges::count(own.heard, node_id) == 0) {
+                return name + " is not heard over the volume";
+            }
+        }
+        if (!input_.conf.has_our_device()) {
+            return {};
+        }
+        const auto& votes = input_.cluster.votes;
+        return votes && votes->voters.size() == names_.size()
+                   ? ""
+                   : "the quorum disk does not vote for all nodes; see diskhb quorum status";
+    }
+
+    // Alone, this node does not wait for nodes that have not begun.
+    std::string why_not_protecting() {
+        survey_running(input_);
+        const auto state = judge_cluster(input_.cluster);
+        output_.waiting_for.clear();
+        std::string why;
+        for (const auto& row : state.rows) {
+            if (!output_.needs_all && row.node != own_id_ &&
+                (row.volume == "silent" || row.network == "down")) {
+                output_.waiting_for.push_back(row.name);
+            } else if (row.ring != "ok" || row.vote == "no") {
+                why = state.reason;
+            }
+        }
+        return output_.waiting_for.empty() ? why : "";
+    }
+
+    std::string why_unmet(precondition needed) {
+        if (needed == precondition::ready) {
+            return why_not_ready();
+        }
+        if (needed == precondition::protecting) {
+            return why_not_protecting();
+        }
+        survey_running(input_);
+        if (needed == precondition::released) {
+            return is_released(input_) ? ""
+                                       : "Corosync has not confirmed that ring and quorum device "
+                                         "are gone; look for a failed reload in its log";
+        }
+        const auto now = plan_removal(input_);
+        return now.obstacles.empty() ? "" : now.obstacles.front().what();
+    }
+
+    void await(precondition needed) {
+        if (needed == precondition::none) {
+            return;
+        }
+        if (!input_.wish.remove) {
+            input_.conf = corosync::parse_corosync_conf(plan_.new_conf, input_.conf.path);
+            input_.config = parse_host_config(plan_.new_config, input_.config.path);
+            // Time for a new diskhbd to hear the others.
+            std::this_thread::sleep_for(output_.changed && !output_.needs_all ? 2s : 0s);
+        }
+        const auto timeout = needed == precondition::independent ? 0s
+                             : needed == precondition::released  ? 10s
+                                                                 : state_timeout;
+        const auto why =
+            wait_while(timeout, false, [&] { return interrupted ? "" : why_unmet(needed); });
+        if (!why.empty()) {
+            throw setup_error(input_.wish.remove ? exit_unsafe : exit_failed, why);
+        }
+    }
+
+    plan_facts input_;
+    setup_plan plan_;
+    const job_report& report_;
+    const std::uint32_t own_id_;
+    std::uint32_t leader_;  // acts in the steps that one node takes for all
+    const watch::node_names names_;
+    team team_;
+    control::setup_output output_;
+    bool may_undo_ = false;
+};
+
+}  // namespace
+
+void run_job(plan_facts input, bool together, const job_report& report) {
+    setup_job(std::move(input), report).run(together);
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Carries out `diskhb setup --apply` on this node: alone, or step by step with all other nodes.
+// Not thread-safe.
+#pragma once
+
+#include <functional>
+
+#include "plugin/control/setup_output.hpp"
+#include "plugin/setup/setup_plan.hpp"
+
+namespace diskhb::cli {
+
+// Gets the state after each change. The last one is "done" or "failed", or "waiting" if this node
+// has done its part and other nodes have not.
+using job_report = std::function<void(const control::setup_output&)>;
+
+// `input`: the facts from which the plan had no obstacle. `together`: waits for the other nodes
+// even if this node's plan does not need them. A signal (interrupt.hpp) ends the job before its
+// next step.
+void run_job(plan_facts input, bool together, const job_report& report);
+
+}  // namespace diskhb::cli

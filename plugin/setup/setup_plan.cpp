@@ -1,0 +1,343 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/setup/setup_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "diskhb/node_options.hpp"
+#include "plugin/config/ring_config.hpp"
+#include "plugin/corosync/conf/link_roles.hpp"
+#include "plugin/health/cib.hpp"
+#include "plugin/host/programs.hpp"
+#include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/ring_place.hpp"
+#include "plugin/setup/setup_quorum.hpp"
+#include "plugin/text/text.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+// A volume that cannot be measured yet counts as fast.
+constexpr corosync::ring_times unmeasured{5'000, 20'000};
+
+std::string new_config(const plan_facts& input, unsigned link) {
+    constexpr std::uint16_t usual_port = corosync::default_port - 1;
+    auto port = usual_port;
+    // diskhbd refuses a peer_port that a link uses; see diskhb.toml(5).
+    while (std::ranges::count(input.conf.links, port, &corosync::knet_link::port) != 0) {
+        --port;
+    }
+    const auto& wish = input.wish;
+    // Only the administrator knows an MTU that all networks of all nodes carry.
+    const bool avoids = input.conf.totem.knet_mtu_bytes != 0;
+    const bool probes = avoids || !wish.without_peers;
+    return fmt::format(
+        "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
+        "interface = {}\nlink = {}\nvolume = {}\n{}{}{}{}",
+        toml_string(wish.interface), link, toml_string(wish.volume),
+        wish.without_peers ? "" : "peers = true\n",
+        !probes || port == usual_port ? "" : fmt::format("peer_port = {}\n", port),
+        avoids ? "\n[paths]\navoid_faulty_network = true\n" : "",
+        input.conf.path == corosync_path_default
+            ? ""
+            : fmt::format("\n[corosync]\nconf = {}\n", toml_string(input.conf.path)));
+}
+
+// The agents only watch, so a stop that fails is no reason to fence the node.
+setup_action create_agent(const std::string& type, const char* interval) {
+    const auto xml = fmt::format(
+        R"(<clone id="diskhb-{0}-clone"><primitive id="diskhb-{0}" class="ocf" provider="diskhb" type="{0}">)"
+        R"(<operations><op id="diskhb-{0}-monitor" name="monitor" interval="{1}" timeout="60s"/>)"
+        R"(<op id="diskhb-{0}-start" name="start" interval="0s" timeout="60s"/>)"
+        R"(<op id="diskhb-{0}-stop" name="stop" interval="0s" timeout="60s" on-fail="block"/>)"
+        R"(</operations></primitive></clone>)",
+        type, interval);
+    return {{"cibadmin", "--create", "--scope", "resources", "--xml-text", xml}};
+}
+
+class planner {
+  public:
+    explicit planner(const plan_facts& input)
+        : input_(input), with_quorum_(input.wish.with_quorum || input.conf.has_our_device()) {}
+
+    setup_plan make() {
+        plan_.link = link_of_ring(input_);
+        plan_files();
+        refuse_what_the_daemons_would();
+        add_file_steps();
+        add_start_steps();
+        add_agent_step();
+        add_obstacles();
+        add_price();
+        add_notes();
+        const auto& wish = input_.wish;
+        plan_.request =
+            fmt::format("--interface {} --link {}{}{}{}", wish.interface, plan_.link,
+                        with_quorum_ ? " --quorum" : "", wish.without_peers ? " --no-peers" : "",
+                        wish.without_agents ? " --no-agents" : "");
+        // A file that an earlier run has written wins, since daemons may run with it.
+        plan_.rank = {!adds_link(), !adds_device(), !wish.network.empty(), version_of(conf_),
+                      conf_.totem.token_ms};
+        return std::move(plan_);
+    }
+
+  private:
+    bool adds_link() const { return !is_used(input_.conf, plan_.link); }
+    bool adds_device() const { return with_quorum_ && !input_.conf.has_our_device(); }
+    bool lacks_device() const {
+        return with_quorum_ && input_.cluster.votes && !input_.cluster.votes->has_device;
+    }
+
+    void plan_files() {
+        auto& text = plan_.new_config;
+        text = input_.config.text ? *input_.config.text : new_config(input_, plan_.link);
+        if (with_quorum_ && !input_.config.has_quorum) {
+            text += fmt::format("{}\n[quorum]\nmode = \"last-man-standing\"\nvolumes = [{}]\n",
+                                text.ends_with('\n') ? "" : "\n", toml_string(input_.wish.volume));
+        }
+        config_ = text == input_.config.text ? input_.config
+                                             : parse_host_config(text, input_.config.path);
+        auto wanted = input_.conf_text;
+        if (adds_link()) {
+            if (input_.has_dlm_on_tcp) {
+                throw setup_error(
+                    exit_config,
+                    "no link was added: DLM uses TCP, and some kernels do not start it over TCP if "
+                    "Corosync has more than one link; stop the cluster, set protocol=sctp in "
+                    "/etc/dlm/dlm.conf on all nodes, start the cluster, and run this again");
+            }
+            wanted =
+                edited(wanted, input_.conf,
+                       {plan_.link,
+                        ring_addresses(input_, plan_.link),
+                        config_.links(),
+                        corosync::needed_timers(input_.conf, input_.measured.value_or(unmeasured)),
+                        {}});
+        }
+        conf_ = settle_conf(input_, adds_device() ? with_device(input_, wanted, config_) : wanted,
+                            plan_);
+        must_reload_ = plan_.new_conf != input_.conf_text || is_master_behind(input_, conf_) ||
+                       lacks_device() ||
+                       (input_.running_links && !input_.running_links->contains(plan_.link));
+        // A link does no harm on a node that is not ready for it. The device does, and so does a
+        // second link in the place of one that this node's file has lost.
+        const bool is_known =
+            adds_link() && input_.running_links && input_.running_links->contains(plan_.link);
+        plan_.needs_all = must_reload_ && (push_actions(input_).empty() || adds_device() ||
+                                           lacks_device() || is_known);
+    }
+
+    void refuse_what_the_daemons_would() const {
+        auto refusals = refusals_of(config_, host_with(input_, conf_));
+        if (refusals.empty() && adds_device()) {
+            for (const auto& each : check_quorum(planned_quorum(input_, conf_, config_))) {
+                if (each.how_bad <= finding::severity::unknown) {
+                    refusals.push_back(each.line());
+                }
+            }
+        }
+        if (!refusals.empty()) {
+            throw setup_error(exit_config, refusals.front());
+        }
+    }
+
+    setup_step& add_step(std::string what, precondition needs = precondition::none) {
+        return plan_.steps.emplace_back(setup_step{std::move(what), {}, needs});
+    }
+
+    void add_file_steps() {
+        const auto& path = config_.path;
+        if (input_.volume_uuid.empty()) {
+            plan_.format = {{daemon::own_program(), "format", input_.wish.volume, "--cluster",
+                             input_.conf.totem.cluster_name, "--slots",
+                             std::to_string(input_.slots)}};
+        }
+        auto& config = add_step("write " + path);
+        if (plan_.new_config != input_.config.text) {
+            config.actions = {{{}, false, path, plan_.new_config}};
+            plan_.undo = {input_.config.text ? setup_action{{}, false, path, *input_.config.text}
+                                             : setup_action{{"rm", "-f", path}}};
+        }
+        auto& slots = add_step("give each node a slot on the volume");
+        slots.is_for_one = true;
+        if (input_.lacks_slots) {
+            slots.actions = {{{daemon::own_program(), "slot", "add", "--config", path}}};
+        }
+    }
+
+    void start(setup_step& step, const std::string& unit) {
+        if (!input_.active_units.contains(unit)) {
+            step.actions.push_back({{"systemctl", "enable", "--now", unit + ".service"}});
+            plan_.undo.insert(plan_.undo.begin(),
+                              {{"systemctl", "disable", "--now", unit + ".service"}, true});
+        }
+    }
+
+    // File and daemons are one step, which every node that lives takes: if one node has the device
+    // in its file, it must not find the others without a daemon when it boots.
+    void add_start_steps() {
+        const auto& path = input_.conf.path;
+        const bool writes = plan_.new_conf != input_.conf_text;
+        const auto push = must_reload_ && !plan_.needs_all && !input_.agreed
+                              ? push_actions(input_)
+                              : std::vector<setup_action>();
+        auto& step =
+            add_step(fmt::format("{}start diskhbd{}", writes ? "write " + path + ", and " : "",
+                                 with_quorum_ ? " and diskhb-quorumd" : ""));
+        if (writes) {
+            // The record leads back to the file before the first run.
+            const auto before = input_.record ? undone(input_.conf_text, input_.conf,
+                                                       config_.links(), true, *input_.record)
+                                              : input_.conf_text;
+            step.actions = {{{"cp", "-p", path, path + before_suffix}},
+                            {{"cp", "-p", path, path + with_suffix}},
+                            {{}, false, path + before_suffix, before},
+                            {{}, false, path + with_suffix, plan_.new_conf},
+                            {{}, false, path, plan_.new_conf}};
+            plan_.undo.push_back({{}, false, path, input_.conf_text});
+            std::ranges::copy(push, std::back_inserter(plan_.undo));
+        }
+        std::ranges::copy(push, std::back_inserter(step.actions));
+        start(step, "diskhbd");
+        if (with_quorum_) {
+            start(step, "diskhb-quorumd");
+        }
+        auto& reload =
+            add_step(fmt::format("{}reload Corosync, which no node leaves",
+                                 input_.master ? "write " + input_.master->path + ", and " : ""),
+                     plan_.needs_all || input_.agreed ? precondition::ready : precondition::none);
+        reload.is_for_one = reload.is_commit = true;
+        if (must_reload_ || input_.agreed) {
+            reload.actions = reload_actions(input_);
+        }
+        auto& watch = add_step("start diskhb-watch");
+        if (!input_.active_units.contains("diskhb-watch") || must_reload_) {
+            watch.actions = {{{"systemctl", "enable", "diskhb-watch.service"}},
+                             {{"systemctl", "restart", "diskhb-watch.service"}}};
+        }
+    }
+
+    void add_agent_step() {
+        auto& step = add_step("create the resource agents", precondition::protecting);
+        step.is_for_one = true;
+        const auto present = agents_in(input_.cib).types;
+        for (const auto& [type, interval] : {std::pair("ring", "5s"), std::pair("quorum", "10s")}) {
+            const bool is_wanted =
+                !input_.wish.without_agents && (with_quorum_ || type == std::string("ring"));
+            if (is_wanted && input_.has_pacemaker && std::ranges::count(present, type) == 0) {
+                step.actions.push_back(create_agent(type, interval));
+            }
+        }
+    }
+
+    void add_obstacles() {
+        const auto add = [&](bool applies, int exit_code, const std::string& text) {
+            if (applies) {
+                plan_.obstacles.emplace_back(exit_code, text);
+            }
+        };
+        add(!input_.node, exit_config,
+            input_.conf.path +
+                ": this host is not in the nodelist: neither its name nor its addresses are there");
+        add(!input_.volume_problem.empty(), exit_volume, input_.volume_problem);
+        require_programs(input_, {"systemctl", "corosync", "corosync-cfgtool"}, plan_);
+        add(!plan_.steps.back().actions.empty() && !input_.programs.contains("ocf:diskhb"),
+            exit_failed,
+            "the agents are missing: run apt-get install diskhb-resource-agents on every node, or "
+            "add --no-agents");
+        // pcs starts corosync-qdevice for any device, and no Pacemaker if that fails.
+        const bool needs_shim =
+            adds_device() && input_.programs.contains("pcs") && input_.wish.shell != "crm";
+        add(needs_shim && input_.qdevice != qdevice_unit::shim, exit_failed,
+            fmt::format("pcs needs a substitute for the service corosync-qdevice: {}run apt-get "
+                        "install diskhb-qdevice-shim on every node",
+                        input_.qdevice == qdevice_unit::real ? "remove the real one, and " : ""));
+        add(input_.is_in_maintenance && plan_.changes_anything(), exit_unsafe,
+            "this node is in maintenance; run diskhb maintenance off first");
+        const auto missing = must_reload_ ? missing_members(input_.cluster) : "";
+        add(!missing.empty(), exit_unsafe, missing);
+    }
+
+    void add_price() {
+        if (plan_.new_conf == input_.conf_text) {
+            return;
+        }
+        const auto death_s = [](const corosync::corosync_conf& conf) {
+            return (conf.totem.token_ms + conf.totem.consensus_ms) / 1000.0;
+        };
+        plan_.price.push_back(
+            fmt::format("A dead node is noticed after {:.1f} s (before: {:.1f} s){}.",
+                        death_s(conf_), death_s(input_.conf),
+                        adds_link() && !input_.measured ? ", unless the volume is slow" : ""));
+        const auto nodes = conf_.nodes.size();
+        if (adds_device()) {
+            const auto quorum = planned_quorum(input_, conf_, config_).config;
+            const auto all = nodes + quorum.device.votes;
+            const auto before = input_.conf.find("quorum.two_node") == "1" ? 1 : nodes / 2 + 1;
+            plan_.price.push_back(
+                fmt::format("Quorum needs {} of {} votes, and the disk has {} (before: {} of {}).",
+                            all / 2 + 1, all, quorum.device.votes, before, nodes));
+            if (quorum.how == quorumd::mode::last_man_standing) {
+                plan_.price.emplace_back(
+                    "One node is quorate with the disk, even at boot; without it, only all are.");
+            }
+        }
+        const auto daemon = ringd::config_in(config_.root, config_.path, host_with(input_, conf_));
+        const bool has_peers = !daemon.peers.ring.empty();
+        plan_.price.push_back(fmt::format(
+            "Ports: UDP {} on {}{}.", conf_.links[plan_.link].port, input_.wish.interface,
+            has_peers || daemon.paths.avoids_faulty_network
+                ? fmt::format("; UDP and TCP {} between the nodes", daemon.peers.port)
+                : ""));
+        const auto beats = std::chrono::seconds(1) / daemon.rings.front().engine.beat_interval;
+        const auto of_quorum = with_quorum_ ? 2 : 0;
+        plan_.price.push_back(
+            fmt::format("Each node reads the volume {} times a second, and writes it {} times.",
+                        1000 / corosync::spare_poll_ms(nodes) + 2 * of_quorum, beats + of_quorum));
+        if (has_peers) {
+            plan_.price.emplace_back(
+                "If the network fails, all traffic between the nodes crosses it unencrypted.");
+        }
+    }
+
+    void add_notes() {
+        auto found = firewall_of_rings(conf_, config_.rings, input_.firewall);
+        std::ranges::move(
+            floating_addresses(input_.cib, conf_.nodes.size(),
+                               input_.programs.contains("pcs") && input_.wish.shell != "crm"),
+            std::back_inserter(found));
+        std::ranges::transform(found, std::back_inserter(plan_.notes), &finding::line);
+        for (const unsigned link : corosync::network_links(conf_, config_.links())) {
+            if (adds_link() && 2 * conf_.links[link].ping_timeout_ms >= conf_.totem.token_ms) {
+                plan_.notes.push_back(
+                    fmt::format("link {} keeps its own knet_ping_timeout, {} ms, which is too slow "
+                                "for a drill; see diskhb check",
+                                link, conf_.links[link].ping_timeout_ms));
+            }
+        }
+        if (adds_link() && config_.rings.size() > 1) {
+            plan_.notes.emplace_back(
+                "to start the new ring, run on each node in turn: diskhb check --ring-idle && "
+                "systemctl restart diskhbd");
+        }
+    }
+
+    const plan_facts& input_;
+    const bool with_quorum_;
+    setup_plan plan_;
+    host_config config_;            // as planned
+    corosync::corosync_conf conf_;  // as planned
+    bool must_reload_ = false;
+};
+
+}  // namespace
+
+bool setup_plan::changes_anything() const {
+    return format ||
+           std::ranges::any_of(steps, [](const auto& step) { return !step.actions.empty(); });
+}
+
+setup_plan plan_setup(const plan_facts& input) { return planner(input).make(); }
+
+}  // namespace diskhb::cli

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The steps that take one node from what it has to what is wanted: with a ring, a quorum device and
+// agents, or without. All nodes get the same steps, and differ only in what they have to do in
+// each. Pure functions, except that the daemons' readers may resolve host names; thread-safe.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "plugin/config/host_config.hpp"
+#include "plugin/facts/node_survey.hpp"
+#include "plugin/health/quorum_check.hpp"
+#include "plugin/net/netlink.hpp"
+#include "plugin/setup/conf_edit.hpp"
+
+namespace diskhb::cli {
+
+using word_list = std::vector<std::string>;
+
+// The files of a conf_record are beside corosync.conf.
+inline constexpr const char* before_suffix = ".before-diskhb";
+inline constexpr const char* with_suffix = ".with-diskhb";
+
+// The command line.
+struct setup_wish {
+    bool remove = false;
+    std::string shell;  // "pcs" or "crm", if the administrator has named one
+    std::string volume;
+    std::string interface = "dhb0";
+    std::optional<unsigned> link;
+    std::string network;  // "10.9.1.0/24"; empty: choose a free one
+    bool with_quorum = false;
+    bool without_agents = false;
+    bool without_peers = false;
+    bool keep_timers = false;
+    unsigned seconds = 3;  // for the measurement
+    std::string conf;      // empty: the corosync.conf that the daemons read
+    std::string config = daemon::config_path_default;
+    std::string socket;
+};
+
+struct plan_facts {
+    setup_wish wish;
+    host_config config;
+    corosync::corosync_conf conf;
+    std::string conf_text;
+    std::optional<corosync::corosync_conf> master;  // of Proxmox VE
+    std::optional<conf_record> record;              // from an earlier run on this node
+    std::optional<corosync::conf_node> node;        // unset if this host is not in the cluster
+
+    cluster_picture cluster;
+    std::optional<std::set<unsigned>> running_links;  // unset if Corosync is not responding
+    std::string cib;                                  // Pacemaker's configuration; empty if unknown
+    bool has_pacemaker = false;                       // it runs
+    bool has_dlm_on_tcp = false;  // DLM has lockspaces or a resource, and uses TCP
+
+    std::vector<net::interface_address> addresses;
+    std::vector<net::ip_prefix> host_networks;   // this host has routes to them
+    std::vector<net::ip_prefix> other_networks;  // the other nodes have
+    std::set<std::string> interfaces;            // the TUNs of the rings that exist
+    std::set<std::string> programs;              // those that are installed, also "ocf:diskhb"
+    std::set<std::string> active_units;          // enabled and running
+    qdevice_unit qdevice = qdevice_unit::none;
+    std::vector<sbd_device_facts> sbd_devices;
+    daemon::firewall firewall;
+    bool is_in_maintenance = false;
+
+    std::string volume_uuid;     // empty unless the volume is formatted for this cluster
+    std::string volume_problem;  // why this node cannot write to it
+    std::uint16_t slots = 0;     // to format the volume with
+    bool lacks_slots = false;    // a node needs `diskhb slot add`
+    std::optional<corosync::ring_times> measured;
+
+    // The new corosync.conf, once the nodes have agreed on it.
+    std::optional<std::string> agreed;
+};
+
+// Runs a command, or writes a file.
+struct setup_action {
+    word_list command;
+    bool may_fail = false;
+    std::string file{};
+    std::string content{};
+};
+
+// What a node waits for before a step.
+enum class precondition {
+    none,
+    ready,        // its daemons hear all nodes, and vote
+    protecting,   // the running Corosync uses ring and vote on all nodes
+    independent,  // the cluster needs neither a ring nor the vote
+    released,     // the running Corosync has neither a ring nor the quorum device
+};
+
+struct setup_step {
+    std::string what;
+    std::vector<setup_action> actions{};  // none if this node has nothing to do
+    precondition needs = precondition::none;
+    bool is_for_one = false;  // one node acts for all
+    bool is_commit = false;   // from here on, a failure is not undone
+};
+
+struct setup_plan {
+    unsigned link = 0;
+    std::string request;     // nodes act together only if this is the same
+    bool needs_all = false;  // the other nodes must take the same steps at the same time
+    std::optional<setup_action> format;  // comes before the measurement, and so before the steps
+    std::vector<setup_step> steps;
+    std::vector<setup_action> undo;
+    std::string new_conf;             // corosync.conf afterwards
+    std::string new_config;           // diskhb.toml afterwards
+    std::vector<std::uint64_t> rank;  // all nodes take the new_conf with the highest
+    word_list price;
+    word_list notes;
+    std::vector<setup_error> obstacles;  // why the steps must not be taken now
+
+    bool changes_anything() const;
+};
+
+// These throw setup_error if the wish cannot be fulfilled with these files.
+setup_plan plan_setup(const plan_facts& input);
+setup_plan plan_removal(const plan_facts& input);
+
+// Throws setup_error(exit_config) for a cluster that cannot have a ring.
+void refuse_unfit(const corosync::corosync_conf& conf);
+
+// Why ring and vote cannot be taken out now, with the remedy; empty if that is known to be safe.
+// `conf`: corosync.conf afterwards.
+std::string why_dependent(const corosync::corosync_conf& conf, const cluster_picture& cluster,
+                          bool has_ring);
+
+// Whether the running Corosync is known to have neither a ring nor our quorum device.
+bool is_released(const plan_facts& input);
+
+}  // namespace diskhb::cli

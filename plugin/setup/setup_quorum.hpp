@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The quorum device that `diskhb setup --quorum` adds. Thread-safe.
+#pragma once
+
+#include "plugin/setup/setup_plan.hpp"
+
+namespace diskhb::cli {
+
+// Adds the device to the text of corosync.conf, with the values that suit it and `config`. Throws
+// setup_error(exit_config) if the cluster cannot have the device.
+std::string with_device(const plan_facts& input, const std::string& text,
+                        const host_config& config);
+
+// The answers of a host with this corosync.conf, whether or not this host is one of its nodes.
+daemon::host_questions host_with(const plan_facts& input, const corosync::corosync_conf& conf);
+
+// What `diskhb quorum check` will see with these files, except the volumes.
+quorum_check_facts planned_quorum(const plan_facts& input, const corosync::corosync_conf& conf,
+                                  const host_config& config);
+
+}  // namespace diskhb::cli

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/setup/setup_slots.hpp"
+
+#include <algorithm>
+
+#include "plugin/volume/slot_change.hpp"
+
+namespace diskhb::cli {
+
+void look_at_slots(plan_facts& input) {
+    std::set<std::uint32_t> nodes;
+    for (const auto& node : input.conf.nodes) {
+        nodes.insert(node.node_id);
+    }
+    auto paths = input.config.shared_volumes();
+    paths.push_back(input.wish.volume);
+    input.slots = slots_for(nodes);
+    std::vector<volume_slots> volumes;
+    for (const auto& path : paths) {
+        try {
+            const auto opened = open_for_reading(path, input.conf.totem.cluster_name);
+            volumes.push_back(read_volume_slots(path, *opened.device, opened.superblock));
+            input.slots = std::max(input.slots, opened.superblock.geometry.slots);
+        } catch (const setup_error&) {
+            // The volume is not formatted yet, or it has failed and is being replaced.
+        }
+    }
+    if (input.volume_uuid.empty() || volumes.empty()) {
+        volumes.push_back(
+            {input.wish.volume, format::slot_map(input.slots), format::slot_map(input.slots)});
+    }
+    for (const auto& [id, slot] : assign_slots(volumes, nodes, nodes)) {
+        for (const auto& volume : volumes) {
+            input.lacks_slots = input.lacks_slots || volume.ring.slot_of(id) != slot ||
+                                volume.quorum.slot_of(id) != slot;
+        }
+    }
+}
+
+}  // namespace diskhb::cli

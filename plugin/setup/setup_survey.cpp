@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/setup/setup_survey.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "diskhb/node_options.hpp"
+#include "plugin/daemon/maintenance.hpp"
+#include "plugin/facts/cluster_survey.hpp"
+#include "plugin/facts/network_users.hpp"
+#include "plugin/facts/quorum_survey.hpp"
+#include "plugin/host/programs.hpp"
+#include "plugin/setup/ring_place.hpp"
+#include "plugin/setup/setup_slots.hpp"
+#include "plugin/volume/device_facts.hpp"
+#include "plugin/volume/volume_access.hpp"
+#include "plugin/volume/volume_meter.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+bool is_there(const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::exists(path, ignored);
+}
+
+void survey_files(plan_facts& input) {
+    const auto& wish = input.wish;
+    input.config = read_host_config_if_any(wish.config);
+    auto path = wish.conf.empty() ? input.config.corosync_conf
+                                  : std::filesystem::absolute(wish.conf).string();
+    // The daemons may not read the master, which the plan writes anyway.
+    path = path == corosync::proxmox_master_path ? corosync_path_default : path;
+    input.conf_text = daemon::read_text(path);
+    input.conf =
+        corosync::parse_corosync_conf(input.conf_text, path, corosync::is_encryption_enforced());
+    input.master = master_of(path);
+    // Without diskhb.toml, a record is a leftover.
+    if (input.config.text && is_there(path + before_suffix) && is_there(path + with_suffix)) {
+        input.record = {daemon::read_text(path + before_suffix),
+                        daemon::read_text(path + with_suffix)};
+    }
+    if (const auto* const node =
+            corosync::find_local_node(input.conf, corosync::read_host_identity())) {
+        input.node = *node;
+    }
+}
+
+void survey_network(plan_facts& input) {
+    net::netlink kernel;
+    input.addresses = kernel.addresses();
+    for (const auto& route : kernel.foreign_routes(net::ip_family::v4)) {
+        input.host_networks.push_back(route.destination);
+    }
+    for (const auto& each : input.addresses) {
+        input.host_networks.push_back(net::network_of(each.address, each.prefix_bits));
+    }
+    for (const auto& ring : input.config.rings) {
+        if (net::link_info link;
+            kernel.find_link(ring.interface, link) == 0 && link.kind == "tun") {
+            input.interfaces.insert(ring.interface);
+        }
+    }
+    input.firewall = daemon::read_firewall();
+}
+
+void survey_services(plan_facts& input) {
+    for (const char* const name :
+         {"systemctl", "corosync", "corosync-cfgtool", "ip", "nft", "pcs", "crm"}) {
+        if (daemon::has_program(name)) {
+            input.programs.insert(name);
+        }
+    }
+    if (is_there("/usr/lib/ocf/resource.d/diskhb/ring")) {
+        input.programs.insert("ocf:diskhb");
+    }
+    const word_list units{"diskhbd", "diskhb-quorumd", "diskhb-watch"};
+    std::vector<daemon::program_call> calls;
+    for (const auto& unit : units) {
+        calls.push_back({{"systemctl", "is-enabled", unit + ".service"}});
+        calls.push_back({{"systemctl", "is-active", unit + ".service"}});
+    }
+    calls.push_back({{"cibadmin", "--query"}});
+    const auto results = daemon::run_programs(calls, std::chrono::seconds(30));
+    for (std::size_t index = 0; index < units.size(); ++index) {
+        if (results[2 * index].exit_code == 0 && results[2 * index + 1].exit_code == 0) {
+            input.active_units.insert(units[index]);
+        }
+    }
+    input.has_pacemaker = results.back().exit_code == 0;
+    input.cib = input.has_pacemaker ? results.back().output : stored_cib();
+    input.qdevice = find_qdevice_unit();
+    input.is_in_maintenance = daemon::is_in_maintenance();
+}
+
+}  // namespace
+
+void survey_running(plan_facts& input) {
+    const auto answers = ask_here(input.config, input.conf, input.wish.socket);
+    input.cluster = answers.cluster;
+    input.running_links.reset();
+    if (!answers.links) {
+        return;
+    }
+    auto& running = input.running_links.emplace();
+    for (const auto& node : answers.links->others) {
+        for (unsigned link = 0; link < node.links.size(); ++link) {
+            if (node.links[link].enabled) {
+                running.insert(link);
+            }
+        }
+    }
+    if (input.wish.remove && input.config.text) {
+        ask_others(input.cluster, input.config, input.wish.socket);
+    }
+}
+
+void survey_volume(plan_facts& input) {
+    const auto& volume = input.wish.volume;
+    const auto& name = input.conf.totem.cluster_name;
+    device::path_source source(volume, device::path_source::access::read_only);
+    const auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
+    input.volume_uuid = opened ? format::to_string(opened->superblock.volume_uuid) : "";
+    if (!opened) {
+        // Any other error means that the device is not formatted yet, or that `format` refuses it.
+        const auto code = volume_error(volume, opened.error()).exit_code();
+        if (code == exit_permission || opened.error() == errc::format_1) {
+            throw volume_error(volume, opened.error());
+        }
+    } else if (opened->superblock.cluster_name != name) {
+        throw setup_error(exit_cluster, fmt::format("{}: belongs to cluster '{}', not to '{}'",
+                                                    volume, opened->superblock.cluster_name, name));
+    }
+    const auto unseen = why_unseen(volume);
+    const auto read_only = unseen.empty() ? why_read_only(volume) : "";
+    input.volume_problem =
+        !unseen.empty() ? fmt::format("{}: {}; map the volume to every node first", volume, unseen)
+        : !read_only.empty()
+            ? fmt::format("{}: read-only ({}), but every node must write to it", volume, read_only)
+            : "";
+    input.lacks_slots = false;
+    look_at_slots(input);
+}
+
+void measure_for_plan(plan_facts& input) {
+    if (input.volume_uuid.empty() || input.wish.seconds == 0 ||
+        is_used(input.conf, link_of_ring(input))) {
+        return;
+    }
+    const auto measured =
+        measure_volume({input.wish.volume, std::chrono::seconds(input.wish.seconds), false,
+                        [](auto) { return true; }});
+    const auto& write = measured.write.value_or(measured.read);
+    const auto poll_us =
+        static_cast<std::uint64_t>(node_options().poll_idle / std::chrono::microseconds(1));
+    const auto one_way = [&](double write_us, double read_us) {
+        return corosync::one_way_us(static_cast<std::uint64_t>(write_us),
+                                    static_cast<std::uint64_t>(read_us), poll_us);
+    };
+    input.measured = {one_way(write.p999_us, measured.read.p999_us),
+                      one_way(write.max_us, measured.read.max_us)};
+}
+
+plan_facts survey_for_plan(const setup_wish& wish) {
+    plan_facts input;
+    input.wish = wish;
+    survey_files(input);
+    if (!wish.remove) {
+        refuse_unfit(input.conf);
+        survey_volume(input);
+        const auto users = find_network_users(input.conf, {}, {});
+        input.has_dlm_on_tcp =
+            (users.has_dlm_resource || !users.dlm_lockspaces.empty()) && !users.dlm_uses_sctp;
+        input.sbd_devices = read_sbd_devices();
+    }
+    survey_network(input);
+    survey_services(input);
+    survey_running(input);
+    return input;
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Gathers the facts for a plan, and changes nothing. Not thread-safe.
+#pragma once
+
+#include "plugin/setup/setup_plan.hpp"
+
+namespace diskhb::cli {
+
+// Throws setup_error if a file or the volume cannot be read, or belongs to another cluster.
+plan_facts survey_for_plan(const setup_wish& wish);
+
+// Asks the running Corosync and diskhbd again.
+void survey_running(plan_facts& input);
+
+// Reads the volume again. Throws like survey_for_plan().
+void survey_volume(plan_facts& input);
+
+// Measures a volume that is formatted, if the ring's timers are still to be chosen.
+void measure_for_plan(plan_facts& input);
+
+inline setup_plan plan_for(const plan_facts& input) {
+    return input.wish.remove ? plan_removal(input) : plan_setup(input);
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The set-up processes of all nodes, which take their steps together. They meet in the process
+// group "diskhb-setup", where all of them see the same messages and departures in the same order.
+// Until they have met, the team is this process alone. Not thread-safe.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+
+#include "control/record.hpp"
+#include "diskhb/error.hpp"
+#include "plugin/corosync/cpg.hpp"
+
+namespace diskhb::cli {
+
+// What a node says after a step. It never names a command or a file: the group is open to the
+// daemons' user, and the set-up runs as root.
+struct team_message {
+    std::optional<std::string> request;  // only in the greeting
+    unsigned step = 0;
+    int exit_code = 0;
+    std::string error;
+    bool has_acted = false;
+    bool has_pacemaker = false;
+    std::string volume_uuid;
+    std::vector<std::string> networks;
+    std::vector<std::uint64_t> rank;
+    std::string conf;
+};
+BOOST_DESCRIBE_STRUCT(team_message, (),
+                      (request, step, exit_code, error, has_acted, has_pacemaker, volume_uuid,
+                       networks, rank, conf))
+
+// A node has left in the middle of a step, so nobody knows what it has done.
+class team_broken : public setup_error {
+  public:
+    explicit team_broken(const std::string& text) : setup_error(exit_failed, text) {}
+};
+
+class team {
+  public:
+    using requests = std::map<std::uint32_t, std::string>;  // of those who wait, by node id
+
+    // `names`: of all nodes.
+    team(std::map<std::uint32_t, std::string> names, std::uint32_t own_id);
+
+    // Returns true when all nodes are there with the same request, and false as soon as
+    // `keeps_waiting` does, which is asked ten times a second. Throws setup_error.
+    bool meet(const std::string& request,
+              const std::function<bool(const requests&)>& keeps_waiting);
+
+    // Sends this node's message for the next step, and returns those of all nodes. Throws
+    // team_broken.
+    std::map<std::uint32_t, team_message> exchange(team_message own);
+
+  private:
+    void take(const corosync::group_member& from, std::span<const std::byte> bytes);
+    void persist(const std::function<corosync::error_code()>& call);
+    void send(const team_message& message);
+    void listen();
+
+    const std::map<std::uint32_t, std::string> names_;
+    const std::uint32_t own_id_;
+    boost::asio::io_context loop_;
+    corosync::cpg group_;
+    corosync::error_code lost_;
+    std::set<corosync::group_member> present_;
+    std::string request_;
+    bool must_greet_ = false;
+    std::map<corosync::group_member, std::string> greetings_;  // since the group has last changed
+    std::set<corosync::group_member> members_;                 // empty until they have met
+    unsigned step_ = 0;
+    std::map<unsigned, std::map<std::uint32_t, team_message>> messages_;  // by step and node id
+};
+
+}  // namespace diskhb::cli

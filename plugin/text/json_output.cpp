@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/text/json_output.hpp"
+
+#include <fmt/format.h>
+
+namespace diskhb::cli {
+
+void print_json(const control::json& value) {
+    fmt::print("{}\n", value.dump(2, ' ', false, control::json::error_handler_t::replace));
+}
+
+}  // namespace diskhb::cli

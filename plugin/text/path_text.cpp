@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/text/path_text.hpp"
+
+#include <fmt/format.h>
+
+#include "plugin/text/reply_text.hpp"
+#include "plugin/text/text.hpp"
+
+namespace diskhb::cli {
+
+std::span<const control::node_path_status> node_paths(const control::ring_daemon_status& status) {
+    return status.paths ? std::span(status.paths->nodes)
+                        : std::span<const control::node_path_status>();
+}
+
+std::string choice_text(const control::node_path_status& path) {
+    const auto who = path.name.empty() ? fmt::format("node {}", path.node) : path.name;
+    if (path.ring_stands_back) {
+        return fmt::format("the ring stands back from {}: {}", who, path.detail);
+    }
+    if (path.avoided_links.empty()) {
+        return {};
+    }
+    return fmt::format("Corosync avoids link {} to {}: {}", fmt::join(path.avoided_links, ", "),
+                       who, path.detail);
+}
+
+std::string choices_text(std::span<const control::node_path_status> paths) {
+    std::vector<std::string> texts;
+    for (const auto& path : paths) {
+        if (auto text = choice_text(path); !text.empty()) {
+            texts.push_back(std::move(text));
+        }
+    }
+    if (texts.size() < 2) {
+        return texts.empty() ? std::string() : texts.front();
+    }
+    return fmt::format("{} (and {} more in diskhb status)", texts.front(), texts.size() - 1);
+}
+
+std::string path_lines(const control::paths_status& paths) {
+    auto text =
+        fmt::format("\n{}: Corosync's way to the other nodes; avoid_faulty_network is {}\n",
+                    in_colour(colour::bold, "paths"), paths.avoid_faulty_network ? "on" : "off");
+    for (const auto& path : paths.nodes) {
+        text += fmt::format(
+            "  node {}: {}", node_text(path.node, path.name),
+            path.way == "unknown" ? "(not known)" : state_text(path.way, path.way == "network", 0));
+        if (path.changes != 0) {
+            text += fmt::format(", {} change{}", path.changes, path.changes == 1 ? "" : "s");
+        }
+        const auto choice = choice_text(path);
+        text += choice.empty() ? "\n" : fmt::format("\n    {}\n", in_colour(colour::bad, choice));
+    }
+    for (const auto& problem : paths.problems) {
+        text += fmt::format("  {}\n", in_colour(colour::bad, problem));
+    }
+    return text;
+}
+
+}  // namespace diskhb::cli

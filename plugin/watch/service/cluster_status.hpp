@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Each node's own view of the cluster, for `diskhb status --cluster`. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "plugin/config/host_config.hpp"
+#include "plugin/control/cluster_output.hpp"
+#include "plugin/health/cluster_picture.hpp"
+
+namespace diskhb::cli {
+
+// Queries all nodes, which takes a few seconds at most. Throws setup_error: exit_no_daemon if the
+// local Corosync is not responding, exit_permission, exit_config.
+cluster_picture ask_cluster(const host_config& config, const std::string& socket,
+                            bool with_checks = false);
+
+// Pure functions.
+std::string cluster_text(const cluster_picture& picture);
+control::cluster_output output_of(const cluster_picture& picture);
+
+}  // namespace diskhb::cli

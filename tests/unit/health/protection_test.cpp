@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include "plugin/health/cluster_check.hpp"
+#include "plugin/text/table.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+// Five healthy nodes with a quorum disk, as n1 sees them.
+class protection_test : public testing::Test {
+  protected:
+    protection_test() {
+        picture_.cluster_name = "tide";
+        picture_.local_node_id = 1;
+        picture_.wants_vote = votes_.has_device = true;
+        for (std::uint32_t id = 1; id <= 5; ++id) {
+            picture_.names[id] = fmt::format("n{}", id);
+            votes_.members[id] = 1;
+            votes_.voters.insert(id);
+            picture_.notes[id].check.emplace().corosync_conf_digest = 7;
+            auto& view = picture_.views[id];
+            view.corosync = watch::corosync_state::running;
+            view.rings = {{1, true, 0, "dhb0", ""}};
+            for (std::uint32_t other = 1; other <= 5; ++other) {
+                if (other != id) {
+                    view.others.push_back({other, true, true, true});
+                    view.heard.push_back(other);
+                }
+            }
+        }
+    }
+
+    void cut(std::uint32_t node_id, bool watch::node_view::*way) {
+        for (auto& [id, view] : picture_.views) {
+            for (auto& other : view.others) {
+                other.*way = other.*way && id != node_id && other.node_id != node_id;
+            }
+        }
+    }
+    void silence(std::uint32_t node_id) {
+        cut(node_id, &watch::node_view::on_ring);
+        for (auto& [id, view] : picture_.views) {
+            std::erase(view.heard, node_id);
+        }
+    }
+    void stop_watches() {
+        std::erase_if(picture_.views, [](const auto& each) { return each.first != 1; });
+    }
+
+    cluster_check checked() {
+        picture_.votes = votes_;
+        const auto state = judge_cluster(picture_);
+        cluster_check check{state, state.findings, 7};
+        add_other_nodes(check, picture_);
+        return check;
+    }
+    std::string first_line() { return headline(checked().state); }
+    std::string row(std::size_t id) {
+        const auto found = checked().state.rows.at(id - 1);
+        return fmt::format("{} {} {} {}", found.network, found.ring, found.volume, found.vote);
+    }
+    int nagios() { return for_nagios(checked()).first; }
+
+    cluster_picture picture_;
+    vote_count votes_;
+};
+
+TEST_F(protection_test, calls_a_healthy_cluster_protected) {
+    EXPECT_THAT(first_line(), StartsWith("protected: cluster tide"));
+    EXPECT_EQ(row(3), "ok ok ok yes");
+    EXPECT_TRUE(checked().is_fine());
+    EXPECT_EQ(nagios(), 0);
+}
+
+TEST_F(protection_test, names_the_node_without_network_with_and_without_watches) {
+    cut(2, &watch::node_view::on_network);
+    for (int round = 0; round < 2; ++round, stop_watches()) {
+        EXPECT_THAT(first_line(), StartsWith("degraded: n2 has lost its network"));
+        EXPECT_EQ(row(1), "ok ok ok yes");
+        EXPECT_EQ(row(2), "lost ok ok yes");
+        EXPECT_EQ(checked().state.findings.size(), 1U);
+        EXPECT_FALSE(checked().is_fine());
+        EXPECT_EQ(nagios(), 1);
+    }
+}
+
+TEST_F(protection_test, blames_no_other_node_for_its_own_network) {
+    cut(1, &watch::node_view::on_network);
+    stop_watches();
+    EXPECT_THAT(first_line(), StartsWith("degraded: n1 has lost its network"));
+    EXPECT_EQ(row(2), "unknown ok ok yes");
+}
+
+TEST_F(protection_test, sees_a_fault_between_two_other_nodes) {
+    picture_.views[2].others[1].on_network = false;
+    EXPECT_THAT(first_line(), StartsWith("degraded: n2 has no network to n3"));
+    EXPECT_THAT(ring_need(picture_, false), StartsWith("n2 and n3 depend on the ring"));
+}
+
+TEST_F(protection_test, is_not_safe_with_a_member_without_ring) {
+    silence(4);
+    picture_.views[4].rings[0] = {1, false, 0, "dhb0", "volume /dev/x is lost"};
+    EXPECT_THAT(first_line(), StartsWith("not protected: n4: volume /dev/x is lost"));
+    EXPECT_EQ(row(4), "ok lost lost yes");
+    EXPECT_EQ(checked().state.findings.size(), 1U);
+    stop_watches();
+    EXPECT_THAT(first_line(), StartsWith("not protected: n4 is not heard over the volume"));
+    EXPECT_EQ(nagios(), 2);
+}
+
+TEST_F(protection_test, blames_no_storage_for_a_daemon_that_does_not_answer) {
+    silence(1);
+    picture_.views[1].rings[0] = {1, false, 0, "", "diskhbd is not responding"};
+    picture_.views[1].heard.clear();
+    stop_watches();
+    EXPECT_EQ(row(1), "ok lost unknown yes");
+    EXPECT_EQ(row(2), "ok unknown unknown yes");
+}
+
+TEST_F(protection_test, is_not_safe_with_a_member_without_vote) {
+    votes_.voters.erase(3);
+    EXPECT_THAT(first_line(), StartsWith("degraded: n3 has no vote"));
+    EXPECT_FALSE(output_of(checked()).safe);
+    EXPECT_EQ(nagios(), 2);
+}
+
+TEST_F(protection_test, tells_maintenance_from_a_fault) {
+    silence(5);
+    votes_.voters.erase(5);
+    picture_.in_maintenance = {5};
+    EXPECT_THAT(first_line(), StartsWith("not protected: n5 is in maintenance"));
+    EXPECT_EQ(row(5), "ok lost maintenance no");
+    EXPECT_EQ(nagios(), 1);
+}
+
+TEST_F(protection_test, is_not_safe_unless_each_node_was_checked) {
+    picture_.notes[2].check.emplace().corosync_conf_digest = 8;
+    EXPECT_THAT(for_nagios(checked()).second, HasSubstr("CRITICAL - corosync.conf on n2 differs"));
+    picture_.notes[2].check.emplace().findings = {{"error", "'peer' is not a valid key", ""}};
+    EXPECT_THAT(for_nagios(checked()).second, HasSubstr("CRITICAL - n2: 'peer'"));
+    picture_.notes.erase(2);
+    EXPECT_THAT(for_nagios(checked()).second, HasSubstr("UNKNOWN - n2 was not checked"));
+    EXPECT_FALSE(checked().is_fine());
+}
+
+TEST_F(protection_test, fits_24_lines_of_80_columns_when_all_is_broken) {
+    votes_.voters.clear();
+    for (std::uint32_t id = 1; id <= 5; ++id) {
+        silence(id);
+        picture_.views[id].rings[0] = {1, false, 0, "dhb0", std::string(150, 'x')};
+    }
+    const auto text = folded(to_text(checked().state, 1), 80);
+    EXPECT_LE(std::ranges::count(text, '\n'), 23) << text;
+}
+
+}  // namespace
+}  // namespace diskhb::cli

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include <gmock/gmock.h>
+
+#include "plan_fixture.hpp"
+#include "plugin/drill/drill_check.hpp"
+#include "plugin/setup/conf_steps.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+using testing::ContainsRegex;
+using testing::HasSubstr;
+using testing::Not;
+
+corosync::corosync_conf planned_conf(const plan_facts& input) {
+    return corosync::parse_corosync_conf(plan_setup(input).new_conf, "planned");
+}
+
+std::string refusal_of(const plan_facts& input) {
+    try {
+        const auto obstacles = plan_setup(input).obstacles;
+        return obstacles.empty()
+                   ? ""
+                   : fmt::format("{} {}", obstacles.front().exit_code(), obstacles.front().what());
+    } catch (const setup_error& problem) {
+        return fmt::format("{} {}", problem.exit_code(), problem.what());
+    }
+}
+
+TEST(setup_plan, reloads_only_when_all_nodes_vote_and_creates_the_agents_last) {
+    auto input = plain_cluster(3);
+    input.has_pacemaker = true;
+    const auto plan = plan_setup(input);
+    EXPECT_TRUE(plan.needs_all);
+    EXPECT_THAT(
+        actions_of(plan),
+        ContainsRegex(
+            "diskhb.toml\n.*corosync.conf\n.*diskhbd.service\n.*quorumd.service\n"
+            "corosync-cfgtool -R\n.*watch.service\ncibadmin .*ring.*\ncibadmin .*quorum.*\n$"));
+    const auto reload = std::ranges::find(plan.steps, true, &setup_step::is_commit);
+    ASSERT_NE(reload, plan.steps.end());
+    EXPECT_EQ(reload->actions.back().command.front(), "corosync-cfgtool");
+    EXPECT_EQ(reload->needs, precondition::ready);
+    EXPECT_EQ(plan.steps.back().needs, precondition::protecting);
+}
+
+TEST(setup_plan, is_refused_while_a_node_is_no_member) {
+    auto input = plain_cluster(3);
+    EXPECT_EQ(refusal_of(input), "");
+    input.cluster.votes = vote_count{{{1, 1}, {2, 1}}, 2};
+    EXPECT_THAT(refusal_of(input), HasSubstr("10 n3 is not a member"));
+    input.cluster.votes.reset();
+    EXPECT_THAT(refusal_of(input), HasSubstr("10 it is not known whether all nodes are members"));
+}
+
+TEST(setup_plan, lets_a_shell_copy_a_link_but_never_the_device) {
+    auto input = plain_cluster(3);
+    input.has_pacemaker = true;
+    input.wish.shell = "crm";
+    input.programs.insert("crm");
+    EXPECT_TRUE(plan_setup(input).needs_all);
+    input.wish.with_quorum = false;
+    EXPECT_FALSE(plan_setup(input).needs_all);
+    EXPECT_THAT(actions_of(plan_setup(input)), HasSubstr("crm corosync push"));
+    input.has_pacemaker = false;  // crmsh then fails to find the nodes
+    EXPECT_TRUE(plan_setup(input).needs_all);
+}
+
+TEST(setup_plan, changes_nothing_the_second_time) {
+    const auto input = plain_cluster(3, "    config_version: 7\n");
+    const auto done = after(input, plan_setup(input));
+    EXPECT_EQ(version_of(done.conf), 8U);
+    EXPECT_FALSE(plan_setup(done).changes_anything()) << actions_of(plan_setup(done));
+    auto unloaded = done;
+    unloaded.cluster.votes = input.cluster.votes;
+    EXPECT_TRUE(plan_setup(unloaded).needs_all);
+    EXPECT_GT(plan_setup(unloaded).rank, plan_setup(input).rank);
+}
+
+TEST(setup_plan, finds_link_and_device_on_a_node_that_has_only_corosync_conf) {
+    auto input = after(plain_cluster(3), plan_setup(plain_cluster(3)));
+    input.config = {};
+    input.wish.with_quorum = false;
+    const auto plan = plan_setup(input);
+    EXPECT_EQ(plan.link, 1U);
+    EXPECT_FALSE(plan.needs_all);
+    EXPECT_THAT(plan.new_config, HasSubstr("[quorum]"));
+}
+
+TEST(setup_plan, keeps_a_token_with_which_a_drill_is_safe) {
+    for (const unsigned nodes : {2U, 3U, 5U, 16U}) {
+        auto input = plain_cluster(nodes);
+        input.measured = {3'000, 30'000};
+        const auto conf = planned_conf(input);
+        EXPECT_EQ(conf.totem.token_ms, input.conf.totem.token_ms) << nodes;
+        EXPECT_TRUE(limits_of(conf, {1}).leave_room()) << nodes;
+    }
+}
+
+TEST(setup_plan, raises_a_token_that_is_too_short_for_the_volume_or_the_switch) {
+    auto slow = plain_cluster(3);
+    slow.measured = {100'000, 900'000};
+    EXPECT_GT(planned_conf(slow).totem.token_ms, 1000U + 4 * 900);
+    EXPECT_TRUE(limits_of(planned_conf(plain_cluster(2, "    token: 1000\n")), {1}).leave_room());
+}
+
+TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
+    auto input =
+        plain_cluster(3, "    config_version: 3\n    interface {\n        linknumber: 0\n    }\n");
+    input.master = input.conf;
+    input.master->path = corosync::proxmox_master_path;
+    const auto plan = plan_setup(input);
+    EXPECT_THAT(actions_of(plan), HasSubstr(".new /etc/pve/corosync.conf\ncorosync-cfgtool -R\n"));
+    EXPECT_EQ(version_of(planned_conf(input)), 4U);
+    EXPECT_EQ(planned_conf(input).links[0].ping_timeout_ms, 800U);
+
+    // Somebody has edited only the copy.
+    auto by_hand = after(input, plan);
+    by_hand.master = input.master;
+    set_conf(by_hand, with_version(by_hand.conf_text, "copy", 3));
+    EXPECT_TRUE(plan_setup(by_hand).needs_all);
+    EXPECT_EQ(version_of(planned_conf(by_hand)), 4U);
+
+    input.master->items.push_back({"logging.debug", "on"});
+    EXPECT_THAT(refusal_of(input),
+                HasSubstr("differs from its master /etc/pve/corosync.conf in logging.debug"));
+}
+
+TEST(setup_plan, takes_no_text_of_another_node_that_changes_other_keys) {
+    auto input = plain_cluster(3);
+    input.agreed = plan_setup(plain_cluster(3, "    token: 9000\n")).new_conf;
+    EXPECT_EQ(plan_setup(input).new_conf, input.agreed);
+    input.agreed = plan_setup(input).new_conf + "logging {\n    logfile: /etc/passwd\n}\n";
+    EXPECT_THAT(refusal_of(input),
+                HasSubstr("differs from that of another node in logging.logfile"));
+}
+
+TEST(setup_plan, takes_no_other_product_for_ours) {
+    auto input = plain_cluster(2);
+    input.programs.insert("pcs");
+    input.qdevice = qdevice_unit::real;
+    EXPECT_THAT(refusal_of(input), HasSubstr("remove the real one"));
+    input.qdevice = qdevice_unit::shim;
+    EXPECT_EQ(refusal_of(input), "");
+
+    set_conf(
+        input,
+        input.conf_text +
+            "quorum {\n device {\n model: disk\n votes: 1\n disk {\n device: wwn:1\n }\n }\n}\n");
+    EXPECT_THAT(refusal_of(input), HasSubstr("(model disk) of another product"));
+    input.wish.with_quorum = false;
+    auto done = after(input, plan_setup(input));
+    EXPECT_THAT(done.config.text.value_or(""), Not(HasSubstr("[quorum]")));
+    EXPECT_EQ(plan_removal(done).new_conf, input.conf_text);
+}
+
+TEST(setup_plan, refuses_a_volume_that_diskhb_toml_does_not_name) {
+    auto input = plain_cluster(2);
+    input.config = parse_host_config("[[ring]]\nlink = 1\nvolume = \"/dev/other\"\n", "d.toml");
+    EXPECT_THAT(refusal_of(input),
+                HasSubstr("3 d.toml: the ring dhb0 has the volume /dev/other, not /dev/q"));
+}
+
+TEST(setup_plan, avoids_the_networks_of_the_other_nodes) {
+    auto input = plain_cluster(2);
+    input.other_networks = {net::parse_ip_prefix("10.255.77.0/24").value_or(net::ip_prefix())};
+    EXPECT_EQ(planned_conf(input).nodes[0].ring_address[1], "10.254.77.1");
+}
+
+TEST(setup_plan, names_each_floating_address_that_would_stay) {
+    auto input = plain_cluster(3);
+    input.cib = R"(<cib><configuration><resources><primitive id="a" type="IPaddr2"/>
+        <group id="web"><primitive id="b" type="IPaddr2"><instance_attributes id="x"/></primitive></group>
+        <primitive id="c" type="IPaddr2"/></resources><constraints><rsc_location id="l" rsc="c">
+        <rule id="r"><expression id="e" attribute="diskhb-network"/></rule></rsc_location></constraints></configuration>)";
+    EXPECT_THAT(plan_setup(input).notes,
+                testing::ElementsAre(HasSubstr("address a stays"),
+                                     HasSubstr("location web-network web rule")));
+}
+
+}  // namespace
+}  // namespace diskhb::cli
