@@ -80,7 +80,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} loses packets from node {{ $labels.node }} on the ring {{ $labels.ring }}"
           description: The volume is too slow for the traffic, or another program writes to it. The counters lost_lapped,
-            lost_damaged and lost_gap in diskhb status show the cause.
+            lost_damaged and lost_gap in diskhb status -v show the cause.
       - alert: DiskhbNodeListOld
         expr: diskhb_node_list_current == 0
         for: 10m

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <unistd.h>
 #include <algorithm>
 #include <filesystem>
 #include <utility>
@@ -114,23 +113,7 @@ void look_at_firewall(const daemon::firewall& firewall, setup_check_facts& input
     }
 }
 
-daemon::firewall_packet packet_on(const configured_ring& ring,
-                                  const corosync::corosync_conf& conf) {
-    daemon::firewall_packet packet{.interface = ring.interface};
-    const auto* const own = corosync::find_local_node(conf, corosync::read_host_identity());
-    for (const auto& node : conf.nodes) {
-        const auto text = ring.link < node.ring_address.size() ? node.ring_address[ring.link] : "";
-        if (const auto address = net::resolve(text, conf.totem.ip_version)) {
-            (&node == own ? packet.local : packet.remote) = *address;
-            packet.family = address->family;
-        }
-    }
-    return packet;
-}
-
-dlm_facts find_dlm_facts(const corosync::corosync_conf& conf,
-                         const std::vector<configured_ring>& rings,
-                         const daemon::firewall& firewall) {
+dlm_facts find_dlm_facts(const corosync::corosync_conf& conf, const daemon::firewall& firewall) {
     dlm_facts facts{read_dlm_protocols(conf.path)};
     if (!involves_sctp(facts.local)) {
         return facts;
@@ -143,9 +126,6 @@ dlm_facts find_dlm_facts(const corosync::corosync_conf& conf,
         results[0].exit_code == 0 && results[0].output.find("install ") == std::string::npos;
     facts.has_sctp = is_loadable || !content_of("/proc/net/sctp/snmp").empty();
     facts.firewall = firewall;
-    for (const auto& ring : rings) {
-        facts.ring_packets.push_back(packet_on(ring, conf));
-    }
     return facts;
 }
 
@@ -182,9 +162,7 @@ void look_at_files(const host_config& config, bool is_watch, setup_check_facts& 
                             "again, or make both the same",
                             path, master->path));
         }
-        if (geteuid() != 0) {
-            add(path + ": only root can have Corosync test it", finding::severity::unknown);
-        } else if (const auto why = refusal_of_corosync(daemon::read_text(path)); !why.empty()) {
+        if (const auto why = refusal_of_corosync(daemon::read_text(path)); !why.empty()) {
             add(fmt::format("{}: Corosync would refuse it: {}", path, why));
         }
     } catch (const setup_error& problem) {
@@ -237,19 +215,6 @@ qdevice_unit find_qdevice_unit() {
     return qdevice_unit::none;
 }
 
-std::vector<finding> firewall_of_rings(const corosync::corosync_conf& conf,
-                                       const std::vector<configured_ring>& rings,
-                                       const daemon::firewall& firewall) {
-    std::vector<finding> found;
-    for (const auto& ring : rings) {
-        auto packet = packet_on(ring, conf);
-        packet.protocol = "udp";
-        packet.port = conf.links[ring.link].port;
-        std::ranges::move(obstacles_for("Corosync", packet, firewall), std::back_inserter(found));
-    }
-    return found;
-}
-
 setup_check_facts survey_node(const host_config& config, const std::string& socket, bool is_watch) {
     setup_check_facts input;
     input.conf = corosync::read_corosync_conf(config.corosync_conf);
@@ -270,10 +235,14 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     }
     const auto firewall = daemon::read_firewall();
     look_at_firewall(firewall, input);
-    std::ranges::move(firewall_of_rings(input.conf, config.rings, firewall),
-                      std::back_inserter(input.of_host));
-    std::ranges::move(check_dlm(find_dlm_facts(input.conf, config.rings, firewall)),
-                      std::back_inserter(input.of_host));
+    auto dlm = find_dlm_facts(input.conf, firewall);
+    for (const auto& ring : config.rings) {
+        const auto& packet =
+            dlm.ring_packets.emplace_back(packet_on(ring, input.conf, input.cluster.local_node_id));
+        std::ranges::move(obstacles_for("Corosync", packet, firewall),
+                          std::back_inserter(input.of_host));
+    }
+    std::ranges::move(check_dlm(dlm), std::back_inserter(input.of_host));
     if (input.links) {
         take_running_crypto(input.conf.totem);
     }

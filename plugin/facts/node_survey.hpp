@@ -4,7 +4,6 @@
 
 #include "plugin/config/host_config.hpp"
 #include "plugin/health/setup_check.hpp"
-#include "plugin/host/firewall.hpp"
 
 namespace diskhb::cli {
 
@@ -22,10 +21,5 @@ std::optional<corosync::corosync_conf> master_of(const std::string& conf_path);
 // What corosync-qdevice.service is on this host.
 enum class qdevice_unit { none, shim, real };
 qdevice_unit find_qdevice_unit();
-
-// The tables that drop Corosync's packets on these rings.
-std::vector<finding> firewall_of_rings(const corosync::corosync_conf& conf,
-                                       const std::vector<configured_ring>& rings,
-                                       const daemon::firewall& firewall);
 
 }  // namespace diskhb::cli

@@ -58,4 +58,17 @@ std::vector<finding> obstacles_for(const char* user, daemon::firewall_packet pac
     return found;
 }
 
+daemon::firewall_packet packet_on(const configured_ring& ring, const corosync::corosync_conf& conf,
+                                  std::uint32_t own_id) {
+    daemon::firewall_packet packet{
+        .interface = ring.interface, .protocol = "udp", .port = conf.links[ring.link].port};
+    for (const auto& node : conf.nodes) {
+        if (const auto address = net::parse_ip_address(node.ring_address[ring.link])) {
+            (node.node_id == own_id ? packet.local : packet.remote) = *address;
+            packet.family = address->family;
+        }
+    }
+    return packet;
+}
+
 }  // namespace diskhb::cli

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "control/ring_status.hpp"
+#include "plugin/config/host_config.hpp"
 #include "plugin/control/finding.hpp"
 #include "plugin/host/firewall.hpp"
 
@@ -15,6 +16,10 @@ namespace diskhb::cli {
 // why the firewall is unknown. Otherwise empty, also if this node does not relay the route.
 std::string relay_firewall_warning(const control::route_status& route,
                                    const daemon::firewall& firewall);
+
+// A packet of Corosync on this ring. An address that corosync.conf gives by name stays unknown.
+daemon::firewall_packet packet_on(const configured_ring& ring, const corosync::corosync_conf& conf,
+                                  std::uint32_t own_id);
 
 // One finding for each table and direction that drops this packet of `user`, a name.
 std::vector<finding> obstacles_for(const char* user, daemon::firewall_packet packet,

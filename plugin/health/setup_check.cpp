@@ -8,6 +8,7 @@
 
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
+#include "plugin/drill/drill_check.hpp"
 #include "plugin/health/protection.hpp"
 
 namespace diskhb::cli {
@@ -31,6 +32,7 @@ class setup_checker {
         for (const auto link : input_.ring_links) {
             check_link(link);
         }
+        found_.add(slow_links(input_.conf, input_.ring_links));
         check_services();
         found_.turn_to("storage");
         check_volumes();
@@ -319,6 +321,23 @@ cluster_picture picture_of(const setup_check_facts& input) {
     add_own_sight(picture, {input.status, input.status_problem},
                   input.links.value_or(corosync::link_report()), input.ring_links);
     return picture;
+}
+
+std::vector<finding> slow_links(const corosync::corosync_conf& conf,
+                                const std::vector<unsigned>& ring_links) {
+    if (ring_links.empty() || limits_of(conf, ring_links).leave_room()) {
+        return {};
+    }
+    const auto timers = corosync::needed_timers(conf, {});
+    return {
+        {severity::advice,
+         fmt::format(
+             "link {} has a knet_ping_timeout or knet_ping_interval that is too slow for a drill",
+             fmt::join(corosync::network_links(conf, ring_links), " or ")),
+         fmt::format(
+             "set them to {} and {} in corosync.conf{}", timers.network_ping_timeout_ms,
+             timers.network_ping_interval_ms,
+             timers.token_ms == 0 ? "" : fmt::format(", and token to {}", timers.token_ms))}};
 }
 
 std::vector<finding> check_setup(const setup_check_facts& input) {

@@ -49,6 +49,10 @@ struct setup_check_facts {
 
 cluster_picture picture_of(const setup_check_facts& input);
 
+// The networks whose timers are so slow that every drill is refused.
+std::vector<finding> slow_links(const corosync::corosync_conf& conf,
+                                const std::vector<unsigned>& ring_links);
+
 // Returns the findings, sorted by severity.
 std::vector<finding> check_setup(const setup_check_facts& input);
 // Several lines of text: the findings and a summary.

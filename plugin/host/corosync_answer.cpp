@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <unistd.h>
 #include <boost/algorithm/string/replace.hpp>
 #include <chrono>
 #include <future>
@@ -65,6 +66,7 @@ result<vote_count> read_votes(const corosync::link_report& links) {
         } else if (info->node_state == VOTEQUORUM_NODESTATE_MEMBER) {
             count.members[id] = info->node_votes;
             count.needed = info->quorum;
+            count.has_device = count.has_device && info->qdevice_votes != 0;
             count.is_quorate = (info->flags & VOTEQUORUM_INFO_QUORATE) != 0;
             if ((info->flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0) {
                 count.voters.insert(id);
@@ -120,12 +122,16 @@ bool ask_quorate() {
 }
 
 std::string refusal_of_corosync(const std::string& conf_text) {
+    // Only root may read the key.
+    const char* const without_key =
+        geteuid() == 0 ? "" : "\ntotem {\ncrypto_cipher: none\ncrypto_hash: none\n}";
     // Corosync logs errors wherever the file specifies, so direct them to stderr. Its last line,
     // "exiting normally", must not appear in the log of the running Corosync.
-    const auto done = daemon::run_one(
-        {{"corosync", "-t", "-c", "/dev/stdin"},
-         conf_text + "\nlogging {\n    to_stderr: yes\nto_logfile: no\nto_syslog: no\n}\n"},
-        std::chrono::seconds(20));
+    const auto done =
+        daemon::run_one({{"corosync", "-t", "-c", "/dev/stdin"},
+                         conf_text + without_key +
+                             "\nlogging {\n    to_stderr: yes\nto_logfile: no\nto_syslog: no\n}\n"},
+                        std::chrono::seconds(20));
     constexpr int not_run = 126;  // and above; see timeout(1)
     if (done.exit_code.value_or(not_run) >= not_run) {
         throw setup_error(exit_failed, "corosync -t: " + done.problem);

@@ -20,7 +20,7 @@ struct vote_count {
     std::map<std::uint32_t, std::uint32_t> members;  // votes by node id, without the quorum device
     std::uint32_t needed = 0;                        // for quorum
     bool is_quorate = true;
-    bool has_device = false;           // of any model
+    bool has_device = false;           // of any model, and with votes
     std::set<std::uint32_t> voters{};  // the members for which a device casts its vote
 };
 
@@ -34,7 +34,7 @@ bool ask_quorate();
 void take_running_crypto(corosync::totem_values& totem);
 
 // Why Corosync would reject this corosync.conf (corosync(8), -t); empty if it would not. Throws
-// setup_error if that cannot be found out. Needs root, to read the key.
+// setup_error if that cannot be found out.
 std::string refusal_of_corosync(const std::string& conf_text);
 
 // The exit code and the message for a failed connection to Corosync.

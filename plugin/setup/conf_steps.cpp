@@ -57,7 +57,7 @@ bool is_master_behind(const plan_facts& input, const corosync::corosync_conf& pl
     return input.master && input.master->values() != planned.values();
 }
 
-std::vector<setup_action> reload_actions(const plan_facts& input) {
+setup_step reload_step(const plan_facts& input, precondition needs) {
     std::vector<setup_action> actions;
     if (input.master) {
         // Each write to the master takes effect at once, so it gets the whole file by a rename.
@@ -65,6 +65,28 @@ std::vector<setup_action> reload_actions(const plan_facts& input) {
         actions = {{{"cp", input.conf.path, fresh}}, {{"mv", fresh, input.master->path}}};
     }
     actions.push_back({{"corosync-cfgtool", "-R"}});
+    const auto first = input.master ? "write " + input.master->path + ", and " : "";
+    return {first + "reload Corosync, which no node leaves", actions, needs, true, true};
+}
+
+std::vector<setup_action> network_cleanup(const plan_facts& input,
+                                          const std::set<std::string>& interfaces) {
+    std::vector<setup_action> actions;
+    for (const auto& interface : interfaces) {
+        actions.push_back({{"ip", "link", "delete", interface}, true});
+    }
+    for (const auto* const version : {"-4", "-6"}) {
+        actions.push_back(
+            {{"ip", version, "route", "flush", "proto", std::to_string(net::route_protocol)},
+             true});
+    }
+    if (input.programs.contains("nft")) {
+        // Adding a table first makes the command succeed if there is none.
+        actions.push_back({{"nft",
+                            "add table inet diskhb_avoid; delete table inet diskhb_avoid; "
+                            "add table inet diskhb_peers; delete table inet diskhb_peers"},
+                           true});
+    }
     return actions;
 }
 

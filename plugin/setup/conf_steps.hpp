@@ -19,7 +19,11 @@ std::vector<setup_action> push_actions(const plan_facts& input);
 bool is_master_behind(const plan_facts& input, const corosync::corosync_conf& planned);
 
 // Writes the master, if there is one, and makes all nodes read their files.
-std::vector<setup_action> reload_actions(const plan_facts& input);
+setup_step reload_step(const plan_facts& input, precondition needs);
+
+// Deletes what a diskhbd that has stopped leaves in the kernel.
+std::vector<setup_action> network_cleanup(const plan_facts& input,
+                                          const std::set<std::string>& interfaces);
 
 // Adds an obstacle for each of these programs that is not installed.
 void require_programs(const plan_facts& input, const word_list& programs, setup_plan& plan);

@@ -84,21 +84,7 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
         {{"systemctl", "disable", "--now", "diskhb-watch.service", "diskhb-copyd.service",
           "diskhb-metrics.service", "diskhb-drill.timer"}},
         {{"systemctl", "--quiet", "reset-failed", "diskhb*.service"}, true}};
-    for (const auto& interface : input.interfaces) {
-        actions.push_back({{"ip", "link", "delete", interface}});
-    }
-    for (const auto* const version : {"-4", "-6"}) {
-        actions.push_back(
-            {{"ip", version, "route", "flush", "proto", std::to_string(net::route_protocol)},
-             true});
-    }
-    if (input.programs.contains("nft")) {
-        // Adding a table first makes the command succeed if there is none.
-        actions.push_back({{"nft",
-                            "add table inet diskhb_avoid; delete table inet diskhb_avoid; "
-                            "add table inet diskhb_peers; delete table inet diskhb_peers"},
-                           true});
-    }
+    std::ranges::move(network_cleanup(input, input.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
     actions.push_back({{"mv", input.config.path, input.config.path + ".removed"}});
@@ -135,14 +121,14 @@ setup_plan plan_removal(const plan_facts& input) {
         plan.undo.front().content = input.conf_text;
     }
     // Corosync derives link timers from the token timeout that was in force before a reload.
-    auto reload = reload_actions(input);
-    reload.push_back(reload.back());
+    auto reload = reload_step(input, guard);
+    reload.actions.push_back(reload.actions.back());
+    reload.actions.resize(reloads ? reload.actions.size() : 0);
     plan.steps = {
         {"delete the resource agents",
          has_config || reloads ? delete_agents(input) : std::vector<setup_action>(), guard, true},
         {"write " + input.conf.path + " without diskhb", write, guard},
-        {"reload Corosync, which no node leaves", reloads ? reload : std::vector<setup_action>(),
-         guard, true, true},
+        reload,
         {"stop the daemons, and put " + input.config.path + " aside",
          has_config ? clean_node(input) : std::vector<setup_action>(),
          has_config ? precondition::released : precondition::none}};

@@ -21,7 +21,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto meeting_timeout = 12h;  // the administrator may take a break between two nodes
-constexpr auto greeting_time = 1s;     // in which all who wait have greeted
 constexpr auto command_timeout = 300s;
 constexpr auto state_timeout = 90s;         // longer than `take`, for which a first vote may wait
 constexpr std::size_t networks_max = 4000;  // that fit one message
@@ -83,35 +82,24 @@ class setup_job {
     // A node whose plan does not need the others still joins those who wait for it.
     bool meet(bool must) {
         const auto began = std::chrono::steady_clock::now();
-        auto settled = began;
-        return team_.meet(plan_.request, [&](const team::requests& waiting) {
-            const auto now = std::chrono::steady_clock::now();
-            if (interrupted || now - began > meeting_timeout) {
+        return team_.meet(plan_.request, must, [&](const team::requests& waiting) {
+            if (interrupted || std::chrono::steady_clock::now() - began > meeting_timeout) {
                 throw setup_error(exit_failed,
                                   "the wait for the other nodes has ended; nothing was changed");
             }
-            settled = waiting.contains(own_id_) ? settled : now;
             word_list missing;
-            bool has_company = false;
             for (const auto& [node_id, name] : names_) {
-                const auto found = waiting.find(node_id);
-                if (found == waiting.end()) {
+                if (const auto found = waiting.find(node_id); found == waiting.end()) {
                     missing.push_back(name);
                 } else if (found->second != plan_.request) {
                     missing.push_back(fmt::format("{} (which waits with other options: {})", name,
                                                   found->second));
-                } else {
-                    has_company |= node_id != own_id_;
                 }
             }
-            if (now - settled < greeting_time) {
-                return true;
-            }
-            if ((must || has_company) && missing != output_.waiting_for) {
+            if (waiting.contains(own_id_) && missing != output_.waiting_for) {
                 output_.waiting_for = missing;
                 tell("waiting");
             }
-            return must || has_company;
         });
     }
 
@@ -198,6 +186,7 @@ class setup_job {
         });
         output_.price = plan_.price;
         output_.notes = plan_.notes;
+        tell("running");
     }
 
     void make_offer(team_message& own) {
@@ -254,7 +243,10 @@ class setup_job {
                 if (!may_undo_) {
                     throw;
                 }
-                perform(plan_.undo);
+                for (auto action : plan_.undo) {
+                    action.may_fail = true;  // the first error says more
+                    perform({action});
+                }
                 throw setup_error(problem.exit_code(),
                                   problem.what() + std::string("; the files are as before"));
             }

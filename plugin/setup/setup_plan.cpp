@@ -7,8 +7,8 @@
 
 #include "diskhb/node_options.hpp"
 #include "plugin/config/ring_config.hpp"
-#include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/health/cib.hpp"
+#include "plugin/health/relay_firewall.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/ring_place.hpp"
@@ -166,11 +166,14 @@ class planner {
         }
     }
 
-    void start(setup_step& step, const std::string& unit) {
+    // `is_new`: the cluster has never needed this daemon, so it may be stopped after a failure.
+    void start(setup_step& step, const std::string& unit, bool is_new) {
         if (!input_.active_units.contains(unit)) {
             step.actions.push_back({{"systemctl", "enable", "--now", unit + ".service"}});
+        }
+        if (is_new) {
             plan_.undo.insert(plan_.undo.begin(),
-                              {{"systemctl", "disable", "--now", unit + ".service"}, true});
+                              {{"systemctl", "disable", "--now", unit + ".service"}});
         }
     }
 
@@ -199,18 +202,18 @@ class planner {
             std::ranges::copy(push, std::back_inserter(plan_.undo));
         }
         std::ranges::copy(push, std::back_inserter(step.actions));
-        start(step, "diskhbd");
+        const bool is_first_ring = adds_link() && config_.rings.size() == 1;
+        start(step, "diskhbd", is_first_ring);
+        if (is_first_ring) {
+            std::ranges::move(network_cleanup(input_, {input_.wish.interface}),
+                              std::back_inserter(plan_.undo));
+        }
         if (with_quorum_) {
-            start(step, "diskhb-quorumd");
+            start(step, "diskhb-quorumd", adds_device());
         }
-        auto& reload =
-            add_step(fmt::format("{}reload Corosync, which no node leaves",
-                                 input_.master ? "write " + input_.master->path + ", and " : ""),
-                     plan_.needs_all || input_.agreed ? precondition::ready : precondition::none);
-        reload.is_for_one = reload.is_commit = true;
-        if (must_reload_ || input_.agreed) {
-            reload.actions = reload_actions(input_);
-        }
+        auto& reload = plan_.steps.emplace_back(reload_step(
+            input_, plan_.needs_all || input_.agreed ? precondition::ready : precondition::none));
+        reload.actions.resize(must_reload_ || input_.agreed ? reload.actions.size() : 0);
         auto& watch = add_step("start diskhb-watch");
         if (!input_.active_units.contains("diskhb-watch") || must_reload_) {
             watch.actions = {{{"systemctl", "enable", "diskhb-watch.service"}},
@@ -302,20 +305,17 @@ class planner {
     }
 
     void add_notes() {
-        auto found = firewall_of_rings(conf_, config_.rings, input_.firewall);
+        const auto ring = std::ranges::find(config_.rings, plan_.link, &configured_ring::link);
+        auto found = obstacles_for(
+            "Corosync",
+            packet_on(*ring, conf_, input_.node.value_or(corosync::conf_node()).node_id),
+            input_.firewall);
         std::ranges::move(
             floating_addresses(input_.cib, conf_.nodes.size(),
                                input_.programs.contains("pcs") && input_.wish.shell != "crm"),
             std::back_inserter(found));
+        std::ranges::move(slow_links(conf_, config_.links()), std::back_inserter(found));
         std::ranges::transform(found, std::back_inserter(plan_.notes), &finding::line);
-        for (const unsigned link : corosync::network_links(conf_, config_.links())) {
-            if (adds_link() && 2 * conf_.links[link].ping_timeout_ms >= conf_.totem.token_ms) {
-                plan_.notes.push_back(
-                    fmt::format("link {} keeps its own knet_ping_timeout, {} ms, which is too slow "
-                                "for a drill; see diskhb check",
-                                link, conf_.links[link].ping_timeout_ms));
-            }
-        }
         if (adds_link() && config_.rings.size() > 1) {
             plan_.notes.emplace_back(
                 "to start the new ring, run on each node in turn: diskhb check --ring-idle && "

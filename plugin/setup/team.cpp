@@ -12,7 +12,8 @@ namespace diskhb::cli {
 namespace {
 
 constexpr std::chrono::milliseconds listening_time{100};
-constexpr int attempts_max = 600;  // longer than a change of the membership takes
+constexpr std::chrono::seconds greeting_time{1};  // in which all who wait have greeted
+constexpr int attempts_max = 600;                 // longer than a change of the membership takes
 
 }  // namespace
 
@@ -24,6 +25,7 @@ team::team(std::map<std::uint32_t, std::string> names, std::uint32_t own_id)
                          present_ = {members.begin(), members.end()};
                          greetings_.clear();
                          must_greet_ = true;
+                         changed_at_ = std::chrono::steady_clock::now();
                      },
                      [this](const auto& error) { lost_ = error; }}) {}
 
@@ -72,25 +74,31 @@ void team::listen() {
     }
 }
 
-bool team::meet(const std::string& request,
-                const std::function<bool(const requests&)>& keeps_waiting) {
+bool team::meet(const std::string& request, bool must,
+                const std::function<void(const requests&)>& on_wait) {
     request_ = request;
     persist([&] { return group_.connect(); });
     persist([&] { return group_.join("diskhb-setup"); });
     for (listen(); members_.empty(); listen()) {
-        if (std::exchange(must_greet_, false)) {
+        const bool is_wanted = must || std::ranges::any_of(greetings_, [&](const auto& each) {
+                                   return each.second == request;
+                               });
+        if (is_wanted && std::exchange(must_greet_, false)) {
             team_message greeting;
             greeting.request = request;
             send(greeting);
+        }
+        const bool have_greeted =
+            !present_.empty() && std::chrono::steady_clock::now() - changed_at_ > greeting_time;
+        if (!is_wanted && (have_greeted || present_.size() == 1)) {
+            group_.close();
+            return false;
         }
         requests waiting;
         for (const auto& [member, text] : greetings_) {
             waiting[member.node_id] = text;
         }
-        if (!keeps_waiting(waiting)) {
-            group_.close();
-            return false;
-        }
+        on_wait(have_greeted ? waiting : requests());
     }
     return true;
 }

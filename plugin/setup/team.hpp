@@ -40,15 +40,17 @@ class team_broken : public setup_error {
 
 class team {
   public:
-    using requests = std::map<std::uint32_t, std::string>;  // of those who wait, by node id
+    using requests =
+        std::map<std::uint32_t, std::string>;  // by node id; empty until all have greeted
 
     // `names`: of all nodes.
     team(std::map<std::uint32_t, std::string> names, std::uint32_t own_id);
 
-    // Returns true when all nodes are there with the same request, and false as soon as
-    // `keeps_waiting` does, which is asked ten times a second. Throws setup_error.
-    bool meet(const std::string& request,
-              const std::function<bool(const requests&)>& keeps_waiting);
+    // Returns true when all nodes are there with the same request. Unless this node `must` meet
+    // them, it returns false if nobody is waiting. Meanwhile calls `on_wait`, which may throw,
+    // about ten times a second. Throws setup_error.
+    bool meet(const std::string& request, bool must,
+              const std::function<void(const requests&)>& on_wait);
 
     // Sends this node's message for the next step, and returns those of all nodes. Throws
     // team_broken.
@@ -68,6 +70,7 @@ class team {
     std::set<corosync::group_member> present_;
     std::string request_;
     bool must_greet_ = false;
+    std::chrono::steady_clock::time_point changed_at_;         // the group
     std::map<corosync::group_member, std::string> greetings_;  // since the group has last changed
     std::set<corosync::group_member> members_;                 // empty until they have met
     unsigned step_ = 0;

@@ -35,7 +35,7 @@ std::string choices_text(std::span<const control::node_path_status> paths) {
     if (texts.size() < 2) {
         return texts.empty() ? std::string() : texts.front();
     }
-    return fmt::format("{} (and {} more in diskhb status)", texts.front(), texts.size() - 1);
+    return fmt::format("{} (and {} more in diskhb status -v)", texts.front(), texts.size() - 1);
 }
 
 std::string path_lines(const control::paths_status& paths) {

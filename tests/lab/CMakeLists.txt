@@ -251,6 +251,24 @@ foreach(shell pcs crm)
     add_lab_test(pacemaker_setup_${shell} 900 pacemaker/test_setup.py ${shell})
 endforeach()
 
+# Tests of the set-up, the status and the check of a whole cluster.
+foreach(kind pcs crm plain proxmox cloud ipv6 no_ssh)
+    add_lab_test(setup_${kind} 900 setup/test_one_command.py ${kind})
+endforeach()
+add_lab_test(setup_status 900 setup/test_status.py)
+add_lab_test(setup_refusals 600 setup/test_interrupted.py 3 refusals)
+add_lab_test(setup_interrupted 600 setup/test_interrupted.py 3 n1 voting)
+foreach(victim n1 n2 setup)
+    foreach(nodes 2 3)
+        add_lab_test(setup_interrupted_${nodes}_${victim} 1800 setup/test_interrupted.py ${nodes} ${victim})
+        side_by_side(WAITS setup_interrupted_${nodes}_${victim})
+        long_run_only(setup_interrupted_${nodes}_${victim})
+    endforeach()
+endforeach()
+side_by_side(WAITS setup_refusals setup_interrupted)
+side_by_side(STREAMS setup_plain setup_proxmox setup_cloud setup_ipv6 setup_no_ssh setup_status)
+side_by_side(PACEMAKER setup_pcs setup_crm)
+
 # Tests of channels, which carry messages between applications.
 add_lab_test(channel 900 channel/test_channel.py)
 add_lab_test(talk 120 channel/talk)
@@ -305,7 +323,7 @@ set(quick
     # Always one.
     quorum_survivors_2 quorum_survivors_3 ${half_broken} quorum_change_refusals
     # Never worse off than without diskhb.
-    ${fault_rows}
+    ${fault_rows} setup_refusals setup_interrupted
     # No message lost, doubled, reordered or damaged.
     cuts_3_nodes node_death channel
     # No write outside a node's own blocks.

@@ -270,11 +270,13 @@ int apply(const setup_command& command, const plan_facts& input, const setup_pla
     }
     control::setup_output shown;
     const auto show = [&](const control::setup_output& now) {
-        if (!command.json) {
+        // The price is known only after the first step, but comes first.
+        if (!command.json &&
+            (!now.price.empty() || now.steps.size() > 1 || now.state != "running")) {
             print_lines(now.price, "", shown.price.size());
             print_lines(now.steps, "- ", shown.steps.size());
+            shown = now;
         }
-        shown = now;
     };
     print_lines(command.json ? word_list() : changed, "- ");
     auto output = follow_job(

@@ -226,7 +226,6 @@ int run_status(const status_command& command) {
     const lazy_config config = std::async(std::launch::deferred, read_host_config, command.config);
     if (!command.json) {
         fmt::print("{}", folded(summary(command, config), terminal_width()));
-        (void)std::fflush(stdout);
     }
     cluster_answer cluster;
     if (command.cluster) {
@@ -240,8 +239,8 @@ int run_status(const status_command& command) {
         // matters most.
         if (command.cluster && !command.json) {
             fmt::print("{}", folded(cluster.text, terminal_width()));
-            (void)std::fflush(stdout);
         }
+        (void)std::fflush(stdout);
         throw;
     }
     if (command.json) {

@@ -34,6 +34,8 @@ def _command_of(argv):
     "quorum", "status", "--json"]; empty if the command prints no JSON."""
     if not argv[0].endswith("bin/diskhb") or "--json" not in argv:
         return ""
+    if argv[1] == "setup" and "--check" not in argv:
+        return "setup-plan"
     groups = ("copy", "quorum")
     return "-".join(argv[1:3] if argv[1] in groups else argv[1:2])
 

@@ -24,16 +24,22 @@ for word in "$@"; do
     esac
 done
 is_there() { [ -e "/etc/systemd/system/$1.service" ] || [ -e "/lib/systemd/system/$1.service" ]; }
+detach() { # UNIT COMMAND...: returns when the end of this script's process group cannot reach it
+    name=$1
+    shift
+    setsid "$@" >>/var/log/$name.log 2>&1 &
+    echo $! >/run/$name.pid
+    while session=$(cut -d' ' -f6 /proc/$!/stat 2>/dev/null) && [ $session != $! ]; do sleep 0.01; done
+}
 start() {
     case $1 in
         diskhbd | diskhb-quorumd)
             systemctl is-active $1 && return
-            setsid /usr/sbin/$1 --config /etc/diskhb/diskhb.toml >>/var/log/$1.log 2>&1 &
-            echo $! >/run/$1.pid
+            detach $1 /usr/sbin/$1 --config /etc/diskhb/diskhb.toml
             ;;
         diskhb-watch)
-            setsid diskhb watch --serve >>/var/log/$1.log 2>&1 &
-            echo $! >/run/$1.pid
+            systemctl is-active $1 && return
+            detach $1 diskhb watch --serve
             ;;
         corosync-qdevice) start diskhb-quorumd ;;
         corosync | pacemaker) echo "$1" >>STARTED ;;  # they run
@@ -64,7 +70,7 @@ case $verb in
         [ "$units" != " pacemaker" ] || exec grep -q @pacemakerd /proc/net/unix
         [ -e "/proc/$(cat /run/${units# }.pid 2>/dev/null || echo none)" ]
         ;;
-    is-enabled) [ -e "/etc/systemd/system/corosync.service.wants/${units# }.service" ] ;;
+    is-enabled) [ -L "/etc/systemd/system/corosync.service.wants/${units# }.service" ] ;;
     enable | start)
         for unit in $units; do
             is_there $unit || { echo "Unit $unit.service could not be found." >&2; exit 5; }
@@ -93,7 +99,7 @@ SSH = """#!/bin/sh
 case "$*" in *true) ;; *) exit 255 ;; esac
 """
 SETUP = """
-for program in systemctl scp sftp ssh; do
+for program in {stand_ins}; do
     mount --bind /run/$program /usr/bin/$program
 done
 mkdir -p /run/systemd/system
@@ -117,7 +123,7 @@ def _write(node, path, text, mode=0o644):
         os.fchmod(file.fileno(), mode)
 
 
-def prepare(lab):
+def prepare(lab, stand_ins=("systemctl", "scp", "sftp", "ssh")):
     """Installs the scripts, the units of diskhb and the names of all nodes, on all nodes."""
     hosts = "".join(f"{config.network_address(node.id)} {node.name}\n" for node in lab.nodes)
     for node in lab.nodes:
@@ -129,7 +135,7 @@ def prepare(lab):
         _write(node, "/run/ssh", SSH, 0o755)
         _write(node, "/etc/hosts", "127.0.0.1 localhost\n" + hosts)
         node.run(["sh", "-ec", SETUP.format(units=os.path.join(lab.source(), "ha-configs"),
-                                            build=lab.build())])
+                                            build=lab.build(), stand_ins=" ".join(stand_ins))])
 
 
 def start_pcsd(lab):

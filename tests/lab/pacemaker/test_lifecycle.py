@@ -12,7 +12,7 @@ from procedure import move_steps
 from sandbox import wait_until
 from scenario import run, wait_link
 from stream import Stream
-from test_setup import CONF, PlainLab
+from plain_lab import CONF, PlainLab
 from volume import Volume
 
 # Each node has its own path to a remote volume, but the commands need one name, as udev gives it.

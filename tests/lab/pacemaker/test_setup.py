@@ -7,15 +7,14 @@ do without the package diskhb-qdevice-shim is only checked in the long run. At t
 
 test_setup.py pcs|crm
 """
-import os
 import re
 import sys
 import time
 
 import config
 import shells
-from lab import SOURCE, Lab, build_dir
 from pacemaker import Pacemaker
+from plain_lab import PlainLab, add_shim
 from sandbox import LabError, wait_until
 from scenario import SOAK, only_timers_are_short, run, settle, wait_link
 from stream import Stream
@@ -24,28 +23,6 @@ SHELL = sys.argv[1] if len(sys.argv) > 1 else "pcs"
 NODES = 2 if SHELL == "pcs" else 3
 CONF = "/etc/corosync/corosync.conf"
 REMOVE = ["diskhb", "setup", f"--{SHELL}", "--remove", "--apply"]
-
-
-class PlainLab(Lab):
-    """A cluster without any diskhb configuration, and an empty volume."""
-
-    def __init__(self, name, **options):
-        super().__init__(name, ring=False, volume_bytes=64 << 20,
-                         timers={"token": 0, "token_retransmits_before_loss_const": 0, "join": 0},
-                         **options)
-
-    def write_configs(self):
-        super().write_configs()
-        for node in self.nodes:
-            os.unlink(os.path.join(node.dir, "etc/diskhb/diskhb.toml"))
-
-    def source(self):
-        """Folder of the source tree."""
-        return SOURCE
-
-    def build(self):
-        """Folder of the built programs."""
-        return build_dir()
 
 
 class Administrator:
@@ -71,12 +48,6 @@ class Administrator:
                  "--seconds", "1", "--apply"]
         if node is not self.first:
             words += ["--link", "1"]
-        else:
-            # The first run fails half way: after the change of corosync.conf, when it starts diskhbd.
-            unit = "/etc/systemd/system/diskhbd.service"
-            node.run(["mv", unit, "/run/"])
-            self.fails(node, words, "systemctl failed", 1)
-            node.run(["mv", "/run/diskhbd.service", unit])
         done = node.run(words, check=False, timeout_s=600)
         if done.returncode != 0:
             raise LabError(f"{node.name}: {' '.join(words)}: {done.returncode}\n{done.stdout}{done.stderr}")
@@ -123,14 +94,6 @@ def impossible_with_crmsh(administrator):
         administrator.fails(administrator.first, ["crm", "corosync", verb], "No such command")
 
 
-def add_shim(lab):
-    """Installs the files of the package diskhb-qdevice-shim."""
-    for node in lab.nodes:
-        node.run(["install", "-m", "644", f"{SOURCE}/ha-configs/corosync-qdevice.service",
-                  "/etc/systemd/system/"])
-        node.run(["install", "-m", "755", f"{SOURCE}/ha-configs/corosync-qdevice-tool", "/usr/sbin/"])
-
-
 def state_of(node):
     """What the removal must restore: the file, the values in force, and the host's network."""
     timers = {key: value for key, value in node.cmap("runtime.config.totem.").items()
@@ -145,9 +108,11 @@ def state_of(node):
 def refused_for_other_nodes(administrator):
     """Two other nodes depend on the ring, which the first node cannot see in its own links."""
     lab, first = administrator.lab, administrator.first
+    for node in lab.nodes:
+        node.run(["systemctl", "stop", "diskhb-watch"])
     administrator.fails(first, REMOVE, "it is not known whether n2 and n3 depend on the ring", 10)
     for node in lab.nodes:
-        node.start_process("diskhb-watch", [lab.binary("bin/diskhb"), "watch", "--serve"])
+        node.run(["systemctl", "start", "diskhb-watch"])
     wait_until(lambda: first.run(REMOVE[:-1], check=False).returncode == 0, 30, "the watches")
     second = lab.nodes[1]
     second.run(["nft", "add table ip pair; add chain ip pair in { type filter hook input priority 0; };"
@@ -160,7 +125,6 @@ def remove(administrator, before):
     lab, report, first = administrator.lab, administrator.report, administrator.first
     report.step(f"diskhb setup --{SHELL} --remove --apply")
     stream = Stream(lab, rate=50).start()
-    administrator.fails(lab.nodes[1], REMOVE, "begin on the node where", 3)
     # The first run cannot write the file, after it has deleted the agents.
     read_only = ["unshare", "--mount", "sh", "-c",
                  'mount --bind -o ro /etc/corosync /etc/corosync && exec "$@"', "sh"]
@@ -201,8 +165,7 @@ def body(lab, report):
         report.step(f"diskhb setup --{SHELL} --apply on {node.name}")
         text = administrator.setup(node)
         for line in text.splitlines():
-            if line.startswith("# "):
-                report.measured(f"  {node.name}", line[2:100])
+            print(f"    {node.name}: {line}")
         report.check(node.members() == [each.id for each in lab.nodes], "a node has left")
     for node in lab.nodes:
         node.pids["diskhbd"] = int(node.log_text("/run/diskhbd.pid"))

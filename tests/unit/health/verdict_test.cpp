@@ -220,7 +220,7 @@ TEST(verdict, counts_an_avoided_network_as_down_and_names_its_fault) {
     EXPECT_EQ(faulty.how, verdict::network_lost);
     EXPECT_EQ(faulty.reason,
               "the network is lost; reachable only over the volume: n2, n3; Corosync avoids link 0 "
-              "to n2: it loses 9 % (and 1 more in diskhb status)");
+              "to n2: it loses 9 % (and 1 more in diskhb status -v)");
     const auto other = judged_with({.peers = {well, well}}, {avoided(3)}, true);
     EXPECT_EQ(other.how, verdict::ok);
     EXPECT_TRUE(other.on_ring);
