@@ -7,7 +7,7 @@ target_link_libraries(diskhb_corosync_conf PUBLIC diskhb_net)
 
 # Clients of a running Corosync: wrappers around its libraries, based on Boost.Asio.
 add_library(diskhb_corosync STATIC
-    cfg.cpp cmap.cpp cpg.cpp cs_error.cpp dispatcher.cpp link_states.cpp node_paths.cpp quorum.cpp
+    cfg.cpp cmap.cpp connection.cpp cpg.cpp cs_error.cpp link_states.cpp node_paths.cpp quorum.cpp
     votequorum.cpp maintenance_group.cpp)
 target_link_libraries(diskhb_corosync PUBLIC diskhb_corosync_conf Threads::Threads
     PkgConfig::votequorum PkgConfig::quorum PkgConfig::cmap PkgConfig::cfg PkgConfig::cpg

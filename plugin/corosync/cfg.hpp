@@ -9,14 +9,13 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 
-#include "plugin/corosync/dispatcher.hpp"
+#include "plugin/corosync/connection.hpp"
 #include "plugin/corosync/link_states.hpp"
 
 namespace diskhb::corosync {
 
-class cfg {
+class cfg : public connection {
   public:
     struct handlers {
         // The connection to Corosync was lost. All further calls fail.
@@ -24,26 +23,17 @@ class cfg {
     };
 
     // Any handler may be left unset.
-    cfg(boost::asio::io_context& context, handlers call);
-    ~cfg() { close(); }
-    cfg(const cfg&) = delete;
-    cfg& operator=(const cfg&) = delete;
+    cfg(boost::asio::io_context& context, handlers to);
 
     // CS_ERR_TRY_AGAIN: Corosync is not running yet.
-    error_code connect();
+    error_code connect() { return open(::corosync_cfg_initialize, nullptr); }
     // Starts calling the handlers.
-    error_code track();
-    void close();
+    error_code track() { return watch(); }
 
-    result<std::uint32_t> local_node_id();
+    result<std::uint32_t> local_node_id() { return ask<std::uint32_t>(::corosync_cfg_local_get); }
     // The links to another node in the nodelist. CS_ERR_NOT_EXIST or CS_ERR_INVALID_PARAM: the node
     // is not in the nodelist.
     result<node_links> links_to(std::uint32_t node_id);
-
-  private:
-    handlers handlers_;
-    std::optional<corosync_cfg_handle_t> handle_;
-    dispatcher dispatcher_;
 };
 
 }  // namespace diskhb::corosync

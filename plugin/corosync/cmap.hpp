@@ -8,11 +8,10 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "plugin/corosync/dispatcher.hpp"
+#include "plugin/corosync/connection.hpp"
 
 namespace diskhb::corosync {
 
@@ -22,7 +21,7 @@ struct listed_node {
     std::string name;  // empty if the node has no name
 };
 
-class cmap {
+class cmap : public connection {
   public:
     struct handlers {
         // A key with the tracked prefix was added, changed or removed.
@@ -32,13 +31,9 @@ class cmap {
     };
 
     // Any handler may be left unset.
-    cmap(boost::asio::io_context& context, handlers call);
-    ~cmap() { close(); }
-    cmap(const cmap&) = delete;
-    cmap& operator=(const cmap&) = delete;
+    cmap(boost::asio::io_context& context, handlers to);
 
     error_code connect(cmap_map_t map = CMAP_MAP_ICMAP);
-    void close();
 
     // CS_ERR_NOT_EXIST: no such key; CS_ERR_INVALID_PARAM: the value has a different type.
     result<std::string> text(const std::string& key);
@@ -53,8 +48,6 @@ class cmap {
 
   private:
     handlers handlers_;
-    std::optional<cmap_handle_t> handle_;
-    dispatcher dispatcher_;
 };
 
 }  // namespace diskhb::corosync

@@ -36,59 +36,31 @@ void on_members(cpg_handle_t handle, const cpg_name*, const cpg_address* list, s
 
 }  // namespace
 
-cpg::cpg(boost::asio::io_context& context, handlers call)
-    : handlers_(std::move(call)), dispatcher_(context) {}
+cpg::cpg(boost::asio::io_context& context, handlers to)
+    : connection(context, {::cpg_fd_get, ::cpg_dispatch, ::cpg_finalize}, to.on_lost),
+      handlers_(std::move(to)) {}
 
 error_code cpg::connect() {
-    close();
     cpg_model_v1_data_t model{};
     model.model = CPG_MODEL_V1;
     model.cpg_deliver_fn = on_message;
     model.cpg_confchg_fn = on_members;
-    cpg_handle_t handle = 0;
     // The cast is necessary, because the library takes a pointer to the struct's first member.
-    if (const cs_error_t error = ::cpg_model_initialize(
-            &handle, CPG_MODEL_V1, reinterpret_cast<cpg_model_data_t*>(&model), &handlers_);
-        error != CS_OK) {
-        return to_error(error);
-    }
-    handle_ = handle;
-    return {};
+    return open(::cpg_model_initialize, CPG_MODEL_V1, reinterpret_cast<cpg_model_data_t*>(&model),
+                &handlers_);
 }
 
 error_code cpg::join(const std::string& group) {
-    if (!handle_) {
-        return not_connected();
-    }
-    int descriptor = -1;
-    if (const cs_error_t error = ::cpg_fd_get(*handle_, &descriptor); error != CS_OK) {
-        return to_error(error);
-    }
     cpg_name name{};
     name.length = static_cast<std::uint32_t>(group.copy(name.value, CPG_MAX_NAME_LENGTH - 1));
-    if (const cs_error_t error = ::cpg_join(*handle_, &name); error != CS_OK) {
-        return to_error(error);
-    }
-    return dispatcher_.watch(
-        descriptor,
-        [handle = *handle_] { return to_error(::cpg_dispatch(handle, CS_DISPATCH_ALL)); },
-        [this](const error_code& lost) { handlers_.on_lost(lost); });
-}
-
-void cpg::close() {
-    dispatcher_.release();
-    if (handle_) {
-        ::cpg_finalize(*std::exchange(handle_, std::nullopt));
-    }
+    const error_code error = call(::cpg_join, &name);
+    return error ? error : watch();
 }
 
 error_code cpg::send(std::span<const std::byte> message) {
-    if (!handle_) {
-        return not_connected();
-    }
     // The const_cast is safe, because the library does not modify the message.
     const iovec part{const_cast<std::byte*>(message.data()), message.size()};
-    return to_error(::cpg_mcast_joined(*handle_, CPG_TYPE_AGREED, &part, 1));
+    return call(::cpg_mcast_joined, CPG_TYPE_AGREED, &part, 1U);
 }
 
 }  // namespace diskhb::corosync

@@ -10,11 +10,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <span>
 #include <string>
 
-#include "plugin/corosync/dispatcher.hpp"
+#include "plugin/corosync/connection.hpp"
 
 namespace diskhb::corosync {
 
@@ -25,7 +24,7 @@ struct group_member {
     auto operator<=>(const group_member&) const = default;
 };
 
-class cpg {
+class cpg : public connection {
   public:
     struct handlers {
         // Also called for our own messages, in the same order as on all other members.
@@ -38,25 +37,19 @@ class cpg {
     };
 
     // All handlers must be set.
-    cpg(boost::asio::io_context& context, handlers call);
-    ~cpg() { close(); }
-    cpg(const cpg&) = delete;
-    cpg& operator=(const cpg&) = delete;
+    cpg(boost::asio::io_context& context, handlers to);
 
     // CS_ERR_TRY_AGAIN: Corosync is not running, or has not formed its first membership yet.
     error_code connect();
     // Joins the group and starts calling the handlers. CS_ERR_TRY_AGAIN: the
     // membership is changing.
     error_code join(const std::string& group);
-    void close();
 
     // CS_ERR_TRY_AGAIN: the message was not sent, because Corosync's queue is full.
     error_code send(std::span<const std::byte> message);
 
   private:
     handlers handlers_;
-    std::optional<cpg_handle_t> handle_;
-    dispatcher dispatcher_;
 };
 
 }  // namespace diskhb::corosync

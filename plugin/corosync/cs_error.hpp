@@ -18,7 +18,4 @@ inline error_code to_error(cs_error_t value) noexcept {
     return value == CS_OK ? error_code{} : error_code{static_cast<int>(value), cs_category()};
 }
 
-// The error of a call on a client that has no connection to Corosync.
-inline error_code not_connected() noexcept { return to_error(CS_ERR_BAD_HANDLE); }
-
 }  // namespace diskhb::corosync

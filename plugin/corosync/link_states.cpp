@@ -35,18 +35,6 @@ result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t
     return report;
 }
 
-result<link_report> read_link_states(cfg& links, cmap& map) {
-    const auto nodes = map.nodes();
-    if (!nodes) {
-        return nodes.error();
-    }
-    std::vector<std::uint32_t> ids;
-    for (const auto& node : *nodes) {
-        ids.push_back(node.node_id);
-    }
-    return read_link_states(links, ids);
-}
-
 result<link_report> read_link_states() {
     boost::asio::io_context never_run;
     cmap map(never_run, {});
@@ -57,7 +45,13 @@ result<link_report> read_link_states() {
     if (const auto error = links.connect(); error) {
         return error;
     }
-    auto report = read_link_states(links, map);
+    const auto nodes = map.nodes();
+    if (!nodes) {
+        return nodes.error();
+    }
+    std::vector<std::uint32_t> ids;
+    std::ranges::transform(*nodes, std::back_inserter(ids), &listed_node::node_id);
+    auto report = read_link_states(links, ids);
     if (report) {
         report->in_maintenance = maintenance_group().nodes();
     }

@@ -16,7 +16,6 @@
 namespace diskhb::corosync {
 
 class cfg;
-class cmap;
 
 struct link_state {
     bool enabled = false;       // the node has an address on this link
@@ -46,9 +45,6 @@ struct link_report {
 // Leaves `in_maintenance` empty.
 result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t>& node_ids,
                                      const std::function<void()>& on_answer = {});
-
-// The same for all nodes in the nodelist.
-result<link_report> read_link_states(cfg& links, cmap& map);
 
 // Queries all nodes, over connections opened for this one query. Callable from any thread.
 result<link_report> read_link_states();

@@ -5,14 +5,6 @@
 
 namespace diskhb::corosync {
 
-namespace {
-
-bool contains(const std::vector<unsigned>& links, std::size_t link) {
-    return std::find(links.begin(), links.end(), link) != links.end();
-}
-
-}  // namespace
-
 std::vector<node_path> paths_of(const link_report& report, const std::vector<unsigned>& ring_links,
                                 const std::vector<unsigned>& chosen_rings) {
     std::vector<node_path> paths;
@@ -21,8 +13,8 @@ std::vector<node_path> paths_of(const link_report& report, const std::vector<uns
         path.node_id = node.node_id;
         for (std::size_t link = 0; link < node.links.size(); ++link) {
             if (node.links[link].connected) {
-                path.on_network = path.on_network || !contains(ring_links, link);
-                path.on_ring = path.on_ring || contains(chosen_rings, link);
+                path.on_network = path.on_network || std::ranges::count(ring_links, link) == 0;
+                path.on_ring = path.on_ring || std::ranges::count(chosen_rings, link) != 0;
             }
         }
         paths.push_back(path);

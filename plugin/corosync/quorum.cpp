@@ -17,59 +17,31 @@ void on_quorum(quorum_handle_t handle, std::uint32_t is_quorate, quorum_ring_id 
 
 }  // namespace
 
-quorum::quorum(boost::asio::io_context& context, handlers call)
-    : handlers_(std::move(call)), dispatcher_(context) {}
+quorum::quorum(boost::asio::io_context& context, handlers to)
+    : connection(context, {::quorum_fd_get, ::quorum_dispatch, ::quorum_finalize}, to.on_lost),
+      handlers_(std::move(to)) {}
 
 error_code quorum::connect() {
-    close();
     quorum_model_v1_data_t model{};
     model.model = QUORUM_MODEL_V1;
     model.quorum_notify_fn = on_quorum;
-    quorum_handle_t handle = 0;
     std::uint32_t type = 0;
     // The cast is necessary, because the library takes a pointer to the struct's first member.
-    if (const cs_error_t error = ::quorum_model_initialize(
-            &handle, model.model, reinterpret_cast<quorum_model_data_t*>(&model), &type,
-            &handlers_);
-        error != CS_OK) {
-        return to_error(error);
-    }
-    handle_ = handle;
-    return {};
+    return open(::quorum_model_initialize, model.model,
+                reinterpret_cast<quorum_model_data_t*>(&model), &type, &handlers_);
 }
 
 error_code quorum::track() {
-    if (!handle_) {
-        return to_error(CS_ERR_BAD_HANDLE);
-    }
-    int descriptor = -1;
-    if (const cs_error_t error = ::quorum_fd_get(*handle_, &descriptor); error != CS_OK) {
-        return to_error(error);
-    }
-    const error_code error = dispatcher_.watch(
-        descriptor,
-        [handle = *handle_] { return to_error(::quorum_dispatch(handle, CS_DISPATCH_ALL)); },
-        [this](const error_code& lost) { handlers_.on_lost(lost); });
-    return error ? error
-                 : to_error(::quorum_trackstart(*handle_, CS_TRACK_CURRENT | CS_TRACK_CHANGES));
+    const error_code error = watch();
+    return error ? error : call(::quorum_trackstart, unsigned{CS_TRACK_CURRENT | CS_TRACK_CHANGES});
 }
 
 result<quorum_state> quorum::state() {
-    if (!handle_) {
-        return to_error(CS_ERR_BAD_HANDLE);
+    const auto quorate = ask<int>(::quorum_getquorate);
+    if (!quorate) {
+        return quorate.error();
     }
-    int quorate = 0;
-    if (const cs_error_t error = ::quorum_getquorate(*handle_, &quorate); error != CS_OK) {
-        return to_error(error);
-    }
-    return quorate != 0 ? quorum_state::quorate : quorum_state::inquorate;
-}
-
-void quorum::close() {
-    dispatcher_.release();
-    if (handle_) {
-        ::quorum_finalize(*std::exchange(handle_, std::nullopt));
-    }
+    return *quorate != 0 ? quorum_state::quorate : quorum_state::inquorate;
 }
 
 }  // namespace diskhb::corosync

@@ -8,17 +8,15 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <span>
 
-#include "plugin/corosync/dispatcher.hpp"
-#include "plugin/corosync/membership_id.hpp"
+#include "plugin/corosync/connection.hpp"
 
 namespace diskhb::corosync {
 
 enum class quorum_state : std::uint8_t { inquorate, quorate };
 
-class quorum {
+class quorum : public connection {
   public:
     struct handlers {
         // Called once after track() with the current state, then on every change.
@@ -30,24 +28,18 @@ class quorum {
     };
 
     // All handlers must be set.
-    quorum(boost::asio::io_context& context, handlers call);
-    ~quorum() { close(); }
-    quorum(const quorum&) = delete;
-    quorum& operator=(const quorum&) = delete;
+    quorum(boost::asio::io_context& context, handlers to);
 
     // CS_ERR_TRY_AGAIN: Corosync is not running, or has not formed its first membership yet.
     error_code connect();
     // Starts calling the handlers.
     error_code track();
-    void close();
 
     // The state of the last notification: unlike votequorum's, it holds through a sync phase.
     result<quorum_state> state();
 
   private:
     handlers handlers_;
-    std::optional<quorum_handle_t> handle_;
-    dispatcher dispatcher_;
 };
 
 }  // namespace diskhb::corosync

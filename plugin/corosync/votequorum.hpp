@@ -8,16 +8,14 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <span>
 #include <string>
 
-#include "plugin/corosync/dispatcher.hpp"
-#include "plugin/corosync/membership_id.hpp"
+#include "plugin/corosync/connection.hpp"
 
 namespace diskhb::corosync {
 
-class votequorum {
+class votequorum : public connection {
   public:
     struct handlers {
         // Called at the start of the sync phase of each new membership, and once after
@@ -32,16 +30,12 @@ class votequorum {
     };
 
     // Any handler may be left unset.
-    votequorum(boost::asio::io_context& context, handlers call);
-    ~votequorum() { close(); }
-    votequorum(const votequorum&) = delete;
-    votequorum& operator=(const votequorum&) = delete;
+    votequorum(boost::asio::io_context& context, handlers to);
 
     // CS_ERR_TRY_AGAIN: Corosync is not running, or has not formed its first membership yet.
     error_code connect();
     // Starts calling the handlers.
     error_code track();
-    void close();
 
     // The vote count according to this node's votequorum. With a node id: the data for that node,
     // or CS_ERR_NOT_EXIST if the node is unknown.
@@ -58,8 +52,6 @@ class votequorum {
 
   private:
     handlers handlers_;
-    std::optional<votequorum_handle_t> handle_;
-    dispatcher dispatcher_;
 };
 
 }  // namespace diskhb::corosync

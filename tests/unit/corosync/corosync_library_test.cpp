@@ -13,7 +13,7 @@
 #include <string>
 
 #include "plugin/corosync/cmap.hpp"
-#include "plugin/corosync/dispatcher.hpp"
+#include "plugin/corosync/connection.hpp"
 #include "plugin/corosync/quorum.hpp"
 #include "plugin/corosync/votequorum.hpp"
 #include "plugin/quorumd/vote/vote_thread.hpp"

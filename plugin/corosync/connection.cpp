@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/corosync/dispatcher.hpp"
+#include "plugin/corosync/connection.hpp"
 
 #include <utility>
 
@@ -50,6 +50,22 @@ void dispatcher::handle_ready() {
     const loss_handler on_lost = std::move(on_lost_);
     release();
     on_lost(error);
+}
+
+error_code connection::watch() {
+    const auto descriptor = ask<int>(library_.fd_get);
+    if (!descriptor) {
+        return descriptor.error();
+    }
+    return dispatcher_.watch(
+        *descriptor, [this] { return call(library_.dispatch, CS_DISPATCH_ALL); },
+        on_lost_ ? on_lost_ : [](const error_code&) {});
+}
+
+void connection::close() {
+    dispatcher_.release();
+    (void)call(library_.finalize);
+    handle_.reset();
 }
 
 }  // namespace diskhb::corosync
