@@ -18,9 +18,7 @@ inline boost::asio::ip::address to_asio(const ip_address& from) {
         std::copy_n(from.bytes.begin(), bytes.size(), bytes.begin());
         return boost::asio::ip::address_v4(bytes);
     }
-    boost::asio::ip::address_v6::bytes_type bytes{};
-    std::copy_n(from.bytes.begin(), bytes.size(), bytes.begin());
-    return boost::asio::ip::address_v6(bytes);
+    return boost::asio::ip::address_v6(from.bytes);
 }
 
 // Opens a non-blocking socket and binds it. The address need not exist yet (IP_FREEBIND in ip(7)).

@@ -12,12 +12,14 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/asio/ip/udp.hpp>
 #include <cerrno>
 #include <cstring>
 #include <span>
 
 #include "base/clock.hpp"
 #include "diskhb/error.hpp"
+#include "plugin/net/endpoint.hpp"
 #include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::net {
@@ -119,20 +121,14 @@ bool gateway_probe::send(const std::string& interface) {
     }
     question bytes{question_type(is_v4_)};
     std::memcpy(bytes.data() + header_bytes, &nonce_, sizeof nonce_);
+    boost::asio::ip::udp::endpoint to(to_asio(target_), 0);
     if (is_v4_) {
         put_checksum(bytes);
-        sockaddr_in to{};
-        to.sin_family = AF_INET;
-        std::memcpy(&to.sin_addr, target_.bytes.data(), 4);
-        return sendto(fd, bytes.data(), bytes.size(), 0, reinterpret_cast<const sockaddr*>(&to),
-                      sizeof to) > 0;
+    } else if (target_.is_link_local()) {
+        to.address(boost::asio::ip::address_v6(target_.bytes, index));
     }
-    sockaddr_in6 to{};
-    to.sin6_family = AF_INET6;
-    std::memcpy(&to.sin6_addr, target_.bytes.data(), 16);
-    to.sin6_scope_id = target_.is_link_local() ? index : 0;
-    return sendto(fd, bytes.data(), bytes.size(), 0, reinterpret_cast<const sockaddr*>(&to),
-                  sizeof to) > 0;
+    return sendto(fd, bytes.data(), bytes.size(), 0, to.data(), static_cast<socklen_t>(to.size())) >
+           0;
 }
 
 void gateway_probe::wait_for_answer() {

@@ -89,27 +89,6 @@ std::string to_string(const ip_address& address) {
     return text;
 }
 
-namespace {
-
-std::optional<ip_address> from_socket_address(const sockaddr* address) {
-    std::array<std::uint8_t, 16> bytes{};
-    if (address->sa_family == AF_INET) {
-        sockaddr_in v4{};
-        std::memcpy(&v4, address, sizeof v4);
-        std::memcpy(bytes.data(), &v4.sin_addr, 4);
-        return make_ip_address(std::span(bytes).first(4));
-    }
-    if (address->sa_family == AF_INET6) {
-        sockaddr_in6 v6{};
-        std::memcpy(&v6, address, sizeof v6);
-        std::memcpy(bytes.data(), &v6.sin6_addr, 16);
-        return make_ip_address(bytes);
-    }
-    return std::nullopt;
-}
-
-}  // namespace
-
 std::optional<ip_address> resolve(const std::string& text, ip_preference preference) {
     addrinfo hints{};
     hints.ai_socktype = SOCK_DGRAM;
@@ -125,12 +104,12 @@ std::optional<ip_address> resolve(const std::string& text, ip_preference prefere
     std::optional<ip_address> v4;
     std::optional<ip_address> v6;
     for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
-        const auto address = from_socket_address(entry->ai_addr);
-        if (address && address->family == ip_family::v4 && !v4) {
-            v4 = address;
-        }
-        if (address && address->family == ip_family::v6 && !v6) {
-            v6 = address;
+        const std::span bytes(reinterpret_cast<const std::byte*>(entry->ai_addr),
+                              entry->ai_addrlen);
+        if (entry->ai_family == AF_INET && !v4) {
+            v4 = address_at(bytes, offsetof(sockaddr_in, sin_addr), ip_family::v4);
+        } else if (entry->ai_family == AF_INET6 && !v6) {
+            v6 = address_at(bytes, offsetof(sockaddr_in6, sin6_addr), ip_family::v6);
         }
     }
     const bool v4_wins =

@@ -54,12 +54,7 @@ std::optional<ip_prefix> parse_ip_prefix(const std::string& text) {
     if (error != std::errc() || stop != end || prefix.bits > address->host_prefix_bits()) {
         return std::nullopt;
     }
-    for (std::size_t index = 0; index < address->size_bytes(); ++index) {
-        if ((address->bytes[index] & ~mask_at(index, prefix.bits)) != 0) {
-            return std::nullopt;
-        }
-    }
-    return prefix;
+    return network_of(*address, prefix.bits) == prefix ? std::optional(prefix) : std::nullopt;
 }
 
 std::string to_string(const ip_prefix& prefix) {

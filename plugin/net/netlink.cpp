@@ -3,24 +3,29 @@
 
 #include <fmt/format.h>
 #include <libmnl/libmnl.h>
+#include <linux/fib_rules.h>
 #include <linux/if_addr.h>
 #include <linux/if_link.h>
 #include <linux/netconf.h>
 #include <linux/pkt_sched.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
+#include <cstdint>
 #include <cstring>
+#include <optional>
+#include <string>
 
-#include "plugin/net/netlink_message.hpp"
+#include "plugin/net/ip_address.hpp"
 #include "plugin/net/netlink_thread.hpp"
 
 namespace diskhb::net {
-
-using namespace netlink_message;
 
 namespace {
 
@@ -30,6 +35,88 @@ constexpr timeval answer_timeout{2, 0};
 constexpr unsigned flag_lower_up = 1U << 16;
 // IPV4_DEVCONF_RP_FILTER in linux/ip.h, which cannot be included together with netinet/ip.h.
 constexpr std::uint16_t setting_rp_filter = 8;
+
+constexpr std::size_t attributes_max = 128;
+
+// A request under construction.
+class request {
+  public:
+    request(std::uint16_t type, std::uint16_t flags) : header_(mnl_nlmsg_put_header(buffer_)) {
+        header_->nlmsg_type = type;
+        header_->nlmsg_flags = static_cast<std::uint16_t>(NLM_F_REQUEST | flags);
+    }
+    template <class Header>
+    Header& fixed() {
+        return *static_cast<Header*>(mnl_nlmsg_put_extra_header(header_, sizeof(Header)));
+    }
+    void put(std::uint16_t type, std::uint32_t value) { mnl_attr_put_u32(header_, type, value); }
+    void put(std::uint16_t type, const std::string& text) {
+        mnl_attr_put_strz(header_, type, text.c_str());
+    }
+    void put(std::uint16_t type, const void* bytes, std::size_t size) {
+        mnl_attr_put(header_, type, size, bytes);
+    }
+    void put(std::uint16_t type, const ip_address& address) {
+        put(type, address.bytes.data(), address.size_bytes());
+    }
+    nlmsghdr& header() { return *header_; }
+
+  private:
+    alignas(nlmsghdr) char buffer_[1024];
+    nlmsghdr* header_;
+};
+
+// The attributes after a fixed header, indexed by type. The message must outlive this object.
+struct attribute_table {
+    std::array<const nlattr*, attributes_max> by_type{};
+
+    static int collect(const nlattr* attribute, void* self) {
+        const auto type = mnl_attr_get_type(attribute);
+        if (type < attributes_max) {
+            static_cast<attribute_table*>(self)->by_type[type] = attribute;
+        }
+        return MNL_CB_OK;
+    }
+    template <class Header>
+    static attribute_table of(const nlmsghdr& message) {
+        attribute_table table;
+        mnl_attr_parse(&message, sizeof(Header), &attribute_table::collect, &table);
+        return table;
+    }
+    std::uint32_t number(std::size_t type) const {
+        const auto* attribute = by_type[type];
+        return attribute != nullptr && mnl_attr_get_payload_len(attribute) >= 4
+                   ? mnl_attr_get_u32(attribute)
+                   : 0;
+    }
+    std::string text(std::size_t type) const {
+        const auto* attribute = by_type[type];
+        if (attribute == nullptr) {
+            return {};
+        }
+        const auto* first = static_cast<const char*>(mnl_attr_get_payload(attribute));
+        return {first, strnlen(first, mnl_attr_get_payload_len(attribute))};
+    }
+    std::optional<ip_address> address(std::size_t type) const {
+        const auto* attribute = by_type[type];
+        if (attribute == nullptr) {
+            return std::nullopt;
+        }
+        const auto found =
+            make_ip_address({static_cast<const std::uint8_t*>(mnl_attr_get_payload(attribute)),
+                             mnl_attr_get_payload_len(attribute)});
+        return found.family == ip_family::none ? std::nullopt : std::optional(found);
+    }
+};
+
+template <class Header>
+const Header& fixed_part(const nlmsghdr& message) {
+    return *static_cast<const Header*>(mnl_nlmsg_get_payload(&message));
+}
+
+std::uint8_t family_of(const ip_address& address) {
+    return address.family == ip_family::v4 ? AF_INET : AF_INET6;
+}
 
 int run_handler(const nlmsghdr* message, void* handler) {
     (*static_cast<const std::function<void(const nlmsghdr&)>*>(handler))(*message);
@@ -48,20 +135,93 @@ ifinfomsg& fill_link(request& message, int index) {
     return fixed;
 }
 
-void fill_route(request& message, const host_route& route) {
+// Begins a request about the route to one address.
+rtmsg& fill_host(request& message, const ip_address& destination) {
     auto& fixed = message.fixed<rtmsg>();
-    fixed.rtm_family = family_of(route.destination);
-    fixed.rtm_dst_len = route.destination.host_prefix_bits();
+    fixed.rtm_family = family_of(destination);
+    fixed.rtm_dst_len = destination.host_prefix_bits();
+    message.put(RTA_DST, destination);
+    return fixed;
+}
+
+void fill_route(request& message, const host_route& route) {
+    auto& fixed = fill_host(message, route.destination);
     fixed.rtm_table = RT_TABLE_MAIN;
     fixed.rtm_protocol = route_protocol;
     fixed.rtm_type = route.guard ? RTN_UNREACHABLE : RTN_UNICAST;
     const bool link_scope = !route.guard && fixed.rtm_family == AF_INET;
     fixed.rtm_scope = link_scope ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
-    message.put(RTA_DST, route.destination);
     if (route.guard) {
         message.put(RTA_PRIORITY, guard_metric);
     } else {
         message.put(RTA_OIF, static_cast<std::uint32_t>(route.interface_index));
+    }
+}
+
+// Priorities of our rules. They come after the rule for the local table (0) and before the rule for
+// the main table (32766); see ip-rule(8).
+constexpr std::uint32_t local_rule_priority = 21600;
+constexpr std::uint32_t carry_rule_priority = 21700;
+
+bool is_our_rule(const attribute_table& attributes) {
+    const auto* protocol = attributes.by_type[FRA_PROTOCOL];
+    return protocol != nullptr && mnl_attr_get_u8(protocol) == carried_protocol;
+}
+
+void fill_route(request& message, const prefix_route& route) {
+    const auto& destination = route.destination;
+    auto& fixed = message.fixed<rtmsg>();
+    fixed.rtm_family = family_of(destination.address);
+    fixed.rtm_dst_len = destination.bits;
+    fixed.rtm_protocol = carried_protocol;
+    fixed.rtm_type = RTN_UNICAST;
+    const bool is_link = !route.gateway && fixed.rtm_family == AF_INET;
+    fixed.rtm_scope = is_link ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE;
+    if (destination.bits != 0) {
+        message.put(RTA_DST, destination.address);
+    }
+    message.put(RTA_TABLE, route.table_id == 0 ? std::uint32_t{RT_TABLE_MAIN} : route.table_id);
+    message.put(RTA_OIF, static_cast<std::uint32_t>(route.interface_index));
+    if (route.gateway) {
+        message.put(RTA_GATEWAY, *route.gateway);
+    }
+    if (route.metric != 0) {
+        message.put(RTA_PRIORITY, route.metric);
+    }
+}
+
+prefix_route route_of(const nlmsghdr& answer) {
+    const auto& fixed = fixed_part<rtmsg>(answer);
+    const auto attributes = attribute_table::of<rtmsg>(answer);
+    prefix_route route;
+    route.destination.address.family = fixed.rtm_family == AF_INET ? ip_family::v4 : ip_family::v6;
+    if (const auto destination = attributes.address(RTA_DST); destination) {
+        route.destination.address = *destination;
+    }
+    route.destination.bits = fixed.rtm_dst_len;
+    route.gateway = attributes.address(RTA_GATEWAY);
+    route.source = attributes.address(RTA_PREFSRC);
+    route.interface_index = static_cast<int>(attributes.number(RTA_OIF));
+    route.metric = attributes.number(RTA_PRIORITY);
+    const auto table = attributes.number(RTA_TABLE);
+    route.table_id = table == RT_TABLE_MAIN ? 0 : table;
+    return route;
+}
+
+// `is_carry`: the rule for carried_table; otherwise the rule for the main table. The kernel checks
+// the rule for the main table first. That rule matches only packets sent by this host itself, whose
+// input interface is lo (ip-rule(8)).
+void fill_rule(request& message, const ip_address& destination, bool is_carry) {
+    auto& fixed = message.fixed<fib_rule_hdr>();
+    fixed.family = family_of(destination);
+    fixed.dst_len = destination.host_prefix_bits();
+    fixed.table = static_cast<std::uint8_t>(is_carry ? carried_table : RT_TABLE_MAIN);
+    fixed.action = FR_ACT_TO_TBL;
+    message.put(FRA_DST, destination);
+    message.put(FRA_PRIORITY, is_carry ? carry_rule_priority : local_rule_priority);
+    message.put(FRA_PROTOCOL, &carried_protocol, sizeof carried_protocol);
+    if (!is_carry) {
+        message.put(FRA_IIFNAME, std::string("lo"));
     }
 }
 
@@ -202,7 +362,7 @@ int netlink::set_link(int index, const link_options& settings) {
     if (settings.queue_packets) {
         message.put(IFLA_TXQLEN, *settings.queue_packets);
     }
-    return talk(message.header(), [](const nlmsghdr&) {});
+    return talk(message.header());
 }
 
 int netlink::disable_address_generation(int index) {
@@ -213,7 +373,7 @@ int netlink::disable_address_generation(int index) {
     mnl_attr_put_u8(&message.header(), IFLA_INET6_ADDR_GEN_MODE, IN6_ADDR_GEN_MODE_NONE);
     mnl_attr_nest_end(&message.header(), inner);
     mnl_attr_nest_end(&message.header(), outer);
-    return talk(message.header(), [](const nlmsghdr&) {});
+    return talk(message.header());
 }
 
 int netlink::loosen_reverse_path_filter(int index) {
@@ -238,7 +398,7 @@ int netlink::loosen_reverse_path_filter(int index) {
     mnl_attr_nest_end(&message.header(), settings);
     mnl_attr_nest_end(&message.header(), family);
     mnl_attr_nest_end(&message.header(), outer);
-    return talk(message.header(), [](const nlmsghdr&) {});
+    return talk(message.header());
 }
 
 std::vector<interface_address> netlink::addresses() {
@@ -279,7 +439,7 @@ int netlink::add_address(int index, const ip_address& address) {
         // must be usable immediately.
         message.put(IFA_FLAGS, std::uint32_t{IFA_F_NODAD});
     }
-    return talk(message.header(), [](const nlmsghdr&) {});
+    return talk(message.header());
 }
 
 int netlink::remove_address(int index, const ip_address& address, std::uint8_t prefix_bits) {
@@ -289,7 +449,7 @@ int netlink::remove_address(int index, const ip_address& address, std::uint8_t p
     fixed.ifa_prefixlen = prefix_bits;
     fixed.ifa_index = static_cast<std::uint32_t>(index);
     message.put(IFA_LOCAL, address);
-    return talk(message.header(), [](const nlmsghdr&) {});
+    return talk(message.header());
 }
 
 int netlink::add_route(const host_route& route, const ip_address& source) {
@@ -298,36 +458,42 @@ int netlink::add_route(const host_route& route, const ip_address& source) {
     if (!route.guard) {
         message.put(RTA_PREFSRC, source);
     }
-    return talk(message.header(), [](const nlmsghdr&) {});
+    return talk(message.header());
 }
 
 int netlink::remove_route(const host_route& route) {
     request message(RTM_DELROUTE, 0);
     fill_route(message, route);
-    return talk(message.header(), [](const nlmsghdr&) {});
+    return talk(message.header());
 }
 
-std::vector<host_route> netlink::own_routes() {
-    std::vector<host_route> found;
+void netlink::for_each_route(std::uint8_t protocol, const message_handler& handler) {
     for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
         request message(RTM_GETROUTE, NLM_F_DUMP);
         auto& filter = message.fixed<rtmsg>();
         filter.rtm_family = family;
-        filter.rtm_protocol = route_protocol;
+        filter.rtm_protocol = protocol;
         dump(message.header(), [&](const nlmsghdr& answer) {
-            const auto& fixed = fixed_part<rtmsg>(answer);
-            if (answer.nlmsg_type != RTM_NEWROUTE || fixed.rtm_protocol != route_protocol ||
-                fixed.rtm_table != RT_TABLE_MAIN) {
-                return;
-            }
-            const auto attributes = attribute_table::of<rtmsg>(answer);
-            const auto destination = attributes.address(RTA_DST);
-            if (destination && fixed.rtm_dst_len == destination->host_prefix_bits()) {
-                found.push_back({*destination, fixed.rtm_type == RTN_UNREACHABLE,
-                                 static_cast<int>(attributes.number(RTA_OIF))});
+            if (answer.nlmsg_type == RTM_NEWROUTE &&
+                fixed_part<rtmsg>(answer).rtm_protocol == protocol) {
+                handler(answer);
             }
         });
     }
+}
+
+std::vector<host_route> netlink::own_routes() {
+    std::vector<host_route> found;
+    for_each_route(route_protocol, [&](const nlmsghdr& answer) {
+        const auto& fixed = fixed_part<rtmsg>(answer);
+        const auto attributes = attribute_table::of<rtmsg>(answer);
+        const auto destination = attributes.address(RTA_DST);
+        if (fixed.rtm_table == RT_TABLE_MAIN && destination &&
+            fixed.rtm_dst_len == destination->host_prefix_bits()) {
+            found.push_back({*destination, fixed.rtm_type == RTN_UNREACHABLE,
+                             static_cast<int>(attributes.number(RTA_OIF))});
+        }
+    });
     return found;
 }
 
@@ -363,7 +529,199 @@ int netlink::set_pfifo(int index, std::uint32_t limit_packets) {
     message.put(TCA_KIND, std::string("pfifo"));
     const tc_fifo_qopt fifo{limit_packets};
     message.put(TCA_OPTIONS, &fifo, sizeof fifo);
-    return talk(message.header(), [](const nlmsghdr&) {});
+    return talk(message.header());
+}
+
+// --- What [[route]] and `peers` need. References: ip-rule(8), linux/fib_rules.h.
+
+// According to fib_table_insert in net/ipv4/fib_trie.c, a route added without NLM_F_EXCL,
+// NLM_F_REPLACE and NLM_F_APPEND is inserted before others with the same prefix and metric.
+int netlink::add_prefix_route(const prefix_route& route) {
+    request message(RTM_NEWROUTE, NLM_F_CREATE);
+    fill_route(message, route);
+    if (route.source) {
+        message.put(RTA_PREFSRC, *route.source);
+    }
+    if (route.mtu_bytes != 0) {
+        auto* metrics = mnl_attr_nest_start(&message.header(), RTA_METRICS);
+        message.put(RTAX_MTU, route.mtu_bytes);
+        mnl_attr_nest_end(&message.header(), metrics);
+    }
+    return talk(message.header());
+}
+
+int netlink::remove_prefix_route(const prefix_route& route) {
+    request message(RTM_DELROUTE, 0);
+    fill_route(message, route);
+    return talk(message.header());
+}
+
+std::vector<prefix_route> netlink::prefix_routes() {
+    std::vector<prefix_route> found;
+    for_each_route(carried_protocol,
+                   [&](const nlmsghdr& answer) { found.push_back(route_of(answer)); });
+    return found;
+}
+
+std::vector<prefix_route> netlink::foreign_routes(ip_family family) {
+    std::vector<prefix_route> found;
+    request message(RTM_GETROUTE, NLM_F_DUMP);
+    const std::uint8_t wanted = family == ip_family::v4 ? AF_INET : AF_INET6;
+    message.fixed<rtmsg>().rtm_family = wanted;
+    dump(message.header(), [&](const nlmsghdr& answer) {
+        const auto& fixed = fixed_part<rtmsg>(answer);
+        if (answer.nlmsg_type == RTM_NEWROUTE && fixed.rtm_type == RTN_UNICAST &&
+            fixed.rtm_family == wanted && fixed.rtm_protocol != carried_protocol &&
+            (fixed.rtm_flags & RTM_F_CLONED) == 0) {
+            if (auto route = route_of(answer); route.table_id == 0) {
+                found.push_back(std::move(route));
+            }
+        }
+    });
+    return found;
+}
+
+int netlink::add_carry_rules(const ip_address& destination) {
+    int result = EEXIST;
+    for (const bool is_carry : {false, true}) {
+        request message(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL);
+        fill_rule(message, destination, is_carry);
+        const int error = talk(message.header());
+        if (error != EEXIST && (result == EEXIST || result == 0)) {
+            result = error;
+        }
+    }
+    return result;
+}
+
+int netlink::remove_carry_rules(const ip_address& destination) {
+    int result = 0;
+    for (const bool is_carry : {true, false}) {
+        request message(RTM_DELRULE, 0);
+        fill_rule(message, destination, is_carry);
+        const int error = talk(message.header());
+        result = error != 0 ? error : result;
+    }
+    return result;
+}
+
+void netlink::for_each_rule(const message_handler& handler) {
+    for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
+        request message(RTM_GETRULE, NLM_F_DUMP);
+        message.fixed<fib_rule_hdr>().family = family;
+        dump(message.header(), handler);
+    }
+}
+
+std::vector<ip_address> netlink::carry_rules() {
+    std::vector<ip_address> found;
+    for_each_rule([&](const nlmsghdr& answer) {
+        const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
+        const auto destination = attributes.address(FRA_DST);
+        if (answer.nlmsg_type == RTM_NEWRULE && is_our_rule(attributes) && destination &&
+            std::count(found.begin(), found.end(), *destination) == 0) {
+            found.push_back(*destination);
+        }
+    });
+    return found;
+}
+
+int netlink::add_peer_rule(const peer_rule& rule) {
+    request message(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL);
+    auto& fixed = message.fixed<fib_rule_hdr>();
+    fixed.family = rule.family == ip_family::v4 ? AF_INET : AF_INET6;
+    fixed.action = FR_ACT_NOP;
+    message.put(FRA_PRIORITY, rule.priority);
+    message.put(FRA_PROTOCOL, &carried_protocol, sizeof carried_protocol);
+    if (rule.what == peer_rule::action::look_up) {
+        fixed.action = FR_ACT_TO_TBL;
+        message.put(FRA_TABLE, peer_table_id);
+        message.put(FRA_IIFNAME, std::string("lo"));
+    } else if (rule.what == peer_rule::action::skip) {
+        fixed.action = FR_ACT_GOTO;
+        message.put(FRA_GOTO, peer_priority_last);
+    }
+    if (rule.source) {
+        fixed.src_len = rule.source->bits;
+        message.put(FRA_SRC, rule.source->address);
+    }
+    if (rule.is_for_expired) {
+        message.put(FRA_FWMARK, peer_expired_mark);
+        message.put(FRA_FWMASK, peer_mark_mask);
+    }
+    if (rule.protocol != 0) {
+        message.put(FRA_IP_PROTO, &rule.protocol, sizeof rule.protocol);
+    }
+    for (const auto& [type, ports] : {std::pair(FRA_DPORT_RANGE, rule.destination_ports),
+                                      std::pair(FRA_SPORT_RANGE, rule.source_ports)}) {
+        if (const fib_rule_port_range range{ports.first, ports.second}; range.start != 0) {
+            message.put(type, &range, sizeof range);
+        }
+    }
+    return talk(message.header());
+}
+
+// The kernel removes the first rule that has the given attributes (rule_find in
+// net/core/fib_rules.c).
+void netlink::remove_peer_rules() {
+    const auto remove_one = [this](std::uint8_t family, std::uint32_t priority, std::uint8_t what) {
+        request message(RTM_DELRULE, 0);
+        auto& fixed = message.fixed<fib_rule_hdr>();
+        fixed.family = family;
+        fixed.action = what;
+        message.put(FRA_PRIORITY, priority);
+        message.put(FRA_PROTOCOL, &carried_protocol, sizeof carried_protocol);
+        return talk(message.header()) == 0;
+    };
+    for (const std::uint8_t what : {std::uint8_t{FR_ACT_TO_TBL}, std::uint8_t{FR_ACT_UNSPEC}}) {
+        for (auto priority = peer_priority_first; priority <= peer_priority_last; ++priority) {
+            while (remove_one(AF_INET, priority, what) || remove_one(AF_INET6, priority, what)) {
+            }
+        }
+    }
+}
+
+bool netlink::has_foreign_peer_rules() {
+    bool is_found = false;
+    for_each_rule([&](const nlmsghdr& answer) {
+        const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
+        const auto priority = attributes.number(FRA_PRIORITY);
+        is_found = is_found ||
+                   (!is_our_rule(attributes) && priority != 0 && priority <= peer_priority_last);
+    });
+    return is_found;
+}
+
+int netlink::find_way(const ip_address& destination, way_to& found,
+                      const std::optional<ip_address>& tcp_source) {
+    request message(RTM_GETROUTE, 0);
+    auto& fixed = fill_host(message, destination);
+    if (tcp_source) {
+        const std::uint8_t protocol = IPPROTO_TCP;
+        const std::uint16_t any_port = htons(1);
+        fixed.rtm_src_len = tcp_source->host_prefix_bits();
+        message.put(RTA_SRC, *tcp_source);
+        message.put(RTA_IP_PROTO, &protocol, sizeof protocol);
+        message.put(RTA_DPORT, &any_port, sizeof any_port);
+    }
+    return talk(message.header(), [&](const nlmsghdr& answer) {
+        const auto attributes = attribute_table::of<rtmsg>(answer);
+        found.interface_index = static_cast<int>(attributes.number(RTA_OIF));
+        found.source = attributes.address(RTA_PREFSRC);
+        found.on_link = fixed_part<rtmsg>(answer).rtm_type == RTN_UNICAST &&
+                        attributes.by_type[RTA_GATEWAY] == nullptr;
+    });
+}
+
+int netlink::find_entry(const ip_address& destination, route_entry& found) {
+    request message(RTM_GETROUTE, 0);
+    fill_host(message, destination).rtm_flags = RTM_F_FIB_MATCH;
+    return talk(message.header(), [&](const nlmsghdr& answer) {
+        const auto& entry = fixed_part<rtmsg>(answer);
+        found.prefix_bits = entry.rtm_dst_len;
+        found.is_unicast = entry.rtm_type == RTN_UNICAST;
+        found.is_ours = entry.rtm_protocol == carried_protocol;
+    });
 }
 
 }  // namespace diskhb::net

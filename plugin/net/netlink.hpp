@@ -197,13 +197,16 @@ class netlink {
   private:
     using message_handler = std::function<void(const nlmsghdr&)>;
     // Sends the request, and reads until the acknowledgement or the end of the dump.
-    int talk(nlmsghdr& request, const message_handler& handler);
+    int talk(
+        nlmsghdr& request, const message_handler& handler = [](const nlmsghdr&) {});
     // Like talk(), but the handler gets a whole dump or nothing. Repeats a dump that fails, as it
     // does if its objects change meanwhile (NLM_F_DUMP_INTR).
     int dump(nlmsghdr& request, const message_handler& handler);
     int talk_on_this_thread(nlmsghdr& request, const message_handler& handler);
     // Calls the handler for each routing rule of IPv4 and IPv6.
     void for_each_rule(const message_handler& handler);
+    // The same for each route that is marked with `protocol`.
+    void for_each_route(std::uint8_t protocol, const message_handler& handler);
 
     mnl_socket* socket_ = nullptr;
     std::uint32_t sequence_ = 0;
