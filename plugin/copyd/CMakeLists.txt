@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # diskhb-copyd. Everything but main() is in a library, so that tests can link it.
-add_library(diskhb_copyd STATIC copy_daemon.cpp copy_protocol.cpp target_check.cpp)
+add_library(diskhb_copyd STATIC copy_daemon.cpp target_check.cpp)
 target_link_libraries(diskhb_copyd PUBLIC diskhb_ringd)
 
 add_executable(diskhb-copyd main.cpp)

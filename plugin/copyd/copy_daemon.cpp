@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "control/copy_status.hpp"
 #include "engine/engine_thread.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/main_loop.hpp"
@@ -38,6 +39,55 @@ copy::copy_job_options options_of(const ringd::daemon_config& config,
     return options;
 }
 
+using daemon::to_ms;
+using daemon::to_us;
+
+control::copy_counters counters_of(const copy::copy_job_status& job) {
+    const auto& counts = job.counters;
+    return {counts.table_reads,
+            counts.torn_reads,
+            counts.rejected_reads,
+            counts.stale_reads,
+            counts.blocks_announced,
+            counts.ring_bytes_read,
+            counts.ring_bytes_written,
+            counts.ring_writes,
+            counts.lives,
+            counts.laps,
+            counts.restarts,
+            job.source_losses,
+            job.target_losses};
+}
+
+control::copied_ring status_of(const ringd::ring_config& ring, const copy::copy_job_status& job) {
+    control::copied_ring status;
+    status.interface = ring.interface;
+    status.source = ring.roles.send_volume;
+    status.target = ring.roles.copy.target;
+    status.rate_bytes_per_s = ring.roles.copy.rate_bytes_per_s;
+    status.state = copy_job_state_name(job.state);
+    status.error = job.error;
+    status.io_errno = job.io_errno;
+    if (job.incarnation != 0) {
+        status.incarnation = fmt::format("{:016x}", job.incarnation);
+        status.announced_ago_ms = to_ms(job.announced_ago);
+    }
+    status.beat = job.beat;
+    status.behind_ms = to_ms(job.behind);
+    status.lag_us_p50 = to_us(job.lag_p50);
+    status.lag_us_p99 = to_us(job.lag_p99);
+    status.lag_us_most = to_us(job.lag_most);
+    status.memory_bytes = job.memory_bytes;
+    status.counters = counters_of(job);
+    return status;
+}
+
+// The state of a job, followed by its error if it has one.
+std::string state_text(const copy::copy_job_status& job) {
+    return fmt::format("{}{}{}", copy_job_state_name(job.state), job.error.empty() ? "" : ": ",
+                       job.error);
+}
+
 }  // namespace
 
 // A copy request that is answered once the writes are on the copy targets. The handler of its timer
@@ -60,20 +110,13 @@ class copy_daemon::waiting_request : public std::enable_shared_from_this<waiting
         }
         if (took >= timeout_) {
             const auto& [ring, ticket] = waits_.front();
-            const auto status = ring->job->status();
             answer_(daemon::error_reply(
-                fmt::format("ring {}: not copied within {} ms: {}{}{}", ring->config->interface,
-                            timeout_.count(), copy_job_state_name(status.state),
-                            status.error.empty() ? "" : ": ", status.error),
+                fmt::format("ring {}: not copied within {} ms: {}", ring->config->interface,
+                            timeout_.count(), state_text(ring->job->status())),
                 exit_failed));
             return;
         }
-        timer_.expires_after(settle_interval);
-        timer_.async_wait([self = shared_from_this()](const error_code& error) {
-            if (!error) {
-                self->look();
-            }
-        });
+        daemon::run_after(timer_, settle_interval, [self = shared_from_this()] { self->look(); });
     }
 
   private:
@@ -97,9 +140,7 @@ copy_daemon::copy_daemon(const ringd::daemon_config& config, spdlog::logger& log
     : config_(config),
       log_(log),
       started_(steady_clock::now()),
-      signals_(loop_, SIGTERM, SIGINT, SIGHUP),
-      change_timer_(loop_),
-      watchdog_timer_(loop_) {
+      signals_(loop_, SIGTERM, SIGINT, SIGHUP) {
     refuse_nothing_to_copy(config_);
     for (const auto& ring : config_.rings) {
         if (ring.roles.copy.mode == ringd::copy_mode::builtin) {
@@ -109,12 +150,8 @@ copy_daemon::copy_daemon(const ringd::daemon_config& config, spdlog::logger& log
     }
     control_ = std::make_unique<daemon::control_server>(
         loop_, "diskhb-copyd", config_.copy_socket,
-        [this](const std::string& line, const daemon::control_server::answer_function& answer) {
-            handle_request(line, answer);
-        });
+        std::bind_front(&copy_daemon::handle_request, this));
 }
-
-copy_daemon::~copy_daemon() = default;
 
 void copy_daemon::run() {
     for (auto& ring : rings_) {
@@ -128,8 +165,8 @@ void copy_daemon::run() {
             log_.info("SIGHUP has no effect: restart diskhb-copyd to apply a new configuration");
         },
         [this] { loop_.stop(); });
-    daemon::repeat(change_timer_, change_interval, [this] { log_changes(); });
-    daemon::feed_watchdog(watchdog_timer_);
+    daemon::repeat(loop_, change_interval, [this] { log_changes(); });
+    daemon::feed_watchdog(loop_);
     status_text_ = status_text();
     daemon::notify_ready(status_text_);
     loop_.run();
@@ -137,22 +174,19 @@ void copy_daemon::run() {
 }
 
 void copy_daemon::log_changes() {
-    const auto all = snapshots();
-    for (std::size_t index = 0; index < rings_.size(); ++index) {
-        auto text = copy_change_text(all[index]);
-        const auto& error = all[index].job.error;
+    for (auto& ring : rings_) {
+        const auto job = ring.job->status();
+        auto text = fmt::format("ring {}: copying {} to {}: {}", ring.config->interface,
+                                ring.config->roles.send_volume, ring.config->roles.copy.target,
+                                state_text(job));
         // A failing device is reopened repeatedly: log its error once, not every change of state.
-        const bool is_known = !error.empty() && error == rings_[index].last_error;
-        if (text == rings_[index].last_logged || is_known) {
+        const bool is_known = !job.error.empty() && job.error == ring.last_error;
+        if (text == ring.last_logged || is_known) {
             continue;
         }
-        rings_[index].last_error = error;
-        if (error.empty()) {
-            log_.info("{}", text);
-        } else {
-            log_.warn("{}", text);
-        }
-        rings_[index].last_logged = std::move(text);
+        ring.last_error = job.error;
+        log_.log(job.error.empty() ? spdlog::level::info : spdlog::level::warn, "{}", text);
+        ring.last_logged = std::move(text);
     }
     auto text = status_text();
     if (text != status_text_) {
@@ -161,18 +195,23 @@ void copy_daemon::log_changes() {
     }
 }
 
-std::vector<copy_snapshot> copy_daemon::snapshots() const {
-    std::vector<copy_snapshot> all;
+std::string copy_daemon::status_reply() const {
+    control::copy_daemon_status status;
+    daemon::identify(status, config_, steady_clock::now() - started_);
     for (const auto& ring : rings_) {
-        all.push_back({ring.config, ring.job->status()});
+        status.rings.push_back(status_of(*ring.config, ring.job->status()));
     }
-    return all;
+    return daemon::to_line(control::as_json(status));
 }
 
+// A summary for `systemctl status`, such as "dhb0 copying to /dev/mapper/diskhb-remote".
 std::string copy_daemon::status_text() const {
     std::vector<std::string> parts;
-    for (const auto& ring : snapshots()) {
-        parts.push_back(copy_summary(ring));
+    for (const auto& ring : rings_) {
+        const auto state = ring.job->status().state;
+        const bool copies = state == copy::copy_job_state::copying;
+        parts.push_back(fmt::format("{} {}{}", ring.config->interface, copy_job_state_name(state),
+                                    copies ? " to " + ring.config->roles.copy.target : ""));
     }
     return fmt::format("{}", fmt::join(parts, "; "));
 }
@@ -182,9 +221,7 @@ void copy_daemon::handle_request(const std::string& line,
     const auto request = control::parse_request(line);
     switch (request.verb) {
         case control::request_verb::status:
-            answer(copy_status_reply(
-                config_, snapshots(),
-                std::chrono::duration_cast<std::chrono::seconds>(steady_clock::now() - started_)));
+            answer(status_reply());
             return;
         case control::request_verb::version:
             answer(daemon::version_reply());
@@ -220,11 +257,9 @@ void copy_daemon::handle_copy(const control::control_request& request,
         is_any = true;
         const std::uint64_t ticket = ring.job->request_copy();
         if (ticket == 0) {
-            const auto status = ring.job->status();
-            answer(daemon::error_reply(fmt::format("ring {}: {}{}{}", ring.config->interface,
-                                                   copy_job_state_name(status.state),
-                                                   status.error.empty() ? "" : ": ", status.error),
-                                       exit_volume));
+            answer(daemon::error_reply(
+                fmt::format("ring {}: {}", ring.config->interface, state_text(ring.job->status())),
+                exit_volume));
             return;
         }
         waiting->add(ring, ticket);
@@ -243,13 +278,11 @@ void copy_daemon::stop() {
     daemon::end_at_the_latest(stop_at_most);
     daemon::notify_stopping();
     // Stop the jobs in parallel, because multiple devices may be hung at the same time.
-    std::vector<std::thread> stoppers;
+    std::vector<std::jthread> stoppers;
     for (auto& ring : rings_) {
         stoppers.emplace_back([&ring] { ring.job->stop(stop_timeout); });
     }
-    for (auto& stopper : stoppers) {
-        stopper.join();
-    }
+    stoppers.clear();  // joins them
     control_.reset();
     log_.info("stopped");
 }

@@ -4,22 +4,19 @@
 // Threads: the main loop, and two per job.
 #pragma once
 
+#include <spdlog/fwd.h>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "control/control_request.hpp"
+#include "copy/copy_job.hpp"
 #include "plugin/config/ring_config.hpp"
-#include "plugin/copyd/copy_protocol.hpp"
 #include "plugin/daemon/control_server.hpp"
-
-namespace spdlog {
-class logger;
-}
 
 namespace diskhb::copyd {
 
@@ -30,7 +27,6 @@ class copy_daemon {
   public:
     // Creates the control socket. Throws setup_error, for example if there is nothing to copy.
     copy_daemon(const ringd::daemon_config& config, spdlog::logger& log);
-    ~copy_daemon();
 
     // Runs until SIGTERM or SIGINT, then copies the remaining writes and returns within two seconds
     // even if a device hangs.
@@ -50,7 +46,7 @@ class copy_daemon {
                         const daemon::control_server::answer_function& answer);
     void handle_copy(const control::control_request& request,
                      const daemon::control_server::answer_function& answer);
-    std::vector<copy_snapshot> snapshots() const;
+    std::string status_reply() const;
     std::string status_text() const;
     void stop();
 
@@ -59,8 +55,6 @@ class copy_daemon {
     const std::chrono::steady_clock::time_point started_;
     boost::asio::io_context loop_;
     boost::asio::signal_set signals_;
-    boost::asio::steady_timer change_timer_;
-    boost::asio::steady_timer watchdog_timer_;
     std::unique_ptr<daemon::control_server> control_;
     std::vector<copied_ring> rings_;
     std::string status_text_;

@@ -9,6 +9,8 @@
 #include <memory>
 #include <utility>
 
+#include "plugin/daemon/main_loop.hpp"
+
 namespace diskhb::daemon {
 
 namespace asio = boost::asio;
@@ -26,12 +28,8 @@ class call : public std::enable_shared_from_this<call> {
         : socket_(loop), timer_(loop), output_(request + "\n"), on_reply_(std::move(on_reply)) {}
 
     void start(const std::string& path, std::chrono::milliseconds timeout) {
-        timer_.expires_after(timeout);
-        timer_.async_wait([self = shared_from_this()](const error_code& error) {
-            if (!error) {
-                self->end({}, "timed out waiting for a reply");
-            }
-        });
+        run_after(timer_, timeout,
+                  [self = shared_from_this()] { self->end({}, "timed out waiting for a reply"); });
         socket_.async_connect(stream_protocol::endpoint(path),
                               [self = shared_from_this()](const error_code& error) {
                                   self->proceed(error, [&] { self->write(); });

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/daemon/control_reply.hpp"
 
-#include <unistd.h>
-
 #include "diskhb/error.hpp"
 
 namespace diskhb::daemon {
@@ -26,18 +24,6 @@ std::string version_reply() {
 
 std::string copied_reply(bool copied, std::chrono::nanoseconds took) {
     return to_line(control::as_json(control::copy_reply{true, copied, to_ms(took)}));
-}
-
-void identify(control::daemon_status& status, const daemon_identity& who,
-              std::chrono::seconds uptime) {
-    status.version = DISKHB_VERSION;
-    status.pid = getpid();
-    status.uptime_s = uptime.count();
-    status.cluster_name = who.cluster_name;
-    status.node = who.node_id;
-    status.name = who.node_name;
-    status.corosync_conf = who.corosync_conf_path;
-    status.schema_version = control::schema_version;
 }
 
 }  // namespace diskhb::daemon

@@ -3,9 +3,10 @@
 // member "ok". Pure functions; thread-safe.
 #pragma once
 
+#include <unistd.h>
+
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
 #include <string>
 
 #include "control/copy_status.hpp"
@@ -36,14 +37,18 @@ inline double to_ms(std::chrono::nanoseconds value) {
     return static_cast<double>(value.count()) / 1e6;
 }
 
-struct daemon_identity {
-    std::string cluster_name;
-    std::uint32_t node_id = 0;
-    std::string node_name;
-    std::string corosync_conf_path;
-};
 // Fills in the members that every daemon's status has.
-void identify(control::daemon_status& status, const daemon_identity& who,
-              std::chrono::seconds uptime);
+template <class Config>
+void identify(control::daemon_status& status, const Config& config,
+              std::chrono::nanoseconds uptime) {
+    status.version = DISKHB_VERSION;
+    status.pid = getpid();
+    status.uptime_s = std::chrono::duration_cast<std::chrono::seconds>(uptime).count();
+    status.cluster_name = config.cluster_name;
+    status.node = config.node_id;
+    status.name = config.node_name;
+    status.corosync_conf = config.corosync_conf_path;
+    status.schema_version = control::schema_version;
+}
 
 }  // namespace diskhb::daemon

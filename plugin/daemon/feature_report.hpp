@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <span>
 #include <string>
-#include <vector>
 
 #include "control/daemon_status.hpp"
 #include "format/features.hpp"
@@ -14,17 +13,11 @@
 
 namespace diskhb::daemon {
 
-// The program version that a node reports, as text; null if the node reports none.
-control::nullable<std::string> stated_version(std::uint64_t program_version);
-
-// The features of this node (`own`) that some live nodes do not support.
-std::vector<control::waiting_feature> waiting_features(
-    std::uint64_t own, std::span<const format::feature_voice> others);
-
-// Fills in the version and the features that a node reports.
+// Fills in the version and the features that a node reports; the version is null if it has none.
 template <class Node>
 void set_statement(Node& node, std::uint64_t program_version, std::uint64_t features) {
-    node.program_version = stated_version(program_version);
+    node.program_version = program_version == 0 ? control::nullable<std::string>()
+                                                : format::version_text(program_version);
     node.features = format::feature_names(features);
 }
 
@@ -34,8 +27,15 @@ template <class Status>
 void set_features(Status& status, std::uint64_t own,
                   std::span<const format::feature_voice> others) {
     set_statement(status, format::program_version(), own);
-    status.features_in_use = format::feature_names(format::usable_features(own, others));
-    status.features_waiting = waiting_features(own, others);
+    const std::uint64_t usable = format::usable_features(own, others);
+    status.features_in_use = format::feature_names(usable);
+    status.features_waiting.clear();
+    for (unsigned bit = 0; bit < 64; ++bit) {
+        if (((own & ~usable) >> bit & 1) != 0) {
+            status.features_waiting.push_back(
+                {format::feature_name(bit), format::nodes_without(bit, others)});
+        }
+    }
 }
 
 }  // namespace diskhb::daemon

@@ -13,21 +13,19 @@ namespace diskhb::daemon {
 
 using boost::system::error_code;
 
-void repeat(boost::asio::steady_timer& timer, std::chrono::steady_clock::duration interval,
+void repeat(boost::asio::io_context& loop, std::chrono::steady_clock::duration interval,
             std::function<void()> action) {
-    timer.expires_after(interval);
-    timer.async_wait([&timer, interval, action = std::move(action)](const error_code& error) {
-        if (!error) {
-            action();
-            repeat(timer, interval, action);
-        }
+    const auto timer = std::make_shared<boost::asio::steady_timer>(loop);  // its handler owns it
+    run_after(*timer, interval, [&loop, timer, interval, action = std::move(action)] {
+        action();
+        repeat(loop, interval, action);
     });
 }
 
-void feed_watchdog(boost::asio::steady_timer& timer) {
+void feed_watchdog(boost::asio::io_context& loop) {
     if (const auto interval = watchdog_interval(); interval) {
         notify_watchdog();
-        repeat(timer, *interval, &notify_watchdog);
+        repeat(loop, *interval, &notify_watchdog);
     }
 }
 

@@ -3,24 +3,34 @@
 // functions stops the loop.
 #pragma once
 
+#include <spdlog/fwd.h>
+
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
 
-namespace spdlog {
-class logger;
-}
-
 namespace diskhb::daemon {
 
-// Calls `action` periodically, first after one `interval`, until the timer is cancelled or the loop
-// is stopped. The timer must outlive the loop.
-void repeat(boost::asio::steady_timer& timer, std::chrono::steady_clock::duration interval,
+// Calls `action` after `delay`, unless the timer is cancelled, set again or destroyed before.
+template <class Action>
+void run_after(boost::asio::steady_timer& timer, std::chrono::steady_clock::duration delay,
+               Action action) {
+    timer.expires_after(delay);
+    timer.async_wait([action = std::move(action)](const boost::system::error_code& error) {
+        if (!error) {
+            action();
+        }
+    });
+}
+
+// Calls `action` periodically, first after one `interval`, until the loop is stopped.
+void repeat(boost::asio::io_context& loop, std::chrono::steady_clock::duration interval,
             std::function<void()> action);
 
 // Periodically notifies systemd's watchdog from the loop, if the watchdog is enabled.
-void feed_watchdog(boost::asio::steady_timer& timer);
+void feed_watchdog(boost::asio::io_context& loop);
 
 // SIGHUP calls `on_hangup`; every other signal in the set is logged and calls `on_stop`. If the
 // node is in maintenance, SIGHUP calls `on_stop` of a running daemon (maintenance.hpp). Both

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/daemon/startup_wait.hpp"
 
-#include <fmt/format.h>
 #include <spdlog/logger.h>
 
 #include <boost/asio/io_context.hpp>
@@ -11,7 +10,6 @@
 #include <condition_variable>
 #include <csignal>
 #include <mutex>
-#include <nlohmann/json.hpp>
 #include <thread>
 #include <utility>
 
@@ -108,7 +106,6 @@ class startup_loop {
           log_(log),
           signals_(loop_, SIGTERM, SIGINT, SIGHUP),
           timer_(loop_),
-          watchdog_timer_(loop_),
           state_(std::make_shared<attempt_state>()) {
         state_->loop = &loop_;
     }
@@ -122,7 +119,7 @@ class startup_loop {
     bool run() {
         handle_signals(
             signals_, log_, [] {}, [this] { loop_.stop(); });
-        feed_watchdog(watchdog_timer_);
+        feed_watchdog(loop_);
         step({});
         loop_.run();
         if (end_ && end_->error) {
@@ -165,12 +162,7 @@ class startup_loop {
             begin_attempt();
         }
         if (next.wake) {
-            timer_.expires_at(*next.wake);
-            timer_.async_wait([this](const error_code& error) {
-                if (!error) {
-                    step({});
-                }
-            });
+            run_after(timer_, *next.wake - steady_clock::now(), [this] { step({}); });
         }
     }
 
@@ -208,7 +200,6 @@ class startup_loop {
     asio::io_context loop_;
     asio::signal_set signals_;
     asio::steady_timer timer_;
-    asio::steady_timer watchdog_timer_;
     startup_wait machine_;
     std::shared_ptr<attempt_state> state_;
     std::unique_ptr<control_server> control_;

@@ -6,8 +6,9 @@
 // especially Corosync, are not delayed.
 #pragma once
 
+#include <spdlog/fwd.h>
+
 #include <chrono>
-#include <cstdint>
 #include <exception>
 #include <functional>
 #include <memory>
@@ -15,10 +16,6 @@
 #include <string>
 
 #include "plugin/config/cluster_config.hpp"
-
-namespace spdlog {
-class logger;
-}
 
 namespace diskhb::daemon {
 

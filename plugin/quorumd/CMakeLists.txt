@@ -21,11 +21,10 @@ target_link_libraries(diskhb_quorumd_report PUBLIC
 # Access to Corosync, the volumes and the host. A library, so that tests
 # can use all code except main().
 add_library(diskhb_quorumd STATIC
-    heuristics.cpp quorum_daemon.cpp quorum_daemon_change.cpp quorum_daemon_corosync.cpp
-    quorum_daemon_reload.cpp quorum_daemon_start.cpp quorum_daemon_watch.cpp volume_check.cpp
+    heuristics.cpp quorum_daemon.cpp quorum_daemon_reload.cpp volume_check.cpp
     volume/disk_thread.cpp volume/disk_volume.cpp volume/grant_memory.cpp volume/mismatch_file.cpp
-    vote/process_watch.cpp vote/gather_watch.cpp vote/settings_watch.cpp vote/vote_session.cpp vote/vote_thread.cpp
-    vote/vote_worker.cpp vote/word_exchange.cpp)
+    vote/process_watch.cpp vote/settings_watch.cpp vote/vote_session.cpp vote/vote_thread.cpp
+    vote/word_exchange.cpp)
 target_link_libraries(diskhb_quorumd PUBLIC diskhb_quorumd_report diskhb_corosync)
 
 add_executable(diskhb-quorumd main.cpp)

@@ -5,10 +5,11 @@
 
 #include <utility>
 
+#include "plugin/daemon/main_loop.hpp"
+
 namespace diskhb::quorumd {
 
 namespace asio = boost::asio;
-using boost::system::error_code;
 using daemon::child_process;
 
 namespace {
@@ -30,11 +31,7 @@ heuristics::heuristics(asio::io_context& loop, const heuristics_config& config, 
       timeout_(loop),
       interval_(loop) {}
 
-heuristics::~heuristics() {
-    for (const auto& each : children_) {
-        each.process->abandon();
-    }
-}
+heuristics::~heuristics() { abandon(); }
 
 void heuristics::start() {
     if (config_.mode != heuristics_config::when::off) {
@@ -49,13 +46,10 @@ void heuristics::ring_has_changed() {
 }
 
 void heuristics::run(milliseconds timeout) {
-    for (const auto& each : std::exchange(children_, {})) {
-        each.process->abandon();
-    }
+    abandon();
     interval_.cancel();
-    timeout_.expires_after(timeout);
-    timeout_.async_wait([this, timeout](const error_code& error) {
-        if (!error && !children_.empty()) {
+    daemon::run_after(timeout_, timeout, [this, timeout] {
+        if (!children_.empty()) {
             finish(false, fmt::format("{}: did not finish within {} ms",
                                       children_.front().command->name, timeout.count()));
         }
@@ -85,23 +79,18 @@ void heuristics::on_exit(const heuristic& command, const child_process::outcome&
 }
 
 void heuristics::finish(bool passed, const std::string& why) {
-    for (const auto& each : std::exchange(children_, {})) {
-        each.process->abandon();
-    }
+    abandon();
     timeout_.cancel();
     if (config_.mode == heuristics_config::when::on) {
-        schedule();
+        daemon::run_after(interval_, config_.interval, [this] { run(config_.timeout); });
     }
     on_result_(passed, why);
 }
 
-void heuristics::schedule() {
-    interval_.expires_after(config_.interval);
-    interval_.async_wait([this](const error_code& error) {
-        if (!error) {
-            run(config_.timeout);
-        }
-    });
+void heuristics::abandon() {
+    for (const auto& each : std::exchange(children_, {})) {
+        each.process->abandon();
+    }
 }
 
 }  // namespace diskhb::quorumd

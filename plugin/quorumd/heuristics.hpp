@@ -41,7 +41,7 @@ class heuristics {
     void run(milliseconds timeout);
     void on_exit(const heuristic& command, const daemon::child_process::outcome& how);
     void finish(bool passed, const std::string& why);
-    void schedule();
+    void abandon();
 
     boost::asio::io_context& loop_;
     const heuristics_config& config_;

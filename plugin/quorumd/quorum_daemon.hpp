@@ -6,10 +6,11 @@
 // withdraws the vote as soon as the vote expires.
 #pragma once
 
+#include <spdlog/fwd.h>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -29,10 +30,6 @@
 #include "plugin/quorumd/vote/process_watch.hpp"
 #include "plugin/quorumd/vote/vote_thread.hpp"
 
-namespace spdlog {
-class logger;
-}
-
 namespace diskhb::quorumd {
 
 class quorum_daemon {
@@ -40,7 +37,6 @@ class quorum_daemon {
     // Creates the control socket and opens the volumes. If it throws setup_error, no vote has been
     // cast and nothing has been written. A missing or hanging volume does not prevent startup.
     quorum_daemon(const quorum_config& config, spdlog::logger& log);
-    ~quorum_daemon();
 
     // Runs until SIGTERM, SIGINT or a fatal error. Returns the exit code. If a volume or Corosync
     // hangs during the shutdown, this function terminates the process with that exit code within 13
@@ -48,10 +44,9 @@ class quorum_daemon {
     int run();
 
   private:
-    // quorum_daemon.cpp: passes events to the lease and carries out its actions.
+    // Passes events to the lease and carries out its actions.
     void step(const lease_input& input);
     void carry_out(const lease_actions& actions, std::uint64_t now_ns);
-    void arm(std::uint64_t wake_ns, std::uint64_t now_ns);
     void handle_disk(const disk_result& result);
     void handle_heuristics(bool passed, const std::string& why);
     void handle_request(const std::string& line,
@@ -60,12 +55,11 @@ class quorum_daemon {
     void wait_for_farewell(milliseconds timeout);
     void end(const char* how);
 
-    // quorum_daemon_start.cpp: startup.
-    std::unique_ptr<daemon::control_server> make_control();
+    // Startup.
     void open_volumes();
     void start_disk(std::size_t index, const std::string& path);
 
-    // quorum_daemon_change.cpp: changing from one set of volumes to another.
+    // Changing from one set of volumes to another.
     std::string handle_change(const quorum_request& request);
     std::string begin_change(const std::vector<std::string>& paths);
     void drop_disks();
@@ -80,7 +74,7 @@ class quorum_daemon {
     std::vector<std::string> slot_warnings() const;
     void reload();
 
-    // quorum_daemon_corosync.cpp: events from Corosync.
+    // Events from Corosync.
     std::unique_ptr<vote_thread> make_vote_thread();
     void handle_ring(const membership_id& ring, const std::vector<std::uint32_t>& members,
                      bool is_waiting);
@@ -90,7 +84,7 @@ class quorum_daemon {
     void handle_withdrawn(std::uint64_t generation);
     void handle_corosync_failure(const std::string& what, bool is_final);
 
-    // quorum_daemon_watch.cpp: logging, and status reports to systemd.
+    // Logging, and status reports to systemd.
     void log_actions(const lease_actions& actions, std::uint64_t now_ns);
     void watch();
     bool has_lost_majority() const;
@@ -116,8 +110,6 @@ class quorum_daemon {
     boost::asio::io_context loop_;
     boost::asio::signal_set signals_;
     boost::asio::steady_timer wake_timer_;
-    boost::asio::steady_timer watch_timer_;
-    boost::asio::steady_timer watchdog_timer_;
     boost::asio::steady_timer stop_timer_;
     std::unique_ptr<daemon::control_server> control_;
     grant_memory memory_;

@@ -2,6 +2,8 @@
 #include "plugin/quorumd/quorum_status.hpp"
 
 #include <fmt/format.h>
+
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
 
@@ -10,9 +12,12 @@
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/feature_report.hpp"
+#include "plugin/quorumd/lease/block_names.hpp"
 #include "plugin/quorumd/quorum_log.hpp"
 
 namespace diskhb::quorumd {
+
+BOOST_DESCRIBE_ENUM(volume_relation, unstated, same, outdated, changed, other);
 
 namespace {
 
@@ -31,86 +36,8 @@ control::nullable<std::uint64_t> ago_ms(const std::optional<std::uint64_t>& ago_
     return ago_ns ? control::nullable<std::uint64_t>(to_ms(*ago_ns)) : std::nullopt;
 }
 
-const char* name_of(quorum_state state) {
-    switch (state) {
-        case quorum_state::starting:
-            return "starting";
-        case quorum_state::running:
-            return "running";
-        case quorum_state::stopped:
-            break;
-    }
-    return "stopped";
-}
-
-const char* name_of(vote_state vote) {
-    switch (vote) {
-        case vote_state::yes:
-            return "yes";
-        case vote_state::undecided:
-            return "undecided";
-        case vote_state::no:
-            break;
-    }
-    return "no";
-}
-
-const char* name_of(format::heuristics_result result) {
-    switch (result) {
-        case format::heuristics_result::passed:
-            return "passed";
-        case format::heuristics_result::failed:
-            return "failed";
-        case format::heuristics_result::off:
-            break;
-    }
-    return "off";
-}
-
-const char* name_of(grant_state state) {
-    switch (state) {
-        case grant_state::claimed:
-            return "claimed";
-        case grant_state::accepted:
-            return "accepted";
-        case grant_state::granted:
-            return "granted";
-        case grant_state::revoked:
-            return "revoked";
-        case grant_state::none:
-            break;
-    }
-    return "none";
-}
-
-const char* name_of(format::volume_set_phase phase) {
-    switch (phase) {
-        case format::volume_set_phase::stable:
-            return "stable";
-        case format::volume_set_phase::joint:
-            return "joint";
-        case format::volume_set_phase::leaving:
-            return "leaving";
-        case format::volume_set_phase::not_stated:
-            break;
-    }
-    return "not stated";
-}
-
-const char* name_of(volume_relation relation) {
-    switch (relation) {
-        case volume_relation::same:
-            return "same";
-        case volume_relation::outdated:
-            return "outdated";
-        case volume_relation::changed:
-            return "changed";
-        case volume_relation::other:
-            return "other";
-        case volume_relation::unstated:
-            break;
-    }
-    return "unstated";
+const char* phase_text(format::volume_set_phase phase) {
+    return phase == format::volume_set_phase::not_stated ? "not stated" : name_of(phase);
 }
 
 const char* agreement_state(const volume_agreement& agreement) {
@@ -129,7 +56,7 @@ control::quorum_volume_set volume_set_of(const lease& state, const quorum_snapsh
     control::quorum_volume_set status;
     status.state = agreement_state(agreement);
     status.reason = describe(agreement.objection(), state);
-    status.phase = name_of(ours.phase);
+    status.phase = phase_text(ours.phase);
     status.generation = ours.generation;
     status.digest = fmt::format("{:016x}", ours.digest);
     for (std::size_t index = 0; index < ours.count; ++index) {
@@ -267,8 +194,8 @@ control::quorum_node status_of(const quorum_config& config, const lease& state,
         status.hears_us =
             is_ours || shown.echoes[own_slot].incarnation == state.block().incarnation;
     }
-    status.volume_set = {is_ours ? "same" : name_of(state.volumes().relation(slot)),
-                         name_of(shown.volumes.phase), shown.volumes.generation,
+    status.volume_set = {is_ours ? "same" : format::name_of(state.volumes().relation(slot)),
+                         phase_text(shown.volumes.phase), shown.volumes.generation,
                          fmt::format("{:016x}", shown.volumes.digest)};
     daemon::set_statement(status, shown.statement.program_version, shown.statement.features);
     return status;
@@ -302,15 +229,13 @@ quorum_request parse_change_request(const json& object) {
         return {quorum_verb::invalid, "\"step\" must be begin, finish or take-back"};
     }
     const auto volumes = object.value("new_volumes", json::array());
-    if (!volumes.is_array()) {
+    const auto is_path = [](const json& each) {
+        return each.is_string() && each.get<std::string>().starts_with('/');
+    };
+    if (!volumes.is_array() || !std::all_of(volumes.begin(), volumes.end(), is_path)) {
         return {quorum_verb::invalid, "\"new_volumes\" must be a list of absolute paths"};
     }
-    for (const auto& each : volumes) {
-        if (!each.is_string() || !each.get<std::string>().starts_with('/')) {
-            return {quorum_verb::invalid, "\"new_volumes\" must be a list of absolute paths"};
-        }
-        request.volumes.push_back(each.get<std::string>());
-    }
+    volumes.get_to(request.volumes);
     const std::set<std::string> distinct(request.volumes.begin(), request.volumes.end());
     const auto count = request.volumes.size();
     if (distinct.size() != count || (count != 1 && count != 3 && count != 5)) {
@@ -346,9 +271,7 @@ std::string quorum_status_reply(const quorum_config& config, const lease& state,
                                 const quorum_snapshot& snapshot) {
     const std::chrono::nanoseconds uptime(since(snapshot.started_ns, snapshot.now_ns));
     control::quorum_daemon_status status;
-    daemon::identify(
-        status, {config.cluster_name, config.node_id, config.node_name, config.corosync_conf_path},
-        std::chrono::duration_cast<std::chrono::seconds>(uptime));
+    daemon::identify(status, config, uptime);
     daemon::set_features(status, state.block().statement.features,
                          voices_of(config, state, snapshot.now_ns));
     status.mode = name_of(config.how);

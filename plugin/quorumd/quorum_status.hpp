@@ -8,9 +8,7 @@
 // is reported as {"ok": false, "error": "...", "exit_code": 2}.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>

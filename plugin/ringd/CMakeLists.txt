@@ -14,9 +14,8 @@ add_library(diskhb_ringd STATIC
     tunnel/peer_table.cpp tunnel/tunnel.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp
     copy/copy_runner.cpp copy/copy_service.cpp
-    link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp link/stall_watch.cpp
+    link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp
     route/route_message.cpp route/route_service.cpp
-    route/route_service_kernel.cpp
     path/expiring_set.cpp path/link_blocker.cpp path/link_monitor.cpp path/network_watch.cpp
     path/path_report.cpp path/path_service.cpp path/peer_probe.cpp path/probe_socket.cpp
     peer/floating_claims.cpp peer/peer_expiry.cpp

@@ -140,9 +140,7 @@ std::string status_reply(const daemon_config& config, const control::node_list_s
                          std::chrono::seconds uptime,
                          const std::optional<control::paths_status>& paths) {
     control::ring_daemon_status status;
-    daemon::identify(
-        status, {config.cluster_name, config.node_id, config.node_name, config.corosync_conf_path},
-        uptime);
+    daemon::identify(status, config, uptime);
     status.node_list = nodes;
     for (const auto& ring : rings) {
         status.rings.push_back(status_of(ring));

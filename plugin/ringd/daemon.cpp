@@ -30,6 +30,11 @@ constexpr std::chrono::milliseconds stop_timeout{1000};  // maximum wait for a h
 constexpr std::chrono::milliseconds stop_at_most{1900};  // limit for the entire shutdown
 constexpr std::size_t ping_thread_count = 2;
 
+// Less than the four lost probes after which the other nodes give up on ours (peer_policy.hpp).
+constexpr std::chrono::milliseconds netlink_request_wait{500};
+// Less than half of WatchdogSec in diskhbd.service.
+constexpr std::chrono::milliseconds netlink_total_wait{3000};
+
 }  // namespace
 
 ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::logger& log)
@@ -38,18 +43,12 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
       log_(log),
       started_(std::chrono::steady_clock::now()),
       signals_(loop_, SIGTERM, SIGINT, SIGHUP),
-      change_timer_(loop_),
-      interface_timer_(loop_),
-      resolve_timer_(loop_),
-      watchdog_timer_(loop_),
       ping_threads_(ping_thread_count),
       nodes_(config_.corosync_conf_path) {
     // Create the control socket first, because this fails if another diskhbd is running.
     control_ = std::make_unique<daemon::control_server>(
         loop_, "diskhbd", config_.control_socket,
-        [this](const std::string& line, const daemon::control_server::answer_function& answer) {
-            handle_request(line, answer);
-        });
+        std::bind_front(&ring_daemon::handle_request, this));
     remove_stale_routes(config_, kernel_);
     remove_all_carried(kernel_);
     for (const auto& ring : config_.rings) {
@@ -102,7 +101,9 @@ std::vector<ring_access> ring_daemon::ring_accesses() {
 }
 
 void ring_daemon::run() {
-    stalls_.start();
+    // The setup had to wait for the kernel. But the rings need no netlink request to carry packets,
+    // so from now on, systemd's watchdog must not end the daemon while the kernel does not answer.
+    kernel_.limit_waiting(netlink_request_wait, netlink_total_wait);
     for (auto& ring : rings_) {
         ring->start();
         const auto& config = ring->config();
@@ -117,25 +118,25 @@ void ring_daemon::run() {
     }
     daemon::handle_signals(
         signals_, log_, [this] { reload(true); }, [this] { loop_.stop(); });
-    daemon::repeat(change_timer_, change_interval, [this] {
-        if (stalls_.look()) {
-            remove_stale_routes(config_, kernel_);  // a reload may have failed to
-        }
+    daemon::repeat(loop_, change_interval, [this] {
+        follow_stall();
         if (auto text = log_changes(); text != status_text_) {
             status_text_ = std::move(text);
             daemon::notify_status(status_text_);
         }
     });
-    daemon::repeat(interface_timer_, interface_interval, [this] {
-        check_interfaces();
+    daemon::repeat(loop_, interface_interval, [this] {
+        for (auto& ring : rings_) {
+            ring->check_interface();
+        }
         look_at_nodes();
     });
-    daemon::repeat(resolve_timer_, resolve_interval, [this] {
+    daemon::repeat(loop_, resolve_interval, [this] {
         if (!config_.unresolved.empty()) {
             reload(false);
         }
     });
-    daemon::feed_watchdog(watchdog_timer_);
+    daemon::feed_watchdog(loop_);
     daemon::notify_ready("starting");
     loop_.run();
     stop();
@@ -273,10 +274,28 @@ std::string ring_daemon::log_changes() {
     return fmt::format("{}", fmt::join(parts, "; "));
 }
 
-void ring_daemon::check_interfaces() {
-    for (auto& ring : rings_) {
-        ring->check_interface();
+// Logs the begin and the end of a stall of netlink.
+void ring_daemon::follow_stall() {
+    if (const auto text = stall_text(); text && !std::exchange(is_stall_logged_, true)) {
+        log_.warn("{}", *text);
     }
+    kernel_.recover();
+    if (!kernel_.stall() && std::exchange(is_stall_logged_, false)) {
+        log_.info("the kernel answers netlink requests again");
+        remove_stale_routes(config_, kernel_);  // a reload may have failed to
+    }
+}
+
+std::optional<std::string> ring_daemon::stall_text() const {
+    const auto stall = kernel_.stall();
+    if (!stall) {
+        return std::nullopt;
+    }
+    return fmt::format(
+        "the kernel has not answered a netlink request for {:.1f} s, so interfaces and routes "
+        "cannot be changed; look in dmesg for a network driver that hangs, and do not restart "
+        "diskhbd",
+        std::chrono::duration<double>(*stall).count());
 }
 
 std::vector<ring_snapshot> ring_daemon::snapshots() const {
@@ -284,7 +303,7 @@ std::vector<ring_snapshot> ring_daemon::snapshots() const {
     for (const auto& ring : rings_) {
         all.push_back(ring->snapshot());
         all.back().copy = copies_->report(ring->config());
-        if (auto problem = stalls_.problem()) {
+        if (auto problem = stall_text()) {
             all.back().interface_error = std::move(problem);
         }
     }
@@ -349,13 +368,11 @@ void ring_daemon::stop() {
     paths_->stop();
     routes_->stop();
     // Stop the rings in parallel, because multiple volumes may be hung at the same time.
-    std::vector<std::thread> stoppers;
+    std::vector<std::jthread> stoppers;
     for (auto& ring : rings_) {
         stoppers.emplace_back([&ring] { ring->stop(stop_timeout); });
     }
-    for (auto& stopper : stoppers) {
-        stopper.join();
-    }
+    stoppers.clear();  // joins them
     control_.reset();
     ping_threads_.stop();
     ping_threads_.join();

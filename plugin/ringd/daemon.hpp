@@ -6,9 +6,10 @@
 // `route_tunnel`) and the threads of the engine (`node`).
 #pragma once
 
+#include <spdlog/fwd.h>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <chrono>
 #include <memory>
@@ -23,14 +24,9 @@
 #include "plugin/ringd/control_protocol.hpp"
 #include "plugin/ringd/copy/copy_service.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
-#include "plugin/ringd/link/stall_watch.hpp"
 #include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/peer_service.hpp"
 #include "plugin/ringd/route/route_service.hpp"
-
-namespace spdlog {
-class logger;
-}
 
 namespace diskhb::ringd {
 
@@ -53,7 +49,8 @@ class ring_daemon {
     control::node_list_status node_list();
     // Logs what has changed in the rings. Returns one line for systemd with the state of each ring.
     std::string log_changes();
-    void check_interfaces();
+    void follow_stall();
+    std::optional<std::string> stall_text() const;
     void handle_request(const std::string& line,
                         const daemon::control_server::answer_function& answer);
     void handle_ping(const control::control_request& request,
@@ -70,10 +67,6 @@ class ring_daemon {
     const std::chrono::steady_clock::time_point started_;
     boost::asio::io_context loop_;
     boost::asio::signal_set signals_;
-    boost::asio::steady_timer change_timer_;
-    boost::asio::steady_timer interface_timer_;
-    boost::asio::steady_timer resolve_timer_;
-    boost::asio::steady_timer watchdog_timer_;
     // Also used by reload(), which may wait for name resolution.
     boost::asio::thread_pool ping_threads_;
     node_list_watch nodes_;
@@ -82,7 +75,7 @@ class ring_daemon {
     bool is_reloading_ = false;
     bool is_reload_waiting_ = false;  // the administrator asked for one meanwhile
     net::netlink kernel_;
-    stall_watch stalls_{kernel_, log_};
+    bool is_stall_logged_ = false;
     std::unique_ptr<daemon::control_server> control_;
     std::vector<std::unique_ptr<running_ring>> rings_;
     std::unique_ptr<copy_service> copies_;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/assert.hpp"
+#include "plugin/quorumd/lease/block_names.hpp"
 
 namespace diskhb::quorumd {
 
@@ -20,47 +21,13 @@ constexpr unsigned strange_blocks_max = 3;
 
 }  // namespace
 
-const char* name_of(lease_event event) noexcept {
-    switch (event) {
-        case lease_event::joined_table:
-            return "joined_table";
-        case lease_event::ballot_started:
-            return "ballot_started";
-        case lease_event::ballot_lost:
-            return "ballot_lost";
-        case lease_event::grant_obtained:
-            return "grant_obtained";
-        case lease_event::grant_continued:
-            return "grant_continued";
-        case lease_event::grant_lost:
-            return "grant_lost";
-        case lease_event::grant_revoked:
-            return "grant_revoked";
-        case lease_event::vote_cast:
-            return "vote_cast";
-        case lease_event::vote_withdrawn:
-            return "vote_withdrawn";
-        case lease_event::said_no_in_time:
-            return "said_no_in_time";
-        case lease_event::block_disappeared:
-            return "block_disappeared";
-        case lease_event::clock_stood_still:
-            return "clock_stood_still";
-        case lease_event::grant_overruled:
-            return "grant_overruled";
-        case lease_event::volumes_joint:
-            return "volumes_joint";
-        case lease_event::volumes_leaving:
-            return "volumes_leaving";
-        case lease_event::volumes_changed:
-            return "volumes_changed";
-        case lease_event::corosync_hangs:
-            return "corosync_hangs";
-        case lease_event::corosync_answers:
-            return "corosync_answers";
-    }
-    return "unknown";
-}
+BOOST_DESCRIBE_ENUM(lease_event, joined_table, ballot_started, ballot_lost, grant_obtained,
+                    grant_continued, grant_lost, grant_revoked, vote_cast, vote_withdrawn,
+                    said_no_in_time, block_disappeared, clock_stood_still, grant_overruled,
+                    volumes_joint, volumes_leaving, volumes_changed, corosync_hangs,
+                    corosync_answers);
+
+const char* name_of(lease_event event) noexcept { return format::name_of(event); }
 
 lease::lease(const lease_options& options)
     : safety_(std::make_unique<lease_safety>(options)),

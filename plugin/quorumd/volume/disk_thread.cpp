@@ -2,7 +2,6 @@
 #include "plugin/quorumd/volume/disk_thread.hpp"
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <condition_variable>
 #include <mutex>
@@ -41,7 +40,7 @@ struct duration_log {
 }  // namespace
 
 // Shared by the disk_thread object and its thread, because the thread may outlive the object.
-class disk_thread::worker : public std::enable_shared_from_this<worker> {
+class disk_thread::worker {
   public:
     worker(const disk_options& options, std::unique_ptr<device::device_source> source,
            identifier identify, std::shared_ptr<volume_claims> claims,
@@ -51,9 +50,7 @@ class disk_thread::worker : public std::enable_shared_from_this<worker> {
           on_done_(std::move(on_done)),
           volume_(options_, std::move(source), std::move(identify), std::move(claims), clock_) {}
 
-    void start() {
-        std::thread([self = shared_from_this()] { self->run(); }).detach();
-    }
+    void run();
 
     void close() {
         {
@@ -90,8 +87,6 @@ class disk_thread::worker : public std::enable_shared_from_this<worker> {
     volume_snapshot snapshot() const;
 
   private:
-    void run();
-    void open();
     disk_result perform(task what);
     void settle();
     void report(const disk_result& result);
@@ -122,7 +117,10 @@ class disk_thread::worker : public std::enable_shared_from_this<worker> {
 };
 
 void disk_thread::worker::run() {
-    open();
+    pending_since_ns_.store(clock_->now_ns());
+    volume_.open();
+    pending_since_ns_.store(0);
+    settle();
     while (true) {
         task what = task::none;
         {
@@ -140,13 +138,6 @@ void disk_thread::worker::run() {
         }
         report(result);
     }
-}
-
-void disk_thread::worker::open() {
-    pending_since_ns_.store(clock_->now_ns());
-    volume_.open();
-    pending_since_ns_.store(0);
-    settle();
 }
 
 disk_result disk_thread::worker::perform(task what) {
@@ -224,7 +215,7 @@ disk_thread::disk_thread(const disk_options& options, std::unique_ptr<device::de
                          std::shared_ptr<const clock> clock, listener on_done)
     : worker_(std::make_shared<worker>(options, std::move(source), std::move(identify),
                                        std::move(claims), std::move(clock), std::move(on_done))) {
-    worker_->start();
+    std::thread(&worker::run, worker_).detach();
 }
 
 disk_thread::~disk_thread() { worker_->close(); }

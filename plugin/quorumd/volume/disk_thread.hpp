@@ -13,7 +13,6 @@
 #include <memory>
 #include <optional>
 #include <span>
-#include <string>
 
 #include "base/clock.hpp"
 #include "device/block_device.hpp"

@@ -25,8 +25,6 @@ disk_volume::disk_volume(const disk_options& options, std::unique_ptr<device::de
       guard_(options, std::move(claims)),
       table_(format::slots_max) {}
 
-disk_volume::~disk_volume() = default;
-
 bool disk_volume::perform(volume_request what, const format::quorum_block* block) {
     volume_step next = guard_.begin(what, clock_->now_ns());
     while (true) {

@@ -21,7 +21,6 @@ class disk_volume {
     disk_volume(const disk_options& options, std::unique_ptr<device::device_source> source,
                 std::function<device_report()> identify, std::shared_ptr<volume_claims> claims,
                 std::shared_ptr<const clock> clock);
-    ~disk_volume();
 
     bool is_open() const noexcept { return guard_.is_open(); }
     // open(), read() and write() return whether they succeeded. On failure the volume is closed,

@@ -34,15 +34,15 @@ struct grant_memory::content {
     kept_grant grant;
 };
 
-grant_memory::grant_memory(const std::string& path) {
+grant_memory::grant_memory(const std::string& path)
+    : file_(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) {
     static_assert(std::is_trivially_copyable_v<content>);
-    file_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (file_ < 0 || ::flock(file_, LOCK_EX | LOCK_NB) != 0 ||
-        ::posix_fallocate(file_, 0, sizeof(content)) != 0) {
+    if (!file_ || ::flock(file_.get(), LOCK_EX | LOCK_NB) != 0 ||
+        ::posix_fallocate(file_.get(), 0, sizeof(content)) != 0) {
         return;
     }
     void* const mapped =
-        ::mmap(nullptr, sizeof(content), PROT_READ | PROT_WRITE, MAP_SHARED, file_, 0);
+        ::mmap(nullptr, sizeof(content), PROT_READ | PROT_WRITE, MAP_SHARED, file_.get(), 0);
     if (mapped == MAP_FAILED) {
         return;
     }
@@ -55,9 +55,6 @@ grant_memory::grant_memory(const std::string& path) {
 grant_memory::~grant_memory() {
     if (mapped_ != nullptr) {
         ::munmap(mapped_, sizeof(content));
-    }
-    if (file_ >= 0) {
-        ::close(file_);
     }
 }
 

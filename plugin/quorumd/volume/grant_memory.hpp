@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "base/owned_fd.hpp"
 #include "plugin/quorumd/lease/lease_types.hpp"
 
 namespace diskhb::quorumd {
@@ -28,7 +29,7 @@ class grant_memory {
   private:
     struct content;
 
-    int file_ = -1;
+    owned_fd file_;
     content* mapped_ = nullptr;
     std::optional<kept_grant> former_;
 };

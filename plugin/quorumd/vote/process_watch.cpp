@@ -9,6 +9,8 @@
 #include <fstream>
 #include <utility>
 
+#include "base/content_of.hpp"
+
 namespace diskhb::quorumd {
 
 using boost::system::error_code;
@@ -28,10 +30,7 @@ bool process_watch::follow(const std::string& pid_file, const std::string& name)
     }
     ended_.assign(fd);
     // Check the name after opening the pidfd, because the pid might have been reused before that.
-    std::string found;
-    std::ifstream file(fmt::format("/proc/{}/comm", pid));
-    std::getline(file, found);
-    if (found != name) {
+    if (content_of(fmt::format("/proc/{}/comm", pid)) != name + "\n") {
         (void)ended_.close(ignored);
         return false;
     }

@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include "plugin/daemon/main_loop.hpp"
+
 namespace diskhb::quorumd {
 
 using corosync::error_code;
@@ -68,11 +70,7 @@ settings_watch::settings_watch(boost::asio::io_context& context, listener on_set
 }
 
 void settings_watch::read_after(milliseconds pause) {
-    timer_.expires_after(pause);
-    timer_.async_wait([this](const error_code& error) {
-        if (error) {
-            return;
-        }
+    daemon::run_after(timer_, pause, [this] {
         if (const result<device_options> settings = read()) {
             on_settings_(*settings);
         } else {

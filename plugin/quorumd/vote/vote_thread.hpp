@@ -10,7 +10,6 @@
 #pragma once
 
 #include <atomic>
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -104,9 +103,8 @@ struct vote_counters {
     // Polls that votequorum rejected, either because they named an old membership, or with the
     // error "try again".
     std::atomic<std::uint64_t> polls_refused = 0;
-    std::atomic<std::uint64_t> withdrawals = 0;       // votes that the thread withdrew on its own
-    std::atomic<std::uint64_t> last_accepted_ns = 0;  // time of the last accepted poll; 0 if none
-    std::atomic<std::uint64_t> call_ns_max = 0;       // duration of the longest call to Corosync
+    std::atomic<std::uint64_t> withdrawals = 0;  // votes that the thread withdrew on its own
+    std::atomic<std::uint64_t> call_ns_max = 0;  // duration of the longest call to Corosync
 };
 
 class vote_thread {

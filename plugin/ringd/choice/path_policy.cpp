@@ -79,7 +79,7 @@ void path_policy::follow_ring(const moment& at, const peer_sight& peer, peer_sta
 void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const {
     const time token = at.rules.token;
     const time silent = peer.silent_for.value_or(time{0});
-    const bool has_no_network = at.input.has_corosync && !state.has_network;
+    const bool has_no_network = at.needs_ring(state);
     const bool was_needed = has_no_network && peer.view;
     if (silent < falter) {
         const time added = std::exchange(state.to_add, {});
@@ -101,7 +101,8 @@ void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_s
     // A node without a view has no Corosync, and begins anew. But a diskhbd that has only been
     // restarted has none for a moment either.
     state.without_view = peer.view ? time{0} : state.without_view + at.passed;
-    const bool is_new = !peer.view && (state.without_view >= stumble || state.stall >= 2 * token);
+    const bool is_new =
+        !peer.view && (state.without_view >= stumble || state.stall >= dead_after(token));
     if (!has_no_network || is_new || at.now - state.steady_since >= state.steady_needed) {
         state.is_distrusted = false;
     }
@@ -160,7 +161,7 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
         state.excluded_changed_at = at.now;
     }
     const bool do_views_agree = at.now - state.excluded_changed_at >= views_agree;
-    const bool is_needed = at.input.has_corosync && !state.has_network;
+    const bool is_needed = at.needs_ring(state);
     // A diskhbd that has just started has no view for a moment.
     const bool has_news = state.is_present && (peer.view || do_views_agree);
     if (is_needed && has_left_) {
@@ -183,7 +184,7 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
     choice.stands_back = std::max(theirs, state.own);
     choice.stall = state.stall;
     choice.steady_needed = state.steady_needed;
-    const bool seems_dead = peer.silent_for >= 2 * at.rules.token;
+    const bool seems_dead = peer.silent_for >= dead_after(at.rules.token);
     if (choice.stands_back == stand_back::no || seems_dead) {
         state.seen_apart = {};
     } else if (is_beating(peer)) {

@@ -75,6 +75,8 @@ class path_policy {
 
     // An absence from the ring counts after this time, which ends before Corosync's token does.
     static constexpr time patience(time token) noexcept { return token * 3 / 4; }
+    // After this long a silence, the node is taken for dead.
+    static constexpr time dead_after(time token) noexcept { return 2 * token; }
 
     const path_decision& step(const path_rules& rules, const path_input& input, time now);
 
@@ -107,6 +109,11 @@ class path_policy {
         const path_input& input;
         time now;
         time passed;
+
+        // Whether Corosync has no other way to the node than the ring.
+        bool needs_ring(const peer_state& to) const {
+            return input.has_corosync && !to.has_network;
+        }
     };
 
     void follow_ring(const moment& at, const peer_sight& peer, peer_state& state);

@@ -14,8 +14,7 @@ namespace {
 using corosync::conf_node;
 
 const conf_node* find(const std::vector<conf_node>& nodes, std::uint32_t node_id) {
-    const auto found = std::find_if(nodes.begin(), nodes.end(),
-                                    [&](const conf_node& node) { return node.node_id == node_id; });
+    const auto found = std::ranges::find(nodes, node_id, &conf_node::node_id);
     return found == nodes.end() ? nullptr : &*found;
 }
 

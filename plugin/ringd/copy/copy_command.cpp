@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/clock.hpp"
+#include "plugin/daemon/main_loop.hpp"
 
 namespace diskhb::ringd {
 
@@ -61,12 +62,7 @@ void copy_command::start() {
         look();
         return;
     }
-    timer_.expires_after(std::chrono::nanoseconds(look_ns_max));
-    timer_.async_wait([this](const boost::system::error_code& error) {
-        if (!error) {
-            start();
-        }
-    });
+    daemon::run_after(timer_, std::chrono::nanoseconds(look_ns_max), [this] { start(); });
 }
 
 std::uint64_t copy_command::request() {
@@ -92,12 +88,7 @@ void copy_command::look() {
 void copy_command::arm() {
     const std::uint64_t now_ns = steady_ns();
     const std::uint64_t next_ns = std::clamp(runner_.next_ns(), now_ns, now_ns + look_interval_ns_);
-    timer_.expires_after(std::chrono::nanoseconds(next_ns - now_ns));
-    timer_.async_wait([this](const boost::system::error_code& error) {
-        if (!error) {
-            look();
-        }
-    });
+    daemon::run_after(timer_, std::chrono::nanoseconds(next_ns - now_ns), [this] { look(); });
 }
 
 void copy_command::run(const copy_runner::action& wanted) {

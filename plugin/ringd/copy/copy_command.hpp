@@ -4,6 +4,8 @@
 // threads. Main thread only.
 #pragma once
 
+#include <spdlog/fwd.h>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstdint>
@@ -15,10 +17,6 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/host/child_process.hpp"
 #include "plugin/ringd/copy/copy_runner.hpp"
-
-namespace spdlog {
-class logger;
-}
 
 namespace diskhb::ringd {
 

@@ -30,10 +30,7 @@ std::optional<std::uint64_t> number_of(const json& object, const char* key, std:
         return std::nullopt;
     }
     const auto value = found->get<std::uint64_t>();
-    if (value < least || value > most) {
-        return std::nullopt;
-    }
-    return value;
+    return value < least || value > most ? std::nullopt : std::optional(value);
 }
 
 }  // namespace

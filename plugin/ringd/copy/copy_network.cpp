@@ -18,9 +18,7 @@ using boost::system::error_code;
 namespace {
 
 const network_address* find_node(const daemon_config& config, std::uint32_t node_id) {
-    const auto found =
-        std::find_if(config.network.begin(), config.network.end(),
-                     [&](const network_address& each) { return each.node_id == node_id; });
+    const auto found = std::ranges::find(config.network, node_id, &network_address::node_id);
     return found == config.network.end() ? nullptr : &*found;
 }
 

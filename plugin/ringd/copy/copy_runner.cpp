@@ -4,19 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 namespace diskhb::ringd {
 
 const char* copy_reason_name(copy_reason reason) noexcept {
-    switch (reason) {
-        case copy_reason::start:
-            return "start";
-        case copy_reason::flush:
-            return "flush";
-        case copy_reason::request:
-            break;
-    }
-    return "request";
+    constexpr std::array names{"start", "flush", "request"};
+    return names[static_cast<std::size_t>(reason)];
 }
 
 std::string outcome_text(const run_outcome& outcome, bool was_killed, std::uint64_t timeout_ns) {
@@ -111,7 +105,6 @@ void copy_runner::on_ended(const run_outcome& outcome, std::uint64_t now_ns) {
     if (outcome.is_success() && !is_killed_) {
         status_.failures_in_row = 0;
         status_.error.clear();
-        status_.succeeded_ns = now_ns;
         status_.uncovered_since_ns = news_ns_;
         last_good_run_ = status_.runs;
         flushes_covered_ = status_.flushes;

@@ -36,9 +36,8 @@ struct copy_runner_status {
     std::uint64_t flushes = 0;   // the ring's write count when the last run started
     bool is_running = false;
     std::uint64_t failures_in_row = 0;
-    std::string error;               // error from the last run; empty if it succeeded
-    std::uint64_t took_ns = 0;       // duration of the last run
-    std::uint64_t succeeded_ns = 0;  // when the last successful run ended; 0 if none has
+    std::string error;          // error from the last run; empty if it succeeded
+    std::uint64_t took_ns = 0;  // duration of the last run
     // When the oldest write not covered by a successful run was noticed; 0 if there is none.
     std::uint64_t uncovered_since_ns = 0;
 };

@@ -12,11 +12,11 @@
 #include "control/copy_status.hpp"
 #include "plugin/daemon/control_call.hpp"
 #include "plugin/daemon/control_reply.hpp"
+#include "plugin/daemon/main_loop.hpp"
 
 namespace diskhb::ringd {
 
 namespace asio = boost::asio;
-using boost::system::error_code;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
@@ -92,12 +92,7 @@ class copy_service::errand : public std::enable_shared_from_this<errand> {
             ++sent_;
             service_.send(ring_, message_);
         }
-        timer_.expires_after(run_look_interval);
-        timer_.async_wait([self = shared_from_this()](const error_code& error) {
-            if (!error) {
-                self->look();
-            }
-        });
+        daemon::run_after(timer_, run_look_interval, [self = shared_from_this()] { self->look(); });
     }
 
     void on_reply(const copy_message& reply) {
@@ -208,19 +203,14 @@ control::replication_status copy_service::report(const ring_config& ring) const 
 }
 
 void copy_service::watch_copyd() {
-    daemon::control_call(loop_, config_.copy_socket, R"({"verb":"status"})", copyd_timeout,
-                         [this](const std::string& reply, const std::string& error) {
-                             for (auto& ring : rings_) {
-                                 ring.builtin =
-                                     builtin_report(reply, error, ring.access.config->interface);
-                             }
-                             copyd_timer_.expires_after(copyd_interval);
-                             copyd_timer_.async_wait([this](const error_code& stopped) {
-                                 if (!stopped) {
-                                     watch_copyd();
-                                 }
-                             });
-                         });
+    daemon::control_call(
+        loop_, config_.copy_socket, R"({"verb":"status"})", copyd_timeout,
+        [this](const std::string& reply, const std::string& error) {
+            for (auto& ring : rings_) {
+                ring.builtin = builtin_report(reply, error, ring.access.config->interface);
+            }
+            daemon::run_after(copyd_timer_, copyd_interval, [this] { watch_copyd(); });
+        });
 }
 
 // Copying on this node ----------------------------------------------------------------------
@@ -321,13 +311,11 @@ void copy_service::wait_for_run(copied_ring& ring, std::uint64_t run, steady_clo
         done(fmt::format("ring {}: the copy command did not finish in time", interface),
              exit_failed);
     } else {
-        auto timer = std::make_shared<asio::steady_timer>(loop_, run_look_interval);
-        timer->async_wait(
-            [this, &ring, run, end, done = std::move(done), timer](const error_code& error) {
-                if (!error) {
-                    wait_for_run(ring, run, end, done);
-                }
-            });
+        const auto timer = std::make_shared<asio::steady_timer>(loop_);
+        daemon::run_after(*timer, run_look_interval,
+                          [this, &ring, run, end, done = std::move(done), timer] {
+                              wait_for_run(ring, run, end, done);
+                          });
     }
 }
 
@@ -345,12 +333,9 @@ void copy_service::ask_node(const control::control_request& request,
     copied_ring* chosen = nullptr;
     for (auto& ring : rings_) {
         const auto& ring_config = *ring.access.config;
-        const auto& areas = ring_config.roles.receive_from;
-        const bool reads_copies =
-            std::any_of(areas.begin(), areas.end(), [&](const receive_volume& area) {
-                return std::find(area.nodes.begin(), area.nodes.end(), request.node_id) !=
-                       area.nodes.end();
-            });
+        const bool reads_copies = std::ranges::any_of(
+            ring_config.roles.receive_from,
+            [&](const auto& area) { return std::ranges::count(area.nodes, request.node_id) != 0; });
         if (reads_copies && (request.ring.empty() || request.ring == ring_config.interface)) {
             chosen = chosen == nullptr ? &ring : chosen;
         }

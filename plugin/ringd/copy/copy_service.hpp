@@ -5,6 +5,8 @@
 // between the nodes' addresses on Corosync's link 0. Main thread, except on_ring_message().
 #pragma once
 
+#include <spdlog/fwd.h>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
@@ -23,10 +25,6 @@
 #include "plugin/ringd/copy/copy_message.hpp"
 #include "plugin/ringd/copy/copy_network.hpp"
 #include "plugin/ringd/copy/copy_report.hpp"
-
-namespace spdlog {
-class logger;
-}
 
 namespace diskhb::ringd {
 

@@ -52,60 +52,33 @@ constexpr counter worrying[] = {counter::dropped_full,
 
 double to_s(std::chrono::nanoseconds value) { return static_cast<double>(value.count()) / 1e9; }
 
-log_level level_of(ring_state state) {
+log_line line_of(ring_state state, const ring_config& config, const statistics& now) {
     switch (state) {
         case ring_state::running:
+            return {log_level::info,
+                    fmt::format("running on {} (cluster {}, incarnation {:016x})", config.volume,
+                                now.cluster_name, now.incarnation),
+                    daemon::message_id::ring_running};
         case ring_state::watching_slot:
+            return {log_level::info,
+                    "found its volume; checking that no other daemon uses this node's slot"};
         case ring_state::stopped:
-            return log_level::info;
+            return {log_level::info, "stopped"};
         case ring_state::waiting_for_volume:
-            return log_level::warning;
+            return {log_level::warning, fmt::format("waiting for volume {}", config.volume),
+                    daemon::message_id::ring_waiting};
         case ring_state::volume_lost:
+            return {log_level::error, fmt::format("lost its volume {}; retrying", config.volume),
+                    daemon::message_id::volume_lost};
         case ring_state::refused:
             break;
     }
-    return log_level::error;
-}
-
-const char* message_id_of(ring_state state) {
-    switch (state) {
-        case ring_state::running:
-            return daemon::message_id::ring_running;
-        case ring_state::waiting_for_volume:
-            return daemon::message_id::ring_waiting;
-        case ring_state::volume_lost:
-            return daemon::message_id::volume_lost;
-        case ring_state::refused:
-            return daemon::message_id::volume_refused;
-        case ring_state::watching_slot:
-        case ring_state::stopped:
-            break;
-    }
-    return daemon::message_id::none;
-}
-
-std::string text_of(ring_state state, const ring_config& config, const statistics& now) {
-    switch (state) {
-        case ring_state::running:
-            return fmt::format("running on {} (cluster {}, incarnation {:016x})", config.volume,
-                               now.cluster_name, now.incarnation);
-        case ring_state::watching_slot:
-            return "found its volume; checking that no other daemon uses this node's slot";
-        case ring_state::stopped:
-            return "stopped";
-        case ring_state::waiting_for_volume:
-            return fmt::format("waiting for volume {}", config.volume);
-        case ring_state::volume_lost:
-            return fmt::format("lost its volume {}; retrying", config.volume);
-        case ring_state::refused:
-            break;
-    }
-    return fmt::format("rejected volume {}", config.volume);
+    return {log_level::error, fmt::format("rejected volume {}", config.volume),
+            daemon::message_id::volume_refused};
 }
 
 std::string node_text(const ring_config& config, std::uint32_t node_id) {
-    const auto known = std::find_if(config.peers.begin(), config.peers.end(),
-                                    [&](const auto& peer) { return peer.node_id == node_id; });
+    const auto known = std::ranges::find(config.peers, node_id, &ring_peer::node_id);
     return known == config.peers.end() || known->name.empty()
                ? fmt::format("node {}", node_id)
                : fmt::format("node {} ({})", node_id, known->name);
@@ -150,15 +123,13 @@ void change_log::observe_ring(const statistics& now, std::vector<log_line>& line
     state_ = now.state;
     error_ = error;
     if (!silent) {
-        auto text = text_of(now.state, config_, now);
+        log_line& line = lines.emplace_back(line_of(now.state, config_, now));
         if (!error.empty()) {
             // Most errors begin with the volume, which the text already names.
             const auto name = config_.volume + ": ";
-            text += ": " + (error.starts_with(name) ? error.substr(name.size()) : error);
+            line.text += ": " + (error.starts_with(name) ? error.substr(name.size()) : error);
+            line.level = std::max(line.level, log_level::warning);
         }
-        const auto level =
-            error.empty() ? level_of(now.state) : std::max(level_of(now.state), log_level::warning);
-        lines.push_back({level, std::move(text), message_id_of(now.state)});
     }
 }
 
@@ -315,8 +286,8 @@ void change_log::observe_areas(const statistics& now, std::vector<log_line>& lin
         if (!area.error.empty()) {
             text += ": " + area.error;
         }
-        lines.push_back(
-            {level_of(area.state), std::move(text), daemon::message_id::receive_volume});
+        lines.push_back({line_of(area.state, config_, now).level, std::move(text),
+                         daemon::message_id::receive_volume});
     }
 }
 

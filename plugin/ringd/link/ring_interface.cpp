@@ -27,10 +27,7 @@ void ring_interface::set_up() {
     index_ = link.index;
     // Ignore the error: on a kernel without IPv6, this call fails, but is not needed.
     (void)kernel_.disable_address_generation(index_);
-    net::link_options settings;
-    settings.mtu_bytes = config_.mtu_bytes;
-    settings.queue_packets = config_.queue_packets;
-    settings.up = true;
+    const net::link_options settings{true, config_.mtu_bytes, config_.queue_packets};
     if (const int error = kernel_.set_link(index_, settings); error != 0) {
         fail(fmt::format("cannot be brought up with mtu {} and queue length {}", config_.mtu_bytes,
                          config_.queue_packets),
@@ -220,10 +217,7 @@ interface_report ring_interface::repair() {
     }
     check_addresses(report);
     if (link.mtu_bytes != config_.mtu_bytes || link.queue_packets != config_.queue_packets) {
-        net::link_options settings;
-        settings.mtu_bytes = config_.mtu_bytes;
-        settings.queue_packets = config_.queue_packets;
-        if (kernel_.set_link(index_, settings) == 0) {
+        if (kernel_.set_link(index_, {{}, config_.mtu_bytes, config_.queue_packets}) == 0) {
             report.repairs.push_back(
                 fmt::format("interface {}: mtu {} and queue length {} changed back to {} and {}",
                             config_.interface, link.mtu_bytes, link.queue_packets,

@@ -67,7 +67,7 @@ bool is_avoided(const network_finding& found, const path_decision& decision) {
 
 path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rings,
                            spdlog::logger& log, network_watch::firewall_listener on_firewall_test)
-    : log_(log), timer_(loop_), watch_(loop_, std::move(on_firewall_test)) {
+    : log_(log), watch_(loop_, std::move(on_firewall_test)) {
     for (const auto& ring : rings) {
         rings_.push_back({ring.get(), ring->config().link});
         ring_links_ |= bit_of(ring->config().link);
@@ -76,7 +76,7 @@ path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rin
 
 void path_service::start(const daemon_config& config) {
     take_config(config);
-    daemon::repeat(timer_, path_policy::step_interval, [this] { step(); });
+    daemon::repeat(loop_, path_policy::step_interval, [this] { step(); });
     thread_ = std::thread([this] {
         (void)pthread_setname_np(pthread_self(), "dhb-paths");
         loop_.run();

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <memory>
 #include <mutex>
 #include <thread>
@@ -63,7 +62,6 @@ class path_service {
 
     spdlog::logger& log_;
     boost::asio::io_context loop_;
-    boost::asio::steady_timer timer_;
     link_monitor corosync_;
     link_blocker blocker_;
 

@@ -46,9 +46,7 @@ std::string expiry_script(int interface_index) {
 
 // Returns the problem, if any.
 std::string load_script(const std::string& script) {
-    return daemon::run_programs({{{"nft", "-f", "-"}, script}}, std::chrono::seconds(5))
-        .front()
-        .problem;
+    return daemon::run_one({{"nft", "-f", "-"}, script}, std::chrono::seconds(5)).problem;
 }
 
 }  // namespace

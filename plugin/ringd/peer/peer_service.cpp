@@ -84,7 +84,6 @@ peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& c
       config_(config),
       ring_(ring),
       log_(log),
-      timer_(loop),
       routes_(kernel),
       watch_(watch),
       inbox_(loop, peer_messages_most,
@@ -92,7 +91,7 @@ peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& c
 
 void peer_service::start() {
     take_paths();
-    daemon::repeat(timer_, peer_policy::step_interval, [this] { tick(); });
+    daemon::repeat(loop_, peer_policy::step_interval, [this] { tick(); });
 }
 
 void peer_service::take_paths() {

@@ -6,7 +6,6 @@
 
 #include <array>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <optional>
 #include <span>
@@ -80,7 +79,6 @@ class peer_service {
     const daemon_config& config_;
     running_ring& ring_;
     spdlog::logger& log_;
-    boost::asio::steady_timer timer_;
     peer_routes routes_;
     peer_expiry expiry_;
     floating_claims claims_;

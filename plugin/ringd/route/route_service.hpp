@@ -104,7 +104,6 @@ class route_service {
     bool can_carry(const route_config& route) const;
 
     void on_message(std::uint32_t from, std::span<const std::byte> bytes);
-    void on_message(const route_message& message);
     void send_messages();
     void send_to(running_ring& ring, std::uint32_t node_id);
     const char* name_of(std::uint32_t node_id) const;

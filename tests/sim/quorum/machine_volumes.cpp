@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Volumes of a simulated daemon and their changes, as in quorum_daemon_change.cpp.
+// Volumes of a simulated daemon and their changes, as in quorum_daemon.cpp.
 #include <algorithm>
 
 #include "machine.hpp"
