@@ -4,8 +4,8 @@
 pkg_check_modules(pacemaker_api REQUIRED IMPORTED_TARGET
     pacemaker-cib pacemaker libxml-2.0)
 
-add_executable(diskhb-pacemaker-state fencing_history.cpp main.cpp pacemaker_state.cpp)
-each_by_itself(fencing_history.cpp main.cpp pacemaker_state.cpp)
+add_executable(diskhb-pacemaker-state pacemaker_state.cpp)
+each_by_itself(pacemaker_state.cpp)
 set_target_properties(diskhb-pacemaker-state PROPERTIES OUTPUT_NAME pacemaker-state)
 target_include_directories(diskhb-pacemaker-state PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
 target_link_libraries(diskhb-pacemaker-state PRIVATE

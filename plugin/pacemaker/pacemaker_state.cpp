@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/pacemaker/pacemaker_state.hpp"
+// pacemaker-state: prints the state of Pacemaker on this node as one line of JSON, for the command
+// `diskhb status --cluster`. Exits with 0 regardless of that state. It pings pacemakerd and reads
+// the local CIB through Pacemaker's C APIs, and asks stonith_admin(8) for the fencing history.
+#include <libxml/parser.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <cstdlib>
-#include <cstring>
+#include <cstdio>
 #include <ctime>
 #include <memory>
 #include <string_view>
@@ -16,13 +18,39 @@
 #include <crm/common/logging.h>
 #include <crm/common/results.h>
 
-#include "plugin/pacemaker/xml.hpp"
+#include "plugin/control/pacemaker_status.hpp"
 
 namespace diskhb::pacemaker {
 
 namespace {
 
 constexpr const char* client_name = "diskhb";
+
+std::string text_of(const char* text) { return text == nullptr ? std::string() : text; }
+
+// An attribute of an element; empty if missing.
+std::string attribute(const xmlNode* element, const char* name) {
+    xmlChar* const value = xmlGetProp(element, reinterpret_cast<const xmlChar*>(name));
+    std::string text = text_of(reinterpret_cast<const char*>(value));
+    xmlFree(value);
+    return text;
+}
+
+// The elements at the end of a path below `parent`; "*" is any name.
+std::vector<const xmlNode*> elements_at(const xmlNode* parent, const std::string& path) {
+    const auto slash = path.find('/');
+    const auto name = path.substr(0, slash);
+    std::vector<const xmlNode*> found;
+    for (const xmlNode* each = parent->children; each != nullptr; each = each->next) {
+        if (name == "*" || name == text_of(reinterpret_cast<const char*>(each->name))) {
+            const auto below = slash == std::string::npos
+                                   ? std::vector{each}
+                                   : elements_at(each, path.substr(slash + 1));
+            found.insert(found.end(), below.begin(), below.end());
+        }
+    }
+    return found;
+}
 
 void take_ping(pcmk_ipc_api_t*, enum pcmk_ipc_event event, crm_exit_t status, void* data,
                void* target) {
@@ -47,20 +75,6 @@ void take_ping(pcmk_ipc_api_t*, enum pcmk_ipc_event event, crm_exit_t status, vo
     }
 }
 
-void take_options(const xmlNode* configuration, control::cib_status& result) {
-    constexpr std::array wanted = {"stonith-enabled",  "fencing-enabled",      "no-quorum-policy",
-                                   "maintenance-mode", "node-health-strategy", "have-watchdog"};
-    for_each_child(child_of(configuration, "crm_config"), "cluster_property_set",
-                   [&](const xmlNode* set) {
-                       for_each_child(set, "nvpair", [&](const xmlNode* pair) {
-                           const auto name = attribute(pair, "name");
-                           if (std::find(wanted.begin(), wanted.end(), name) != wanted.end()) {
-                               result.options.emplace_back(name, attribute(pair, "value"));
-                           }
-                       });
-                   });
-}
-
 // Pacemaker 2.1 writes "true" and "online"; later releases write the time at which the node entered
 // that state, or 0.
 bool is_true(const std::string& text, std::string_view word) {
@@ -73,27 +87,31 @@ void take_cib(const xmlNode* cib, control::cib_status& result) {
                      attribute(cib, "num_updates");
     result.quorate = attribute(cib, "have-quorum") == "1";
     const auto dc = attribute(cib, "dc-uuid");
-    const xmlNode* const configuration = child_of(cib, "configuration");
-    take_options(configuration, result);
-    for_each_child(child_of(configuration, "nodes"), "node", [&](const xmlNode* node) {
+    // These determine how Pacemaker reacts to a loss of nodes.
+    constexpr std::array wanted = {"stonith-enabled",  "fencing-enabled",      "no-quorum-policy",
+                                   "maintenance-mode", "node-health-strategy", "have-watchdog"};
+    for (const auto* pair :
+         elements_at(cib, "configuration/crm_config/cluster_property_set/nvpair")) {
+        const auto name = attribute(pair, "name");
+        if (std::find(wanted.begin(), wanted.end(), name) != wanted.end()) {
+            result.options.emplace_back(name, attribute(pair, "value"));
+        }
+    }
+    for (const auto* node : elements_at(cib, "configuration/nodes/node")) {
         control::cib_node state;
         state.name = attribute(node, "uname");
         const auto id = attribute(node, "id");
         result.dc = !dc.empty() && id == dc ? state.name : result.dc;
-        for_each_child(child_of(cib, "status"), "node_state", [&](const xmlNode* seen) {
+        for (const auto* seen : elements_at(cib, "status/node_state")) {
             if (attribute(seen, "id") == id) {
                 state.member = is_true(attribute(seen, "in_ccm"), "true");
                 state.online = state.member && is_true(attribute(seen, "crmd"), "online") &&
                                attribute(seen, "join") == "member";
             }
-        });
+        }
         result.nodes.push_back(state);
-    });
+    }
 }
-
-}  // namespace
-
-void prepare() { crm_log_preinit("diskhb", 0, nullptr); }
 
 control::pacemakerd_status ask_pacemakerd() {
     control::pacemakerd_status result;
@@ -118,6 +136,7 @@ control::pacemakerd_status ask_pacemakerd() {
     return result;
 }
 
+// Honours the environment variable CIB_file, like Pacemaker's own tools.
 control::cib_status ask_cib() {
     control::cib_status result;
     const std::unique_ptr<cib_t, void (*)(cib_t*)> cib(cib_new(), cib_delete);
@@ -145,4 +164,89 @@ control::cib_status ask_cib() {
     return result;
 }
 
+constexpr std::size_t fencing_events_max = 32;
+// It must not outlive this program, whose alarm ends it if the fencer hangs. The times are in UTC.
+constexpr const char* history_command =
+    "TZ=UTC0 PATH=$PATH:/usr/sbin exec timeout 8 stonith_admin --history '*' --verbose --timeout 3 "
+    "--output-as xml";
+
+// "2026-03-01 12:00:00Z"; some releases add fractions of a second.
+std::optional<std::int64_t> seconds_of(const std::string& text) {
+    std::tm time{};
+    if (strptime(text.c_str(), "%Y-%m-%d %H:%M:%S", &time) == nullptr) {
+        return std::nullopt;
+    }
+    return timegm(&time);
+}
+
+// A pending event has the number of the fencer's state.
+std::string state_of(const xmlNode* event) {
+    auto status = attribute(event, "status");
+    if (status == "pending") {
+        const auto number = attribute(event, "extended-status");
+        return number == "0" ? "querying" : number == "3" ? "duplicate" : "executing";
+    }
+    return status == "success" ? "completed" : status;
+}
+
+control::fencing_event event_of(const xmlNode* entry) {
+    const auto of = [&](const char* name) { return attribute(entry, name); };
+    control::fencing_event event{of("target"), of("action"), state_of(entry),   of("delegate"),
+                                 of("origin"), of("client"), of("exit-reason"), {}};
+    if (const auto completed = seconds_of(attribute(entry, "completed"))) {
+        event.completed_at_s = *completed;
+    }
+    return event;
+}
+
+// The newest events first. Pacemaker 2.1 and 3.0.1 have no function for them in common.
+control::fencing_status ask_fencer() {
+    control::fencing_status result;
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> output(popen(history_command, "re"),
+                                                                 pclose);
+    const std::unique_ptr<xmlDoc, void (*)(xmlDoc*)> document(
+        output
+            ? xmlReadFd(fileno(output.get()), nullptr, nullptr, XML_PARSE_NONET | XML_PARSE_NOERROR)
+            : nullptr,
+        xmlFreeDoc);
+    const xmlNode* const root = document ? xmlDocGetRootElement(document.get()) : nullptr;
+    const auto status =
+        root == nullptr ? std::vector<const xmlNode*>() : elements_at(root, "status");
+    if (status.empty()) {
+        result.error = "stonith_admin is missing, or did not respond";
+        return result;
+    }
+    result.connected = attribute(status.front(), "code") == "0";
+    if (!result.connected) {
+        result.error = attribute(status.front(), "message");
+    }
+    // The list has another name in each release.
+    std::ranges::transform(elements_at(root, "*/fence_event"), std::back_inserter(result.history),
+                           event_of);
+    // Newest first; pending actions count as the newest.
+    std::ranges::stable_sort(result.history, [](const auto& one, const auto& other) {
+        return other.completed_at_s &&
+               (!one.completed_at_s || *one.completed_at_s > *other.completed_at_s);
+    });
+    result.history.resize(std::min(result.history.size(), fencing_events_max));
+    return result;
+}
+
+}  // namespace
 }  // namespace diskhb::pacemaker
+
+int main() {
+    using namespace diskhb::pacemaker;
+    namespace control = diskhb::control;
+    // Pacemaker's libraries have no timeout. If a call hangs, SIGALRM terminates this process, and
+    // its caller reports that Pacemaker did not respond.
+    constexpr unsigned run_time_max_s = 10;
+    alarm(run_time_max_s);
+    // Loads the schemas, and stops the libraries from logging to syslog and stderr.
+    crm_log_preinit(client_name, 0, nullptr);
+    const control::pacemaker_status status{ask_pacemakerd(), ask_cib(), ask_fencer(), {}};
+    // Replace invalid UTF-8, which names in the CIB may contain, because dump() would throw.
+    const auto line =
+        control::as_json(status).dump(-1, ' ', false, control::json::error_handler_t::replace);
+    return std::puts(line.c_str()) == EOF || std::fflush(stdout) != 0 ? 1 : 0;
+}
