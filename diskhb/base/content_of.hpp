@@ -15,4 +15,10 @@ inline std::string content_of(const std::string& path) {
     return content.str();
 }
 
+// Without the line feed; empty if the file cannot be read.
+inline std::string first_line(const std::string& path) {
+    const auto content = content_of(path);
+    return content.substr(0, content.find('\n'));
+}
+
 }  // namespace diskhb

@@ -3,7 +3,7 @@
 # verbs.cpp. The code that the verbs use is in a library, so that the unit tests can use it
 # as well.
 add_library(diskhb_cli STATIC
-    common/copy_lag.cpp common/page_file.cpp quorum/quorum_attributes.cpp
+    common/copy_lag.cpp common/page_file.cpp
     quorum/quorum_status_text.cpp quorum/volume_change.cpp report/local_report.cpp
     report/report_archive.cpp report/secret_filter.cpp ring/copy_attributes.cpp ring/metrics.cpp
     ring/peer_text.cpp ring/route_text.cpp ring/top.cpp volume/capture_file.cpp
@@ -14,8 +14,7 @@ target_link_libraries(diskhb_cli PUBLIC diskhb_setup)
 add_executable(diskhb_command main.cpp verbs.cpp
     cluster/check_verb.cpp
     cluster/drill_verb.cpp cluster/setup_verb.cpp cluster/verdict_verb.cpp cluster/watch_verb.cpp
-    quorum/quorum_check_verb.cpp quorum/quorum_dump_verb.cpp quorum/quorum_status_verb.cpp
-    quorum/quorum_verb.cpp quorum/quorum_volumes_verb.cpp report/report_verb.cpp ring/copy_verb.cpp
+    quorum/quorum_verb.cpp report/report_verb.cpp ring/copy_verb.cpp
     ring/maintenance_verb.cpp ring/metrics_verb.cpp ring/ping_verb.cpp ring/status_verb.cpp
     ring/top_verb.cpp volume/capture_verb.cpp volume/dump_verb.cpp volume/format_verb.cpp
     volume/info_verb.cpp volume/measure_verb.cpp volume/slot_verb.cpp)

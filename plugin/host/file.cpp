@@ -12,7 +12,6 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <optional>
 
 #include "base/owned_fd.hpp"
@@ -141,15 +140,6 @@ bool file_starts_with(const std::string& path, std::string_view prefix) {
     std::string start(prefix.size(), '\0');
     return std::ifstream(path, std::ios::binary).read(start.data(), std::ssize(start)) &&
            start == prefix;
-}
-
-void copy_with_attributes(const std::string& from, const std::string& to) {
-    std::ifstream file(from, std::ios::binary);
-    const std::string content(std::istreambuf_iterator<char>(file), {});
-    if (!file.is_open() || file.bad()) {
-        throw setup_error(exit_failed, fmt::format("{}: cannot be read", from));
-    }
-    write_new(to, target_of(to), content, from, 0600);
 }
 
 void make_folder(const std::string& path) {

@@ -27,10 +27,6 @@ void replace_entry(const std::string& path, std::string_view content, mode_t mod
 // Whether a regular file can be read and begins with `prefix`.
 bool file_starts_with(const std::string& path, std::string_view prefix);
 
-// Copies a file with its owner, mode and extended attributes; atomic like replace_file(). Throws
-// setup_error.
-void copy_with_attributes(const std::string& from, const std::string& to);
-
 // Creates the directory and its parents if they do not exist, with mode 0755, regardless of the
 // umask. Throws setup_error.
 void make_folder(const std::string& path);

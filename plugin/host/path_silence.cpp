@@ -8,7 +8,8 @@
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
-#include <fstream>
+
+#include "base/content_of.hpp"
 
 namespace diskhb::cli {
 
@@ -23,23 +24,12 @@ struct seconds_attribute {
 };
 
 seconds_attribute read_seconds(const fs::path& file) {
-    std::ifstream input(file);
-    std::string text;
-    if (!std::getline(input, text) || text.empty()) {
-        return {};
-    }
+    const auto text = first_line(file);
     std::uint32_t value = 0;
     const char* const end = text.data() + text.size();
     const auto [rest, problem] = std::from_chars(text.data(), end, value);
     const bool is_number = problem == std::errc{} && rest == end;
-    return {true, is_number ? std::optional(value) : std::nullopt};
-}
-
-std::string read_line(const fs::path& file) {
-    std::ifstream input(file);
-    std::string line;
-    std::getline(input, line);
-    return line;
+    return {!text.empty(), is_number ? std::optional(value) : std::nullopt};
 }
 
 // The address in an NVMe controller's attribute, such as "traddr=10.1.0.5,trsvcid=4420".
@@ -51,32 +41,28 @@ std::string target_of(const std::string& attribute) {
                : attribute.substr(at + key.size(), attribute.find(',', at) - at - key.size());
 }
 
-// Adds up consecutive waits, and lists them in made_of.
-class wait_sum {
-  public:
-    explicit wait_sum(path_silence& target) : target_(target) { target_.longest_ms = 0; }
+// A path without any wait yet.
+path_silence new_path(const fs::path& device, const std::string& transport,
+                      const std::string& target) {
+    return {device.filename(), transport, target, 0, true, "", false, std::nullopt};
+}
 
-    void add(const char* name, const seconds_attribute& seconds, std::uint32_t times = 1) {
-        auto& text = target_.made_of;
-        text += text.empty() ? "" : " + ";
-        if (!seconds.is_readable) {
-            text += fmt::format("{} not known", name);
-            target_.is_known = false;
-            target_.longest_ms.reset();
-            return;
-        }
-        text += fmt::format("{}{} {}", times == 1 ? "" : fmt::format("{} x ", times), name,
-                            seconds.value ? fmt::format("{} s", *seconds.value) : "off");
-        if (!seconds.value) {
-            target_.longest_ms.reset();
-        } else if (target_.longest_ms) {
-            *target_.longest_ms += std::uint64_t{times} * *seconds.value * 1000;
-        }
+// Adds a wait that follows the earlier ones, and lists it in made_of.
+void add_wait(path_silence& path, const char* name, const seconds_attribute& seconds,
+              std::uint32_t times = 1) {
+    path.made_of += path.made_of.empty() ? "" : " + ";
+    path.made_of +=
+        !seconds.is_readable
+            ? fmt::format("{} not known", name)
+            : fmt::format("{}{} {}", times == 1 ? "" : fmt::format("{} x ", times), name,
+                          seconds.value ? fmt::format("{} s", *seconds.value) : "off");
+    path.is_known &= seconds.is_readable;
+    if (!seconds.value) {
+        path.longest_ms.reset();
+    } else if (path.longest_ms) {
+        *path.longest_ms += std::uint64_t{times} * *seconds.value * 1000;
     }
-
-  private:
-    path_silence& target_;
-};
+}
 
 // The nearest ancestor directory of `device` whose name starts with `beginning` ("session",
 // "rport-"); empty if there is none.
@@ -104,20 +90,17 @@ std::vector<fs::path> entries_of(const fs::path& folder, const std::string& begi
 
 // The target is probed when its last reply is noop_out_interval old, and then has noop_out_timeout
 // to reply. If it does not reply, the session has recovery_tmo to recover.
-path_silence of_iscsi(const fs::path& session) {
-    path_silence found;
-    found.transport = "iSCSI";
-    wait_sum sum(found);
+path_silence of_iscsi(const fs::path& disk, const fs::path& session) {
     const auto connections = entries_of(session, "connection");
     const auto connection = connections.empty() ? session : connections.front();
     const auto timers = connection / "iscsi_connection" / connection.filename();
-    found.target = read_line(timers / "persistent_address");
+    auto found = new_path(disk, "iSCSI", first_line(timers / "persistent_address"));
     const auto interval = read_seconds(timers / "recv_tmo");
     const auto timeout = read_seconds(timers / "ping_tmo");
-    sum.add("noop_out_interval", interval);
-    sum.add("noop_out_timeout", timeout);
-    sum.add("recovery_tmo",
-            read_seconds(session / "iscsi_session" / session.filename() / "recovery_tmo"));
+    add_wait(found, "noop_out_interval", interval);
+    add_wait(found, "noop_out_timeout", timeout);
+    add_wait(found, "recovery_tmo",
+             read_seconds(session / "iscsi_session" / session.filename() / "recovery_tmo"));
     if (interval.value == 0U || timeout.value == 0U) {
         found.longest_ms.reset();  // limited only by the command timeout and the kernel's retries
     }
@@ -125,16 +108,14 @@ path_silence of_iscsi(const fs::path& session) {
 }
 
 // Without fast_io_fail_tmo, I/O to a lost port hangs until the port is removed.
-path_silence of_fc(const fs::path& port) {
-    path_silence found;
-    found.transport = "FC";
-    wait_sum sum(found);
+path_silence of_fc(const fs::path& disk, const fs::path& port) {
+    auto found = new_path(disk, "FC", "");
     const auto timers = port / "fc_remote_ports" / port.filename();
     const auto fast = read_seconds(timers / "fast_io_fail_tmo");
     if (fast.is_readable && !fast.value) {
-        sum.add("dev_loss_tmo", read_seconds(timers / "dev_loss_tmo"));
+        add_wait(found, "dev_loss_tmo", read_seconds(timers / "dev_loss_tmo"));
     } else {
-        sum.add("fast_io_fail_tmo", fast);
+        add_wait(found, "fast_io_fail_tmo", fast);
     }
     return found;
 }
@@ -143,18 +124,16 @@ path_silence of_fc(const fs::path& port) {
 // Linux 6.1 then lets it time out a second time before it uses another path. The block layer rounds
 // each of the two timeouts up to a full second (tests/guests/run nvme).
 std::optional<path_silence> of_nvme(const fs::path& controller) {
-    const auto transport = read_line(controller / "transport");
+    const auto transport = first_line(controller / "transport");
+    // A disk of the subsystem has no transport.
     if (transport.empty() || transport == "pcie" || transport == "loop") {
         return std::nullopt;
     }
-    path_silence found;
-    found.device = controller.filename();
-    found.transport = "NVMe/" + transport;
-    found.target = target_of(read_line(controller / "address"));
-    wait_sum sum(found);
+    auto found =
+        new_path(controller, "NVMe/" + transport, target_of(first_line(controller / "address")));
     const auto keep_alive = read_seconds(controller / "kato");
-    sum.add("keep-alive-tmo", keep_alive, 3);
-    sum.add("timer rounding", {true, 2});
+    add_wait(found, "keep-alive-tmo", keep_alive, 3);
+    add_wait(found, "timer rounding", {true, 2});
     if (keep_alive.value == 0U) {
         found.longest_ms.reset();
     }
@@ -173,10 +152,6 @@ void add_nvme(const fs::path& disk, std::vector<path_silence>& found) {
     const bool is_shared = folder.filename().string().starts_with("nvme-subsys");
     auto controllers = is_shared ? entries_of(folder, "nvme") : std::vector<fs::path>{folder};
     for (const auto& controller : controllers) {
-        std::error_code ignored;
-        if (!fs::exists(controller / "transport", ignored)) {
-            continue;  // not a controller, but a disk of the subsystem
-        }
         if (auto path = of_nvme(controller)) {
             path->is_shared = is_shared;
             found.push_back(std::move(*path));
@@ -199,11 +174,9 @@ void add_paths(const fs::path& link, std::vector<path_silence>& found, unsigned 
             add_paths(slave, found, depth + 1);
         }
     } else if (const auto session = above(disk, "session"); !session.empty()) {
-        found.push_back(of_iscsi(session));
-        found.back().device = disk.filename();
+        found.push_back(of_iscsi(disk, session));
     } else if (const auto port = above(disk, "rport-"); !port.empty()) {
-        found.push_back(of_fc(port));
-        found.back().device = disk.filename();
+        found.push_back(of_fc(disk, port));
     } else if (disk.filename().string().starts_with("nvme")) {
         add_nvme(disk, found);
     }
@@ -224,9 +197,7 @@ const path_silence* worst_of(const std::vector<path_silence>& paths) noexcept {
         constexpr std::uint64_t endless = std::uint64_t{1} << 62;
         return !path.is_known ? 2 * endless : path.longest_ms ? *path.longest_ms : endless;
     };
-    const auto worst = std::max_element(
-        paths.begin(), paths.end(),
-        [&](const auto& one, const auto& other) { return rank(one) < rank(other); });
+    const auto worst = std::ranges::max_element(paths, {}, rank);
     return worst == paths.end() ? nullptr : &*worst;
 }
 

@@ -72,47 +72,33 @@ void table::add(std::vector<std::string> cells) {
 }
 
 std::string table::text(std::size_t width) const {
+    auto lines = rows_;
+    lines.emplace(lines.begin());
     std::vector<std::size_t> widths;
+    std::vector<std::size_t> shown;  // indexes of columns
     std::size_t all = 0;
     for (std::size_t index = 0; index < columns_.size(); ++index) {
-        widths.push_back(columns_[index].title.size());
-        for (const auto& row : rows_) {
-            widths[index] = std::max(widths[index], visible_length(row[index]));
-        }
+        lines.front().push_back(columns_[index].title);
+        const auto length = [&](const auto& cells) { return visible_length(cells[index]); };
+        widths.push_back(length(*std::ranges::max_element(lines, {}, length)));
+        shown.push_back(index);
         all += 2 + widths[index];
     }
-    std::vector<bool> is_shown(columns_.size(), true);
     std::vector<std::string> left_out;
-    while (width != 0 && all > width) {
-        std::size_t next = 0;
-        unsigned most = 0;
-        for (std::size_t index = 0; index < columns_.size(); ++index) {
-            if (is_shown[index] && columns_[index].spare > most) {
-                most = columns_[index].spare;
-                next = index;
-            }
-        }
-        if (most == 0) {
-            break;
-        }
-        is_shown[next] = false;
-        all -= 2 + widths[next];
-        left_out.push_back(columns_[next].title);
+    const auto spare = [&](std::size_t index) { return columns_[index].spare; };
+    while (width != 0 && all > width && std::ranges::any_of(shown, spare)) {
+        const auto next = std::ranges::max_element(shown, {}, spare);
+        all -= 2 + widths[*next];
+        left_out.push_back(columns_[*next].title);
+        shown.erase(next);
     }
     std::string text;
-    const auto add_line = [&](const auto& cell_of) {
+    for (const auto& cells : lines) {
         std::string line;
-        for (std::size_t index = 0; index < columns_.size(); ++index) {
-            if (is_shown[index]) {
-                line += "  " + padded(cell_of(index), widths[index], columns_[index].is_left);
-            }
+        for (const auto index : shown) {
+            line += "  " + padded(cells[index], widths[index], columns_[index].is_left);
         }
-        line.erase(line.find_last_not_of(' ') + 1);
-        text += line + "\n";
-    };
-    add_line([&](std::size_t index) { return columns_[index].title; });
-    for (const auto& row : rows_) {
-        add_line([&](std::size_t index) { return row[index]; });
+        text += line.substr(0, line.find_last_not_of(' ') + 1) + "\n";
     }
     if (!left_out.empty()) {
         text += fmt::format("  (hidden columns: {})\n", fmt::join(left_out, ", "));

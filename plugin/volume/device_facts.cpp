@@ -3,12 +3,11 @@
 
 #include <blkid/blkid.h>
 #include <fcntl.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <linux/fs.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
-#include <unistd.h>
 
 #include <array>
 #include <cerrno>
@@ -21,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/content_of.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/volume/volume_access.hpp"
@@ -44,13 +44,6 @@ bool same_object(const struct stat& a, const struct stat& b) noexcept {
         return a.st_rdev == b.st_rdev;
     }
     return a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
-
-std::string first_line(const fs::path& file) {
-    std::ifstream input(file);
-    std::string line;
-    std::getline(input, line);
-    return line;
 }
 
 std::string number_text(dev_t device) { return fmt::format("{}:{}", major(device), minor(device)); }
@@ -159,13 +152,25 @@ std::string loop_over(const struct stat& wanted) {
     return {};
 }
 
+// What is using the device or file now; empty if no use is found.
+std::string user_of(const struct stat& facts) {
+    if (S_ISBLK(facts.st_mode)) {
+        return user_of_block_device(facts.st_rdev);
+    }
+    if (is_swap(facts)) {
+        return "swap space";
+    }
+    const auto loop = loop_over(facts);
+    return loop.empty() ? std::string() : "the backing file of " + loop;
+}
+
+owned_fd open_to_look(const std::string& path) {
+    return owned_fd(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+}
+
 setup_error read_only_error(const std::string& path, const std::string& why) {
     return {exit_permission, fmt::format("{}: read-only ({})", path, why)};
 }
-
-struct probe_release {
-    void operator()(blkid_struct_probe* probe) const noexcept { blkid_free_probe(probe); }
-};
 
 std::string probed_value(blkid_probe probe, const char* name) {
     const char* value = nullptr;
@@ -194,7 +199,7 @@ claim::claim(const std::string& path) {
     if (!is_block_device_ && !S_ISREG(facts->st_mode)) {
         throw volume_error(path, {ENOTBLK, boost::system::system_category()});
     }
-    if (const auto user = user_of(path); !user.empty()) {
+    if (const auto user = user_of(*facts); !user.empty()) {
         throw setup_error(exit_in_use, fmt::format("{}: in use: {}", path, user));
     }
     // Without this check, open(2) would let root write anyway, or report the reason less clearly.
@@ -202,21 +207,19 @@ claim::claim(const std::string& path) {
         throw read_only_error(path, why);
     }
     const int exclusive = is_block_device_ ? O_EXCL : 0;
-    fd_ = open(path.c_str(), O_RDWR | O_DIRECT | O_CLOEXEC | O_NOCTTY | exclusive);
-    if (fd_ < 0 && errno == EBUSY) {
+    fd_ = owned_fd(open(path.c_str(), O_RDWR | O_DIRECT | O_CLOEXEC | O_NOCTTY | exclusive));
+    if (!fd_ && errno == EBUSY) {
         throw setup_error(
             exit_in_use,
             fmt::format("{}: in use: the device is already open for exclusive use", path));
     }
-    if (fd_ < 0 && errno == EROFS) {
+    if (!fd_ && errno == EROFS) {
         throw read_only_error(path, "its file system is mounted read-only");
     }
-    if (fd_ < 0) {
+    if (!fd_) {
         throw volume_error(path, last_error());
     }
 }
-
-claim::~claim() { close(fd_); }
 
 std::string why_read_only(const std::string& path) {
     const auto facts = look_at(path);
@@ -227,20 +230,12 @@ std::string why_read_only(const std::string& path) {
         return {};
     }
     int read_only = 0;
-    if (const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK); fd >= 0) {
-        ioctl(fd, BLKROGET, &read_only);
-        close(fd);
-    }
+    ioctl(open_to_look(path).get(), BLKROGET, &read_only);
     return read_only == 0 ? std::string() : "the block device is set to read-only";
 }
 
 std::string why_unseen(const std::string& path) {
-    const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) {
-        return std::strerror(errno);
-    }
-    close(fd);
-    return {};
+    return open_to_look(path) ? "" : std::strerror(errno);
 }
 
 sector_sizes sectors_of(int fd) noexcept {
@@ -253,16 +248,17 @@ sector_sizes sectors_of(int fd) noexcept {
 }
 
 std::string known_content(const std::string& object, const std::string& path) {
-    const int fd = open(object.c_str(), O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
+    const owned_fd file(open(object.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file) {
         throw volume_error(path, last_error());
     }
     // Drop the page cache, through which libblkid reads: it may be out of date.
-    posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-    const std::unique_ptr<blkid_struct_probe, probe_release> probe(blkid_new_probe());
-    std::string found;
+    posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+    const std::unique_ptr<blkid_struct_probe, void (*)(blkid_probe)> probe(blkid_new_probe(),
+                                                                           blkid_free_probe);
+    std::vector<std::string> found;
     int outcome = -1;
-    if (probe && blkid_probe_set_device(probe.get(), fd, 0, 0) == 0) {
+    if (probe && blkid_probe_set_device(probe.get(), file.get(), 0, 0) == 0) {
         blkid_probe_enable_superblocks(probe.get(), 1);
         blkid_probe_set_superblocks_flags(
             probe.get(), BLKID_SUBLKS_TYPE | BLKID_SUBLKS_USAGE | BLKID_SUBLKS_MAGIC);
@@ -271,37 +267,18 @@ std::string known_content(const std::string& object, const std::string& path) {
             const auto type = probed_value(probe.get(), "TYPE");
             const auto table = probed_value(probe.get(), "PTTYPE");
             const auto usage = probed_value(probe.get(), "USAGE");
-            const std::string what = type.empty() ? fmt::format("a {} partition table", table)
-                                     : usage == "filesystem"
-                                         ? fmt::format("a file system of type {}", type)
-                                         : fmt::format("{} data", type);
-            found += (found.empty() ? "" : " and ") + what;
+            found.push_back(type.empty()            ? fmt::format("a {} partition table", table)
+                            : usage == "filesystem" ? "a file system of type " + type
+                                                    : type + " data");
         }
     }
-    if (is_sbd_device(fd)) {
-        found += (found.empty() ? "" : " and ") +
-                 std::string("an SBD device, which a cluster uses to fence its nodes");
+    if (is_sbd_device(file.get())) {
+        found.emplace_back("an SBD device, which a cluster uses to fence its nodes");
     }
-    close(fd);
     if (outcome < 0) {
         throw setup_error(exit_volume, fmt::format("{}: cannot be read", path));
     }
-    return found;
-}
-
-std::string user_of(const std::string& path) {
-    const auto facts = look_at(path);
-    if (!facts) {
-        return {};
-    }
-    if (S_ISBLK(facts->st_mode)) {
-        return user_of_block_device(facts->st_rdev);
-    }
-    if (is_swap(*facts)) {
-        return "swap space";
-    }
-    const auto loop = loop_over(*facts);
-    return loop.empty() ? std::string() : "the backing file of " + loop;
+    return fmt::format("{}", fmt::join(found, " and "));
 }
 
 }  // namespace diskhb::cli

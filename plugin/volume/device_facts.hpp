@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string>
 
+#include "base/owned_fd.hpp"
+
 namespace diskhb::cli {
 
 struct sector_sizes {
@@ -22,15 +24,12 @@ class claim {
     // says what is using it), exit_volume (missing, neither a block device nor a file, or no direct
     // I/O).
     explicit claim(const std::string& path);
-    ~claim();
-    claim(const claim&) = delete;
-    claim& operator=(const claim&) = delete;
 
-    int fd() const noexcept { return fd_; }
+    int fd() const noexcept { return fd_.get(); }
     bool is_block_device() const noexcept { return is_block_device_; }
 
   private:
-    int fd_ = -1;
+    owned_fd fd_;
     bool is_block_device_ = false;
 };
 
@@ -49,9 +48,5 @@ sector_sizes sectors_of(int fd) noexcept;
 // if nothing is recognised. Opens `object`, but calls it `path` in error messages. Throws
 // setup_error if the device cannot be read.
 std::string known_content(const std::string& object, const std::string& path);
-
-// What is using the device or file now ("mounted at /srv", "swap space", "the backing file of
-// /dev/loop3", "part of /dev/dm-0"); empty if no use is found.
-std::string user_of(const std::string& path);
 
 }  // namespace diskhb::cli

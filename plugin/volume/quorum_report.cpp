@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "plugin/quorumd/lease/block_names.hpp"
 #include "plugin/quorumd/lease/node_slots.hpp"
 #include "plugin/quorumd/lease/partition.hpp"
 #include "plugin/text/text.hpp"
@@ -10,36 +11,7 @@
 #include "plugin/volume/volume_text.hpp"
 
 namespace diskhb::cli {
-
-using format::grant_state;
-using format::quorum_block;
-
 namespace {
-
-control::nullable<control::dumped_grant> grant_of(const quorum_block& block,
-                                                  const format::slot_map& map) {
-    if (block.granting == grant_state::none) {
-        return {};
-    }
-    return control::dumped_grant{name_of(block.granting),
-                                 block.value.epoch,
-                                 quorumd::ring_text(block.value.ring),
-                                 quorumd::nodes_of(block.value.members, map),
-                                 block.renewal,
-                                 {block.granted_at_ns},
-                                 quorumd::ring_text(block.successor)};
-}
-
-std::vector<control::dumped_echo> heard_by(const quorum_block& block, const format::slot_map& map) {
-    std::vector<control::dumped_echo> list;
-    for (format::slot_index peer = 0; peer < block.echoes.size(); ++peer) {
-        const auto& each = block.echoes[peer];
-        if (each.incarnation != 0) {
-            list.push_back({map.node_of(peer), incarnation_text(each.incarnation), each.sequence});
-        }
-    }
-    return list;
-}
 
 control::nullable<control::dumped_volume_set> output_of(const format::volume_set& volumes) {
     if (volumes.phase == format::volume_set_phase::not_stated) {
@@ -54,40 +26,28 @@ control::nullable<control::dumped_volume_set> output_of(const format::volume_set
     return output;
 }
 
-std::string or_none(const std::string& text) { return text.empty() ? "none" : text; }
-
-std::string nodes_text(const format::slot_set& slots, const format::slot_map& map) {
-    return or_none(fmt::format("{}", fmt::join(quorumd::nodes_of(slots, map), " ")));
+std::string members_text(const std::vector<std::uint32_t>& members) {
+    return members.empty() ? "none" : fmt::format("{}", fmt::join(members, " "));
 }
 
-std::string grant_line(const quorum_block& block, const format::slot_map& map) {
-    std::string line = fmt::format("grant {}: {}, for ring {} with nodes {}", block.value.epoch,
-                                   name_of(block.granting), quorumd::ring_text(block.value.ring),
-                                   nodes_text(block.value.members, map));
-    if (block.granting == grant_state::granted && block.clock_ns >= block.granted_at_ns) {
+std::string grant_line(const control::dumped_grant& grant, const format::quorum_block& block) {
+    auto line = fmt::format("    grant {}: {}, for ring {} with nodes {}", grant.epoch, grant.state,
+                            grant.ring, members_text(grant.members));
+    if (block.granting == format::grant_state::granted && block.clock_ns >= block.granted_at_ns) {
         line += fmt::format(", held for {:.1f} s, renewed {} times",
                             static_cast<double>(block.clock_ns - block.granted_at_ns) / 1e9,
-                            block.renewal);
+                            grant.renewals);
     }
-    if (block.successor.known()) {
-        line += fmt::format(", handed over to ring {}", quorumd::ring_text(block.successor));
-    }
-    return line;
+    return line + (block.successor.known() ? ", handed over to ring " + grant.successor : "") +
+           "\n";
 }
 
 }  // namespace
 
 quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
                                       const format::superblock& volume, format::slot_index slot) {
-    quorum_slot_report report;
-    report.slot = slot;
-    auto decoded = format::decode_quorum(block, volume.geometry, volume.volume_uuid, slot);
-    if (decoded) {
-        report.block = *decoded;
-    } else {
-        report.error = decoded.error();
-    }
-    return report;
+    const auto decoded = format::decode_quorum(block, volume.geometry, volume.volume_uuid, slot);
+    return {slot, decoded.error(), decoded ? *decoded : format::quorum_block()};
 }
 
 std::vector<quorum_slot_report> read_quorum_table(const std::string& path,
@@ -107,79 +67,13 @@ std::vector<quorum_slot_report> read_quorum_table(const std::string& path,
     return slots;
 }
 
-const char* name_of(format::quorum_state state) noexcept {
-    switch (state) {
-        case format::quorum_state::starting:
-            return "starting";
-        case format::quorum_state::running:
-            return "running";
-        case format::quorum_state::stopped:
-            return "stopped";
-    }
-    return "unknown";
-}
-
-const char* name_of(format::heuristics_result result) noexcept {
-    switch (result) {
-        case format::heuristics_result::off:
-            return "off";
-        case format::heuristics_result::passed:
-            return "passed";
-        case format::heuristics_result::failed:
-            return "failed";
-    }
-    return "unknown";
-}
-
-const char* name_of(grant_state state) noexcept {
-    switch (state) {
-        case grant_state::none:
-            return "none";
-        case grant_state::claimed:
-            return "claimed";
-        case grant_state::accepted:
-            return "accepted";
-        case grant_state::granted:
-            return "granted";
-        case grant_state::revoked:
-            return "revoked";
-    }
-    return "unknown";
-}
-
-const char* name_of(format::vote_state state) noexcept {
-    switch (state) {
-        case format::vote_state::no:
-            return "no";
-        case format::vote_state::yes:
-            return "yes";
-        case format::vote_state::undecided:
-            return "undecided";
-    }
-    return "unknown";
-}
-
-const char* name_of(format::volume_set_phase phase) noexcept {
-    switch (phase) {
-        case format::volume_set_phase::not_stated:
-            return "not_stated";
-        case format::volume_set_phase::stable:
-            return "stable";
-        case format::volume_set_phase::joint:
-            return "joint";
-        case format::volume_set_phase::leaving:
-            return "leaving";
-    }
-    return "unknown";
-}
-
 control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_report& report) {
     control::dumped_slot<control::dumped_quorum_block> slot{
         report.node_id(), block_state_text(report.error), {}};
     if (report.error) {
         return slot;
     }
-    const quorum_block& block = report.block;
+    const auto& block = report.block;
     auto& output = slot.content.emplace();
     static_cast<control::statement_output&>(output) = cli::output_of(block.statement);
     output.node_id = block.node_id;
@@ -195,7 +89,15 @@ control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_r
     output.members = quorumd::nodes_of(block.ring_members, report.slots);
     output.vote = name_of(block.vote);
     output.vote_epoch = block.vote_epoch;
-    output.grant = grant_of(block, report.slots);
+    if (block.granting != format::grant_state::none) {
+        output.grant = control::dumped_grant{name_of(block.granting),
+                                             block.value.epoch,
+                                             quorumd::ring_text(block.value.ring),
+                                             quorumd::nodes_of(block.value.members, report.slots),
+                                             block.renewal,
+                                             {block.granted_at_ns},
+                                             quorumd::ring_text(block.successor)};
+    }
     output.joined = block.joined.number;
     output.joined_incarnation = incarnation_text(block.joined.incarnation);
     output.accepted = block.accepted;
@@ -203,46 +105,36 @@ control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_r
     output.clock_ns = {block.clock_ns};
     output.device_domain = incarnation_text(block.device.domain);
     output.device_value = incarnation_text(block.device.value);
-    output.heard = heard_by(block, report.slots);
+    for (format::slot_index peer = 0; peer < block.echoes.size(); ++peer) {
+        if (const auto& each = block.echoes[peer]; each.incarnation != 0) {
+            output.heard.push_back(
+                {report.slots.node_of(peer), incarnation_text(each.incarnation), each.sequence});
+        }
+    }
     return slot;
 }
 
-std::vector<std::string> to_lines(const quorum_slot_report& report) {
-    const auto name = fmt::format("node {:<3}  ", report.node_id());
-    if (report.error) {
-        return {name + (report.error == errc::empty_block
-                            ? std::string("never seen")
-                            : in_colour(colour::bad, block_state_text(report.error)))};
+std::string to_text(const quorum_slot_report& report) {
+    const auto& block = report.block;
+    if (report.error || block.incarnation == format::reservation_incarnation) {
+        return no_block_line(report.node_id(), report.error);
     }
-    const quorum_block& block = report.block;
-    if (block.incarnation == format::reservation_incarnation) {
-        return {name + "reserved, never seen"};
-    }
-    const bool votes = block.vote == format::vote_state::yes;
-    const auto vote = votes ? fmt::format("yes, under grant {}", block.vote_epoch)
-                            : std::string(name_of(block.vote));
-    std::vector<std::string> lines;
-    lines.push_back(fmt::format(
-        "{}{}{}  ring {} with nodes {}  vote {}", name,
+    const auto shown = *output_of(report).content;
+    auto text = fmt::format(
+        "node {:<3}  {}{}  ring {} with nodes {}  vote {}\n", report.node_id(),
         in_colour(block.state == format::quorum_state::running ? colour::good : colour::bold,
-                  name_of(block.state)),
-        block.ready ? "" : in_colour(colour::bad, ", not ready"),
-        or_none(quorumd::ring_text(block.ring)), nodes_text(block.ring_members, report.slots),
-        votes ? in_colour(colour::good, vote) : vote));
-    if (block.granting != grant_state::none) {
-        lines.push_back("    " + grant_line(block, report.slots));
-    }
-    lines.push_back("    " + statement_text(block.statement));
-    if (block.unknown_records > 0) {
-        lines.push_back(fmt::format("    {} records of types unknown to this version of diskhb",
-                                    block.unknown_records));
-    }
-    lines.push_back(fmt::format("    incarnation {}  block {}  has joined ballot {}",
-                                incarnation_text(block.incarnation), block.sequence,
-                                block.joined.number));
-    lines.push_back(
-        fmt::format("    score {}  heuristics {}  its vote may outlive a block by {} ms",
-                    block.score, name_of(block.heuristics), block.linger_ms));
+                  shown.state),
+        shown.ready ? "" : in_colour(colour::bad, ", not ready"),
+        shown.ring.empty() ? "none" : shown.ring, members_text(shown.members),
+        block.vote == format::vote_state::yes
+            ? in_colour(colour::good, fmt::format("yes, under grant {}", shown.vote_epoch))
+            : shown.vote);
+    text += shown.grant ? grant_line(*shown.grant, block) : "";
+    text += statement_lines(block.statement, shown.unknown_records);
+    text += fmt::format("    incarnation {}  block {}  has joined ballot {}\n", shown.incarnation,
+                        shown.sequence, shown.joined);
+    text += fmt::format("    score {}  heuristics {}  its vote may outlive a block by {} ms\n",
+                        shown.score, shown.heuristics, shown.linger_ms);
     std::string heard;
     for (format::slot_index peer = 0; peer < block.echoes.size(); ++peer) {
         if (block.echoes[peer].incarnation != 0 && peer != report.slot) {
@@ -250,10 +142,7 @@ std::vector<std::string> to_lines(const quorum_slot_report& report) {
                                  block.echoes[peer].sequence);
         }
     }
-    if (!heard.empty()) {
-        lines.push_back("    has read" + heard);
-    }
-    return lines;
+    return heard.empty() ? text : text + "    has read" + heard + "\n";
 }
 
 }  // namespace diskhb::cli

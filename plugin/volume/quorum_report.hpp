@@ -28,14 +28,8 @@ quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
 std::vector<quorum_slot_report> read_quorum_table(const std::string& path,
                                                   const device::opened_volume& volume);
 
-const char* name_of(format::quorum_state state) noexcept;
-const char* name_of(format::heuristics_result result) noexcept;
-const char* name_of(format::grant_state state) noexcept;
-const char* name_of(format::vote_state state) noexcept;
-const char* name_of(format::volume_set_phase phase) noexcept;
-
 control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_report& report);
-// Lines without line feeds; the first line shows the most important facts.
-std::vector<std::string> to_lines(const quorum_slot_report& report);
+// The first line shows the most important facts.
+std::string to_text(const quorum_slot_report& report);
 
 }  // namespace diskhb::cli

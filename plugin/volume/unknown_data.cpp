@@ -35,11 +35,7 @@ constexpr std::array known_magics = {
 
 std::string describe(std::span<const std::byte> found, std::uint64_t offset) {
     const auto shown = found.first(std::min(found.size(), shown_bytes));
-    std::string bytes;
-    for (const std::byte each : shown) {
-        bytes += fmt::format("{:02x} ", static_cast<unsigned>(each));
-    }
-    return fmt::format("unknown data at offset {} ({}...)", offset, bytes);
+    return fmt::format("unknown data at offset {} ({:02x} ...)", offset, fmt::join(shown, " "));
 }
 
 std::string_view characters_of(std::span<const std::byte> bytes) {

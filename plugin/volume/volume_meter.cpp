@@ -29,29 +29,16 @@ class scratch_writer {
         : path_(path),
           volume_(volume),
           device_(open_device(path, device::path_source::access::read_write)),
-          queue_(device_->make_queue(1)),
-          block_(std::make_unique<device::aligned_buffer>(volume.geometry.block_bytes)),
-          reader_(path, *device_, volume.geometry.block_bytes) {
+          access_(path, *device_, volume.geometry.block_bytes),
+          block_(volume.geometry.block_bytes) {
         // Random data, since storage may treat zeros or compressible data differently from a beat.
         std::mt19937 random{1};
-        for (std::byte& each : block_->span()) {
-            each = static_cast<std::byte>(random());
-        }
+        std::ranges::generate(block_, [&] { return static_cast<std::byte>(random()); });
     }
-
-    ~scratch_writer() {
-        if (hangs_) {
-            // Leak the queue and the buffer: the kernel may still read from the buffer.
-            [[maybe_unused]] auto* const queue = queue_.release();
-            [[maybe_unused]] auto* const block = block_.release();
-        }
-    }
-    scratch_writer(const scratch_writer&) = delete;
-    scratch_writer& operator=(const scratch_writer&) = delete;
 
     // Returns how long the write took, in ns.
     std::uint64_t write() {
-        const auto head = reader_.read(0, volume_.geometry.block_bytes);
+        const auto head = access_.read(0, volume_.geometry.block_bytes);
         const auto now = format::decode_superblock(head, 0);
         // If the volume was reformatted with a different geometry, the previous scratch block may
         // now belong to a node.
@@ -62,26 +49,16 @@ class scratch_writer {
                                           path_));
         }
         const auto start = steady_clock::now();
-        const auto error = device::transfer(
-            *queue_,
-            {device::operation::write, volume_.geometry.scratch_offset(), block_->span(), 0},
-            io_timeout);
-        const auto took_ns = since_ns(start);
-        hangs_ = error == errc::timed_out;
-        if (error) {
-            throw volume_error(path_, error);
-        }
-        return took_ns;
+        access_.write(volume_.geometry.scratch_offset(), block_);
+        return since_ns(start);
     }
 
   private:
     const std::string path_;
     const format::superblock volume_;
     std::unique_ptr<device::block_device> device_;
-    std::unique_ptr<device::queue> queue_;
-    std::unique_ptr<device::aligned_buffer> block_;
-    volume_io reader_;
-    bool hangs_ = false;
+    volume_io access_;
+    std::vector<std::byte> block_;
 };
 
 }  // namespace

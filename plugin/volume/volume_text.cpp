@@ -19,6 +19,24 @@ control::nullable<std::string> version_if_any(std::uint64_t version) {
     return version == 0 ? control::nullable<std::string>() : format::version_text(version);
 }
 
+std::string statement_text(const format::node_statement& statement) {
+    if (statement.program_version == 0) {
+        return "reports no version";
+    }
+    const auto names = format::feature_names(statement.features);
+    std::string text =
+        fmt::format("diskhb {}, features: {}", format::version_text(statement.program_version),
+                    names.empty() ? std::string("none") : fmt::format("{}", fmt::join(names, " ")));
+    const auto interval = [&](const char* what, std::uint32_t interval_us) {
+        if (interval_us != 0) {
+            text += fmt::format(", {} every {} ms", what, interval_us / 1000.0);
+        }
+    };
+    interval("writes", statement.write_interval_us);
+    interval("reads", statement.poll_interval_us);
+    return text;
+}
+
 }  // namespace
 
 control::superblock_output output_of(const format::superblock& content) {
@@ -45,27 +63,29 @@ control::statement_output output_of(const format::node_statement& statement) {
             statement.write_interval_us, statement.poll_interval_us, bits_text(statement.digest)};
 }
 
-std::string statement_text(const format::node_statement& statement) {
-    if (statement.program_version == 0) {
-        return "reports no version";
+std::string statement_lines(const format::node_statement& statement,
+                            std::uint32_t unknown_records) {
+    auto text = "    " + statement_text(statement) + "\n";
+    if (unknown_records > 0) {
+        text += fmt::format("    {} records of types unknown to this version of diskhb\n",
+                            unknown_records);
     }
-    const auto names = format::feature_names(statement.features);
-    std::string text =
-        fmt::format("diskhb {}, features: {}", format::version_text(statement.program_version),
-                    names.empty() ? std::string("none") : fmt::format("{}", fmt::join(names, " ")));
-    const auto interval = [&](const char* what, std::uint32_t interval_us) {
-        if (interval_us != 0) {
-            text += fmt::format(", {} every {} ms", what, interval_us / 1000.0);
-        }
-    };
-    interval("writes", statement.write_interval_us);
-    interval("reads", statement.poll_interval_us);
     return text;
 }
 
-std::string incarnation_text(std::uint64_t incarnation) {
-    return fmt::format("{:016x}", incarnation);
+std::string no_block_line(std::uint32_t node_id, const boost::system::error_code& error) {
+    return fmt::format("node {:<3}  {}\n", node_id,
+                       !error ? "reserved, never seen"
+                       : error == errc::empty_block
+                           ? "never seen"
+                           : in_colour(colour::bad, block_state_text(error)));
 }
+
+std::string unused_slots_line(std::size_t count) {
+    return count == 0 ? "" : fmt::format("{} slots never used\n", count);
+}
+
+std::string incarnation_text(std::uint64_t incarnation) { return bits_text(incarnation); }
 
 std::string bits_text(std::uint64_t bits) { return fmt::format("{:016x}", bits); }
 

@@ -15,8 +15,12 @@ namespace diskhb::cli {
 
 control::superblock_output output_of(const format::superblock& content);
 control::statement_output output_of(const format::node_statement& statement);
-// "diskhb 1.2.3, features: ..., writes every ... ms", or "reports no version".
-std::string statement_text(const format::node_statement& statement);
+// Parts of `dump` and `quorum dump`. The indented lines of a block that say "diskhb 1.2.3,
+// features: ..., writes every ... ms", and count its unknown records.
+std::string statement_lines(const format::node_statement& statement, std::uint32_t unknown_records);
+// The line of a node without a block: `error` says why; if it is not set, the slot is reserved.
+std::string no_block_line(std::uint32_t node_id, const boost::system::error_code& error);
+std::string unused_slots_line(std::size_t count);  // empty for 0
 
 std::string incarnation_text(std::uint64_t incarnation);  // 16 hex digits, zero-padded
 std::string bits_text(std::uint64_t bits);                // 16 hex digits, zero-padded

@@ -11,7 +11,8 @@ use_headers(diskhb_plugin_headers cpg_stream)
 if(DISKHB_DEMO)
     # The diskhb command with two verbs.
     add_executable(diskhb_command programs/demo_verbs.cpp ${plugin}/cli/main.cpp
-        ${plugin}/text/json_output.cpp ${plugin}/text/text.cpp ${plugin}/cli/ring/ping_verb.cpp
+        ${plugin}/text/json_output.cpp ${plugin}/text/reply_text.cpp ${plugin}/text/text.cpp
+        ${plugin}/cli/ring/ping_verb.cpp
         ${plugin}/volume/device_facts.cpp ${plugin}/cli/volume/format_verb.cpp
         ${plugin}/volume/live_nodes.cpp ${plugin}/volume/unknown_data.cpp
         ${plugin}/volume/volume_access.cpp ${plugin}/volume/volume_text.cpp

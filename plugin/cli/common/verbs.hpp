@@ -33,7 +33,7 @@ verb add_watch(CLI::App& app);
 verb add_drill(CLI::App& app);
 verb add_report(CLI::App& app);
 verb add_capture(CLI::App& app);
-verb add_quorum(CLI::App& app);  // has subcommands: quorum_commands.hpp
+verb add_quorum(CLI::App& app);
 
 // Adds the verbs of this program. The program of tests/demo has fewer verbs than diskhb.
 std::vector<verb> add_verbs(CLI::App& app);

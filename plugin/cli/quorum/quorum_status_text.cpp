@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "plugin/daemon/maintenance.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
@@ -13,12 +15,13 @@
 namespace diskhb::cli {
 namespace {
 
-std::string ring_text(const std::string& ring, const std::vector<std::uint32_t>& members) {
-    if (ring.empty()) {
-        return "no ring";
+std::string membership_text(const std::string& id, const std::vector<std::uint32_t>& members) {
+    if (id.empty()) {
+        return "no membership";
     }
-    return members.empty() ? "ring " + ring
-                           : fmt::format("ring {} with nodes {}", ring, fmt::join(members, " "));
+    return members.empty()
+               ? "membership " + id
+               : fmt::format("membership {} with nodes {}", id, fmt::join(members, " "));
 }
 
 // The node id, with the node's name from `status`.
@@ -47,7 +50,7 @@ std::string grant_line(const control::quorum_daemon_status& status) {
         "grant {} held by node {} for {}, renewed {} times, last seen {} ms ago; {}{}\n",
         grant.epoch, named_node(status, grant.holder),
         duration_text(to_seconds(grant.held_for_ms.value_or(0))), grant.renewals, grant.age_ms,
-        ring_text(grant.ring, grant.members),
+        membership_text(grant.ring, grant.members),
         grant.kept ? "; the grant survives a crash of diskhb-quorumd" : "");
 }
 
@@ -60,7 +63,7 @@ std::string corosync_line(const control::quorum_corosync& corosync) {
         word(corosync.connected, "connected", "not connected"),
         word(corosync.registered, "device registered", "device not registered"),
         word(corosync.quorate, "quorate", "not quorate"),
-        ring_text(corosync.ring, corosync.members), corosync.polls, corosync.polls_refused);
+        membership_text(corosync.ring, corosync.members), corosync.polls, corosync.polls_refused);
     if (corosync.in_call_ms >= 1000) {
         line += "; " + in_colour(colour::bad, fmt::format("has not responded for {:.1f} s",
                                                           to_seconds(corosync.in_call_ms)));
@@ -108,7 +111,7 @@ std::string volume_set_lines(const control::quorum_volume_set& set) {
 std::string node_lines(const std::vector<control::quorum_node>& nodes) {
     table rows({{"node", 0, true},
                 {"state", 0, true},
-                {"ring", 4, true},
+                {"membership", 4, true},
                 {"vote", 0, true},
                 {"score", 6},
                 {"heuristics", 5, true},
@@ -126,7 +129,50 @@ std::string node_lines(const std::vector<control::quorum_node>& nodes) {
     return rows.text(terminal_width());
 }
 
+// `volumes`: the number of usable ones. `reason`: why the device is degraded; otherwise empty.
+std::string attribute_lines(const control::quorum_daemon_status& status, std::size_t volumes,
+                            const std::string& reason) {
+    return fmt::format(
+        "state={}\nvote={}\nready={:d}\nholder={}\nvolumes={}\nnodes={}\ndegraded={:d}\nreason={}"
+        "\n",
+        status.state, status.vote.state, status.ready, status.grant ? status.grant->holder : 0,
+        volumes, std::ranges::count(status.nodes, "running", &control::quorum_node::state),
+        !reason.empty(), reason);
+}
+
 }  // namespace
+
+std::string quorum_attributes(const control::quorum_daemon_status& status) {
+    std::vector<std::string> lost;  // or without a response for more than drop_ms
+    for (const auto& volume : status.volumes) {
+        const bool is_ok = volume.state == "ok";
+        if (!is_ok || std::cmp_greater(volume.io_pending_ms, status.timings.drop_ms)) {
+            lost.push_back(fmt::format("volume {} is {}{}{}", volume.path,
+                                       is_ok ? "silent" : volume.state,
+                                       volume.error.empty() ? "" : ": ", volume.error));
+        }
+    }
+    std::string reason;
+    if (status.state != "running") {
+        reason = "diskhb-quorumd is " + status.state;
+    } else if (!status.corosync.registered) {
+        reason = "diskhb-quorumd is not registered with Corosync";
+    } else if (status.volume_set && status.volume_set->state == "refused") {
+        reason = status.volume_set->reason;
+    } else if (!lost.empty()) {
+        reason = fmt::format("{}", fmt::join(lost, "; "));
+    } else if (!status.ready) {
+        reason = "this node's blocks are not reaching the volumes in time";
+    }
+    return attribute_lines(status, status.volumes.size() - lost.size(), reason);
+}
+
+std::string quorum_attributes_without_daemon(const std::string& problem) {
+    control::quorum_daemon_status status;
+    status.state = daemon::is_maintenance_reply(problem) ? "maintenance" : "unreachable";
+    status.vote.state = "no";
+    return attribute_lines(status, 0, problem);
+}
 
 std::string quorum_status_text(const control::quorum_daemon_status& status) {
     std::string text = fmt::format("node {} of cluster {}, diskhb-quorumd {}, up {}\n",

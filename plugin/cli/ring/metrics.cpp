@@ -5,9 +5,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <map>
-#include <utility>
-#include <vector>
 
 #include "diskhb/statistics.hpp"
 #include "plugin/text/reply_text.hpp"
@@ -15,8 +12,6 @@
 namespace diskhb::cli {
 
 namespace {
-
-using labels = std::vector<std::pair<const char*, std::string>>;
 
 std::string escaped(const std::string& value) {
     std::string text;
@@ -29,453 +24,350 @@ std::string escaped(const std::string& value) {
     return text;
 }
 
-// Collects samples. Prints all samples of a metric together, as the format requires, and the
-// metrics in the order of their first samples.
-class exposition {
-  public:
+// The name and the lines of each metric, in the order of their first samples. The format requires
+// that all samples of a metric stand together.
+using metric_families = control::named<std::string>;
+
+// Adds samples whose names have the same prefix, and which have the same labels.
+struct sampler {
+    metric_families& families;
+    std::string prefix;
+    std::string labels{};
+
+    sampler about(const std::string& subject) const {
+        return {families, "diskhb_" + subject + "_", labels};
+    }
+    sampler with(const char* key, const std::string& value) const {
+        return {
+            families, prefix,
+            fmt::format("{}{}{}=\"{}\"", labels, labels.empty() ? "" : ",", key, escaped(value))};
+    }
+    sampler with_node(const auto& node) const {
+        return with("node", std::to_string(node.node)).with("name", node.name);
+    }
+
     void add(const std::string& name, const char* type, const std::string& help,
-             const labels& names, double value) {
-        auto [place, is_new] = index_.try_emplace(name, families_.size());
-        if (is_new) {
-            families_.push_back(fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, type));
-        }
-        std::string list;
-        for (const auto& [key, text] : names) {
-            list += fmt::format("{}{}=\"{}\"", list.empty() ? "" : ",", key, escaped(text));
+             double value) const {
+        const auto full = prefix + name;
+        auto family = std::ranges::find(families, full, &metric_families::value_type::first);
+        if (family == families.end()) {
+            family = families.emplace(
+                family, full, fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", full, help, type));
         }
         // fmt prints numbers in the shortest exact form.
-        families_[place->second] +=
-            fmt::format("{}{} {}\n", name, list.empty() ? "" : "{" + list + "}", value);
+        family->second +=
+            fmt::format("{}{} {}\n", full, labels.empty() ? "" : "{" + labels + "}", value);
     }
-    template <class Number>
-    void gauge(const std::string& name, const std::string& help, const labels& names,
-               Number value) {
-        add(name, "gauge", help, names, static_cast<double>(value));
+    void gauge(const std::string& name, const std::string& help, auto value) const {
+        add(name, "gauge", help, static_cast<double>(value));
     }
-    template <class Number>
-    void counter(const std::string& name, const std::string& help, const labels& names,
-                 Number value) {
-        add(name, "counter", help, names, static_cast<double>(value));
+    void total(const std::string& name, const std::string& help, std::uint64_t count) const {
+        add(name + "_total", "counter", help, static_cast<double>(count));
     }
-    std::string text() const { return fmt::format("{}", fmt::join(families_, "")); }
-
-  private:
-    std::map<std::string, std::size_t> index_;
-    std::vector<std::string> families_;
+    void seconds(const std::string& name, const char* help, std::optional<double> ms) const {
+        if (ms) {
+            gauge(name + "_seconds", help, *ms / 1000);
+        }
+    }
+    void latency(const std::string& name, const char* help, auto us_p50,
+                 std::optional<double> us_p99 = {}) const {
+        with("quantile", "0.5")
+            .add(name + "_seconds", "summary", help, static_cast<double>(us_p50) / 1e6);
+        if (us_p99) {
+            with("quantile", "0.99").add(name + "_seconds", "summary", help, *us_p99 / 1e6);
+        }
+    }
+    void label(const char* name, const char* what, const char* key, const std::string& text) const {
+        with(key, text).gauge(
+            name, fmt::format("{}, in the label {}; the value is always 1.", what, key), 1);
+    }
+    // One sample for each of `all`, in a label with the name of the metric.
+    void choice(const char* name, const char* help, std::initializer_list<const char*> all,
+                const std::string& current) const {
+        for (const char* const each : all) {
+            with(name, each).gauge(name, help, current == each);
+        }
+    }
+    void volume_state(const char* help, const auto& volume) const {
+        using enum ring_state;
+        choice("state", help,
+               {ring_state_name(waiting_for_volume), ring_state_name(watching_slot),
+                ring_state_name(running), "silent", ring_state_name(volume_lost),
+                ring_state_name(refused), ring_state_name(stopped)},
+               volume_state_text(volume.state, volume.io_pending_ms));
+    }
+    // A sample only if the device has failed. A name such as EIO says more than the number.
+    void io_error(int io_errno) const {
+        if (io_errno > 0) {
+            const char* const known = strerrorname_np(io_errno);
+            label("io_error", "Error from the failing device", "error",
+                  known != nullptr ? known : std::to_string(io_errno));
+        }
+    }
 };
 
-double one_if(bool value) { return value ? 1 : 0; }
-
-// Adds an age or a waiting time, converted to seconds. Adds nothing if `value_ms` is unset.
-template <class Number>
-void gauge_seconds(exposition& out, const std::string& name, const std::string& help,
-                   const labels& names, const std::optional<Number>& value_ms) {
-    if (value_ms) {
-        out.gauge(name, help, names, static_cast<double>(*value_ms) / 1000);
-    }
-}
-void gauge_seconds(exposition& out, const std::string& name, const std::string& help,
-                   const labels& names, double value_ms) {
-    out.gauge(name, help, names, value_ms / 1000);
-}
-
-void add_latency(exposition& out, const std::string& name, const std::string& help, labels names,
-                 double latency_us, const char* quantile) {
-    names.emplace_back("quantile", quantile);
-    out.add(name, "summary", help, names, latency_us / 1e6);
-}
-
-void add_latencies(exposition& out, const std::string& name, const std::string& help,
-                   const labels& names, double us_p50, double us_p99) {
-    add_latency(out, name, help, names, us_p50, "0.5");
-    add_latency(out, name, help, names, us_p99, "0.99");
-}
-
-// Adds a sample only if the device has failed. The label `error` contains the name of the errno
-// value, such as EIO, which is easier to understand than the number.
-void add_io_error(exposition& out, const std::string& name, labels names, int io_errno) {
-    if (io_errno > 0) {
-        const char* const known = strerrorname_np(io_errno);
-        names.emplace_back("error", known != nullptr ? known : std::to_string(io_errno));
-        out.gauge(name, "Error from the failing device, in the label error; the value is always 1.",
-                  names, 1);
-    }
-}
-
 template <class Status>
-void add_daemon(exposition& out, const std::optional<Status>& status) {
-    const labels names = {{"daemon", Status::daemon}};
-    out.gauge("diskhb_up", "Whether the daemon is responding on its control socket.", names,
-              one_if(status.has_value()));
+void add_daemon(const sampler& all, const std::optional<Status>& status) {
+    const auto out = all.with("daemon", Status::daemon);
+    out.gauge("up", "Whether the daemon is responding on its control socket.", status.has_value());
     if (status) {
-        out.gauge("diskhb_build_info",
-                  "Version of the daemon, in the label version; the value is always 1.",
-                  {{"daemon", Status::daemon}, {"version", status->version}}, 1);
-        out.gauge("diskhb_uptime_seconds", "Time since the daemon was started.", names,
-                  status->uptime_s);
+        out.label("build_info", "Version of the daemon", "version", status->version);
+        out.gauge("uptime_seconds", "Time since the daemon was started.", status->uptime_s);
     }
 }
 
-// Adds the metric that shows whether diskhbd is using the current node list from corosync.conf.
-void add_node_list(exposition& out, const control::ring_daemon_status& status) {
-    if (status.node_list) {
-        out.gauge(
-            "diskhb_node_list_current",
-            "Whether diskhbd is using the current node list from corosync.conf; 0 until diskhbd is "
-            "reloaded.",
-            {}, one_if(status.node_list->is_current));
-    }
-}
-
-void add_counters(exposition& out, const control::ring_status& ring) {
-    const labels names = {{"ring", ring.interface}};
+void add_counters(const sampler& out, const control::ring_status& ring) {
     for (std::size_t index = 0; index < counter_count; ++index) {
         const auto which = static_cast<counter>(index);
-        const auto* const name = counter_name(which);
-        if (const auto count = control::find_count(ring.counters, name)) {
-            out.counter(fmt::format("diskhb_ring_{}_total", name),
-                        fmt::format("Ring: {}.", counter_help(which)), names, *count);
+        if (const auto count = control::find_count(ring.counters, counter_name(which))) {
+            out.total(counter_name(which), fmt::format("Ring: {}.", counter_help(which)), *count);
         }
     }
-    for (const auto& [name, count] : ring.packets) {
-        out.counter(
-            fmt::format("diskhb_interface_{}_total", name),
-            fmt::format("Counter {} of the ring's interface; see /usr/share/doc/diskhb/metrics.md.",
-                        name),
-            names, count);
-    }
-    // A ring without routes has no `routed` counters.
-    for (const auto& [name, count] : ring.routed.value_or(control::named_counts())) {
-        out.counter(
-            fmt::format("diskhb_routed_{}_total", name),
-            fmt::format(
-                "Counter {} of the routes' interface; see /usr/share/doc/diskhb/metrics.md.", name),
-            names, count);
-    }
+    const auto add = [&](const char* subject, const char* owner, const auto& counts) {
+        for (const auto& [name, count] : counts) {
+            const auto help =
+                fmt::format("Counter {} of the {} interface; see /usr/share/doc/diskhb/metrics.md.",
+                            name, owner);
+            out.about(subject).total(name, help, count);
+        }
+    };
+    add("interface", "ring's", ring.packets);
+    add("routed", "routes'", ring.routed.value_or(control::named_counts()));
 }
 
-// Adds the metrics of a route that this node uses, carries for other nodes, or both.
-void add_route(exposition& out, const control::route_status& route) {
-    const labels names = {{"route", route.name}, {"ring", route.ring}};
+// A route that this node uses, carries for other nodes, or both.
+void add_route(const sampler& out, const control::route_status& route) {
     if (route.way) {
-        for (const auto* const way : {"gateway", "ring", "none"}) {
-            auto with_way = names;
-            with_way.emplace_back("way", way);
-            out.gauge("diskhb_route_way",
-                      "Path that the route uses: 1 for the current path, 0 for the others.",
-                      with_way, one_if(route.way == way));
-        }
-        out.gauge("diskhb_route_gateway_answers", "Whether the route's gateway is responding.",
-                  names, one_if(route.gateway_answers.value_or(false)));
-        out.gauge("diskhb_route_carriers_ready",
-                  "Number of nodes that are ready to relay the route's traffic.", names,
+        out.choice("way", "Path that the route uses: 1 for the current path, 0 for the others.",
+                   {"gateway", "ring", "none"}, *route.way);
+        out.gauge("gateway_answers", "Whether the route's gateway is responding.",
+                  route.gateway_answers.value_or(false));
+        out.gauge("carriers_ready", "Number of nodes that are ready to relay the route's traffic.",
                   route.carriers_ready ? route.carriers_ready->size() : 0);
-        out.counter("diskhb_route_changes_total", "Number of times the route has changed its path.",
-                    names, route.changes.value_or(0));
+        out.total("changes", "Number of times the route has changed its path.",
+                  route.changes.value_or(0));
     }
     if (route.can_carry) {
         const auto users = route.carried_for.value_or(std::vector<control::carried_node>());
-        out.gauge("diskhb_route_can_carry",
-                  "Whether this node can relay the route's traffic for other nodes.", names,
-                  one_if(*route.can_carry));
-        out.gauge("diskhb_route_carried_nodes",
-                  "Number of nodes whose traffic this node is relaying.", names,
+        out.gauge("can_carry", "Whether this node can relay the route's traffic for other nodes.",
+                  *route.can_carry);
+        out.gauge("carried_nodes", "Number of nodes whose traffic this node is relaying.",
                   std::ranges::count(users, true, &control::carried_node::now));
     }
 }
 
-void add_peer_path(exposition& out, const control::peer_path_status& path) {
-    const labels names = {
-        {"node", std::to_string(path.node)}, {"name", path.name}, {"address", path.address}};
-    out.gauge("diskhb_peers_on_ring", "Whether traffic to the address goes over the ring.", names,
-              one_if(path.way == "ring"));
-    out.gauge("diskhb_peers_network_answers",
+void add_peer_path(const sampler& out, const control::peer_path_status& path) {
+    out.gauge("on_ring", "Whether traffic to the address goes over the ring.", path.way == "ring");
+    out.gauge("network_answers",
               "Whether the address answers probes reliably, unless Corosync keeps reaching its "
               "node only over a ring.",
-              names, one_if(path.network_answers));
-    const auto count = [&](const char* name, const char* help, std::uint64_t value) {
-        out.counter(fmt::format("diskhb_peers_{}_total", name), help, names, value);
-    };
-    count("changes", "Switches between the network and the ring.", path.changes);
-    count("packets_sent", "Packets sent to the address over the ring.", path.packets_sent);
-    count("bytes_sent", "Bytes sent to the address over the ring.", path.bytes_sent);
-    count("packets_received", "Packets received from it over the ring.", path.packets_received);
-    count("bytes_received", "Bytes received from it over the ring.", path.bytes_received);
+              path.network_answers);
+    out.total("changes", "Switches between the network and the ring.", path.changes);
+    out.total("packets_sent", "Packets sent to the address over the ring.", path.packets_sent);
+    out.total("bytes_sent", "Bytes sent to the address over the ring.", path.bytes_sent);
+    out.total("packets_received", "Packets received from it over the ring.", path.packets_received);
+    out.total("bytes_received", "Bytes received from it over the ring.", path.bytes_received);
 }
 
-void add_node_path(exposition& out, const control::node_path_status& path) {
-    const labels names = {{"node", std::to_string(path.node)}, {"name", path.name}};
-    const auto with = [&](const char* key, const std::string& value) {
-        auto all = names;
-        all.emplace_back(key, value);
-        return all;
-    };
-    for (const auto* const way : {"network", "ring", "none", "unknown"}) {
-        out.gauge("diskhb_path_way",
-                  "Corosync's path to the node: 1 for the current path, 0 for the others.",
-                  with("way", way), one_if(path.way == way));
-    }
-    out.gauge("diskhb_path_ring_stands_back", "Whether the ring stands back from the node.", names,
-              one_if(path.ring_stands_back));
-    out.gauge("diskhb_path_avoided_links",
-              "Number of faulty network links to the node that Corosync is kept off.", names,
+void add_node_path(const sampler& out, const control::node_path_status& path) {
+    out.choice("way", "Corosync's path to the node: 1 for the current path, 0 for the others.",
+               {"network", "ring", "none", "unknown"}, path.way);
+    out.gauge("ring_stands_back", "Whether the ring stands back from the node.",
+              path.ring_stands_back);
+    out.gauge("avoided_links",
+              "Number of faulty network links to the node that Corosync is kept off.",
               path.avoided_links.size());
-    out.counter("diskhb_path_changes_total",
-                "Number of times the ring stood back or returned, or the avoided links changed.",
-                names, path.changes);
+    out.total("changes",
+              "Number of times the ring stood back or returned, or the avoided links changed.",
+              path.changes);
     if (!path.cause.empty()) {
-        out.gauge("diskhb_path_cause_info",
-                  "Why the ring stands back or a link is avoided, in the label cause; the value is "
-                  "always 1.",
-                  with("cause", path.cause), 1);
+        out.label("cause_info", "Why the ring stands back or a link is avoided", "cause",
+                  path.cause);
     }
 }
 
-void add_paths(exposition& out, const control::paths_status& paths) {
-    out.gauge("diskhb_path_problems",
-              "Number of reasons why a rule for the paths cannot work; diskhb status lists them.",
-              {}, paths.problems.size());
-    for (const auto& path : paths.nodes) {
-        add_node_path(out, path);
-    }
-}
-
-void add_peer(exposition& out, const std::string& ring, const control::ring_peer_status& peer) {
-    const labels names = {{"ring", ring}, {"node", std::to_string(peer.node)}, {"name", peer.name}};
-    const auto& state = peer.state;
+void add_peer(const sampler& out, const control::ring_peer_status& peer) {
     // Add no sample while the volume is not responding on this node, because 0 would mean that the
     // peer is dead.
-    if (state != "unseen") {
-        out.gauge("diskhb_peer_alive",
-                  "Whether the peer is still writing heartbeats to the volume.", names,
-                  one_if(state == "alive" || state == "late"));
+    if (peer.state != "unseen") {
+        out.gauge("alive", "Whether the peer is still writing heartbeats to the volume.",
+                  peer.state == "alive" || peer.state == "late");
     }
-    out.gauge("diskhb_peer_late",
-              "Whether the peer is reading this node's writes later than the read deadline.", names,
-              one_if(state == "late"));
-    out.gauge("diskhb_peer_acknowledges", "Whether the peer is reading this node's writes.", names,
-              one_if(peer.acknowledges_us));
-    out.gauge("diskhb_peer_hears_this_node",
-              "Whether the peer is still reading this node's heartbeats.", names,
-              one_if(peer.hears_us.value_or(false)));
-    gauge_seconds(out, "diskhb_peer_heard_ago_seconds", "Time since the peer's last heartbeat.",
-                  names, peer.heard_ago_ms);
-    out.gauge("diskhb_peer_unread_frames", "Frames from this node that the peer has not read yet.",
-              names, peer.unread_by_peer);
-    out.counter("diskhb_peer_frames_read_total", "Frames from the peer that this node has read.",
-                names, peer.frames_read);
-    out.counter("diskhb_peer_frames_lost_total",
-                "Frames from the peer that were lost before this node could read them.", names,
-                peer.frames_lost);
-    add_latencies(out, "diskhb_peer_lag_seconds",
-                  "Time from a write by this node to the peer's acknowledgement.", names,
-                  peer.lag_us_p50, peer.lag_us_p99);
-    out.gauge("diskhb_peer_lag_most_seconds",
+    out.gauge("late",
+              "Whether the peer is reading this node's writes later than the read deadline.",
+              peer.state == "late");
+    out.gauge("acknowledges", "Whether the peer is reading this node's writes.",
+              peer.acknowledges_us);
+    out.gauge("hears_this_node", "Whether the peer is still reading this node's heartbeats.",
+              peer.hears_us.value_or(false));
+    out.seconds("heard_ago", "Time since the peer's last heartbeat.", peer.heard_ago_ms);
+    out.gauge("unread_frames", "Frames from this node that the peer has not read yet.",
+              peer.unread_by_peer);
+    out.total("frames_read", "Frames from the peer that this node has read.", peer.frames_read);
+    out.total("frames_lost",
+              "Frames from the peer that were lost before this node could read them.",
+              peer.frames_lost);
+    out.latency("lag", "Time from a write by this node to the peer's acknowledgement.",
+                peer.lag_us_p50, peer.lag_us_p99);
+    out.gauge("lag_most_seconds",
               "Longest time from a write by this node to the peer's acknowledgement since diskhbd "
               "was started.",
-              names, peer.lag_us_most / 1e6);
-    out.counter("diskhb_peer_deadline_breaches_total",
-                "Writes by this node that the peer read later than the read deadline.", names,
-                peer.deadline_breaches);
-    out.counter("diskhb_peer_deadline_bursts_total",
-                "Number of times the peer began to read later than the read deadline.", names,
-                peer.deadline_bursts);
+              peer.lag_us_most / 1e6);
+    out.total("deadline_breaches",
+              "Writes by this node that the peer read later than the read deadline.",
+              peer.deadline_breaches);
+    out.total("deadline_bursts",
+              "Number of times the peer began to read later than the read deadline.",
+              peer.deadline_bursts);
 }
 
-void add_ring_states(exposition& out, const std::string& name, const std::string& help,
-                     const labels& names, const std::string& current) {
-    for (const auto state :
-         {ring_state_name(ring_state::waiting_for_volume),
-          ring_state_name(ring_state::watching_slot), ring_state_name(ring_state::running),
-          "silent", ring_state_name(ring_state::volume_lost), ring_state_name(ring_state::refused),
-          ring_state_name(ring_state::stopped)}) {
-        auto with_state = names;
-        with_state.emplace_back("state", state);
-        out.gauge(name, help, with_state, one_if(current == state));
-    }
+// A volume from which this node reads copies of other nodes' writes.
+void add_receive_area(const sampler& out, const control::receive_status& area) {
+    out.label("info", "Nodes whose writes are read from the receive volume", "nodes",
+              fmt::format("{}", fmt::join(area.nodes, ",")));
+    out.volume_state("State of the receive volume: 1 for the current state, 0 for the others.",
+                     area);
+    out.io_error(area.io_errno);
+    out.seconds("read_ago", "Time since the node table of the receive volume was last read.",
+                area.seen_ago_ms);
+    out.seconds("io_pending", "Age of the oldest pending read from the receive volume.",
+                area.io_pending_ms);
+    out.latency("read_latency", "Latency of reads from the receive volume.",
+                area.read_latency_us_p50, area.read_latency_us_p99);
 }
 
-// Adds the metrics of a receive volume, from which this node reads copies of other nodes' writes.
-void add_receive_area(exposition& out, const std::string& ring,
-                      const control::receive_status& area) {
-    const labels names = {{"ring", ring}, {"volume", area.volume}};
-    auto with_nodes = names;
-    with_nodes.emplace_back("nodes", fmt::format("{}", fmt::join(area.nodes, ",")));
-    out.gauge("diskhb_receive_info",
-              "Nodes whose writes are read from the receive volume, in the label nodes; the value "
-              "is always 1.",
-              with_nodes, 1);
-    add_ring_states(out, "diskhb_receive_state",
-                    "State of the receive volume: 1 for the current state, 0 for the others.",
-                    names, volume_state_text(area.state, area.io_pending_ms));
-    add_io_error(out, "diskhb_receive_io_error", names, area.io_errno);
-    gauge_seconds(out, "diskhb_receive_read_ago_seconds",
-                  "Time since the node table of the receive volume was last read.", names,
-                  area.seen_ago_ms);
-    gauge_seconds(out, "diskhb_receive_io_pending_seconds",
-                  "Age of the oldest pending read from the receive volume.", names,
-                  area.io_pending_ms);
-    add_latencies(out, "diskhb_receive_read_latency_seconds",
-                  "Latency of reads from the receive volume.", names, area.read_latency_us_p50,
-                  area.read_latency_us_p99);
-}
-
-void add_copy_command(exposition& out, const labels& names,
-                      const control::replication_status& copy) {
-    out.gauge("diskhb_copy_run_seconds", "Duration of the last run of the copy command.", names,
-              copy.last_run_ms.value_or(0) / 1000);
-    out.counter("diskhb_copy_runs_total", "Runs of the copy command.", names,
-                copy.runs.value_or(0));
-    out.counter("diskhb_copy_failures_total", "Failed runs of the copy command.", names,
-                copy.failures.value_or(0));
-    out.counter("diskhb_copy_timeouts_total", "Runs of the copy command that were killed.", names,
-                copy.timeouts.value_or(0));
-    out.counter("diskhb_copy_writes_total", "Writes by this node that the copy command has copied.",
-                names, copy.flushes.value_or(0));
-}
-
-void add_copy_builtin(exposition& out, const labels& names,
-                      const control::replication_status& copy) {
-    add_latencies(out, "diskhb_copy_lag_seconds",
-                  "Time from finding a write until it has been copied to the target.", names,
-                  copy.lag_us_p50.value_or(0), copy.lag_us_p99.value_or(0));
-    out.gauge("diskhb_copy_lag_most_seconds",
-              "Longest time taken to copy a write to the target since diskhb-copyd was started.",
-              names, copy.lag_us_most.value_or(0) / 1e6);
-    out.counter("diskhb_copy_blocks_announced_total", "Table blocks written to the copy target.",
-                names, copy.blocks_announced.value_or(0));
-    out.counter("diskhb_copy_ring_bytes_total", "Bytes of the log written to the copy target.",
-                names, copy.ring_bytes_written.value_or(0));
-}
-
-// Adds the metrics of the replication of this node's writes to the other site.
-void add_copy(exposition& out, const std::string& ring, const control::replication_status& copy) {
-    const auto& mode = copy.mode;
-    if (mode.empty() || mode == "none") {
+// The replication of this node's writes to the other site.
+void add_copy(const sampler& out, const control::replication_status& copy) {
+    if (copy.mode.empty() || copy.mode == "none") {
         return;
     }
-    const labels names = {{"ring", ring}};
-    out.gauge(
-        "diskhb_copy_info",
-        "Mode in which this node's writes are copied, in the label mode; the value is always 1.",
-        {{"ring", ring}, {"mode", mode}}, 1);
-    out.counter("diskhb_copy_peer_requests_total", "Requests from other nodes to copy immediately.",
-                names, copy.peer_requests.value_or(0));
-    if (mode == "storage") {
+    out.label("info", "Mode in which this node's writes are copied", "mode", copy.mode);
+    out.total("peer_requests", "Requests from other nodes to copy immediately.",
+              copy.peer_requests.value_or(0));
+    if (copy.mode == "storage") {
         return;  // the storage reports no state
     }
-    const auto state = copy.state.value_or("");
-    out.gauge("diskhb_copy_ok", "Whether this node's writes are being copied without errors.",
-              names, one_if(is_copied(state)));
-    add_io_error(out, "diskhb_copy_io_error", names, copy.io_errno.value_or(0));
-    gauge_seconds(out, "diskhb_copy_behind_seconds",
-                  "Age of the oldest write that has not been copied yet.", names, copy.behind_ms);
-    out.counter("diskhb_copy_requests_total", "Requests from this node to copy immediately.", names,
-                copy.requests.value_or(0));
-    if (mode == "builtin") {
-        add_copy_builtin(out, names, copy);
-    } else {
-        add_copy_command(out, names, copy);
+    out.gauge("ok", "Whether this node's writes are being copied without errors.",
+              is_copied(copy.state.value_or("")));
+    out.io_error(copy.io_errno.value_or(0));
+    out.seconds("behind", "Age of the oldest write that has not been copied yet.", copy.behind_ms);
+    out.total("requests", "Requests from this node to copy immediately.",
+              copy.requests.value_or(0));
+    if (copy.mode == "builtin") {
+        out.latency("lag", "Time from finding a write until it has been copied to the target.",
+                    copy.lag_us_p50.value_or(0), copy.lag_us_p99.value_or(0));
+        out.gauge(
+            "lag_most_seconds",
+            "Longest time taken to copy a write to the target since diskhb-copyd was started.",
+            copy.lag_us_most.value_or(0) / 1e6);
+        out.total("blocks_announced", "Table blocks written to the copy target.",
+                  copy.blocks_announced.value_or(0));
+        out.total("ring_bytes", "Bytes of the log written to the copy target.",
+                  copy.ring_bytes_written.value_or(0));
+        return;
     }
+    out.seconds("run", "Duration of the last run of the copy command.",
+                copy.last_run_ms.value_or(0));
+    out.total("runs", "Runs of the copy command.", copy.runs.value_or(0));
+    out.total("failures", "Failed runs of the copy command.", copy.failures.value_or(0));
+    out.total("timeouts", "Runs of the copy command that were killed.", copy.timeouts.value_or(0));
+    out.total("writes", "Writes by this node that the copy command has copied.",
+              copy.flushes.value_or(0));
 }
 
-void add_ring(exposition& out, const control::ring_status& ring) {
-    const labels names = {{"ring", ring.interface}};
-    add_ring_states(out, "diskhb_ring_state",
-                    "State of the ring: 1 for the current state, 0 for the others.", names,
-                    volume_state_text(ring.state, ring.io_pending_ms));
-    out.gauge("diskhb_ring_interface_up", "Whether the interface of the ring is up.", names,
-              one_if(ring.interface_up));
-    out.gauge("diskhb_ring_interface_ok",
-              "Whether the interface of the ring is up, with its address and routes.", names,
-              one_if(ring.interface_up && !ring.interface_error));
+void add_ring(const sampler& out, const control::ring_status& ring) {
+    out.volume_state("State of the ring: 1 for the current state, 0 for the others.", ring);
+    out.gauge("interface_up", "Whether the interface of the ring is up.", ring.interface_up);
+    out.gauge("interface_ok",
+              "Whether the interface of the ring is up, with its address and routes.",
+              ring.interface_up && !ring.interface_error);
     // While the ring is running, io_errno is the error of a receive volume. add_receive_area()
     // reports that error.
     if (ring.state != ring_state_name(ring_state::running)) {
-        add_io_error(out, "diskhb_ring_io_error", names, ring.io_errno);
+        out.io_error(ring.io_errno);
     }
-    gauge_seconds(out, "diskhb_ring_io_pending_seconds",
-                  "Age of the oldest pending I/O on the ring's volume.", names, ring.io_pending_ms);
-    add_latencies(out, "diskhb_ring_write_latency_seconds",
-                  "Latency of writes to the ring's volume.", names, ring.write_latency_us_p50,
-                  ring.write_latency_us_p99);
-    add_latencies(out, "diskhb_ring_read_latency_seconds",
-                  "Latency of reads from the ring's volume.", names, ring.read_latency_us_p50,
-                  ring.read_latency_us_p99);
-    out.gauge("diskhb_ring_memory_bytes", "Memory used by the ring's buffers; fixed at start.",
-              names, ring.memory_bytes);
-    gauge_seconds(out, "diskhb_ring_ttl_seconds", "Age at which a frame is dropped.", names,
-                  ring.ttl_ms);
-    gauge_seconds(out, "diskhb_ring_read_deadline_seconds",
-                  "Time within which other nodes should read this node's writes.", names,
-                  ring.read_deadline_ms);
+    out.seconds("io_pending", "Age of the oldest pending I/O on the ring's volume.",
+                ring.io_pending_ms);
+    out.latency("write_latency", "Latency of writes to the ring's volume.",
+                ring.write_latency_us_p50, ring.write_latency_us_p99);
+    out.latency("read_latency", "Latency of reads from the ring's volume.",
+                ring.read_latency_us_p50, ring.read_latency_us_p99);
+    out.gauge("memory_bytes", "Memory used by the ring's buffers; fixed at start.",
+              ring.memory_bytes);
+    out.seconds("ttl", "Age at which a frame is dropped.", ring.ttl_ms);
+    out.seconds("read_deadline", "Time within which other nodes should read this node's writes.",
+                ring.read_deadline_ms);
     add_counters(out, ring);
     for (const auto& peer : ring.peers) {
-        add_peer(out, ring.interface, peer);
+        add_peer(out.about("peer").with_node(peer), peer);
     }
     for (const auto& area : ring.receive) {
-        add_receive_area(out, ring.interface, area);
+        add_receive_area(out.about("receive").with("volume", area.volume), area);
     }
-    add_copy(out, ring.interface, ring.copy);
+    add_copy(out.about("copy"), ring.copy);
 }
 
-void add_quorum_volume(exposition& out, const control::quorum_volume& volume) {
-    const labels names = {{"volume", volume.path}};
+void add_ring_daemon(const sampler& out, const control::ring_daemon_status& status) {
+    if (status.node_list) {
+        out.gauge("node_list_current",
+                  "Whether diskhbd is using the current node list from corosync.conf; 0 until "
+                  "diskhbd is reloaded.",
+                  status.node_list->is_current);
+    }
+    for (const auto& each : status.rings) {
+        add_ring(out.about("ring").with("ring", each.interface), each);
+    }
+    for (const auto& each : status.routes) {
+        add_route(out.about("route").with("route", each.name).with("ring", each.ring), each);
+    }
+    for (const auto& each : status.peers.value_or(control::peers_status()).paths) {
+        add_peer_path(out.about("peers").with_node(each).with("address", each.address), each);
+    }
+}
+
+void add_quorum_volume(const sampler& out, const control::quorum_volume& volume) {
     const auto pending_ms = static_cast<double>(volume.io_pending_ms);
-    out.gauge("diskhb_quorum_volume_ok", "Whether the quorum volume can be read and written.",
-              names, one_if(volume_state_text(volume.state, pending_ms) == "ok"));
-    add_io_error(out, "diskhb_quorum_volume_io_error", names, volume.io_errno);
-    gauge_seconds(out, "diskhb_quorum_volume_io_pending_seconds",
-                  "Age of the pending I/O on the quorum volume.", names, pending_ms);
-    add_latency(out, "diskhb_quorum_volume_write_latency_seconds",
-                "Latency of writes to the quorum volume.", names,
-                static_cast<double>(volume.write_latency_us_p50), "0.5");
-    add_latency(out, "diskhb_quorum_volume_read_latency_seconds",
-                "Latency of reads from the quorum volume.", names,
-                static_cast<double>(volume.read_latency_us_p50), "0.5");
-    out.counter("diskhb_quorum_volume_writes_total", "Writes to the quorum volume.", names,
-                volume.writes);
-    out.counter("diskhb_quorum_volume_reads_total", "Reads from the quorum volume.", names,
-                volume.reads);
-    out.counter("diskhb_quorum_volume_losses_total", "Number of times the quorum volume was lost.",
-                names, volume.times_lost);
-    out.counter("diskhb_quorum_volume_blocks_rejected_total",
-                "Rejected blocks that are intact, but belong to another volume, slot or version, "
-                "or have a field out of range.",
-                names, volume.blocks_rejected);
+    out.gauge("ok", "Whether the quorum volume can be read and written.",
+              volume_state_text(volume.state, pending_ms) == "ok");
+    out.io_error(volume.io_errno);
+    out.seconds("io_pending", "Age of the pending I/O on the quorum volume.", pending_ms);
+    out.latency("write_latency", "Latency of writes to the quorum volume.",
+                volume.write_latency_us_p50);
+    out.latency("read_latency", "Latency of reads from the quorum volume.",
+                volume.read_latency_us_p50);
+    out.total("writes", "Writes to the quorum volume.", volume.writes);
+    out.total("reads", "Reads from the quorum volume.", volume.reads);
+    out.total("losses", "Number of times the quorum volume was lost.", volume.times_lost);
+    out.total("blocks_rejected",
+              "Rejected blocks that are intact, but belong to another volume, slot or version, "
+              "or have a field out of range.",
+              volume.blocks_rejected);
 }
 
-void add_quorum(exposition& out, const control::quorum_daemon_status& status) {
+void add_quorum(const sampler& out, const control::quorum_daemon_status& status) {
     const auto& corosync = status.corosync;
-    out.gauge("diskhb_quorum_ready", "Whether this node's blocks are reaching the volumes in time.",
-              {}, one_if(status.ready));
-    out.gauge("diskhb_quorum_vote", "Whether the device votes for this node.", {},
-              one_if(status.vote.state == "yes"));
-    out.gauge("diskhb_quorum_vote_valid_seconds",
-              "Time until the vote expires if no further block is read.", {},
-              static_cast<double>(status.vote.valid_for_ms) / 1000);
-    out.gauge("diskhb_quorum_grant_holder", "Id of the node that holds the grant; 0 for none.", {},
+    out.gauge("ready", "Whether this node's blocks are reaching the volumes in time.",
+              status.ready);
+    out.gauge("vote", "Whether the device votes for this node.", status.vote.state == "yes");
+    out.seconds("vote_valid", "Time until the vote expires if no further block is read.",
+                status.vote.valid_for_ms);
+    out.gauge("grant_holder", "Id of the node that holds the grant; 0 for none.",
               status.grant ? status.grant->holder : 0);
-    out.gauge("diskhb_quorum_registered", "Whether the device is registered with Corosync.", {},
-              one_if(corosync.registered));
-    out.gauge("diskhb_quorum_quorate", "Whether Corosync reports that this node is quorate.", {},
-              one_if(corosync.quorate));
-    out.counter("diskhb_quorum_polls_total",
-                "Polls of the quorum device that Corosync has accepted.", {}, corosync.polls);
-    out.counter(
-        "diskhb_quorum_polls_refused_total",
+    out.gauge("registered", "Whether the device is registered with Corosync.", corosync.registered);
+    out.gauge("quorate", "Whether Corosync reports that this node is quorate.", corosync.quorate);
+    out.total("polls", "Polls of the quorum device that Corosync has accepted.", corosync.polls);
+    out.total(
+        "polls_refused",
         "Polls of the quorum device that Corosync has refused because its membership had changed.",
-        {}, corosync.polls_refused);
+        corosync.polls_refused);
     for (const auto& volume : status.volumes) {
-        add_quorum_volume(out, volume);
+        add_quorum_volume(out.about("quorum_volume").with("volume", volume.path), volume);
     }
     for (const auto& node : status.nodes) {
-        const labels names = {{"node", std::to_string(node.node)}, {"name", node.name}};
-        out.gauge("diskhb_quorum_node_running",
-                  "Whether the node's quorum daemon is alive on the volumes.", names,
-                  one_if(node.state == "running"));
-        out.gauge("diskhb_quorum_node_vote", "Whether the device votes for the node.", names,
-                  one_if(node.vote == "yes"));
+        const auto of_node = out.about("quorum_node").with_node(node);
+        of_node.gauge("running", "Whether the node's quorum daemon is alive on the volumes.",
+                      node.state == "running");
+        of_node.gauge("vote", "Whether the device votes for the node.", node.vote == "yes");
     }
 }
 
@@ -483,48 +375,41 @@ void add_quorum(exposition& out, const control::quorum_daemon_status& status) {
 
 std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
                          const std::optional<control::quorum_daemon_status>& quorum,
-                         last_drill drill_passed) {
-    exposition out;
+                         last_drill drill_passed,
+                         const std::optional<std::string>& in_maintenance) {
+    metric_families families;
+    const sampler out{families, "diskhb_"};
     add_daemon(out, ring);
     add_daemon(out, quorum);
     if (ring) {
-        add_node_list(out, *ring);
-        for (const auto& each : ring->rings) {
-            add_ring(out, each);
-        }
-        for (const auto& each : ring->routes) {
-            add_route(out, each);
-        }
-        for (const auto& each : ring->peers.value_or(control::peers_status()).paths) {
-            add_peer_path(out, each);
-        }
+        add_ring_daemon(out, *ring);
     }
     if (quorum) {
-        add_quorum(out, *quorum);
+        add_quorum(out.about("quorum"), *quorum);
     }
     if (drill_passed) {
-        out.gauge("diskhb_drill_last_passed_timestamp_seconds",
-                  "When this node last took part in a drill that passed; 0 if never.", {},
+        out.gauge("drill_last_passed_timestamp_seconds",
+                  "When this node last took part in a drill that passed; 0 if never.",
                   *drill_passed);
     }
     if (ring && ring->paths) {
-        add_paths(out, *ring->paths);
+        out.gauge(
+            "path_problems",
+            "Number of reasons why a rule for the paths cannot work; diskhb status lists them.",
+            ring->paths->problems.size());
+        for (const auto& path : ring->paths->nodes) {
+            add_node_path(out.about("path").with_node(path), path);
+        }
     }
-    return out.text();
-}
-
-std::string maintenance_metric(const std::optional<std::string>& node_name) {
-    exposition out;
-    out.gauge("diskhb_maintenance",
-              "Whether this node is in maintenance, and therefore not protected by diskhb.",
-              {{"name", node_name.value_or("")}}, one_if(node_name.has_value()));
-    return out.text();
-}
-
-std::string http_answer(const char* status, const std::string& type, const std::string& body) {
-    return fmt::format(
-        "HTTP/1.1 {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",
-        status, type, body.size(), body);
+    out.with("name", in_maintenance.value_or(""))
+        .gauge("maintenance",
+               "Whether this node is in maintenance, and therefore not protected by diskhb.",
+               in_maintenance.has_value());
+    std::string text;
+    for (const auto& [name, lines] : families) {
+        text += lines;
+    }
+    return text;
 }
 
 }  // namespace diskhb::cli

@@ -3,7 +3,6 @@
 // for node_exporter, or serves them on a loopback address. HTTP clients talk to this separate
 // program, so that they cannot keep a daemon busy.
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -11,15 +10,12 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
-#include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <fstream>
 #include <memory>
 
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/daemon_sockets.hpp"
-#include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/ring/metrics.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/host/daemon_status.hpp"
@@ -52,7 +48,7 @@ std::string gather(const metrics_command& command) {
     if (daemon::is_in_maintenance()) {
         std::ifstream(daemon::maintenance_path) >> name.emplace();
     }
-    return metrics_text(ring.status, quorum.status, read_last_drill()) + maintenance_metric(name);
+    return metrics_text(ring.status, quorum.status, read_last_drill(), name);
 }
 
 tcp::endpoint parse_endpoint(const std::string& text) {
@@ -76,101 +72,82 @@ tcp::endpoint parse_endpoint(const std::string& text) {
     return {address, static_cast<std::uint16_t>(port)};
 }
 
-// Handles one request per connection. Pending operations keep the session alive.
-class http_session : public std::enable_shared_from_this<http_session> {
-  public:
-    http_session(tcp::socket socket, const metrics_command& command,
-                 std::shared_ptr<std::size_t> open)
-        : socket_(std::move(socket)),
-          timer_(socket_.get_executor()),
-          command_(command),
-          open_(std::move(open)) {
-        ++*open_;
+// Evaluates only the request line.
+std::string http_answer(const std::string& request, const metrics_command& command) {
+    const auto answer = [](const char* status, const std::string& body, const char* detail = "") {
+        return fmt::format(
+            "HTTP/1.1 {}\r\nContent-Type: text/plain{}\r\nContent-Length: {}\r\n"
+            "Connection: close\r\n\r\n{}",
+            status, detail, body.size(), body);
+    };
+    const auto line = request.substr(0, request.find('\r'));
+    if (!line.starts_with("GET ")) {
+        return answer("405 Method Not Allowed", "only GET is supported\n");
     }
-    ~http_session() { --*open_; }
+    if (line.substr(4, line.find_first_of(" ?", 4) - 4) != "/metrics") {
+        return answer("404 Not Found", "see /metrics\n");
+    }
+    try {
+        return answer("200 OK", gather(command), "; version=0.0.4; charset=utf-8");
+    } catch (const setup_error& problem) {
+        return answer("500 Internal Server Error", fmt::format("{}\n", problem.what()));
+    }
+}
 
-    void start() {
-        timer_.expires_after(request_timeout);
-        timer_.async_wait([self = shared_from_this()](const error_code& error) {
-            if (!error) {
-                self->close();
-            }
-        });
-        asio::async_read_until(socket_, asio::dynamic_buffer(input_, request_bytes_max), "\r\n\r\n",
-                               [self = shared_from_this()](const error_code& error, std::size_t) {
-                                   error ? self->close() : self->answer();
-                               });
-    }
+// One request and its answer. Pending operations keep the session alive.
+struct http_session {
+    tcp::socket socket;
+    asio::steady_timer timer{socket.get_executor(), request_timeout};
+    std::string text{};
 
-  private:
-    void answer() {
-        try {
-            output_ = metrics_answer(input_, [this] { return gather(command_); });
-        } catch (const setup_error& problem) {
-            output_ = http_answer("500 Internal Server Error", "text/plain",
-                                  fmt::format("{}\n", problem.what()));
-        }
-        asio::async_write(
-            socket_, asio::buffer(output_),
-            [self = shared_from_this()](const error_code&, std::size_t) { self->close(); });
-    }
     void close() {
         error_code ignored;
-        timer_.cancel();
-        (void)socket_.shutdown(tcp::socket::shutdown_both, ignored);
-        (void)socket_.close(ignored);
+        timer.cancel();
+        (void)socket.shutdown(tcp::socket::shutdown_both, ignored);
+        (void)socket.close(ignored);
     }
-
-    tcp::socket socket_;
-    asio::steady_timer timer_;
-    const metrics_command& command_;
-    std::shared_ptr<std::size_t> open_;
-    std::string input_;
-    std::string output_;
 };
 
-class http_server {
-  public:
-    http_server(asio::io_context& loop, const metrics_command& command)
-        : command_(command), acceptor_(loop) {
-        const auto endpoint = parse_endpoint(command.listen);
-        error_code error;
-        acceptor_.open(endpoint.protocol(), error);
-        if (!error) {
-            acceptor_.set_option(tcp::acceptor::reuse_address(true));
-            acceptor_.bind(endpoint, error);
-        }
-        if (!error) {
-            acceptor_.listen(connections_max, error);
-        }
+void start_session(const std::shared_ptr<http_session>& session, const metrics_command& command) {
+    const auto close = [session](auto...) { session->close(); };
+    const auto answer = [session, close, &command](const error_code& error, std::size_t) {
         if (error) {
-            throw setup_error(exit_in_use,
-                              fmt::format("--listen {}: {}", command.listen, error.message()));
+            return close();
         }
-        accept();
-    }
-
-  private:
-    void accept() {
-        acceptor_.async_accept([this](const error_code& error, tcp::socket socket) {
-            // Close surplus connections without a response: the client is local, and will retry.
-            if (!error && *open_ < connections_max) {
-                std::make_shared<http_session>(std::move(socket), command_, open_)->start();
-            }
-            if (error != asio::error::operation_aborted) {
-                accept();
-            }
-        });
-    }
-
-    const metrics_command& command_;
-    tcp::acceptor acceptor_;
-    std::shared_ptr<std::size_t> open_ = std::make_shared<std::size_t>(0);
-};
+        session->text = http_answer(session->text, command);
+        asio::async_write(session->socket, asio::buffer(session->text), close);
+    };
+    session->timer.async_wait(close);
+    asio::async_read_until(session->socket, asio::dynamic_buffer(session->text, request_bytes_max),
+                           "\r\n\r\n", answer);
+}
 
 int serve(const metrics_command& command) {
+    const auto endpoint = parse_endpoint(command.listen);
     asio::io_context loop;
-    const http_server server(loop, command);
+    tcp::acceptor acceptor(loop);
+    try {
+        acceptor.open(endpoint.protocol());
+        acceptor.set_option(tcp::acceptor::reuse_address(true));
+        acceptor.bind(endpoint);
+        acceptor.listen(connections_max);
+    } catch (const boost::system::system_error& problem) {
+        throw setup_error(exit_in_use,
+                          fmt::format("--listen {}: {}", command.listen, problem.code().message()));
+    }
+    std::vector<std::weak_ptr<http_session>> open;
+    const std::function<void(const error_code&, tcp::socket)> accept = [&](const error_code& error,
+                                                                           tcp::socket socket) {
+        std::erase_if(open, [](const auto& each) { return each.expired(); });
+        // Close surplus connections without a response: the client is local, and will retry.
+        if (!error && open.size() < connections_max) {
+            const auto session = std::make_shared<http_session>(http_session{std::move(socket)});
+            open.push_back(session);
+            start_session(session, command);
+        }
+        acceptor.async_accept(accept);
+    };
+    acceptor.async_accept(accept);
     asio::signal_set signals(loop, SIGTERM, SIGINT);
     signals.async_wait([&loop](const error_code&, int) { loop.stop(); });
     loop.run();

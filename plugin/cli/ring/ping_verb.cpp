@@ -7,6 +7,7 @@
 #include <cmath>
 #include <ctime>
 #include <memory>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "plugin/control/command_output.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/json_output.hpp"
+#include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
@@ -33,23 +35,6 @@ struct ping_command {
     double interval_s = 1;
     double timeout_s = 1;
     bool json = false;
-};
-
-struct target {
-    std::string interface;
-    std::uint32_t node_id = 0;
-    std::string name;
-    std::string volume;
-
-    std::string text() const {
-        return name.empty() ? fmt::format("node {}", node_id)
-                            : fmt::format("node {} ({})", node_id, printable(name));
-    }
-};
-
-struct ping_sums {
-    std::uint32_t sent = 0;
-    std::vector<double> round_trips_us;
 };
 
 const control::ring_status& chosen_ring(const std::vector<control::ring_status>& rings,
@@ -72,13 +57,20 @@ const control::ring_status& chosen_ring(const std::vector<control::ring_status>&
                                         fmt::join(names, ", ")));
 }
 
-target find_target(const control::ring_daemon_status& status, const ping_command& command) {
+// The output before the first ping.
+control::ping_output find_target(const control::ring_daemon_status& status,
+                                 const ping_command& command) {
     const auto& ring = chosen_ring(status.rings, command.ring);
     std::vector<std::string> known;
     for (const auto& peer : ring.peers) {
         const auto id = std::to_string(peer.node);
         if (command.node == id || (!peer.name.empty() && command.node == peer.name)) {
-            return {ring.interface, peer.node, peer.name, ring.volume};
+            control::ping_output output;
+            output.node = peer.node;
+            output.name = printable(peer.name);
+            output.ring = ring.interface;
+            output.volume = printable(ring.volume);
+            return output;
         }
         known.push_back(peer.name.empty() ? id : peer.name);
     }
@@ -87,92 +79,56 @@ target find_target(const control::ring_daemon_status& status, const ping_command
                                   printable(command.node), ring.interface, fmt::join(known, ", ")));
 }
 
-void ping_once(control::control_client& client, const target& to, const ping_command& command,
-               ping_sums& sums) {
+// Sends one ping, counts it in `sums`, and returns the line that describes it.
+std::string ping_once(control::control_client& client, const ping_command& command,
+                      control::ping_output& sums) {
     const auto timeout = milliseconds(static_cast<std::int64_t>(command.timeout_s * 1000));
-    const control::request request{"ping", to.interface, to.node_id, {}, timeout.count()};
+    const control::request request{"ping", sums.ring, sums.node, {}, timeout.count()};
     const auto reply = client.ask(control::as_json(request), timeout + answer_timeout);
     ++sums.sent;
     control::reply_head head;
     control::read_json(reply, head);
-    if (head.ok) {
-        control::ping_reply answer;
-        control::read_json(reply, answer);
-        if (!answer.rtt_us) {
-            throw setup_error(exit_failed, "diskhbd's reply to a ping has no round trip time");
+    if (!head.ok) {
+        const auto error = printable(head.error.value_or(""));
+        if (const int code = head.exit_code.value_or(exit_failed); code != exit_failed) {
+            throw setup_error(code, error);
         }
-        sums.round_trips_us.push_back(*answer.rtt_us);
-        if (!command.json) {
-            fmt::print("reply from {}: seq={} time={:.3f} ms\n", to.text(), sums.sent,
-                       *answer.rtt_us / 1000);
-        }
-        return;
+        return fmt::format("seq={}: {}\n", sums.sent, error);
     }
-    const auto error = printable(head.error.value_or(""));
-    if (const int code = head.exit_code.value_or(exit_failed); code != exit_failed) {
-        throw setup_error(code, error);
+    control::ping_reply answer;
+    control::read_json(reply, answer);
+    if (!answer.rtt_us) {
+        throw setup_error(exit_failed, "diskhbd's reply to a ping has no round trip time");
     }
-    if (!command.json) {
-        fmt::print("seq={}: {}\n", sums.sent, error);
-    }
+    sums.rtt_us.push_back(*answer.rtt_us);
+    return fmt::format("reply from node {}: seq={} time={:.3f} ms\n",
+                       node_text(sums.node, sums.name), sums.sent, *answer.rtt_us / 1000);
 }
 
-struct round_trip_summary {
-    double min = 0;
-    double average = 0;
-    double max = 0;
-    double deviation = 0;
-    double p50 = 0;
-};
-
-round_trip_summary summarise(std::vector<double> values) {
-    if (values.empty()) {
-        return {};
+// Completes `sums` from its round trips, and returns it as text.
+std::string summarise(control::ping_output& sums) {
+    sums.received = sums.rtt_us.size();
+    const auto lost = static_cast<double>(sums.sent - sums.received);
+    sums.lost_percent = sums.sent == 0 ? 0 : 100.0 * lost / static_cast<double>(sums.sent);
+    auto text =
+        fmt::format("\n--- node {} ping statistics ---\n{} sent, {} received, {:.0f}% lost\n",
+                    node_text(sums.node, sums.name), sums.sent, sums.received, sums.lost_percent);
+    if (sums.received == 0) {
+        return text;
     }
-    std::sort(values.begin(), values.end());
-    double sum = 0;
-    double squares = 0;
-    for (const double value : values) {
-        sum += value;
-        squares += value * value;
-    }
-    const auto count = static_cast<double>(values.size());
-    const double average = sum / count;
-    return {values.front(), average, values.back(),
-            std::sqrt(std::max(0.0, squares / count - average * average)),
-            values[values.size() / 2]};
-}
-
-void print_summary(const target& to, const ping_command& command, const ping_sums& sums) {
-    const auto received = sums.round_trips_us.size();
-    const auto lost = sums.sent - received;
-    const double lost_percent = sums.sent == 0 ? 0 : 100.0 * static_cast<double>(lost) / sums.sent;
-    const auto times = summarise(sums.round_trips_us);
-    if (command.json) {
-        control::ping_output output;
-        output.node = to.node_id;
-        output.name = printable(to.name);
-        output.ring = to.interface;
-        output.volume = printable(to.volume);
-        output.sent = sums.sent;
-        output.received = received;
-        output.lost_percent = lost_percent;
-        output.rtt_us_min = times.min;
-        output.rtt_us_avg = times.average;
-        output.rtt_us_p50 = times.p50;
-        output.rtt_us_max = times.max;
-        output.rtt_us_mdev = times.deviation;
-        output.rtt_us = sums.round_trips_us;
-        print_output(output);
-        return;
-    }
-    fmt::print("\n--- {} ping statistics ---\n{} sent, {} received, {:.0f}% lost\n", to.text(),
-               sums.sent, received, lost_percent);
-    if (received != 0) {
-        fmt::print("round trip min/avg/max/mdev = {:.3f}/{:.3f}/{:.3f}/{:.3f} ms\n",
-                   times.min / 1000, times.average / 1000, times.max / 1000,
-                   times.deviation / 1000);
-    }
+    auto times = sums.rtt_us;
+    std::ranges::sort(times);
+    const auto count = static_cast<double>(times.size());
+    const double squares = std::inner_product(times.begin(), times.end(), times.begin(), 0.0);
+    sums.rtt_us_min = times.front();
+    sums.rtt_us_avg = std::accumulate(times.begin(), times.end(), 0.0) / count;
+    sums.rtt_us_p50 = times[times.size() / 2];
+    sums.rtt_us_max = times.back();
+    sums.rtt_us_mdev =
+        std::sqrt(std::max(0.0, squares / count - sums.rtt_us_avg * sums.rtt_us_avg));
+    return text + fmt::format("round trip min/avg/max/mdev = {:.3f}/{:.3f}/{:.3f}/{:.3f} ms\n",
+                              sums.rtt_us_min / 1000, sums.rtt_us_avg / 1000,
+                              sums.rtt_us_max / 1000, sums.rtt_us_mdev / 1000);
 }
 
 void pause(double seconds) {
@@ -189,23 +145,25 @@ int run_ping(const ping_command& command) {
     // with the name on the command line.
     control::ring_daemon_status status;
     control::read_json(client.demand({{"verb", "status"}}, answer_timeout), status);
-    const auto to = find_target(status, command);
+    auto sums = find_target(status, command);
+    const auto show = [&](const std::string& text) { fmt::print("{}", command.json ? "" : text); };
     // SIGINT interrupts the pause between pings and stops the loop, so that the summary is printed.
     catch_signals({SIGINT});
-    if (!command.json) {
-        fmt::print("PING {} over ring {} on {}\n", to.text(), to.interface, printable(to.volume));
-    }
-    ping_sums sums;
+    show(fmt::format("PING node {} over ring {} on {}\n", node_text(sums.node, sums.name),
+                     sums.ring, sums.volume));
     while (!interrupted) {
-        ping_once(client, to, command, sums);
+        show(ping_once(client, command, sums));
         (void)std::fflush(stdout);
         if (command.count != 0 && sums.sent >= command.count) {
             break;
         }
         pause(command.interval_s);
     }
-    print_summary(to, command, sums);
-    return sums.round_trips_us.empty() ? exit_failed : exit_ok;
+    show(summarise(sums));
+    if (command.json) {
+        print_output(sums);
+    }
+    return sums.received == 0 ? exit_failed : exit_ok;
 }
 
 }  // namespace

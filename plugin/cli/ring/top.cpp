@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <functional>
 #include <limits>
 
 #include "diskhb/statistics.hpp"
@@ -21,9 +22,6 @@ namespace {
 
 constexpr double unknown = std::numeric_limits<double>::quiet_NaN();
 
-double to_double(std::uint64_t value) { return static_cast<double>(value); }
-double to_double(const std::optional<std::uint64_t>& value) { return to_double(value.value_or(0)); }
-
 // For example "12.3 k", with prefixes for powers of 1000; "-" if unknown.
 std::string quantity(double value) {
     if (std::isnan(value)) {
@@ -38,60 +36,43 @@ std::string quantity(double value) {
     return fmt::format("{:.{}f}{}", value, unit == 0 || value >= 100 ? 0 : 1, units[unit]);
 }
 
-// The increase in a value per second. `unknown` if there is no earlier value, or if a restart of
-// the daemon has reset its counters.
-double rate(std::optional<double> before, double now, double seconds) {
-    const double grown = now - before.value_or(0);
-    return !before || seconds <= 0 || grown < 0 ? unknown : grown / seconds;
-}
+// A part of the status, at two times.
+template <class Status>
+struct change {
+    const Status* before;  // null if there is no earlier status
+    const Status& now;
+    double seconds;
 
-// The rate of `member`, from its values in two statuses. `before` is null if there is no earlier
-// status.
-template <class Status, class Number>
-double rate(const Status* before, const Status& now, Number Status::*member, double seconds) {
-    return rate(before == nullptr ? std::nullopt : std::optional(to_double(before->*member)),
-                to_double(now.*member), seconds);
-}
-
-// The rate of a counter of the ring. A counter that the daemon does not report counts as 0.
-double counter_rate(const control::ring_status* before, const control::ring_status& now,
-                    std::string_view name, double seconds) {
-    const auto count_in = [&](const control::ring_status& ring) {
-        return to_double(control::find_count(ring.counters, name));
-    };
-    return rate(before == nullptr ? std::nullopt : std::optional(count_in(*before)), count_in(now),
-                seconds);
-}
-
-template <class Status, class Key>
-const Status* find_by(const std::vector<Status>& list, Key Status::*key, const Status& like) {
-    const auto found = std::ranges::find(list, like.*key, key);
-    return found == list.end() ? nullptr : &*found;
-}
-
-// Frames lost per second, for all reasons.
-double loss_rate(const control::ring_status* before, const control::ring_status& now,
-                 double seconds) {
-    double sum = 0;
-    for (const auto& [name, count] : now.counters) {
-        if (name.starts_with("dropped_") || name.starts_with("lost_")) {
-            sum += counter_rate(before, now, name, seconds);
-        }
+    // The increase in a count per second. `unknown` if there is no earlier value, or if a restart
+    // of the daemon has reset its counters. A count that the daemon does not report counts as 0.
+    double rate(const auto& count_of) const {
+        const auto count_in = [&](const Status& status) {
+            return static_cast<double>(std::optional(std::invoke(count_of, status)).value_or(0));
+        };
+        const double grown = before == nullptr ? -1 : count_in(now) - count_in(*before);
+        return seconds <= 0 || grown < 0 ? unknown : grown / seconds;
     }
-    return sum;
-}
+    std::string per_second(const auto& count_of) const { return quantity(rate(count_of)); }
 
-std::vector<std::string> peer_cells(const control::ring_peer_status* before,
-                                    const control::ring_status& ring,
-                                    const control::ring_peer_status& peer, double seconds) {
-    using control::ring_peer_status;
+    // The change of `part`, which `key` identifies in the list that `list_of` selects.
+    template <class Part>
+    change<Part> of(const auto& list_of, const auto& key, const Part& part) const {
+        const auto list = before == nullptr ? std::span<const Part>() : std::span(before->*list_of);
+        const auto found = std::ranges::find(list, part.*key, key);
+        return {found == list.end() ? nullptr : &*found, part, seconds};
+    }
+};
+
+std::vector<std::string> peer_cells(const control::ring_status& ring,
+                                    const change<control::ring_peer_status>& seen) {
+    const auto& peer = seen.now;
     const auto ms = [](double lag_us) { return fmt::format("{:.1f} ms", lag_us / 1000); };
     return {node_text(peer.node, peer.name),
             state_text(peer_state_text(peer.state), peer.state == "alive", 0) +
                 (is_deaf(ring, peer) ? in_colour(colour::bad, ", does not hear us") : ""),
             age_text(peer.heard_ago_ms),
-            quantity(rate(before, peer, &ring_peer_status::frames_read, seconds)),
-            quantity(rate(before, peer, &ring_peer_status::frames_lost, seconds)),
+            seen.per_second(&control::ring_peer_status::frames_read),
+            seen.per_second(&control::ring_peer_status::frames_lost),
             std::to_string(peer.unread_by_peer),
             ms(peer.lag_us_p50),
             ms(peer.lag_us_p99),
@@ -107,8 +88,8 @@ std::string receive_line(const control::receive_status& area) {
 }
 
 // How this node's writes reach the other site; empty for a ring on one volume.
-std::string copy_line(const control::replication_status* before,
-                      const control::replication_status& copy, double seconds) {
+std::string copy_line(const change<control::replication_status>& seen) {
+    const auto& copy = seen.now;
     using control::replication_status;
     if (copy.mode != "builtin" && copy.mode != "command") {
         return copy.mode == "storage" ? "  copied by the storage\n" : "";
@@ -118,35 +99,38 @@ std::string copy_line(const control::replication_status* before,
     const auto head = fmt::format("  copied by {}: {}, {:.1f} ms behind, ",
                                   copy.mode == "builtin" ? "diskhb-copyd" : "a command",
                                   state_text(state, good, 0), copy.behind_ms.value_or(0));
-    const auto per_second = [&](auto member) {
-        return quantity(rate(before, copy, member, seconds));
-    };
     if (copy.mode == "builtin") {
         return head + fmt::format("lag {:.1f} ms (p99 {:.1f}), {}/s, {}B/s\n",
                                   copy.lag_us_p50.value_or(0) / 1000,
                                   copy.lag_us_p99.value_or(0) / 1000,
-                                  per_second(&replication_status::blocks_announced),
-                                  per_second(&replication_status::ring_bytes_written));
+                                  seen.per_second(&replication_status::blocks_announced),
+                                  seen.per_second(&replication_status::ring_bytes_written));
     }
-    return head + fmt::format("a run takes {:.1f} ms, {}/s, {} failed\n",
-                              copy.last_run_ms.value_or(0), per_second(&replication_status::runs),
-                              copy.failures.value_or(0));
+    return head +
+           fmt::format("a run takes {:.1f} ms, {}/s, {} failed\n", copy.last_run_ms.value_or(0),
+                       seen.per_second(&replication_status::runs), copy.failures.value_or(0));
 }
 
-std::string ring_part(const control::ring_status* before, const control::ring_status& ring,
-                      double seconds, std::size_t width) {
+std::string ring_part(const change<control::ring_status>& seen, std::size_t width) {
+    const auto& ring = seen.now;
     const auto state = ring_state_text(ring);
     auto text = fmt::format("\n{} {}  link {}  {}{}\n", in_colour(colour::bold, ring.interface),
                             state_text(state, state == "running", 0), ring.link, ring.volume,
                             ring.error.empty() ? "" : "  " + ring.error);
-    const auto rate_of = [&](counter which) {
-        return counter_rate(before, ring, counter_name(which), seconds);
+    const auto named_rate = [&](std::string_view name) {
+        return seen.rate(
+            [&](const auto& each) { return control::find_count(each.counters, name); });
     };
-    text += fmt::format(
-        "  out {}/s, {}B/s   in {}/s, {}B/s   dropped {}/s\n",
-        quantity(rate_of(counter::frames_submitted)), quantity(rate_of(counter::bytes_submitted)),
-        quantity(rate_of(counter::frames_delivered)), quantity(rate_of(counter::bytes_delivered)),
-        quantity(loss_rate(before, ring, seconds)));
+    const auto rate_of = [&](counter which) { return named_rate(counter_name(which)); };
+    double lost = 0;
+    for (const auto& [name, count] : ring.counters) {
+        lost += name.starts_with("dropped_") || name.starts_with("lost_") ? named_rate(name) : 0;
+    }
+    text += fmt::format("  out {}/s, {}B/s   in {}/s, {}B/s   dropped {}/s\n",
+                        quantity(rate_of(counter::frames_submitted)),
+                        quantity(rate_of(counter::bytes_submitted)),
+                        quantity(rate_of(counter::frames_delivered)),
+                        quantity(rate_of(counter::bytes_delivered)), quantity(lost));
     text += fmt::format(
         "  volume: writes {}/s, {:.0f} us (p99 {:.0f})   reads {}/s, {:.0f} us (p99 {:.0f})   "
         "oldest I/O {:.0f} ms\n",
@@ -157,7 +141,8 @@ std::string ring_part(const control::ring_status* before, const control::ring_st
     for (const auto& area : ring.receive) {
         text += receive_line(area);
     }
-    text += copy_line(before == nullptr ? nullptr : &before->copy, ring.copy, seconds);
+    text +=
+        copy_line({seen.before == nullptr ? nullptr : &seen.before->copy, ring.copy, seen.seconds});
     table peers({{"node", 0, true},
                  {"state", 0, true},
                  {"heard ago", 1},
@@ -168,10 +153,8 @@ std::string ring_part(const control::ring_status* before, const control::ring_st
                  {"lag p99", 4},
                  {"breaches", 7}});
     for (const auto& peer : ring.peers) {
-        const auto* const old =
-            before == nullptr ? nullptr
-                              : find_by(before->peers, &control::ring_peer_status::node, peer);
-        peers.add(peer_cells(old, ring, peer, seconds));
+        peers.add(peer_cells(
+            ring, seen.of(&control::ring_status::peers, &control::ring_peer_status::node, peer)));
     }
     return text + peers.text(width);
 }
@@ -184,17 +167,15 @@ std::string peers_part(const top_facts& input, const control::peers_status& peer
                  {"ring out", 1},
                  {"ring in", 2},
                  {"changes", 3}});
+    const change<control::peers_status> all{
+        input.before && input.before->peers ? &*input.before->peers : nullptr, peers,
+        input.seconds};
     for (const auto& path : peers.paths) {
-        const auto* const before =
-            input.before && input.before->peers
-                ? find_by(input.before->peers->paths, &peer_path_status::address, path)
-                : nullptr;
-        const auto per_second = [&](auto member) {
-            return quantity(rate(before, path, member, input.seconds)) + "B/s";
-        };
+        const auto seen = all.of(&control::peers_status::paths, &peer_path_status::address, path);
         paths.add({node_text(path.node, path.name), path.address, peer_way_text(path),
-                   per_second(&peer_path_status::bytes_sent),
-                   per_second(&peer_path_status::bytes_received), std::to_string(path.changes)});
+                   seen.per_second(&peer_path_status::bytes_sent) + "B/s",
+                   seen.per_second(&peer_path_status::bytes_received) + "B/s",
+                   std::to_string(path.changes)});
     }
     return "\n" + in_colour(colour::bold, "peers") + "\n" + paths.text(input.width);
 }
@@ -222,11 +203,12 @@ std::string top_picture(const top_facts& input) {
         text = fmt::format("node {} of cluster {}, diskhbd {}, up {}\n",
                            node_text(now.node, now.name), in_colour(colour::bold, now.cluster_name),
                            now.version, duration_text(static_cast<double>(now.uptime_s)));
+        const change<control::ring_daemon_status> all{input.before ? &*input.before : nullptr, now,
+                                                      input.seconds};
         for (const auto& ring : now.rings) {
-            const auto* const before =
-                input.before ? find_by(input.before->rings, &control::ring_status::interface, ring)
-                             : nullptr;
-            text += ring_part(before, ring, input.seconds, input.width);
+            text += ring_part(
+                all.of(&control::ring_daemon_status::rings, &control::ring_status::interface, ring),
+                input.width);
         }
         text += now.paths ? path_lines(*now.paths) : "";
         text += now.peers ? peers_part(input, *now.peers) : "";

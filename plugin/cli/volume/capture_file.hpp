@@ -18,7 +18,6 @@ struct node_clock {
     source known_by = source::unknown;
     std::int64_t offset_ns = 0;  // time of day minus the node's clock; 0 if unknown
 };
-const char* clock_text(node_clock::source known_by) noexcept;
 
 class capture_file {
   public:
@@ -39,40 +38,28 @@ class capture_file {
     // Writes the frame if it is an IP packet; otherwise only counts it.
     void add(std::size_t interface, const captured_frame& frame);
     // Counts missing frames that are not included in any frame's missing_before.
-    void note_missing(std::size_t interface, std::uint64_t frames);
-    void flush();
+    void note_missing(std::size_t interface, std::uint64_t frames) {
+        interfaces_[interface].missing += frames;
+    }
+    void flush() { std::fflush(file_); }
     // Writes the statistics and closes the file.
     void finish();
 
     std::uint64_t packets() const noexcept { return packets_; }
     std::uint64_t missing() const noexcept;
-    std::vector<control::captured_interface> output() const;
+    const std::vector<control::captured_interface>& output() const { return interfaces_; }
     std::string text() const;  // the content of output() as text, one line per interface
 
   private:
-    void add_packet(std::size_t number, std::uint64_t submitted_ns,
-                    std::span<const std::byte> packet, const std::vector<std::string>& comments);
-
-    struct interface {
-        interface_facts facts;
-        std::uint64_t packets = 0;
-        std::uint64_t messages = 0;  // fragments of other programs' messages
-        std::uint64_t echoes = 0;
-        std::uint64_t others = 0;  // frames that are neither datagrams nor counted above
-        std::uint64_t not_ip = 0;
-        std::uint64_t missing = 0;
-        std::uint64_t unannounced = 0;
-        std::uint64_t first_ns = 0;  // time of day
-        std::uint64_t last_ns = 0;
-        // The gaps between frames: the first missing sequence number, and the number of missing
-        // frames.
-        std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;
-    };
+    void add_packet(std::size_t number, const captured_frame& frame,
+                    std::span<const std::byte> packet, bool is_first);
     void write(const std::vector<std::byte>& bytes);
+    [[noreturn]] void fail(int exit_code) const;
 
     std::string path_;
     std::FILE* file_ = nullptr;
-    std::vector<interface> interfaces_;
+    std::vector<control::captured_interface> interfaces_;
+    std::vector<node_clock> clocks_;  // of the interfaces
     std::uint64_t packets_ = 0;
 };
 

@@ -45,114 +45,78 @@ std::vector<slot_report> gather(const dump_command& command, const device::opene
         }
         const auto block =
             table.subspan(std::size_t{slot} * geometry.block_bytes, geometry.block_bytes);
-        auto report = report_table(block, volume.superblock, slot);
-        report.slots = slots;
-        if (!report.table_error && report.header.head != report.header.tail) {
-            report_ring(report, rings.read(geometry.log_offset(slot), geometry.log_bytes),
-                        volume.superblock);
-        }
-        reports.push_back(std::move(report));
+        const auto read_log = [&] {
+            return rings.read(geometry.log_offset(slot), geometry.log_bytes);
+        };
+        reports.push_back(report_slot(block, read_log, volume.superblock, slot, slots));
     }
     return reports;
 }
 
-void print_acknowledgements(const slot_report& report) {
-    for (format::slot_index peer = 0; peer < report.acknowledgements.size(); ++peer) {
-        const auto& each = report.acknowledgements[peer];
-        if (each.incarnation != 0) {
-            fmt::print(
-                "    has read node {:<3}  incarnation {}  frames before {}  messages before {}  "
-                "beat {}\n",
-                report.slots.node_of(peer), incarnation_text(each.incarnation), each.read_sequence,
-                each.message_sequence, each.beat);
-        }
-    }
-}
-
-void print_batches(const slot_report& report, bool all) {
-    const std::size_t count = report.batches.size();
+void print_batches(std::uint32_t node_id, const control::dumped_block& block, bool all) {
+    const std::size_t count = block.batches.size();
     const std::size_t hidden = all ? 0 : count - std::min(count, batches_shown);
     if (hidden > 0) {
-        fmt::print("    {} earlier batches (--node {} lists them)\n", hidden,
-                   report.slots.node_of(report.slot));
+        fmt::print("    {} earlier batches (--node {} lists them)\n", hidden, node_id);
     }
-    for (std::size_t index = hidden; index < count; ++index) {
-        const auto& each = report.batches[index];
-        const std::string what = each.frames == 0
-                                     ? std::string("padding")
-                                     : fmt::format("frames {} .. {}", each.first_sequence,
-                                                   each.first_sequence + each.frames - 1);
+    for (const auto& each : std::span(block.batches).subspan(hidden)) {
+        const auto last = each.first_sequence + each.frames - 1;
         fmt::print("    batch at {:<12}  {:>8}  {}\n", each.position, size_text(each.length_bytes),
-                   what);
+                   each.frames == 0 ? "padding"
+                                    : fmt::format("frames {} .. {}", each.first_sequence, last));
     }
-    for (const auto& [kind, blocks] : report.invalid) {
+    for (const auto& [kind, blocks] : block.invalid) {
         fmt::print("    {}\n", in_colour(colour::bad, fmt::format("{} blocks {}", blocks, kind)));
     }
 }
 
 void print_slot(const slot_report& report, bool all) {
     const auto& header = report.header;
-    if (report.table_error) {
-        const auto state = block_state_text(report.table_error);
-        fmt::print("node {:<3}  {}\n", report.slots.node_of(report.slot),
-                   report.table_error == errc::empty_block ? std::string("never seen")
-                                                           : in_colour(colour::bad, state));
+    if (report.table_error || header.incarnation == format::reservation_incarnation) {
+        fmt::print("{}", no_block_line(report.table_error ? report.output.node : header.node_id,
+                                       report.table_error));
         return;
     }
-    if (header.incarnation == format::reservation_incarnation) {
-        fmt::print("node {:<3}  reserved, never seen\n", header.node_id);
-        return;
-    }
+    const auto& block = *report.output.content;
     const bool running = header.state == format::node_state::running;
-    fmt::print("node {:<3}  {}  incarnation {}  beat {}\n", report.slots.node_of(report.slot),
-               in_colour(running ? colour::good : colour::bold, node_state_text(header.state)),
-               incarnation_text(header.incarnation), header.sequence);
-    fmt::print("    {}\n", statement_text(header.statement));
-    if (report.unknown_records > 0) {
-        fmt::print("    {} records of types unknown to this version of diskhb\n",
-                   report.unknown_records);
-    }
+    fmt::print("node {:<3}  {}  incarnation {}  beat {}\n{}", report.output.node,
+               in_colour(running ? colour::good : colour::bold, block.state), block.incarnation,
+               block.beat, statement_lines(header.statement, block.unknown_records));
     fmt::print(
         "    log from {} to {}, frames {} to {}, followed by {} frames stored in the table block\n",
-        header.tail, header.head, header.tail_sequence, header.head_sequence,
-        report.inline_frames.size());
-    print_acknowledgements(report);
-    for (const auto& each : report.inline_frames) {
-        fmt::print("    frame in the table block: {} to {}, {} B\n", frame_kind_text(each.kind),
-                   destination_text(each.destination, report.slots), each.length_bytes);
+        block.tail, block.head, block.tail_sequence, block.head_sequence,
+        block.inline_frames.size());
+    for (const auto& each : block.acknowledgements) {
+        fmt::print(
+            "    has read node {:<3}  incarnation {}  frames before {}  messages before {}  "
+            "beat {}\n",
+            each.node, each.incarnation, each.read_sequence, each.message_sequence, each.beat);
     }
-    print_batches(report, all);
+    for (const auto& each : block.inline_frames) {
+        fmt::print("    frame in the table block: {} to {}, {} B\n", each.kind, each.destination,
+                   each.length_bytes);
+    }
+    print_batches(report.output.node, block, all);
 }
 
-void print_text(const dump_command& command, const std::vector<slot_report>& reports) {
+int run_dump(const dump_command& command) {
+    const auto volume = open_for_reading(command.path);
+    control::dump_output output{
+        {{}, printable(command.path)}, cli::output_of(volume.superblock), {}};
     std::size_t never_seen = 0;
-    for (const auto& each : reports) {
-        const bool is_empty = each.table_error == errc::empty_block;
-        if (command.node == 0 && is_empty) {
+    for (const auto& each : gather(command, volume)) {
+        if (command.json) {
+            output.nodes.push_back(each.output);
+        } else if (command.node == 0 && each.table_error == errc::empty_block) {
             ++never_seen;
         } else {
             print_slot(each, command.node != 0);
         }
     }
-    if (never_seen > 0) {
-        fmt::print("{} slots never used\n", never_seen);
-    }
-}
-
-int run_dump(const dump_command& command) {
-    const auto volume = open_for_reading(command.path);
-    const auto reports = gather(command, volume);
     if (command.json) {
-        control::dump_output output;
-        output.volume = printable(command.path);
-        static_cast<control::superblock_output&>(output) = cli::output_of(volume.superblock);
-        for (const auto& each : reports) {
-            output.nodes.push_back(cli::output_of(each));
-        }
         print_output(output);
-    } else {
-        print_text(command, reports);
     }
+    fmt::print("{}", unused_slots_line(never_seen));
     return exit_ok;
 }
 

@@ -14,27 +14,29 @@ namespace {
 // the batch after this many failed reads.
 constexpr unsigned failures_max = 50;
 
-captured_frame copy_of(const format::frame& content, std::uint64_t sequence) {
-    captured_frame kept;
-    kept.sequence = sequence;
-    kept.submitted_ns = content.submitted_ns;
-    kept.destination = content.destination;
-    kept.kind = content.kind;
-    kept.payload.assign(content.payload.begin(), content.payload.end());
-    return kept;
+// The frames of a batch or a table block, up to the first damaged one.
+std::vector<captured_frame> frames_in(std::span<const std::byte> area, std::uint64_t sequence) {
+    std::vector<captured_frame> frames;
+    for (format::frame_reader reader(area); !reader.at_end(); ++sequence) {
+        const auto frame = reader.next();
+        if (!frame) {
+            break;
+        }
+        frames.push_back({sequence,
+                          frame->submitted_ns,
+                          frame->kind,
+                          {frame->payload.begin(), frame->payload.end()}});
+    }
+    return frames;
 }
 
 // Frames of one incarnation, by sequence number.
 using frame_map = std::map<std::uint64_t, captured_frame>;
 
 void collect(std::span<const std::byte> area, std::uint64_t first_sequence, frame_map& into) {
-    format::frame_reader reader(area);
-    for (auto sequence = first_sequence; !reader.at_end(); ++sequence) {
-        const auto frame = reader.next();
-        if (!frame) {
-            return;
-        }
-        into.try_emplace(sequence, copy_of(*frame, sequence));
+    for (auto& frame : frames_in(area, first_sequence)) {
+        const auto sequence = frame.sequence;
+        into.try_emplace(sequence, std::move(frame));
     }
 }
 
@@ -84,7 +86,6 @@ captured_incarnation finish(std::uint64_t incarnation, frame_map frames,
 slot_capture capture_slot(std::span<const std::byte> table_block, std::span<const std::byte> ring,
                           const format::superblock& volume, format::slot_index slot) {
     slot_capture found;
-    found.slot = slot;
     std::map<std::uint64_t, frame_map> incarnations;
     const auto table = format::decode_table(table_block, volume.geometry, volume.volume_uuid, slot);
     std::optional<std::uint64_t> end_sequence;
@@ -198,25 +199,14 @@ std::optional<slot_follower::range> slot_follower::on_ring(std::span<const std::
 }
 
 void slot_follower::add_area(std::span<const std::byte> area, std::uint64_t first_sequence) {
-    format::frame_reader reader(area);
-    for (auto sequence = first_sequence; !reader.at_end(); ++sequence) {
-        const auto frame = reader.next();
-        if (!frame) {
-            return;
+    for (auto& frame : frames_in(area, first_sequence)) {
+        if (compare_wrapping(frame.sequence, next_sequence_) >= 0) {
+            frame.missing_before = frame.sequence - next_sequence_;
+            missing_ += frame.missing_before;
+            next_sequence_ = frame.sequence + 1;
+            found_.push_back(std::move(frame));
         }
-        add(*frame, sequence);
     }
-}
-
-void slot_follower::add(const format::frame& content, std::uint64_t sequence) {
-    if (compare_wrapping(sequence, next_sequence_) < 0) {
-        return;
-    }
-    auto kept = copy_of(content, sequence);
-    kept.missing_before = sequence - next_sequence_;
-    missing_ += kept.missing_before;
-    next_sequence_ = sequence + 1;
-    found_.push_back(std::move(kept));
 }
 
 std::vector<captured_frame> slot_follower::take() { return std::exchange(found_, {}); }

@@ -20,7 +20,6 @@ namespace diskhb::cli {
 struct captured_frame {
     std::uint64_t sequence = 0;
     std::uint64_t submitted_ns = 0;  // by the writer's clock
-    format::slot_index destination = 0;
     format::frame_kind kind = format::frame_kind::datagram;
     std::vector<std::byte> payload;
     std::uint64_t missing_before = 0;  // number of frames missing just before this one
@@ -36,7 +35,6 @@ struct captured_incarnation {
 };
 
 struct slot_capture {
-    format::slot_index slot = 0;
     boost::system::error_code table_error;           // why the table block cannot be decoded
     std::optional<format::table_header> header;      // set if the table block is intact
     std::vector<captured_incarnation> incarnations;  // the latest incarnation is last
@@ -71,11 +69,9 @@ class slot_follower {
 
     std::uint64_t incarnation() const noexcept { return header_.incarnation; }
     std::uint64_t missing() const noexcept { return missing_; }
-    std::uint64_t clock_ns() const noexcept { return header_.clock_ns; }
 
   private:
     std::optional<range> wanted();
-    void add(const format::frame& content, std::uint64_t sequence);
     void add_area(std::span<const std::byte> area, std::uint64_t first_sequence);
 
     const format::superblock* volume_;

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "diskhb/error.hpp"
-#include "plugin/cli/quorum/quorum_attributes.hpp"
+#include "plugin/cli/quorum/quorum_status_text.hpp"
 #include "plugin/health/setup_check.hpp"
 
 namespace diskhb::cli {

@@ -63,17 +63,14 @@ TEST_F(file_test, an_existing_file_keeps_its_mode_and_attributes) {
     const bool has_attributes = setxattr(path.c_str(), "user.note", "kept", 4, 0) == 0;
     fs::permissions(path, static_cast<fs::perms>(0640));
     replace_file(path, "new");
-    copy_with_attributes(path, folder_ / "copy");
-    for (const auto& each : {path, folder_ / "copy"}) {
-        EXPECT_EQ(content(each), "new");
-        EXPECT_EQ(mode(each), 0640U);
-        std::string value(4, '\0');
-        if (has_attributes) {
-            EXPECT_EQ(getxattr(each.c_str(), "user.note", value.data(), value.size()), 4);
-            EXPECT_EQ(value, "kept");
-        }
+    EXPECT_EQ(content(path), "new");
+    EXPECT_EQ(mode(path), 0640U);
+    std::string value(4, '\0');
+    if (has_attributes) {
+        EXPECT_EQ(getxattr(path.c_str(), "user.note", value.data(), value.size()), 4);
+        EXPECT_EQ(value, "kept");
     }
-    EXPECT_EQ(files(), 2U);
+    EXPECT_EQ(files(), 1U);
 }
 
 TEST_F(file_test, follows_symbolic_links_even_if_dangling) {

@@ -51,16 +51,8 @@ std::vector<std::byte> encoded(const format::quorum_block& content) {
     return block;
 }
 
-std::string text_of(const quorum_slot_report& report) {
-    std::string text;
-    for (const auto& line : to_lines(report)) {
-        text += line + "\n";
-    }
-    return text;
-}
-
 TEST(quorum_slot_report, shows_vote_grant_and_what_was_read) {
-    const auto text = text_of(report_quorum_slot(encoded(holder()), volume, 2));
+    const auto text = to_text(report_quorum_slot(encoded(holder()), volume, 2));
     EXPECT_THAT(text,
                 HasSubstr("node 3    running  ring 1.1c with nodes 1 3  vote yes, under grant "
                           "130\n"));
@@ -78,7 +70,7 @@ TEST(quorum_slot_report, shows_a_revoked_grant_and_its_successor) {
     block.successor = {2, 0x20};
     block.vote = format::vote_state::no;
     block.ready = false;
-    const auto text = text_of(report_quorum_slot(encoded(block), volume, 2));
+    const auto text = to_text(report_quorum_slot(encoded(block), volume, 2));
     EXPECT_THAT(text, HasSubstr("running, not ready"));
     EXPECT_THAT(text, HasSubstr("vote no\n"));
     EXPECT_THAT(text, HasSubstr("grant 130: revoked"));
@@ -88,13 +80,13 @@ TEST(quorum_slot_report, shows_a_revoked_grant_and_its_successor) {
 
 TEST(quorum_slot_report, reports_why_a_slot_cannot_be_read) {
     auto block = encoded(holder());
-    EXPECT_THAT(text_of(report_quorum_slot(block, volume, 1)), HasSubstr("misplaced"));
+    EXPECT_THAT(to_text(report_quorum_slot(block, volume, 1)), HasSubstr("misplaced"));
     block[200] ^= std::byte{1};
     const auto torn = report_quorum_slot(block, volume, 2);
-    EXPECT_THAT(text_of(torn), HasSubstr("node 3    torn"));
+    EXPECT_THAT(to_text(torn), HasSubstr("node 3    torn"));
     EXPECT_EQ(control::as_json(output_of(torn)), json({{"node", 3}, {"block", "torn"}}));
     const std::vector<std::byte> empty(volume.geometry.block_bytes);
-    EXPECT_THAT(text_of(report_quorum_slot(empty, volume, 2)), HasSubstr("never seen"));
+    EXPECT_THAT(to_text(report_quorum_slot(empty, volume, 2)), HasSubstr("never seen"));
 }
 
 TEST(quorum_slot_report, has_every_field_in_json) {
@@ -143,11 +135,12 @@ TEST(quorum_status, shows_voters_holder_and_volume_states) {
     EXPECT_THAT(text,
                 HasSubstr("vote yes for 70 s, under grant 1152, valid for another 2610 ms\n"));
     EXPECT_THAT(text, HasSubstr("grant 1152 held by node 2 (n2) for 70 s, renewed 141 times, last "
-                                "seen 210 ms ago; ring 1.1c with nodes 1 2 3 4\n"));
-    EXPECT_THAT(text, HasSubstr("Corosync connected, device registered, quorate; ring 1.1c"));
+                                "seen 210 ms ago; membership 1.1c with nodes 1 2 3 4\n"));
+    EXPECT_THAT(text, HasSubstr("Corosync connected, device registered, quorate; membership 1.1c"));
     EXPECT_THAT(text, HasSubstr("volume /dev/disk/by-id/x: lost, the device reported an error"));
     EXPECT_THAT(text, HasSubstr("no response for 3.2 s"));
-    EXPECT_THAT(text, HasSubstr("\n  2 (n2)  silent  1.1c  (yes) "));
+    EXPECT_THAT(text, HasSubstr("\n  2 (n2)  silent  1.1c        (yes) "));
+    EXPECT_THAT(text, Not(HasSubstr("ring")));
     EXPECT_THAT(text, HasSubstr("    never  yes\n"));
 }
 

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "format/batch.hpp"
+
 namespace diskhb::cli {
 namespace {
 
@@ -51,22 +53,25 @@ class slot_report_of : public testing::Test {
         format::seal_padding(at_head(), volume.geometry, identity(), header.head_sequence);
         header.head = (header.head / ring.size() + 1) * ring.size();
     }
-    slot_report report(std::span<const std::byte> inline_frames = {}, std::uint32_t count = 0) {
+    control::dumped_block report(std::span<const std::byte> inline_frames = {},
+                                 std::uint32_t count = 0) {
         std::vector<std::byte> block(block_bytes);
         std::vector<format::acknowledgement> acknowledgements(4);
         acknowledgements[0] = {11, 12, 13};
         format::encode_table(block, volume.geometry, volume.volume_uuid, header, acknowledgements,
                              inline_frames, count);
-        auto made = report_table(block, volume, slot);
+        const auto made = report_of(block);
         EXPECT_FALSE(made.table_error);
-        report_ring(made, ring, volume);
-        return made;
+        EXPECT_EQ(made.header, header);
+        return made.output.content.value();
+    }
+    slot_report report_of(std::span<const std::byte> block) {
+        return report_slot(block, [this] { return std::span(ring); }, volume, slot, {});
     }
 };
 
 TEST_F(slot_report_of, an_empty_log_has_no_batches) {
     const auto made = report();
-    EXPECT_EQ(made.header, header);
     EXPECT_TRUE(made.batches.empty());
     EXPECT_TRUE(made.invalid.empty());
     EXPECT_EQ(made.acknowledgements[0].read_sequence, 12U);
@@ -96,7 +101,7 @@ TEST_F(slot_report_of, a_damaged_batch_does_not_hide_the_next_one) {
     const auto made = report();
     EXPECT_EQ(made.batches.size(), 2U);
     EXPECT_EQ(made.batches.back().first_sequence, 103U);
-    EXPECT_EQ(made.invalid.at("torn"), 1U);
+    EXPECT_EQ(control::find_count(made.invalid, "torn"), 1U);
     std::uint64_t blocks = 0;
     for (const auto& [kind, count] : made.invalid) {
         blocks += count;
@@ -116,7 +121,7 @@ TEST_F(slot_report_of, an_overwritten_log_shows_it_as_lapped) {
     header.tail_sequence = 0;
     const auto made = report();
     EXPECT_TRUE(made.batches.empty());
-    EXPECT_EQ(made.invalid.at("lapped"), 1U);
+    EXPECT_EQ(control::find_count(made.invalid, "lapped"), 1U);
 }
 
 TEST_F(slot_report_of, inline_frames_are_listed) {
@@ -125,11 +130,7 @@ TEST_F(slot_report_of, inline_frames_are_listed) {
     ASSERT_TRUE(format::append_frame(
         area, used, {.destination = 0, .kind = format::frame_kind::echo_request, .payload = {}}));
     ASSERT_TRUE(format::append_frame(area, used, {.payload = std::span(area).first(10)}));
-    const auto made = report(std::span(area).first(used), 2);
-    ASSERT_EQ(made.inline_frames.size(), 2U);
-    const auto output = output_of(made);
-    ASSERT_TRUE(output.content);
-    const auto& block = *output.content;
+    const auto block = report(std::span(area).first(used), 2);
     ASSERT_EQ(block.inline_frames.size(), 2U);
     EXPECT_EQ(block.inline_frames[0].kind, "echo_request");
     EXPECT_EQ(block.inline_frames[0].destination, "1");
@@ -141,9 +142,9 @@ TEST_F(slot_report_of, inline_frames_are_listed) {
 
 TEST_F(slot_report_of, an_invalid_table_block_shows_only_the_error) {
     const std::vector<std::byte> block(block_bytes);
-    const auto made = report_table(block, volume, slot);
+    const auto made = report_of(block);
     EXPECT_EQ(made.table_error, errc::empty_block);
-    EXPECT_EQ(control::as_json(output_of(made)).dump(), R"({"node":3,"block":"empty_block"})");
+    EXPECT_EQ(control::as_json(made.output).dump(), R"({"node":3,"block":"empty_block"})");
 }
 
 }  // namespace
