@@ -8,6 +8,7 @@
 #include <string>
 
 #include "diskhb/copy.hpp"
+#include "diskhb/error.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/config/quorum_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
