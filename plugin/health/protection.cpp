@@ -146,8 +146,8 @@ class cluster_judge {
         }
         for (const auto& [node_id, note] : picture_.notes) {
             // Both ends of a link report the choice; this node's report is enough.
-            if (!note.choice.empty() &&
-                (node_id == picture_.local_node_id || own_choice().empty())) {
+            if (!note.choice.empty() && (node_id == picture_.local_node_id ||
+                                         note_from(picture_.local_node_id).choice.empty())) {
                 add(note.ring_stands_back ? protection::none : protection::degraded,
                     {note.ring_stands_back ? error : advice,
                      node_id == picture_.local_node_id ? note.choice : of(node_id, note.choice),
@@ -159,15 +159,14 @@ class cluster_judge {
         }
     }
 
-    std::string own_choice() const {
-        const auto own = picture_.notes.find(picture_.local_node_id);
-        return own == picture_.notes.end() ? "" : own->second.choice;
+    control::node_note note_from(std::uint32_t node_id) const {
+        const auto found = picture_.notes.find(node_id);
+        return found == picture_.notes.end() ? control::node_note() : found->second;
     }
 
-    bool has_choice(bool ring_stands_back) const {
-        return std::ranges::any_of(picture_.notes, [&](const auto& each) {
-            return !each.second.choice.empty() && each.second.ring_stands_back == ring_stands_back;
-        });
+    bool does_ring_stand_back() const {
+        return std::ranges::any_of(picture_.notes,
+                                   [](const auto& each) { return each.second.ring_stands_back; });
     }
 
     void judge_daemon(std::uint32_t node_id, const drill::view& seen) {
@@ -243,7 +242,9 @@ class cluster_judge {
         });
         const bool is_general =
             std::ranges::all_of(members_, [&](auto each) { return is_cut_off(each, by_network); });
-        if (has_choice(false)) {
+        if (const auto choice =
+                note_from(view(row.node) != nullptr ? row.node : picture_.local_node_id);
+            !choice.choice.empty() && !choice.ring_stands_back) {
             row.network = "faulty";
             return;
         }
@@ -268,7 +269,7 @@ class cluster_judge {
         const bool is_unheard =
             view(row.node) == nullptr && !is_heard(row.node) && !is_blind(picture_.local_node_id);
         if ((missing.empty() && !is_unheard) || is_blind(row.node) || is_in_maintenance(row.node) ||
-            has_choice(true)) {
+            does_ring_stand_back()) {
             return;
         }
         // Without another witness, nothing is known about how this node is heard.

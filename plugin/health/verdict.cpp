@@ -21,7 +21,10 @@ ring_facts facts_of_ring(const control::ring_status& ring) {
     facts.write_us = ring.write_latency_us_p50;
     facts.read_us = ring.read_latency_us_p50;
     if (ring.state != "running") {
-        facts.problem = fmt::format("ring {} is {}{}{}", ring.interface, ring.state,
+        const auto state = ring.state == "volume_lost"          ? "has lost its volume"
+                           : ring.state == "waiting_for_volume" ? "waits for its volume"
+                                                                : "is " + ring.state;
+        facts.problem = fmt::format("ring {} {}{}{}", ring.interface, state,
                                     ring.error.empty() ? "" : ": ", ring.error);
     } else if (!ring.interface_up) {
         facts.problem = fmt::format("interface {} is down", facts.interface);

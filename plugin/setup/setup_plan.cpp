@@ -89,6 +89,24 @@ class planner {
         return with_quorum_ && input_.cluster.votes && !input_.cluster.votes->has_device;
     }
 
+    std::string with_link() const {
+        const auto& conf = input_.conf;
+        const auto times = input_.measured.value_or(unmeasured);
+        conf_change change{plan_.link,
+                           ring_addresses(input_, plan_.link),
+                           config_.links(),
+                           corosync::needed_timers(conf, times),
+                           {}};
+        const auto draft =
+            corosync::parse_corosync_conf(edited(input_.conf_text, conf, change), conf.path);
+        // A network that keeps timers of its own may need a longer token for the switch.
+        if (!slow_links(draft, config_.links()).empty()) {
+            change.timers =
+                corosync::advise_timers(times, static_cast<unsigned>(conf.nodes.size()));
+        }
+        return edited(input_.conf_text, conf, change);
+    }
+
     void plan_files() {
         auto& text = plan_.new_config;
         text = input_.config.text ? *input_.config.text : new_config(input_, plan_.link);
@@ -107,13 +125,7 @@ class planner {
                     "Corosync has more than one link; stop the cluster, set protocol=sctp in "
                     "/etc/dlm/dlm.conf on all nodes, start the cluster, and run this again");
             }
-            wanted =
-                edited(wanted, input_.conf,
-                       {plan_.link,
-                        ring_addresses(input_, plan_.link),
-                        config_.links(),
-                        corosync::needed_timers(input_.conf, input_.measured.value_or(unmeasured)),
-                        {}});
+            wanted = with_link();
         }
         conf_ = settle_conf(input_, adds_device() ? with_device(input_, wanted, config_) : wanted,
                             plan_);

@@ -85,15 +85,15 @@ def body(lab, report):
     recover(lab)
 
     report.step("a fault between two other nodes")
-    lab.cut("n2|n3")
-    wait_until(lambda: "n2 has no network to n3" in diskhb(first, "status").stdout, 30, "the status to show it", 1)
+    lab.cut("n4|n5")
+    wait_until(lambda: "n4 has no network to n5" in diskhb(first, "status").stdout, 30, "the status to show it", 1)
     for words in (["maintenance", "on"], ["setup", "--remove", "--apply"], ["check", "--ring-idle"]):
         done = diskhb(first, *words)
-        report.check(done.returncode == 10 and "n2 and n3 depend on the ring" in done.stderr, f"{words}: {done.stdout}{done.stderr}")
+        report.check(done.returncode == 10 and "n4 and n5 depend on the ring" in done.stderr, f"{words}: {done.stdout}{done.stderr}")
     lab.heal()
     recover(lab)
 
-    second.run(["nft", LOSS])
+    third.run(["nft", LOSS])
     expect(report, first, "faulty network", 1)
 
 

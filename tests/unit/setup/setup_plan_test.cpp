@@ -104,6 +104,13 @@ TEST(setup_plan, raises_a_token_that_is_too_short_for_the_volume_or_the_switch) 
     EXPECT_TRUE(limits_of(planned_conf(plain_cluster(2, "    token: 1000\n")), {1}).leave_room());
 }
 
+TEST(setup_plan, raises_a_token_that_is_too_short_for_the_timers_of_the_network) {
+    const auto conf = planned_conf(
+        plain_cluster(2, "interface {\nknet_ping_interval: 400\nknet_ping_timeout: 1200\n}\n"));
+    EXPECT_EQ(conf.links[0].ping_timeout_ms, 1200U);
+    EXPECT_TRUE(limits_of(conf, {1}).leave_room());
+}
+
 TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
     auto input =
         plain_cluster(3, "    config_version: 3\n    interface {\n        linknumber: 0\n    }\n");
