@@ -52,7 +52,7 @@ def maintain(lab):
     expect_closed(lab, NEW)
     with without(lab, lab.n1, *STORAGE), without(lab, lab.n2, *STORAGE):
         pace.sleep(20)  # longer than WatchdogSec and TimeoutStopSec of the units
-        lab.on_nodes("diskhb maintenance | grep -x 'nodes in maintenance: 1, 2'")
+        lab.on_nodes("diskhb maintenance | grep -x 'nodes in maintenance: n1, n2'")
     for node in lab.nodes:
         expect(180, f"{node.name} reaches the array", lambda node=node: node.call(f"diskhb info {NEW}")[0] == 0)
     lab.on_nodes("diskhb maintenance off --timeout 200")

@@ -76,7 +76,7 @@ def warnings(lab):
     with without(lab, node, *STORAGE):
         for unit in DAEMONS:
             require_warning(unit, since, "volume|storage")
-        for command, untrue in (("diskhb status", "dhb0: running|unseen"), ("diskhb metrics", 'state="running"} 1'),
+        for command, untrue in (("diskhb status --verbose", "^protected|dhb0: running|unseen"), ("diskhb metrics", 'state="running"} 1'),
                                 ("systemctl show -p StatusText diskhbd", "running")):
             if found := re.search(untrue, node.call(command)[1]):
                 wrong.append(f"{command} says '{found[0]}' without the volume")

@@ -56,7 +56,7 @@ def on_the_holder(lab, report):
         expect(report, holder, command, code, "in maintenance, so diskhb does not protect it")
     expect(report, holder, "metrics", 0, f'diskhb_maintenance{{name="{holder.name}"}} 1')
     expect(report, holder, "maintenance", 0, "do not stop any node")
-    expect(report, others[0], "maintenance", 0, f"nodes in maintenance: {holder.id}\n")
+    expect(report, others[0], "maintenance", 0, f"nodes in maintenance: {holder.name}\n")
     expect(report, others[0], "setup --check", 1, f"{holder.name} is in maintenance")
     expect(report, others[0], "verdict --attributes", 0, "degraded=0")
     turn([holder], "off")
@@ -131,7 +131,7 @@ def body(lab, report):
     lab.wait_whole(60)
     lab.cut("n3")
     wait_link(lab, 0, False, 30, lab.nodes[2:])
-    refused(report, lab.nodes[0], "node 3 is reachable only over the ring")
+    refused(report, lab.nodes[0], "n1 and n3 depend on the ring")
     lab.nodes[0].end_process("corosync", signal.SIGKILL)
     refused(report, lab.nodes[0], "it is not known whether this node needs its volumes")
 

@@ -42,7 +42,7 @@ def without_uring(lab, report):
     methods = [each.ring_status().get("io") for each in lab.nodes]
     report.check(methods == ["posix", "uring"], f"the methods are {methods}")
     report.check(WARNING not in other.log_text("/var/log/diskhbd.log"), "a warning with io_uring")
-    report.check(", io posix\n" in node.run([node.program("bin/diskhb"), "status"], check=False).stdout,
+    report.check(", io posix\n" in node.run([node.program("bin/diskhb"), "status", "--verbose"], check=False).stdout,
                  "diskhb status does not show the method")
     for each in lab.nodes:
         each.end_process("diskhbd")
