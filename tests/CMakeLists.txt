@@ -39,7 +39,10 @@ add_script_test(lint.planted lint 300 style/planted_lint)
 set_tests_properties(style.sizes lint PROPERTIES ${DISKHB_COMPUTES_ON_ALL})
 add_script_test(runner "runner;quick" 300 runner/test_runner.py Rules)
 add_script_test(runner.planted_vote "lab;quick" 300 runner/test_runner.py Planted)
-set_tests_properties(runner.planted_vote PROPERTIES ${DISKHB_WAITS})
+add_script_test(releases.interface "admin;quick" 60 releases/compare interface)
+add_script_test(releases.alone "admin;quick" 180 releases/compare alone)
+add_script_test(releases.cluster "lab;quick" 900 lab/run ../releases/compare cluster)
+set_tests_properties(runner.planted_vote releases.cluster PROPERTIES ${DISKHB_WAITS})
 
 # Sets `result` to the targets that a folder and its subfolders build by default.
 function(targets_of folder result)
