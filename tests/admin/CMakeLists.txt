@@ -23,7 +23,8 @@ add_admin_test(documents 60)
 add_admin_test(tools 120)
 add_admin_test(cluster_status 60)
 add_admin_test(setup 300)
-add_admin_test(setup_files 600)
+add_admin_test(setup_files 600 Shapes)
+add_admin_test(setup_files 900 Apply)
 add_admin_test(journal 120)
 add_admin_test(routes 60)
 add_admin_test(accidents 180)
@@ -40,16 +41,18 @@ add_admin_test(first_setup 1500 crm)
 # Expects that no ping over a loop device is lost, which does not hold on a busy machine.
 set_tests_properties(admin.rootless PROPERTIES RUN_SERIAL ON)
 set(daemons admin.watchdog admin.journal admin.accidents)
+set_tests_properties(admin.setup_files_Apply PROPERTIES ${DISKHB_WAITS})
 set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
 # Clusters in containers.
 set(clusters admin.from_clone admin.machines admin.first_setup_pcs admin.first_setup_crm)
 set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
-set_property(TEST admin.rootless ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
+set_property(TEST admin.rootless admin.setup_files_Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
 
 # What tests/run runs without --full: all that neither build packages nor need a Debian root.
 set_property(TEST admin.units admin.rootless admin.agents admin.documents admin.tools admin.cluster_status
-    admin.setup admin.setup_files admin.routes admin.alerts ${daemons} APPEND PROPERTY LABELS quick)
+    admin.setup admin.setup_files_Shapes admin.setup_files_Apply admin.routes admin.alerts ${daemons}
+    APPEND PROPERTY LABELS quick)
 
 # What tests/run --full also runs on the other Debian suite.
 set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages
