@@ -16,7 +16,7 @@ DISK = "/dev/disk/by-path/*-lun-0"
 def named(node, word):
     """Waits until the status of both daemons on the node contains the word; returns how long that took."""
     return sum(expect(60, f"'{command}' on {node.name} says '{word}'", lambda command=command: word in node.call(command)[1].lower())
-               for command in ("diskhb status", "diskhb quorum status"))
+               for command in ("diskhb status --verbose", "diskhb quorum status"))
 
 
 def warned(node, word, since):

@@ -64,7 +64,7 @@ CASES = [
     (FILE, {"/sys/block/drbd0/size": "8"}, "advice", "DRBD (drbd0)"),
     (FILE, {CIB: '<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>'}, "advice", "Pacemaker Remote nodes"),
 ]
-PEERS = {"/run/other.toml": "[[ring]]\nvolume = '/run/v'\npeers = true\npeer_addresses = { 1 = ['fd00::1'], 2 = ['fd00::2'] }"}
+PEERS = {"/run/other.toml": "[[ring]]\nlink = 1\nvolume = '/run/v'\npeers = true\npeer_addresses = { 1 = ['fd00::1'], 2 = ['fd00::2'] }"}
 
 
 def drbd(*addresses):
@@ -90,7 +90,7 @@ WITH_PEERS = [
 def on_host_with(lab, volume, files, *words, output="stdout"):
     """The output of a command of diskhb that sees these files."""
     script = ["mount -t tmpfs none /sys", "mount -t tmpfs none /proc", "mkdir -p /sys/dev/block"]
-    for path, text in {CIB: "", "/run/other.toml": f"[[ring]]\nvolume = '{volume}'", **files}.items():
+    for path, text in {CIB: "", "/run/other.toml": f"[[ring]]\nlink = 1\nvolume = '{volume}'", **files}.items():
         folder, name = path.rsplit("/", 1)
         script.append(f"mkdir -p {folder}; printf '%s\\n' {shlex.quote(text)} >{path}")
         if name == "dev":
