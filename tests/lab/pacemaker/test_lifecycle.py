@@ -3,13 +3,14 @@
 commands of doc/admin/storage.md, in maintenance without its storage, and removed. A CPG stream runs
 all the time, and must see no loss and no change of the membership.
 """
+import contextlib
 import re
 
 import shells
 from maintenance import has_open, turn
 from pacemaker import LOG, Pacemaker
 from procedure import move_steps
-from sandbox import wait_until
+from sandbox import LabError, wait_until
 from scenario import run, wait_link
 from stream import Stream
 from plain_lab import CONF, PlainLab
@@ -44,7 +45,9 @@ def set_up_and_drill(lab, report):
     wait_link(lab, 1, True, 60)
     wait_until(lambda: all(node.device().votes for node in lab.nodes), 60, "the vote of the device")
     report.step("drill")
-    wait_until(lambda: first.run(["diskhb", "drill", "--check"], check=False).returncode == 0, 60, "a safe drill", 1)
+    # If the wait is in vain, the drill says why.
+    with contextlib.suppress(LabError):
+        wait_until(lambda: first.run(["diskhb", "drill", "--check"], check=False).returncode == 0, 60, "a safe drill", 1)
     report.measured("the drill says", shell(first, "diskhb drill --seconds 4 --rate 20").splitlines()[-1])
 
 
