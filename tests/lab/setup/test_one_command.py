@@ -22,7 +22,7 @@ LINES_MAX = 30
 
 def conf_of_kind():
     name = KIND if KIND in ("cloud", "ipv6") else "proxmox"
-    with open(os.path.join(SOURCE, f"tests/lab/setup/{name}.conf"), encoding="utf-8") as file:
+    with open(os.path.join(SOURCE, f"tests/admin/corosync_confs/demo/{name}.conf"), encoding="utf-8") as file:
         return re.sub(r"cluster_name: \w+", "cluster_name: lab", file.read())
 
 
