@@ -2,6 +2,7 @@
 // The diskhb command: manages volumes, and queries the daemons.
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -9,23 +10,9 @@
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/help_format.hpp"
 #include "plugin/cli/common/verbs.hpp"
+#include "plugin/daemon/program.hpp"
 
 namespace {
-
-// Prints the help or the version if the user asked for it, otherwise the error as one line on
-// stderr.
-int report_usage(const CLI::App& app, const CLI::ParseError& problem) {
-    if (problem.get_exit_code() == 0) {
-        return app.exit(problem);
-    }
-    std::string name = app.get_name();
-    for (auto chosen = app.get_subcommands(); !chosen.empty();
-         chosen = chosen.front()->get_subcommands()) {
-        name += " " + chosen.front()->get_name();
-    }
-    fmt::print(stderr, "diskhb: {} (see {} --help)\n", problem.what(), name);
-    return diskhb::exit_usage;
-}
 
 // Returns `exit_code`, or an error if not all output could be written, for example to a full disk.
 int after_output(int exit_code) {
@@ -42,24 +29,21 @@ int main(int argc, char** argv) {
     CLI::App app("Manage diskhb: a Corosync link and a quorum device on shared block volumes.",
                  "diskhb");
     app.formatter(std::make_shared<diskhb::cli::help_format>());
-    app.set_version_flag("--version", "diskhb " DISKHB_VERSION);
     app.require_subcommand(0, 1);
     const auto verbs = diskhb::cli::add_verbs(app);
-    try {
-        app.parse(argc, argv);
+    // "help VERB" is "VERB --help".
+    std::string help = "--help";
+    if (argc > 1 && std::strcmp(argv[1], "help") == 0) {
+        *std::rotate(argv + 1, argv + 2, argv + argc) = help.data();
+    }
+    return diskhb::daemon::run_app(app, argc, argv, [&] {
         for (const auto& each : verbs) {
             if (each.command->parsed()) {
                 return after_output(each.run());
             }
         }
+        fmt::print("{}", app.help());
+        (void)std::fflush(stdout);
         throw CLI::RequiredError("a command");
-    } catch (const CLI::ParseError& problem) {
-        return report_usage(app, problem);
-    } catch (const diskhb::setup_error& problem) {
-        fmt::print(stderr, "diskhb: {}\n", problem.what());
-        return problem.exit_code();
-    } catch (const std::exception& problem) {
-        fmt::print(stderr, "diskhb: {}\n", problem.what());
-        return diskhb::exit_failed;
-    }
+    });
 }

@@ -5,11 +5,25 @@
 namespace diskhb::cli {
 
 std::vector<verb> add_verbs(CLI::App& app) {
-    return {add_format(app),      add_info(app),   add_dump(app),    add_slot(app),
-            add_status(app),      add_ping(app),   add_measure(app), add_verdict(app),
-            add_metrics(app),     add_top(app),    add_setup(app),   add_copy(app),
-            add_watch(app),       add_drill(app),  add_capture(app), add_quorum(app),
-            add_maintenance(app), add_report(app), add_check(app)};
+    std::vector<verb> all;
+    const auto add_group = [&](const char* title,
+                               std::initializer_list<verb (*)(CLI::App&)> group) {
+        for (const auto add : group) {
+            all.emplace_back(add(app)).command->group(title);
+        }
+    };
+    // The bash completion takes the verbs from all lines after the first title.
+    add_group("Subcommands",
+              {add_setup, add_status, add_check, add_drill, add_maintenance, add_report});
+    add_group("To look closer", {add_top, add_watch, add_ping, add_verdict, add_metrics});
+    add_group("For volumes", {add_measure, add_format, add_info, add_slot, add_dump, add_capture});
+    add_group("For the quorum device, and for two sites", {add_quorum, add_copy});
+    app.footer(
+        "Example:\n"
+        "    diskhb setup --volume /dev/disk/by-id/LUN --quorum --apply\n"
+        "    diskhb drill\n"
+        "    diskhb status");
+    return all;
 }
 
 }  // namespace diskhb::cli

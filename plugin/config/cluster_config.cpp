@@ -5,14 +5,15 @@
 #include <sched.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstring>
+#include <boost/algorithm/string/trim.hpp>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
+#include <sstream>
+
+#include "base/printable.hpp"
+#include "plugin/config/suggestion.hpp"
 
 namespace diskhb::daemon {
 
@@ -20,8 +21,29 @@ namespace {
 
 // sun_path has 108 bytes, one of them for the final NUL (unix(7)).
 constexpr std::size_t socket_path_bytes_max = 107;
-constexpr std::array<std::string_view, 7> known_tables = {"corosync", "control", "process", "ring",
-                                                          "route",    "quorum",  "paths"};
+constexpr std::size_t key_parts_max = 32;
+
+// The library names neither the key nor the usual causes. Leaves out the value, which may be
+// secret.
+std::string syntax_error_text(std::string_view text, const toml::parse_error& error) {
+    std::istringstream lines{std::string(text)};
+    std::string line;
+    for (auto number = error.source().begin.line; number != 0; --number) {
+        std::getline(lines, line);
+    }
+    std::string reason(error.description());
+    const auto equals = std::min(line.find_first_of("=\"'"), line.size());
+    const auto value = line[equals] == '=' ? boost::trim_copy(line.substr(equals + 1)) : "";
+    const auto is_in_line = [&](const char* quote) {
+        return line.find(quote) != std::string::npos;
+    };
+    if (std::ranges::any_of(std::array{"“", "”", "„", "‘", "’"}, is_in_line)) {
+        reason += "; replace typographic quotes by straight quotes (\")";
+    } else if (!value.empty() && value.find_first_of("\"'{0123456789") != 0) {
+        reason += "; write text in straight quotes (\"), and a switch as true or false";
+    }
+    return value.empty() ? reason : boost::trim_copy(line.substr(0, equals)) + ": " + reason;
+}
 
 }  // namespace
 
@@ -47,59 +69,56 @@ host_questions real_host() {
 }
 
 std::string read_text(const std::string& path) {
-    errno = 0;
-    std::ifstream file(path, std::ios::binary);
-    std::string text;
-    if (file) {
-        text.assign(std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>());
+    return corosync::read_config_file(path, path == config_path_default ? not_set_up_text : "");
+}
+
+void refuse_deep_keys(std::string_view text, const std::string& path) {
+    std::size_t parts = 1;
+    char end = 0;  // of the string or comment that is being skipped
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (text[at] == '\n' || (end == 0 && text[at] == ',')) {
+            parts = 1;
+            end = 0;
+        } else if (end != 0) {
+            end = text[at] == end ? '\0' : end;
+            at += end == '"' && text[at] == '\\' ? 1 : 0;
+        } else if (text[at] == '"' || text[at] == '\'' || text[at] == '#') {
+            end = text[at] == '#' ? '\n' : text[at];
+        } else if (text[at] == '.' && ++parts > key_parts_max) {
+            throw setup_error(
+                exit_config,
+                fmt::format("{}:{}: a key may have at most {} parts", path,
+                            std::ranges::count(text.substr(0, at), '\n') + 1, key_parts_max));
+        }
     }
-    if (!file || file.bad()) {
-        const int error = errno == 0 ? EIO : errno;
-        const bool is_new = error == ENOENT && path == config_path_default;
-        throw setup_error(error == EACCES || error == EPERM ? exit_permission : exit_config,
-                          fmt::format("{}: cannot be read: {}{}", path, std::strerror(error),
-                                      is_new ? not_set_up_text : ""));
-    }
-    return text;
 }
 
 toml::table parse_toml(std::string_view text, const std::string& path) {
+    refuse_deep_keys(text, path);
     toml::table root;
     try {
         root = toml::parse(text, path);
     } catch (const toml::parse_error& error) {
         throw setup_error(exit_config,
                           fmt::format("{}:{}:{}: {}", path, error.source().begin.line,
-                                      error.source().begin.column, error.description()));
+                                      error.source().begin.column, syntax_error_text(text, error)));
     }
+    const std::vector<std::string> known = {"corosync", "control", "process", "ring",
+                                            "route",    "quorum",  "paths"};
     for (const auto& [key, node] : root) {
-        const auto name = key.str();
-        if (std::find(known_tables.begin(), known_tables.end(), name) == known_tables.end()) {
-            toml_section(root, "diskhb.toml", path)
-                .fail(name,
+        if (std::ranges::count(known, key.str()) == 0) {
+            top_of(root, path)
+                .fail(key,
                       "is not a valid table; valid tables are [corosync], [control], [process], "
-                      "[paths], [[ring]], [[route]] and [quorum]");
+                      "[paths], [[ring]], [[route]] and [quorum]" +
+                          suggestion(key, known));
         }
     }
     return root;
 }
 
-const toml::table& sub_table(const toml::table& root, const std::string& path,
-                             std::string_view key) {
-    static const toml::table empty;
-    const auto* node = root.get(key);
-    if (node == nullptr) {
-        return empty;
-    }
-    if (!node->is_table()) {
-        toml_section(root, "diskhb.toml", path)
-            .fail(key, fmt::format("must be a table: [{}]", key));
-    }
-    return *node->as_table();
-}
-
 std::string corosync_path_in(const toml::table& root, const std::string& path) {
-    toml_section section(sub_table(root, path, "corosync"), "[corosync]", path);
+    auto section = top_of(root, path).section("corosync");
     auto conf_path = section.text("conf").value_or("/etc/corosync/corosync.conf");
     section.refuse_unknown_keys();
     return conf_path;
@@ -142,6 +161,22 @@ std::string read_socket(toml_section& section, const char* fallback) {
                                            socket_path_bytes_max));
     }
     return path;
+}
+
+void refuse_invisible(const std::string& path, const std::vector<std::string>& volumes) {
+    for (const auto& volume : volumes) {
+        const char* const what =
+            volume.ends_with(' ')                        ? "ends with a blank"
+            : volume.find("\u00a0") != std::string::npos ? "has a no-break space"
+            : printable(volume) != volume ? "has a tab or another invisible character, shown as ?"
+                                          : nullptr;
+        if (what != nullptr && access(volume.c_str(), F_OK) != 0) {
+            throw setup_error(
+                exit_config,
+                fmt::format("{}: the volume \"{}\" is missing, and its path {}; remove that", path,
+                            printable(volume), what));
+        }
+    }
 }
 
 }  // namespace diskhb::daemon

@@ -41,6 +41,12 @@ struct host_questions {
         resolve;
     unsigned processors = 1;  // on which this process may run
     std::function<bool(const std::string& path)> is_loop = is_loop_device;
+
+    // Resolves a ringX_addr; nullopt also if it is empty.
+    std::optional<net::ip_address> address_of(const corosync::corosync_conf& conf,
+                                              const std::string& text) const {
+        return text.empty() ? std::nullopt : resolve(text, conf.totem.ip_version);
+    }
 };
 host_questions real_host();
 
@@ -48,14 +54,12 @@ host_questions real_host();
 inline constexpr const char* not_set_up_text =
     "; diskhb is not set up on this node: run diskhb setup";
 
-// Returns the contents of a configuration file. Throws setup_error: exit_permission if access is
-// denied, otherwise exit_config.
+// See corosync::read_config_file().
 std::string read_text(const std::string& path);
+// Rejects a key of more than 32 parts: the TOML library would overflow the stack.
+void refuse_deep_keys(std::string_view text, const std::string& path);
 // Parses TOML and rejects unknown top-level tables.
 toml::table parse_toml(std::string_view text, const std::string& path);
-// Returns the sub-table `key`, or an empty table if there is none.
-const toml::table& sub_table(const toml::table& root, const std::string& path,
-                             std::string_view key);
 
 std::string corosync_path_in(const toml::table& root, const std::string& path);
 
@@ -70,5 +74,9 @@ const corosync::conf_node& local_node(const corosync::corosync_conf& conf,
 
 // Reads the path of a unix socket, which must be absolute and short enough for unix(7).
 std::string read_socket(toml_section& section, const char* fallback);
+
+// Rejects a volume that is missing and has a character in its path that nobody sees. Only for
+// checks: a daemon goes on with its other volumes.
+void refuse_invisible(const std::string& path, const std::vector<std::string>& volumes);
 
 }  // namespace diskhb::daemon

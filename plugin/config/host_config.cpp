@@ -11,23 +11,39 @@
 namespace diskhb::cli {
 namespace {
 
-configured_ring ring_in(daemon::toml_section& section) {
-    configured_ring ring;
+constexpr std::array written_keys = {"volume", "send_volume", "copy_target"};
+
+// Adds what the commands need besides the volumes, and checks the types.
+void complete(configured_ring& ring, daemon::toml_section& section) {
     ring.interface = ringd::read_interface(section);
     ring.link = ringd::read_link(section);
     ring.has_peers = section.boolean("peers", false);
-    for (const char* const key : {"volume", "send_volume", "copy_target"}) {
-        if (const auto volume = section.text(key)) {
-            ring.written.push_back(*volume);
-        }
-    }
+    std::ranges::for_each(written_keys, [&](const char* key) { section.text(key); });
     for (auto& receive : section.sections("receive", "[[ring.receive]]")) {
-        ring.received.push_back(receive.required_text("volume"));
+        receive.required_text("volume");
     }
-    return ring;
 }
 
 }  // namespace
+
+std::vector<configured_ring> ring_volumes_in(const toml::table& root) {
+    const auto add = [](auto value, std::vector<std::string>& volumes) {
+        if (value.is_string()) {
+            volumes.push_back(value.as_string()->get());
+        }
+    };
+    std::vector<configured_ring> rings;
+    while (const auto table = root["ring"][rings.size()]) {
+        auto& ring = rings.emplace_back();
+        ring.is_shared = table["volume"].is_string();
+        std::ranges::for_each(written_keys,
+                              [&](const char* key) { add(table[key], ring.written); });
+        for (std::size_t at = 0; table["receive"][at]; ++at) {
+            add(table["receive"][at]["volume"], ring.received);
+        }
+    }
+    return rings;
+}
 
 std::vector<unsigned> host_config::links() const {
     std::vector<unsigned> all;
@@ -57,15 +73,17 @@ host_config parse_host_config(const std::string& text, const std::string& path) 
     config.text = text;
     config.root = daemon::parse_toml(text, path);
     config.corosync_conf = daemon::corosync_path_in(config.root, path);
-    for (auto& ring :
-         daemon::toml_section(config.root, "diskhb.toml", path).sections("ring", "[[ring]]")) {
-        config.rings.push_back(ring_in(ring));
+    config.rings = ring_volumes_in(config.root);
+    auto top = daemon::top_of(config.root, path);
+    for (auto ring = config.rings.begin(); auto& section : top.sections("ring", "[[ring]]")) {
+        complete(*ring++, section);
     }
     config.has_quorum = config.root.contains("quorum");
-    daemon::toml_section quorum(daemon::sub_table(config.root, path, "quorum"), "[quorum]", path);
+    auto quorum = top.section("quorum");
     for (const char* const key : {"volumes", "new_volumes"}) {
-        const auto volumes = quorum.texts(key).value_or(std::vector<std::string>());
-        config.quorum_volumes.insert(config.quorum_volumes.end(), volumes.begin(), volumes.end());
+        if (quorum.has_array(key)) {
+            std::ranges::copy(quorum.texts(key).value(), std::back_inserter(config.quorum_volumes));
+        }
     }
     return config;
 }
@@ -99,9 +117,13 @@ std::vector<std::string> refusals_of(const host_config& config,
     attempt(!config.rings.empty(), [&] { ringd::config_in(config.root, config.path, host); });
     attempt(config.has_quorum, [&] {
         const quorumd::quorum_host whole{host, quorumd::real_quorum_host().sbd_watchdog};
-        const auto errors = check(quorumd::config_in(config.root, config.path, whole)).errors;
-        refusals.insert(refusals.end(), errors.begin(), errors.end());
+        for (const auto& each : check(quorumd::config_in(config.root, config.path, whole))) {
+            if (each.how_bad == finding::severity::error) {
+                refusals.push_back(each.text);
+            }
+        }
     });
+    attempt(true, [&] { daemon::refuse_invisible(config.path, config.shared_volumes()); });
     return refusals;
 }
 

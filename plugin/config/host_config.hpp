@@ -19,7 +19,12 @@ struct configured_ring {
     std::vector<std::string> written;   // the volume that this node writes to, then the copy target
     std::vector<std::string> received;  // the receive volumes, which this node only reads
     bool has_peers = false;
+    bool is_shared = false;  // all nodes write to the first of `written`
 };
+
+// The volumes of the rings, and nothing else. Skips what has the wrong type, since a mistake in a
+// ring must not keep diskhb-quorumd from voting.
+std::vector<configured_ring> ring_volumes_in(const toml::table& root);
 
 struct host_config {
     std::string path = daemon::config_path_default;

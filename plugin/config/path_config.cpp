@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "plugin/ringd/choice/path_view.hpp"
 
 namespace diskhb::ringd {
@@ -16,11 +14,16 @@ using std::chrono::milliseconds;
 constexpr milliseconds block_lifetime_most{1000};
 constexpr milliseconds knet_tick{200};  // KNET_THREADS_TIMERES
 
-unsigned votes_of(const corosync::corosync_conf& conf, std::size_t index) {
-    const auto text = conf.find(fmt::format("nodelist.node.{}.quorum_votes", index)).value_or("1");
-    unsigned votes = 1;
-    (void)std::from_chars(text.data(), text.data() + text.size(), votes);
-    return votes;
+// The longest time from a failure of diskhbd until Corosync's token is back on a link that it was
+// kept off: the block expires, knet gets its pongs, and totem sends the token again.
+// knet pings on the first of its ticks after the interval. totem may hold the token before it is
+// lost, which counts against the timeout.
+milliseconds return_time(const corosync::totem_values& totem,
+                         const corosync::knet_link& link) noexcept {
+    const auto ticks =
+        (milliseconds(link.ping_interval_ms) + knet_tick - milliseconds(1)) / knet_tick;
+    return block_lifetime_most + (std::int64_t{link.pong_count} + 1) * ticks * knet_tick +
+           knet_tick + milliseconds(totem.token_retransmit_ms) + milliseconds(totem.hold_ms);
 }
 
 void choose_avoidable(const nodelist_facts& facts, path_config& paths) {
@@ -58,32 +61,20 @@ void choose_avoidable(const nodelist_facts& facts, path_config& paths) {
 
 }  // namespace
 
-// knet pings on the first of its ticks after the interval. totem may hold the token before it is
-// lost, which counts against the timeout.
-milliseconds return_time(const corosync::totem_values& totem,
-                         const corosync::knet_link& link) noexcept {
-    const auto ticks =
-        (milliseconds(link.ping_interval_ms) + knet_tick - milliseconds(1)) / knet_tick;
-    return block_lifetime_most + (std::int64_t{link.pong_count} + 1) * ticks * knet_tick +
-           knet_tick + milliseconds(totem.token_retransmit_ms) + milliseconds(totem.hold_ms);
-}
-
-path_config read_paths(const toml::table& root, const std::string& path,
-                       const nodelist_facts& facts) {
+path_config read_paths(daemon::toml_section section, const nodelist_facts& facts) {
     const corosync::corosync_conf& conf = facts.conf;
     path_config paths;
     paths.rules.node_id = facts.node_id;
     paths.rules.token = milliseconds(conf.totem.token_ms);
-    for (std::size_t index = 0; index < conf.nodes.size(); ++index) {
-        paths.rules.votes[conf.nodes[index].node_id] = votes_of(conf, index);
-        paths.names[conf.nodes[index].node_id] = conf.nodes[index].name;
+    for (const auto& node : conf.nodes) {
+        paths.rules.votes[node.node_id] = node.votes;
+        paths.names[node.node_id] = node.name;
     }
     for (unsigned link = 0; link < corosync::link_count_max; ++link) {
         paths.links[link] = {conf.links[link].port,
                              milliseconds(conf.links[link].ping_interval_ms) + 3 * knet_tick};
     }
 
-    daemon::toml_section section(daemon::sub_table(root, path, "paths"), "[paths]", path);
     paths.avoids_faulty_network = section.boolean("avoid_faulty_network", false);
     if (const auto seconds = section.integer("max_on_ring_s", 10, 86400)) {
         paths.rules.on_ring_most = std::chrono::seconds(*seconds);

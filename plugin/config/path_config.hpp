@@ -25,13 +25,7 @@ struct path_config {
     std::vector<std::string> problems;  // why a key has no effect, with the remedy
 };
 
-// The longest time from a failure of diskhbd until Corosync's token is back on a link that it was
-// kept off: the block expires, knet gets its pongs, and totem sends the token again.
-std::chrono::milliseconds return_time(const corosync::totem_values& totem,
-                                      const corosync::knet_link& link) noexcept;
-
-path_config read_paths(const toml::table& root, const std::string& path,
-                       const nodelist_facts& facts);
+path_config read_paths(daemon::toml_section section, const nodelist_facts& facts);
 
 // Human-readable lines; empty if no key is set.
 std::string describe(const path_config& paths);

@@ -15,9 +15,7 @@ using address_lists = std::map<std::uint32_t, std::vector<net::ip_address>>;  //
 
 std::optional<net::ip_address> link_address(const nodelist_facts& facts,
                                             const corosync::conf_node& node, unsigned link) {
-    const auto& text = node.ring_address[link];
-    const auto address =
-        text.empty() ? std::nullopt : facts.host.resolve(text, facts.conf.totem.ip_version);
+    const auto address = facts.host.address_of(facts.conf, node.ring_address[link]);
     return address && address->is_routable_unicast() ? address : std::nullopt;
 }
 
@@ -50,7 +48,7 @@ std::set<net::ip_address> ring_addresses(const nodelist_facts& facts) {
 std::vector<net::ip_address> read_address_list(daemon::toml_section& section,
                                                const std::string& key,
                                                std::set<net::ip_address>& taken) {
-    const auto texts = section.texts(key);
+    const auto texts = section.has_array(key) ? section.texts(key) : std::nullopt;
     if (!texts || texts->empty() || texts->size() > peer_addresses_most) {
         section.fail(key, fmt::format("must be an array of 1 to {} addresses, like [\"10.1.0.1\"]",
                                       peer_addresses_most));
@@ -73,13 +71,10 @@ std::vector<net::ip_address> read_address_list(daemon::toml_section& section,
 
 // Entries for nodes that are not in the nodelist are allowed, so that the two files can be changed
 // in either order.
-address_lists read_address_lists(const toml::table& table, const std::string& path,
-                                 const nodelist_facts& facts) {
-    daemon::toml_section section(table, "[ring.peer_addresses]", path);
+address_lists read_address_lists(daemon::toml_section section, const nodelist_facts& facts) {
     auto taken = ring_addresses(facts);
     address_lists lists;
-    for (const auto& [name, value] : table) {
-        const std::string key(name.str());
+    for (const auto& key : section.keys()) {
         std::uint32_t node_id = 0;
         (void)std::from_chars(key.data(), key.data() + key.size(), node_id);
         if (node_id == 0 || std::to_string(node_id) != key) {
@@ -145,12 +140,6 @@ std::chrono::milliseconds delay_of(const corosync::knet_link& link) {
 
 }  // namespace
 
-void take_peer_keys(daemon::toml_section& ring) {
-    for (const char* const key : {"peers", "peer_port", "peer_addresses"}) {
-        ring.take_table(key);
-    }
-}
-
 void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers) {
     for (unsigned link = 0; link < corosync::link_count_max; ++link) {
         if (!facts.ring_links.contains(link)) {
@@ -159,9 +148,8 @@ void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers) {
     }
 }
 
-void read_peers(const toml::table& ring, const std::string& path, const std::string& interface,
+void read_peers(daemon::toml_section& section, const std::string& interface,
                 const nodelist_facts& facts, bool sets_port, peer_config& peers) {
-    daemon::toml_section section(ring, "[[ring]]", path);
     if (!section.boolean("peers", false)) {
         const auto refuse = [&](const char* key) {
             if (section.has(key) && !section.has("peers")) {
@@ -187,11 +175,9 @@ void read_peers(const toml::table& ring, const std::string& path, const std::str
         peers.knet_delay = std::max(peers.knet_delay, delay_of(facts.conf.links[link]));
     }
     add_nodelist_paths(facts, peers);
-    if (const auto* const table = ring.get_as<toml::table>("peer_addresses")) {
-        add_listed_paths(read_address_lists(*table, path, facts), facts, peers);
-    } else if (section.has("peer_addresses")) {
-        section.fail("peer_addresses", "must be a table that maps node ids to arrays of addresses");
-    }
+    add_listed_paths(
+        read_address_lists(section.section("peer_addresses", "[ring.peer_addresses]"), facts),
+        facts, peers);
 }
 
 std::string describe(const peer_config& peers) {

@@ -40,9 +40,6 @@ struct peer_config {
     std::chrono::milliseconds knet_delay{0};
 };
 
-// Marks the keys as known, so that read_peers() can run after all rings have been read.
-void take_peer_keys(daemon::toml_section& ring);
-
 struct nodelist_facts {
     const corosync::corosync_conf& conf;
     const daemon::host_questions& host;
@@ -54,7 +51,7 @@ void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers);
 // Reads the keys of one [[ring]] into `peers`, which holds the result for the rings before it.
 // Leaves out addresses of the nodelist that do not resolve, or that no other host could reach.
 // `sets_port`: the ring's peer_port counts even without peers = true.
-void read_peers(const toml::table& ring, const std::string& path, const std::string& interface,
+void read_peers(daemon::toml_section& section, const std::string& interface,
                 const nodelist_facts& facts, bool sets_port, peer_config& peers);
 
 // Human-readable lines; empty if no ring has peers = true.

@@ -4,15 +4,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
-#include <filesystem>
-#include <fstream>
 #include <iomanip>
-#include <iterator>
-#include <set>
 #include <sstream>
 
 #include "device/same_place.hpp"
+#include "plugin/config/host_config.hpp"
 #include "plugin/config/sbd_settings.hpp"
 
 namespace diskhb::quorumd {
@@ -28,83 +24,42 @@ using daemon::toml_section;
 constexpr std::int64_t duration_ms_max = 600000;
 constexpr std::int64_t heuristics_interval_ms_max = 86400000;
 constexpr std::size_t commands_max = 32;
-
-[[noreturn]] void fail_conf(const corosync_conf& conf, std::string_view path,
-                            const std::string& reason) {
-    const auto found = std::find_if(conf.items.rbegin(), conf.items.rend(),
-                                    [&](const auto& item) { return item.path == path; });
-    throw setup_error(exit_config, found == conf.items.rend()
-                                       ? fmt::format("{}: {} {}", conf.path, path, reason)
-                                       : fmt::format("{}:{}: {} = {} {}", conf.path, found->line,
-                                                     path, found->value, reason));
-}
-
-// Reads a number from corosync.conf. Throws setup_error if the value is not a number, or is above
-// `maximum`.
-std::optional<unsigned> find_number(const corosync_conf& conf, std::string_view path,
-                                    unsigned maximum) {
-    const auto text = conf.find(path);
-    if (!text) {
-        return std::nullopt;
-    }
-    unsigned value = 0;
-    const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), value);
-    if (error != std::errc() || end != text->data() + text->size() || value > maximum) {
-        fail_conf(conf, path, fmt::format("must be a whole number from 0 to {}", maximum));
-    }
-    return value;
-}
+constexpr std::array heuristics_modes = {"off", "sync", "on"};  // by heuristics_config::when
+constexpr std::uint32_t votes_max = 1000000;
+static_assert(corosync::node_count_max == format::slots_max);
 
 milliseconds find_ms(const corosync_conf& conf, std::string_view path, milliseconds fallback) {
-    const auto value = find_number(conf, path, static_cast<unsigned>(duration_ms_max));
+    const auto value = conf.number(path, duration_ms_max);
     return value ? milliseconds(*value) : fallback;
-}
-
-// The nodes whose quorum_votes is set to a value other than 1. The keys of a node contain its
-// position in the file, which is also its index in `nodes`.
-std::vector<std::uint32_t> unequal_nodes(const corosync_conf& conf) {
-    std::vector<std::uint32_t> unequal;
-    for (std::size_t index = 0; index < conf.nodes.size(); ++index) {
-        const auto path = fmt::format("nodelist.node.{}.quorum_votes", index);
-        if (find_number(conf, path, 1000000).value_or(1) != 1) {
-            unequal.push_back(conf.nodes[index].node_id);
-        }
-    }
-    return unequal;
 }
 
 device_config read_device(const corosync_conf& conf) {
     device_config device;
     device.provider = conf.find("quorum.provider").value_or("");
     device.model = conf.find("quorum.device.model").value_or("");
-    device.votes = find_number(conf, "quorum.device.votes", 1000000)
+    device.votes = conf.number("quorum.device.votes", votes_max)
                        .value_or(static_cast<unsigned>(conf.nodes.size()) - 1);
     device.timeout = find_ms(conf, "quorum.device.timeout", device.timeout);
     device.sync_timeout = find_ms(conf, "quorum.device.sync_timeout", device.sync_timeout);
     for (const char* key :
          {"two_node", "auto_tie_breaker", "last_man_standing", "allow_downscale"}) {
-        if (find_number(conf, fmt::format("quorum.{}", key), 1000000).value_or(0) != 0) {
+        if (conf.number(fmt::format("quorum.{}", key), votes_max).value_or(0) != 0) {
             device.conflicts.emplace_back(key);
         }
     }
-    device.expected_votes = find_number(conf, "quorum.expected_votes", 1000000);
-    device.unequal_nodes = unequal_nodes(conf);
-    return device;
-}
-
-mode read_mode(toml_section& section) {
-    const auto word = section.text("mode").value_or(name_of(mode::last_man_standing));
-    for (const mode each : {mode::last_man_standing, mode::tie_breaker}) {
-        if (word == name_of(each)) {
-            return each;
+    device.expected_votes = conf.number("quorum.expected_votes", votes_max);
+    for (const conf_node& node : conf.nodes) {
+        if (node.votes != 1) {
+            device.unequal_nodes.push_back(node.node_id);
         }
     }
-    section.fail("mode", "must be \"last-man-standing\" or \"tie-breaker\"");
+    return device;
 }
 
 tie_breaker read_ties(toml_section& section, const corosync_conf& conf) {
     tie_breaker ties;
-    if (const auto list = section.integers("tie_breaker", 1, UINT32_MAX); list) {
+    if (section.has_array("tie_breaker")) {
+        const auto list = section.integers("tie_breaker", 1, UINT32_MAX);
         ties.by = tie_breaker::rule::list;
         for (const auto node_id : *list) {
             if (conf.find_node(static_cast<std::uint32_t>(node_id)) == nullptr) {
@@ -121,84 +76,60 @@ tie_breaker read_ties(toml_section& section, const corosync_conf& conf) {
         }
         return ties;
     }
-    constexpr const char* choices = "must be \"lowest\", \"highest\" or a list of node ids";
-    if (!section.has("tie_breaker")) {
-        return ties;
-    }
-    const auto word = section.text("tie_breaker");
+    const auto word = section.text("tie_breaker").value_or("lowest");
     if (word != "lowest" && word != "highest") {
-        section.fail("tie_breaker", choices);
+        section.fail("tie_breaker", "must be \"lowest\", \"highest\" or a list of node ids");
     }
     ties.by = word == "lowest" ? tie_breaker::rule::lowest : tie_breaker::rule::highest;
     return ties;
 }
 
-// The volumes of the rings, used if [quorum] does not name any.
-std::vector<std::string> ring_volumes(const toml::table& root) {
-    std::vector<std::string> volumes;
-    if (const auto* rings = root.get_as<toml::array>("ring"); rings != nullptr) {
-        for (const auto& ring : *rings) {
-            const auto* table = ring.as_table();
-            const auto* volume = table == nullptr ? nullptr : table->get_as<std::string>("volume");
-            if (volume != nullptr) {
-                volumes.push_back(volume->get());
-            }
-        }
+struct ring_volumes {
+    std::vector<std::string> shared;  // used if [quorum] does not name any
+    // Volumes that only some nodes write to, and their replicas: a lease on these would be valid at
+    // one site only.
+    std::vector<std::string> replicated;
+};
+
+ring_volumes volumes_of_rings(const toml::table& root) {
+    ring_volumes all;
+    for (const auto& ring : cli::ring_volumes_in(root)) {
+        const auto rest = ring.written.begin() + (ring.is_shared ? 1 : 0);
+        all.shared.insert(all.shared.end(), ring.written.begin(), rest);
+        all.replicated.insert(all.replicated.end(), rest, ring.written.end());
+        all.replicated.insert(all.replicated.end(), ring.received.begin(), ring.received.end());
     }
-    return volumes;
+    return all;
 }
 
-// Volumes that only some nodes write to, and their replicas: a lease on these
-// would be valid at one site only.
-std::vector<std::string> replicated_volumes(const toml::table& root) {
-    std::vector<std::string> volumes;
-    const auto add = [&](const toml::node& given, const char* key) {
-        const auto* table = given.as_table();
-        const auto* path = table == nullptr ? nullptr : table->get_as<std::string>(key);
-        if (path != nullptr) {
-            volumes.push_back(path->get());
-        }
-    };
-    const auto* rings = root.get_as<toml::array>("ring");
-    for (std::size_t at = 0; rings != nullptr && at < rings->size(); ++at) {
-        const auto& ring = *rings->get(at);
-        add(ring, "send_volume");
-        add(ring, "copy_target");
-        const auto* areas =
-            ring.is_table() ? ring.as_table()->get_as<toml::array>("receive") : nullptr;
-        for (std::size_t area = 0; areas != nullptr && area < areas->size(); ++area) {
-            add(*areas->get(area), "volume");
-        }
+// Returns the shared volumes of the rings if the key is missing.
+std::vector<std::string> read_volumes(toml_section& section, const char* key,
+                                      const ring_volumes& rings) {
+    const bool is_given = section.has(key);
+    if (is_given && !section.has_array(key)) {
+        section.fail(key, "must be a list of 1, 3 or 5 paths");
     }
-    return volumes;
-}
-
-void refuse_replicated(const toml_section& section, const char* key, const std::string& path,
-                       const std::vector<std::string>& replicated) {
-    for (const auto& each : replicated) {
-        if (device::is_same_place(path, each)) {
-            section.fail(key, fmt::format("{} is a ring's send volume, or a copy of one: nodes at "
-                                          "other sites do not write to it, so both sites could be "
-                                          "quorate; use volumes that all nodes can reach",
-                                          path));
-        }
+    const auto volumes = section.texts(key).value_or(rings.shared);
+    if (volumes.size() != 1 && volumes.size() != 3 && volumes.size() != 5) {
+        section.fail(key, fmt::format("{} {} volumes; there must be 1, 3 or 5, so that a majority "
+                                      "remains when one (of 3) or two (of 5) are lost{}",
+                                      is_given ? "lists" : "the rings have", volumes.size(),
+                                      is_given ? "" : ": list them in 'volumes'"));
     }
-}
-
-bool is_size_of_set(std::size_t volumes) { return volumes == 1 || volumes == 3 || volumes == 5; }
-
-void check_paths(const toml_section& section, const char* key,
-                 const std::vector<std::string>& volumes, const toml::table& root) {
-    const auto replicated = replicated_volumes(root);
-    std::set<std::string> seen;
     for (const auto& path : volumes) {
-        refuse_replicated(section, key, path, replicated);
-        if (path.empty() || path.front() != '/') {
+        if (std::ranges::any_of(rings.replicated, [&](const auto& each) {
+                return device::is_same_place(path, each);
+            })) {
             section.fail(
                 key,
-                fmt::format("{} must be an absolute path, preferably under /dev/disk/by-id", path));
+                path +
+                    " is a ring's send volume, or a copy of one: nodes at other sites do not write "
+                    "to it, so both sites could be quorate; use volumes that all nodes can reach");
         }
-        if (!seen.insert(path).second) {
+        if (!path.starts_with('/')) {
+            section.fail(key, path + " must be an absolute path, preferably under /dev/disk/by-id");
+        }
+        if (std::ranges::count(volumes, path) > 1) {
             section.fail(
                 key,
                 fmt::format(
@@ -206,31 +137,12 @@ void check_paths(const toml_section& section, const char* key,
                     path));
         }
     }
-}
-
-std::vector<std::string> read_volumes(toml_section& section, const toml::table& root) {
-    const auto given = section.texts("volumes");
-    if (!given && section.has("volumes")) {
-        section.fail("volumes", "must be a list of 1, 3 or 5 paths");
-    }
-    const auto volumes = given.value_or(ring_volumes(root));
-    if (!is_size_of_set(volumes.size())) {
-        section.fail(given ? "volumes" : "",
-                     fmt::format("{} {} volumes; there must be 1, 3 or 5, so that a majority "
-                                 "remains when one (of 3) or two (of 5) are lost{}",
-                                 given ? "lists" : "the rings have", volumes.size(),
-                                 given ? "" : ": list them in 'volumes'"));
-    }
-    check_paths(section, "volumes", volumes, root);
     return volumes;
 }
 
-std::vector<std::string> read_new_volumes(toml_section& section, const toml::table& root) {
-    const auto given = section.texts("new_volumes");
-    if (!given) {
-        if (section.has("new_volumes")) {
-            section.fail("new_volumes", "must be a list of 1, 3 or 5 paths");
-        }
+std::vector<std::string> read_new_volumes(toml_section& section, const ring_volumes& rings) {
+    section.take_table("new_volumes");
+    if (!section.has("new_volumes")) {
         return {};
     }
     if (!section.has("volumes")) {
@@ -238,12 +150,7 @@ std::vector<std::string> read_new_volumes(toml_section& section, const toml::tab
                      "requires 'volumes' to list the current quorum volumes: the default (the "
                      "rings' volumes) may change");
     }
-    if (!is_size_of_set(given->size())) {
-        section.fail("new_volumes",
-                     fmt::format("lists {} volumes; there must be 1, 3 or 5", given->size()));
-    }
-    check_paths(section, "new_volumes", *given, root);
-    return *given;
+    return read_volumes(section, "new_volumes", rings);
 }
 
 void take_ms(toml_section& section, std::string_view key, milliseconds& target,
@@ -291,13 +198,12 @@ std::vector<std::string> split_words(const std::string& line) {
     return words;
 }
 
-std::vector<heuristic> read_commands(const toml::table& table, const std::string& path) {
-    toml_section section(table, "[quorum.heuristics.commands]", path);
+std::vector<heuristic> read_commands(toml_section section) {
     std::vector<heuristic> commands;
-    for (const auto& [key, node] : table) {
-        heuristic command{std::string(key.str()), split_words(section.required_text(key.str()))};
-        if (command.words.empty() || command.words.front().front() != '/') {
-            section.fail(key.str(), "must begin with the absolute path of a program");
+    for (const auto& key : section.keys()) {
+        heuristic command{key, split_words(section.required_text(key))};
+        if (command.words.empty() || !command.words.front().starts_with('/')) {
+            section.fail(key, "must begin with the absolute path of a program");
         }
         commands.push_back(std::move(command));
     }
@@ -308,16 +214,11 @@ std::vector<heuristic> read_commands(const toml::table& table, const std::string
     return commands;
 }
 
-heuristics_config read_heuristics(const toml::table& table, const std::string& path,
-                                  const device_config& device) {
+heuristics_config read_heuristics(toml_section section, const device_config& device) {
     using when = heuristics_config::when;
-    toml_section section(table, "[quorum.heuristics]", path);
     heuristics_config config;
-    const auto word = section.text("mode").value_or("off");
-    if (word != "off" && word != "sync" && word != "on") {
-        section.fail("mode", "must be \"off\", \"sync\" or \"on\"");
-    }
-    config.mode = word == "off" ? when::off : word == "sync" ? when::sync : when::on;
+    config.mode = static_cast<when>(
+        section.choice("mode", {heuristics_modes.begin(), heuristics_modes.end()}).value_or(0));
     config.interval = 3 * device.timeout;
     config.timeout = device.timeout / 2;
     config.sync_timeout = device.sync_timeout / 2;
@@ -331,8 +232,7 @@ heuristics_config read_heuristics(const toml::table& table, const std::string& p
             section.fail(key, "must not be 0");
         }
     }
-    section.take_table("commands");
-    config.commands = read_commands(daemon::sub_table(table, path, "commands"), path);
+    config.commands = read_commands(section.section("commands", "[quorum.heuristics.commands]"));
     section.refuse_unknown_keys();
     if (config.mode != when::off && config.commands.empty()) {
         section.fail("mode", "there is no command in [quorum.heuristics.commands]");
@@ -340,26 +240,10 @@ heuristics_config read_heuristics(const toml::table& table, const std::string& p
     return config;
 }
 
-void check_node_count(const corosync_conf& conf) {
-    if (conf.nodes.size() > format::slots_max) {
-        throw setup_error(exit_config,
-                          fmt::format("{}: has {} nodes, but a volume has at most {} slots",
-                                      conf.path, conf.nodes.size(), format::slots_max));
-    }
-}
-
 }  // namespace
 
 const char* name_of(heuristics_config::when mode) noexcept {
-    switch (mode) {
-        case heuristics_config::when::sync:
-            return "sync";
-        case heuristics_config::when::on:
-            return "on";
-        case heuristics_config::when::off:
-            break;
-    }
-    return "off";
+    return heuristics_modes[static_cast<std::size_t>(mode)];
 }
 
 quorum_host real_quorum_host() {
@@ -372,16 +256,14 @@ quorum_config parse_quorum_config(std::string_view text, const std::string& path
 }
 
 quorum_config config_in(const toml::table& root, const std::string& path, const quorum_host& host) {
-    const auto* node = root.get_as<toml::table>("quorum");
-    if (node == nullptr) {
+    auto section = daemon::top_of(root, path).section("quorum");
+    if (!root.contains("quorum")) {
         throw setup_error(
             exit_config,
             fmt::format("{}: table [quorum] is missing; add it, or disable diskhb-quorumd", path));
     }
     const auto conf = daemon::read_cluster(root, path, host);
-    check_node_count(conf);
     const auto& local = daemon::local_node(conf, host);
-    toml_section section(*node, "[quorum]", path);
     quorum_config config;
     config.path = path;
     config.corosync_conf_path = conf.path;
@@ -390,16 +272,19 @@ quorum_config config_in(const toml::table& root, const std::string& path, const 
     config.node_id = local.node_id;
     config.node_name = local.name;
     config.nodes = nodes_in(conf);
-    config.volumes = read_volumes(section, root);
-    config.new_volumes = read_new_volumes(section, root);
-    config.how = read_mode(section);
+    const auto rings = volumes_of_rings(root);
+    config.volumes = read_volumes(section, "volumes", rings);
+    config.new_volumes = read_new_volumes(section, rings);
+    config.how =
+        section.choice("mode", {name_of(mode::last_man_standing), name_of(mode::tie_breaker)}) == 1U
+            ? mode::tie_breaker
+            : mode::last_man_standing;
     config.ties = read_ties(section, conf);
     config.score = static_cast<std::uint32_t>(section.integer("score", 0, 0, score_max));
     config.device = read_device(conf);
     config.times = read_timings(section, conf, config.device, host);
-    section.take_table("heuristics");
     config.heuristics =
-        read_heuristics(daemon::sub_table(*node, path, "heuristics"), path, config.device);
+        read_heuristics(section.section("heuristics", "[quorum.heuristics]"), config.device);
     section.refuse_unknown_keys();
     return config;
 }
@@ -410,7 +295,6 @@ quorum_config read_quorum_config(const std::string& path, const quorum_host& hos
 
 quorum_config with_nodes_of_now(const quorum_config& config, const quorum_host& host) {
     const auto conf = host.corosync_conf(config.corosync_conf_path);
-    check_node_count(conf);
     if (conf.find_node(config.node_id) == nullptr) {
         throw setup_error(exit_config,
                           fmt::format("{}: node id {}, the id of this node, is not in the nodelist",

@@ -98,9 +98,9 @@ quorum_config read_quorum_config(const std::string& path, const quorum_host& hos
 quorum_config with_nodes_of_now(const quorum_config& config, const quorum_host& host);
 
 // Reports everything that makes the configuration unsafe (errors; the daemon refuses
-// to start and shows the first one) or suboptimal (warnings). One line each: the
+// to start and shows the first one) or suboptimal (advice). One line each: the
 // setting, its value, and what to do.
-timing_diagnostics check(const quorum_config& config);
+std::vector<finding> check(const quorum_config& config);
 
 // Returns a multi-line description for the administrator: what the daemon would do,
 // and how its timeouts are related.

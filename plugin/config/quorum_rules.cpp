@@ -8,53 +8,48 @@ namespace diskhb::quorumd {
 
 namespace {
 
-void check_device(const quorum_config& config, timing_diagnostics& report) {
+// What corosync.conf must say about the device.
+std::vector<std::string> device_errors(const quorum_config& config) {
     const device_config& device = config.device;
-    const auto& conf = config.corosync_conf_path;
+    std::vector<std::string> errors;
     if (device.provider != "corosync_votequorum") {
-        report.errors.push_back(
-            fmt::format("{}: quorum.provider is '{}': a quorum device requires corosync_votequorum",
-                        conf, device.provider));
+        errors.push_back(
+            fmt::format("quorum.provider is '{}': a quorum device requires corosync_votequorum",
+                        device.provider));
     }
     if (device.model.empty()) {
-        report.errors.push_back(
-            fmt::format("{}: has no quorum device: add one with quorum.device.model set to disk, "
-                        "or disable diskhb-quorumd",
-                        conf));
+        errors.emplace_back(
+            "has no quorum device: add one with quorum.device.model set to disk, or disable "
+            "diskhb-quorumd");
     } else if (device.model != "disk") {
-        report.errors.push_back(
-            fmt::format("{}: quorum.device.model is '{}': set it to disk, so that Corosync and its "
+        errors.push_back(
+            fmt::format("quorum.device.model is '{}': set it to disk, so that Corosync and its "
                         "tools can identify the device",
-                        conf, device.model));
+                        device.model));
     }
     for (const auto& key : device.conflicts) {
-        report.errors.push_back(
-            fmt::format("{}: quorum.{} is set: Corosync does not support it together with a quorum "
+        errors.push_back(
+            fmt::format("quorum.{} is set: Corosync does not support it together with a quorum "
                         "device; remove it",
-                        conf, key));
+                        key));
     }
     for (const auto node_id : device.unequal_nodes) {
-        report.errors.push_back(
-            fmt::format("{}: quorum_votes for node {} is not 1: the quorum device requires one "
-                        "vote per node; remove quorum_votes",
-                        conf, node_id));
+        errors.push_back(
+            fmt::format("quorum_votes for node {} is not 1: the quorum device requires one vote "
+                        "per node; remove quorum_votes",
+                        node_id));
     }
-}
-
-void check_votes(const quorum_config& config, timing_diagnostics& report) {
     const auto nodes = static_cast<unsigned>(config.nodes.size());
-    if (const auto error = check_votes(config.how, nodes, config.device.votes)) {
-        report.errors.push_back(fmt::format("{}: {}", config.corosync_conf_path, *error));
-        return;
+    const unsigned expected = nodes + device.votes;
+    if (const auto error = check_votes(config.how, nodes, device.votes)) {
+        errors.push_back(*error);
+    } else if (device.expected_votes.value_or(expected) != expected) {
+        errors.push_back(
+            fmt::format("quorum.expected_votes is {}, but {} nodes and a device with {} votes make "
+                        "{}; remove expected_votes",
+                        *device.expected_votes, nodes, device.votes, expected));
     }
-    const unsigned expected = nodes + config.device.votes;
-    if (config.device.expected_votes && *config.device.expected_votes != expected) {
-        report.errors.push_back(
-            fmt::format("{}: quorum.expected_votes is {}, but {} nodes and a device with {} votes "
-                        "make {}; remove expected_votes",
-                        config.corosync_conf_path, *config.device.expected_votes, nodes,
-                        config.device.votes, expected));
-    }
+    return errors;
 }
 
 std::string ties_text(const tie_breaker& ties) {
@@ -88,18 +83,15 @@ std::string heuristics_text(const heuristics_config& heuristics) {
 
 }  // namespace
 
-timing_diagnostics check(const quorum_config& config) {
-    timing_diagnostics report;
-    check_device(config, report);
-    check_votes(config, report);
-    const timing_diagnostics times = check(config.times);
-    for (const auto& error : times.errors) {
-        report.errors.push_back(fmt::format("{}: [quorum] {}", config.path, error));
+std::vector<finding> check(const quorum_config& config) {
+    std::vector<finding> found;
+    for (const auto& error : device_errors(config)) {
+        found.push_back({finding::severity::error, config.corosync_conf_path + ": " + error});
     }
-    for (const auto& warning : times.warnings) {
-        report.warnings.push_back(fmt::format("{}: [quorum] {}", config.path, warning));
+    for (const auto& each : check(config.times)) {
+        found.push_back({each.how_bad, config.path + ": [quorum] " + each.text});
     }
-    return report;
+    return found;
 }
 
 std::string describe(const quorum_config& config) {

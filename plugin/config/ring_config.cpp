@@ -9,8 +9,6 @@
 #include <map>
 #include <set>
 
-#include "plugin/config/scheduling_config.hpp"
-#include "plugin/config/toml_section.hpp"
 #include "plugin/config/tuning_config.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 
@@ -30,15 +28,9 @@ nanoseconds default_ttl(const corosync::knet_link& link, bool can_starve) {
 }
 
 const char* backend_name(io_backend backend) {
-    switch (backend) {
-        case io_backend::uring:
-            return "io_uring, if this host allows it";
-        case io_backend::posix:
-            return "pread and pwrite";
-        case io_backend::automatic:
-            break;
-    }
-    return "automatically selected I/O";
+    return backend == io_backend::uring   ? "io_uring, if this host allows it"
+           : backend == io_backend::posix ? "pread and pwrite"
+                                          : "automatically selected I/O";
 }
 
 // The address of one node on the ring's link.
@@ -90,17 +82,14 @@ void read_addresses(const daemon::toml_section& section, const corosync::corosyn
             section.fail("link", fmt::format("nodes {} and {} in {} mix IPv4 and IPv6 on link {}",
                                              local.node_id, node.node_id, conf.path, ring.link));
         }
-        const bool twice = address == ring.address ||
-                           std::any_of(ring.peers.begin(), ring.peers.end(),
-                                       [&](const auto& peer) { return peer.address == address; });
-        if (twice) {
+        if (address == ring.address ||
+            std::ranges::count(ring.peers, address, &ring_peer::address) != 0) {
             section.fail("link",
                          fmt::format("address {} of node {} in {}:{} is used twice on link {}",
                                      net::to_string(address), node.node_id, conf.path, node.line,
                                      ring.link));
         }
         ring.peers.push_back({node.node_id, node.name, address});
-        ring.engine.peers.push_back(node.node_id);
     }
     if (ring.peers.empty()) {
         section.fail("link",
@@ -123,9 +112,8 @@ void check_against_corosync(const daemon::toml_section& section,
     // If the ring's MTU is smaller than knet's, the TUN rejects knet's large packets, which are
     // then lost without an error.
     if (conf.totem.knet_mtu_bytes > ring.mtu_bytes) {
-        section.fail(section.has("mtu") ? "mtu" : "",
-                     fmt::format("the ring's mtu {} is smaller than totem.knet_mtu {} in {}",
-                                 ring.mtu_bytes, conf.totem.knet_mtu_bytes, conf.path));
+        section.fail("mtu", fmt::format("the ring's mtu {} is smaller than totem.knet_mtu {} in {}",
+                                        ring.mtu_bytes, conf.totem.knet_mtu_bytes, conf.path));
     }
 }
 
@@ -135,13 +123,12 @@ ring_config read_ring(daemon::toml_section& section, const corosync::corosync_co
     ring.interface = read_interface(section);
     ring.route_interface = route_interface_of(ring.interface);
     ring.link = read_link(section);
-    std::vector<std::uint32_t> peers;
     for (const auto& node : conf.nodes) {
         if (node.node_id != local.node_id) {
-            peers.push_back(node.node_id);
+            ring.engine.peers.push_back(node.node_id);
         }
     }
-    ring.roles = read_volume_roles(section, local.node_id, peers);
+    ring.roles = read_volume_roles(section, local.node_id, ring.engine.peers);
     ring.volume = ring.roles.send_volume;
     ring.engine.receive_from = ring.roles.receive_from;
     ring.mtu_bytes = static_cast<std::uint32_t>(
@@ -166,7 +153,10 @@ ring_config read_ring(daemon::toml_section& section, const corosync::corosync_co
          {"ttl_ms", "beat_interval_ms", "flush_deadline_us", "poll_idle_ms", "poll_spare_ms"}) {
         ring.given_times.push_back(section.number(key, 0, std::numeric_limits<double>::max()));
     }
-    take_peer_keys(section);
+    // read_peers() needs all rings, and so runs later.
+    for (const char* const key : {"peers", "peer_port", "peer_addresses"}) {
+        section.take_table(key);
+    }
     section.refuse_unknown_keys();
     read_addresses(section, conf, local, host, ring);
     return ring;
@@ -176,8 +166,7 @@ void refuse_twins(const daemon::toml_section& section, const std::vector<ring_co
                   const ring_config& added) {
     for (const auto& ring : rings) {
         if (ring.interface == added.interface) {
-            section.fail(section.has("interface") ? "interface" : "",
-                         fmt::format("two rings use interface {}", added.interface));
+            section.fail("interface", fmt::format("two rings use interface {}", added.interface));
         }
         if (ring.link == added.link) {
             section.fail("link", "two rings have the same link");
@@ -199,10 +188,7 @@ std::vector<network_address> read_network(const corosync::corosync_conf& conf,
                                           const daemon::host_questions& host) {
     std::vector<network_address> all;
     for (const auto& node : conf.nodes) {
-        const auto& text = node.ring_address[0];
-        const auto address =
-            text.empty() ? std::nullopt : host.resolve(text, conf.totem.ip_version);
-        if (address) {
+        if (const auto address = host.address_of(conf, node.ring_address[0])) {
             all.push_back({node.node_id, *address});
         }
     }
@@ -249,14 +235,13 @@ void refuse_interface_twins(const std::string& path, const std::vector<ring_conf
     }
 }
 
-void read_routes(const toml::table& root, const std::string& path,
-                 const corosync::corosync_conf& conf, const daemon::host_questions& host,
-                 daemon_config& config) {
+void read_routes(daemon::toml_section& top, const corosync::corosync_conf& conf,
+                 const daemon::host_questions& host, daemon_config& config) {
     std::vector<std::string> names;
     for (const auto& ring : config.rings) {
         names.push_back(ring.interface);
     }
-    config.routes = ringd::read_routes(root, path, conf, host, names);
+    config.routes = ringd::read_routes(top, conf, host, names);
     config.cluster_addresses = cluster_addresses(conf, host);
     for (auto& ring : config.rings) {
         const bool has_route =
@@ -268,7 +253,6 @@ void read_routes(const toml::table& root, const std::string& path,
             ring.engine.routed_queue_bytes = routed_queue_bytes_default;
         }
     }
-    refuse_interface_twins(path, config.rings);
 }
 
 // A ring is an additional Corosync link, and only knet supports more than one link.
@@ -281,8 +265,36 @@ void refuse_other_transports(const corosync::corosync_conf& conf) {
     }
 }
 
+// Our threads must not take precedence over a Corosync with ordinary scheduling. And if Corosync
+// occupies the only processor, the kernel leaves some time to ordinary threads, but none to
+// real-time threads with a lower priority.
+bool does_realtime_help(const corosync::corosync_conf& conf, const daemon::host_questions& host) {
+    return conf.is_realtime() && host.processors > 1;
+}
+
+void read_scheduling(daemon::toml_section section, const corosync::corosync_conf& conf,
+                     const daemon::host_questions& host, daemon_config& config) {
+    const auto realtime = section.boolean_or_auto("realtime");
+    section.refuse_unknown_keys();
+    config.realtime = realtime.value_or(false);
+    if (realtime.value_or(does_realtime_help(conf, host))) {
+        for (auto& ring : config.rings) {
+            ring.engine.realtime_priority = daemon::realtime_priority;
+        }
+    }
+}
+
+const char* scheduling_text(const daemon_config& config) {
+    if (config.realtime) {
+        return "; real-time scheduling";
+    }
+    const bool is_for_rings = std::ranges::any_of(
+        config.rings, [](const auto& ring) { return ring.engine.realtime_priority != 0; });
+    return is_for_rings ? "; real-time scheduling for the rings" : "";
+}
+
 void read_sockets(const toml::table& root, const std::string& path, daemon_config& config) {
-    daemon::toml_section section(daemon::sub_table(root, path, "control"), "[control]", path);
+    auto section = daemon::top_of(root, path).section("control");
     config.control_socket = daemon::read_socket(section, socket_path_default);
     config.copy_socket = section.text("copy_socket").value_or(copy_socket_path_default);
     config.request_port =
@@ -292,15 +304,15 @@ void read_sockets(const toml::table& root, const std::string& path, daemon_confi
 
 daemon_config build(const toml::table& root, const std::string& path,
                     const daemon::host_questions& host) {
-    const daemon::toml_section top(root, "diskhb.toml", path);
+    auto top = daemon::top_of(root, path);
     daemon_config config;
     read_sockets(root, path, config);
 
     const auto conf = daemon::read_cluster(root, path, host);
     refuse_other_transports(conf);
     config.corosync_conf_path = conf.path;
-    const auto* rings = root.get_as<toml::array>("ring");
-    if (rings == nullptr || rings->empty() || !rings->is_homogeneous<toml::table>()) {
+    auto rings = top.sections("ring", "[[ring]]");
+    if (rings.empty()) {
         top.fail("ring", "at least one [[ring]] table with link and volume is required");
     }
     const auto& local = daemon::local_node(conf, host);
@@ -308,31 +320,29 @@ daemon_config build(const toml::table& root, const std::string& path,
     config.node_id = local.node_id;
     config.node_name = local.name;
     config.nodes = conf.nodes;
-    for (const auto& element : *rings) {
-        daemon::toml_section section(*element.as_table(), "[[ring]]", path);
+    for (auto& section : rings) {
         auto ring = read_ring(section, conf, local, host);
         refuse_twins(section, config.rings, ring);
         config.rings.push_back(std::move(ring));
     }
-    read_scheduling(root, path, conf, host, config);
+    read_scheduling(top.section("process"), conf, host, config);
     nodelist_facts facts{conf, host, local.node_id, {}};
     for (const auto& ring : config.rings) {
         facts.ring_links.insert(ring.link);
     }
-    config.paths = read_paths(root, path, facts);
+    config.paths = read_paths(top.section("paths"), facts);
     const bool probes_without_peers =
         config.paths.avoids_faulty_network &&
-        std::none_of(rings->begin(), rings->end(), [](const toml::node& ring) {
-            return (*ring.as_table())["peers"].value_or(false);
-        });
+        std::ranges::none_of(rings, [](auto& ring) { return ring.boolean("peers", false); });
     for (std::size_t index = 0; index < config.rings.size(); ++index) {
-        read_peers(*(*rings)[index].as_table(), path, config.rings[index].interface, facts,
+        read_peers(rings[index], config.rings[index].interface, facts,
                    probes_without_peers && index == 0, config.peers);
     }
     if (config.paths.avoids_faulty_network) {
         add_nodelist_paths(facts, config.peers);
     }
-    read_routes(root, path, conf, host, config);
+    read_routes(top, conf, host, config);
+    refuse_interface_twins(path, config.rings);
     config.unresolved = unresolved_names(conf, host, config);
     if (has_copies(config)) {
         config.network = read_network(conf, host);
@@ -376,8 +386,8 @@ unsigned read_link(daemon::toml_section& section) {
 }
 
 bool has_copies(const daemon_config& config) noexcept {
-    return std::any_of(config.rings.begin(), config.rings.end(),
-                       [](const ring_config& ring) { return !ring.roles.receive_from.empty(); });
+    return std::ranges::any_of(config.rings,
+                               [](const auto& ring) { return !ring.roles.receive_from.empty(); });
 }
 
 daemon_config parse_config(std::string_view text, const std::string& path,

@@ -5,15 +5,10 @@
 #include <net/if.h>
 
 #include <algorithm>
-#include <set>
-
-#include "plugin/config/toml_section.hpp"
 
 namespace diskhb::ringd {
 
 namespace {
-
-constexpr const char* section_name = "[[route]]";
 
 std::string read_name(daemon::toml_section& section, std::size_t number) {
     const auto name = section.text("name").value_or(fmt::format("route-{}", number));
@@ -30,12 +25,12 @@ std::string read_name(daemon::toml_section& section, std::size_t number) {
 }
 
 std::vector<net::ip_prefix> read_prefixes(daemon::toml_section& section) {
-    const auto texts = section.texts("prefixes");
+    section.take_table("prefixes");
+    const auto texts = section.has_array("prefixes") ? section.texts("prefixes") : std::nullopt;
     if (!texts || texts->empty() || texts->size() > route_prefixes_most) {
-        section.fail(section.has("prefixes") ? "prefixes" : "",
-                     fmt::format("'prefixes' must be an array of 1 to {} strings like "
-                                 "\"10.1.0.0/16\" or \"0.0.0.0/0\"",
-                                 route_prefixes_most));
+        section.fail("prefixes", fmt::format("'prefixes' must be an array of 1 to {} strings like "
+                                             "\"10.1.0.0/16\" or \"0.0.0.0/0\"",
+                                             route_prefixes_most));
     }
     std::vector<net::ip_prefix> prefixes;
     for (const auto& text : *texts) {
@@ -132,32 +127,23 @@ std::vector<std::uint32_t> read_nodes(daemon::toml_section& section, const char*
     return nodes;
 }
 
-// The address given for a node in [route.sources], whose keys are node ids.
-std::optional<net::ip_address> given_source(daemon::toml_section& sources, std::uint32_t node_id,
-                                            net::ip_family family) {
-    const auto key = std::to_string(node_id);
-    const auto text = sources.text(key);
-    if (!text) {
-        return std::nullopt;
-    }
-    const auto address = net::parse_ip_address(*text);
-    if (!address || address->family != family || !address->is_routable_unicast()) {
-        sources.fail(key,
-                     "must be an address of that node, with the same IP version as the prefixes, "
-                     "and not a multicast, loopback, link-local or zero address");
-    }
-    return address;
-}
-
+// The address in [route.sources], whose keys are node ids, or else that on link 0.
 net::ip_address source_of(daemon::toml_section& section, daemon::toml_section& sources,
                           const corosync::corosync_conf& conf, const corosync::conf_node& node,
                           const route_config& route, const daemon::host_questions& host) {
     const auto family = route.prefixes.front().address.family;
-    if (const auto given = given_source(sources, node.node_id, family); given) {
-        return *given;
+    const auto key = std::to_string(node.node_id);
+    if (const auto given = sources.text(key)) {
+        const auto address = net::parse_ip_address(*given);
+        if (!address || address->family != family || !address->is_routable_unicast()) {
+            sources.fail(key,
+                         "must be an address of that node, with the same IP version as the "
+                         "prefixes, and not a multicast, loopback, link-local or zero address");
+        }
+        return *address;
     }
     const auto& text = node.ring_address[0];
-    const auto address = text.empty() ? std::nullopt : host.resolve(text, conf.totem.ip_version);
+    const auto address = host.address_of(conf, text);
     if (!address && !text.empty()) {
         throw daemon::not_yet(
             section.error_text("", fmt::format("ring0_addr {} of node {} in {} is neither an IP "
@@ -179,13 +165,9 @@ net::ip_address source_of(daemon::toml_section& section, daemon::toml_section& s
     return *address;
 }
 
-void read_users(daemon::toml_section& section, const daemon::toml_section* given,
-                const corosync::corosync_conf& conf, const daemon::host_questions& host,
-                route_config& route) {
-    static const toml::table none;
-    static const std::string no_file;
-    daemon::toml_section sources =
-        given != nullptr ? *given : daemon::toml_section(none, "sources", no_file);
+void read_users(daemon::toml_section& section, const corosync::corosync_conf& conf,
+                const daemon::host_questions& host, route_config& route) {
+    auto sources = section.section("sources", "[route.sources]");
     auto ids = read_nodes(section, "nodes", conf);
     if (ids.empty()) {
         for (const auto& node : conf.nodes) {
@@ -203,8 +185,7 @@ void read_users(daemon::toml_section& section, const daemon::toml_section* given
                             id));
         }
         const auto source = source_of(section, sources, conf, *conf.find_node(id), route, host);
-        if (std::any_of(route.users.begin(), route.users.end(),
-                        [&](const auto& user) { return user.source == source; })) {
+        if (std::ranges::count(route.users, source, &route_user::source) != 0) {
             section.fail("sources",
                          fmt::format("address {} is used twice", net::to_string(source)));
         }
@@ -218,9 +199,9 @@ void read_users(daemon::toml_section& section, const daemon::toml_section* given
     sources.refuse_unknown_keys();
 }
 
-route_config read_route(daemon::toml_section& section, const daemon::toml_section* sources,
-                        std::size_t number, const corosync::corosync_conf& conf,
-                        const daemon::host_questions& host, const std::vector<std::string>& rings) {
+route_config read_route(daemon::toml_section& section, std::size_t number,
+                        const corosync::corosync_conf& conf, const daemon::host_questions& host,
+                        const std::vector<std::string>& rings) {
     route_config route;
     route.name = read_name(section, number);
     route.prefixes = read_prefixes(section);
@@ -235,8 +216,7 @@ route_config read_route(daemon::toml_section& section, const daemon::toml_sectio
                      "'carriers' is missing: list the ids of the nodes that forward the other "
                      "nodes' packets, in the order in which to try them");
     }
-    section.take_table("sources");
-    read_users(section, sources, conf, host, route);
+    read_users(section, conf, host, route);
     route.probe_interval =
         std::chrono::milliseconds(section.integer("probe_interval_ms", 500, 50, 60000));
     route.down_after = static_cast<unsigned>(section.integer("down_after", 3, 1, 100));
@@ -251,8 +231,7 @@ void refuse_twins(const daemon::toml_section& section, const std::vector<route_c
                   const route_config& added) {
     for (const auto& other : routes) {
         if (other.name == added.name) {
-            section.fail(section.has("name") ? "name" : "",
-                         fmt::format("two routes have the name {}", added.name));
+            section.fail("name", fmt::format("two routes have the name {}", added.name));
         }
         for (const auto& user : added.users) {
             const auto* theirs = other.user(user.node_id);
@@ -283,9 +262,7 @@ std::string route_interface_of(const std::string& ring) {
 }
 
 const route_user* route_config::user(std::uint32_t node_id) const noexcept {
-    const auto found = std::find_if(users.begin(), users.end(), [&](const route_user& each) {
-        return each.node_id == node_id;
-    });
+    const auto found = std::ranges::find(users, node_id, &route_user::node_id);
     return found == users.end() ? nullptr : &*found;
 }
 
@@ -298,9 +275,7 @@ std::vector<net::ip_address> cluster_addresses(const corosync::corosync_conf& co
     std::vector<net::ip_address> all;
     for (const auto& node : conf.nodes) {
         for (const auto& text : node.ring_address) {
-            const auto address =
-                text.empty() ? std::nullopt : host.resolve(text, conf.totem.ip_version);
-            if (address) {
+            if (const auto address = host.address_of(conf, text)) {
                 all.push_back(*address);
             }
         }
@@ -309,37 +284,18 @@ std::vector<net::ip_address> cluster_addresses(const corosync::corosync_conf& co
     return all;
 }
 
-std::vector<route_config> read_routes(const toml::table& root, const std::string& path,
+std::vector<route_config> read_routes(daemon::toml_section& top,
                                       const corosync::corosync_conf& conf,
                                       const daemon::host_questions& host,
                                       const std::vector<std::string>& rings) {
-    const daemon::toml_section top(root, "diskhb.toml", path);
-    std::vector<route_config> routes;
-    const auto* node = root.get("route");
-    if (node == nullptr) {
-        return routes;
-    }
-    const auto* tables = node->as_array();
-    if (tables == nullptr || tables->empty() || !tables->is_homogeneous<toml::table>()) {
-        top.fail("route", "must be one or more tables: [[route]]");
-    }
-    if (tables->size() > routes_most) {
+    auto sections = top.sections("route", "[[route]]");
+    if (sections.size() > routes_most) {
         top.fail("route", fmt::format("there are {} [[route]] tables; the maximum is {}",
-                                      tables->size(), routes_most));
+                                      sections.size(), routes_most));
     }
-    for (const auto& element : *tables) {
-        const auto& table = *element.as_table();
-        daemon::toml_section section(table, section_name, path);
-        const auto* sources_table = table.get_as<toml::table>("sources");
-        if (section.has("sources") && sources_table == nullptr) {
-            section.fail("sources", "must be a table that maps node ids to addresses");
-        }
-        std::optional<daemon::toml_section> sources;
-        if (sources_table != nullptr) {
-            sources.emplace(*sources_table, "[route.sources]", path);
-        }
-        auto route = read_route(section, sources ? &*sources : nullptr, routes.size() + 1, conf,
-                                host, rings);
+    std::vector<route_config> routes;
+    for (auto& section : sections) {
+        auto route = read_route(section, routes.size() + 1, conf, host, rings);
         refuse_twins(section, routes, route);
         routes.push_back(std::move(route));
     }

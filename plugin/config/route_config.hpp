@@ -57,7 +57,7 @@ std::vector<net::ip_address> cluster_addresses(const corosync::corosync_conf& co
 
 // Returns all routes in the file, even those that this node neither uses nor carries. `rings`: the
 // interfaces of all rings, in file order.
-std::vector<route_config> read_routes(const toml::table& root, const std::string& path,
+std::vector<route_config> read_routes(daemon::toml_section& top,
                                       const corosync::corosync_conf& conf,
                                       const daemon::host_questions& host,
                                       const std::vector<std::string>& rings);

@@ -3,15 +3,17 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
+#include <boost/algorithm/string/case_conv.hpp>
+#include <boost/endian/conversion.hpp>
 #include <charconv>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <sstream>
 #include <string_view>
+
+#include "base/content_of.hpp"
 
 namespace diskhb::quorumd {
 namespace {
@@ -22,8 +24,7 @@ using std::chrono::milliseconds;
 // unit, by default seconds. SBD ignores fractions, and uses 0 for a string that is not a time.
 milliseconds sbd_time(std::string text) {
     std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
-    std::transform(text.begin(), text.end(), text.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    boost::to_lower(text);
     std::int64_t number = 0;
     std::from_chars(text.data(), text.data() + text.size(), number);
     number = std::min<std::int64_t>(number, UINT32_MAX);
@@ -69,11 +70,8 @@ std::string sbd_settings() {
         return {};
     }
     // Debian uses /etc/default/sbd; SUSE and Red Hat use /etc/sysconfig/sbd.
-    std::ifstream file("/etc/default/sbd", std::ios::binary);
-    if (!file) {
-        file.open("/etc/sysconfig/sbd", std::ios::binary);
-    }
-    return "# sbd\n" + std::string(std::istreambuf_iterator<char>(file), {});
+    const bool is_debian = std::ifstream("/etc/default/sbd").is_open();
+    return "# sbd\n" + content_of(is_debian ? "/etc/default/sbd" : "/etc/sysconfig/sbd");
 }
 
 std::vector<std::string> sbd_devices(const std::string& settings) {
@@ -114,11 +112,8 @@ std::optional<milliseconds> watchdog_in_header(std::span<const std::byte> sector
         std::memcmp(sector.data(), magic.data(), magic.size()) != 0) {
         return std::nullopt;
     }
-    std::uint32_t value = 0;
-    for (const std::byte each : sector.subspan(watchdog_offset, bytes)) {
-        value = value << 8 | std::to_integer<std::uint32_t>(each);
-    }
-    return std::chrono::seconds(value);
+    return std::chrono::seconds(boost::endian::load_big_u32(
+        reinterpret_cast<const unsigned char*>(&sector[watchdog_offset])));
 }
 
 }  // namespace diskhb::quorumd

@@ -5,6 +5,8 @@
 
 #include <sstream>
 
+#include "plugin/config/suggestion.hpp"
+
 namespace diskhb::daemon {
 
 namespace {
@@ -24,24 +26,40 @@ std::string value_text(const toml::node& node) {
 
 }  // namespace
 
-std::string toml_section::where(std::string_view key) const {
-    const auto* node = key.empty() ? nullptr : table_.get(key);
-    return place(file_, node == nullptr ? table_.source() : node->source());
+template <class Value>
+const auto* toml_section::take_as(std::string_view key, const std::string& expected) {
+    const auto* node = take(key);
+    if (node != nullptr && !node->is<Value>()) {
+        fail(key, "must be " + expected);
+    }
+    return table_.get_as<Value>(key);
+}
+
+template <class Number>
+Number toml_section::in_range(std::string_view key, Number value, Number minimum,
+                              Number maximum) const {
+    // Written this way, the check also rejects NaN.
+    if (!(value >= minimum && value <= maximum)) {
+        fail(key, fmt::format("is out of range: it must be between {} and {}", minimum, maximum));
+    }
+    return value;
+}
+
+std::vector<std::string> toml_section::keys() const {
+    std::vector<std::string> all;
+    for (const auto& [key, node] : table_) {
+        all.emplace_back(key.str());
+    }
+    return all;
 }
 
 std::optional<std::string> toml_section::text(std::string_view key) {
-    const auto* node = take(key);
-    if (node == nullptr) {
-        return std::nullopt;
-    }
-    const auto value = node->value_exact<std::string>();
-    if (!value) {
-        fail_type(key, "a string in quotes");
-    }
-    if (value->empty() || value->find('\0') != std::string::npos) {
+    const auto* value = take_as<std::string>(key, "a string in quotes");
+    if (value != nullptr &&
+        (value->get().empty() || value->get().find('\0') != std::string::npos)) {
         fail(key, "must be a non-empty string without NUL bytes");
     }
-    return value;
+    return table_[key].value<std::string>();
 }
 
 std::string toml_section::required_text(std::string_view key) {
@@ -54,41 +72,22 @@ std::string toml_section::required_text(std::string_view key) {
 
 std::optional<bool> toml_section::boolean_or_auto(std::string_view key) {
     const auto* node = take(key);
-    if (node == nullptr || node->value_exact<std::string>() == "auto") {
-        return std::nullopt;
+    if (node != nullptr && !node->is_boolean() && node->value<std::string>() != "auto") {
+        fail(key, "must be \"auto\", true or false");
     }
-    if (!node->is_boolean()) {
-        fail_type(key, "\"auto\", true or false");
-    }
-    return node->value_exact<bool>();
+    return table_[key].value_exact<bool>();
 }
 
 bool toml_section::boolean(std::string_view key, bool fallback) {
-    const auto* node = take(key);
-    if (node == nullptr) {
-        return fallback;
-    }
-    const auto value = node->value_exact<bool>();
-    if (!value) {
-        fail_type(key, "true or false");
-    }
-    return *value;
+    const auto* value = take_as<bool>(key, "true or false");
+    return value == nullptr ? fallback : value->get();
 }
 
 std::optional<std::int64_t> toml_section::integer(std::string_view key, std::int64_t minimum,
                                                   std::int64_t maximum) {
-    const auto* node = take(key);
-    if (node == nullptr) {
-        return std::nullopt;
-    }
-    const auto value = node->value_exact<std::int64_t>();
-    if (!value) {
-        fail_type(key, "a whole number");
-    }
-    if (*value < minimum || *value > maximum) {
-        fail_range(key, fmt::format("between {} and {}", minimum, maximum));
-    }
-    return value;
+    const auto* value = take_as<std::int64_t>(key, "a whole number");
+    return value == nullptr ? std::nullopt
+                            : std::optional(in_range(key, value->get(), minimum, maximum));
 }
 
 std::int64_t toml_section::integer(std::string_view key, std::int64_t fallback,
@@ -101,27 +100,31 @@ std::optional<double> toml_section::number(std::string_view key, double minimum,
     if (node == nullptr) {
         return std::nullopt;
     }
-    auto value = node->value_exact<double>();
-    if (const auto whole = node->value_exact<std::int64_t>(); whole) {
-        value = static_cast<double>(*whole);
+    const auto* whole = node->as_integer();
+    return in_range(key,
+                    whole != nullptr ? static_cast<double>(whole->get())
+                                     : take_as<double>(key, "a number")->get(),
+                    minimum, maximum);
+}
+
+std::optional<std::size_t> toml_section::choice(std::string_view key,
+                                                const std::vector<std::string_view>& words) {
+    const auto word = text(key);
+    const auto found = std::ranges::find(words, word.value_or(""));
+    if (word && found == words.end()) {
+        fail(key, fmt::format("must be \"{}\" or \"{}\"",
+                              fmt::join(words.begin(), words.end() - 1, "\", \""), words.back()));
     }
-    if (!value) {
-        fail_type(key, "a number");
-    }
-    // Written this way, the check also rejects NaN.
-    if (!(*value >= minimum && *value <= maximum)) {
-        fail_range(key, fmt::format("between {} and {}", minimum, maximum));
-    }
-    return value;
+    return word ? std::optional<std::size_t>(found - words.begin()) : std::nullopt;
 }
 
 std::optional<std::vector<std::string>> toml_section::texts(std::string_view key) {
-    const auto* node = take(key);
-    if (node == nullptr || !node->is_array()) {
+    const auto* array = take_as<toml::array>(key, "an array in square brackets");
+    if (array == nullptr) {
         return std::nullopt;
     }
     std::vector<std::string> values;
-    for (const auto& element : *node->as_array()) {
+    for (const auto& element : *array) {
         const auto value = element.value_exact<std::string>();
         if (!value || value->empty() || value->find('\0') != std::string::npos) {
             fail(key, "must contain only non-empty strings in quotes");
@@ -134,12 +137,12 @@ std::optional<std::vector<std::string>> toml_section::texts(std::string_view key
 std::optional<std::vector<std::int64_t>> toml_section::integers(std::string_view key,
                                                                 std::int64_t minimum,
                                                                 std::int64_t maximum) {
-    const auto* node = take(key);
-    if (node == nullptr || !node->is_array()) {
+    const auto* array = take_as<toml::array>(key, "an array in square brackets");
+    if (array == nullptr) {
         return std::nullopt;
     }
     std::vector<std::int64_t> values;
-    for (const auto& element : *node->as_array()) {
+    for (const auto& element : *array) {
         const auto value = element.value_exact<std::int64_t>();
         if (!value || *value < minimum || *value > maximum) {
             fail(key,
@@ -156,19 +159,40 @@ std::vector<toml_section> toml_section::sections(std::string_view key, const std
     if (node == nullptr) {
         return all;
     }
-    const auto* array = node->as_array();
-    if (array == nullptr || array->empty() || !array->is_homogeneous<toml::table>()) {
-        fail_type(key, fmt::format("one or more tables: {}", name).c_str());
+    if (!node->is_array_of_tables()) {
+        fail(key, fmt::format("must be one or more tables: {}, with double brackets", name));
     }
-    for (const auto& element : *array) {
+    for (const auto& element : *node->as_array()) {
         all.emplace_back(*element.as_table(), name, file_);
     }
     return all;
 }
 
-void toml_section::refuse_unknown_keys() const {
+toml_section toml_section::section(std::string_view key, const std::string& name) {
+    static const toml::table empty;
+    const auto title = name.empty() ? fmt::format("[{}]", key) : name;
+    const auto* table = take_as<toml::table>(key, "a table: " + title + ", with single brackets");
+    return {table == nullptr ? empty : *table, title, file_};
+}
+
+void toml_section::refuse_misspelt_keys() const {
+    std::vector<std::string> missing;
+    std::ranges::copy_if(taken_, std::back_inserter(missing),
+                         [&](const auto& key) { return !has(key); });
     for (const auto& [key, node] : table_) {
-        if (taken_.find(key.str()) == taken_.end()) {
+        if (const auto meant = suggestion(key, missing);
+            !meant.empty() && !taken_.contains(key.str())) {
+            throw setup_error(exit_config,
+                              fmt::format("{}: '{}' is not a valid key in {}{}",
+                                          place(file_, key.source()), key.str(), name_, meant));
+        }
+    }
+}
+
+void toml_section::refuse_unknown_keys() const {
+    refuse_misspelt_keys();
+    for (const auto& [key, node] : table_) {
+        if (!taken_.contains(key.str())) {
             throw setup_error(
                 exit_config,
                 fmt::format("{}: '{}' is not a valid key in {}; valid keys are: {}",
@@ -178,27 +202,22 @@ void toml_section::refuse_unknown_keys() const {
 }
 
 void toml_section::fail(std::string_view key, const std::string& reason) const {
+    if (!has(key)) {
+        refuse_misspelt_keys();
+    }
     throw setup_error(exit_config, error_text(key, reason));
 }
 
 std::string toml_section::error_text(std::string_view key, const std::string& reason) const {
-    const auto* node = key.empty() ? nullptr : table_.get(key);
-    return node == nullptr
-               ? fmt::format("{}: {}: {}", where(), name_, reason)
-               : fmt::format("{}: {}{}: {}", where(key), key, value_text(*node), reason);
+    const auto* node = table_.get(key);
+    return node == nullptr ? fmt::format("{}: {}: {}", place(file_, table_.source()), name_, reason)
+                           : fmt::format("{}: {}{}: {}", place(file_, node->source()), key,
+                                         value_text(*node), reason);
 }
 
 const toml::node* toml_section::take(std::string_view key) {
     taken_.emplace(key);
     return table_.get(key);
-}
-
-void toml_section::fail_type(std::string_view key, const char* expected) const {
-    fail(key, fmt::format("must be {}", expected));
-}
-
-void toml_section::fail_range(std::string_view key, const std::string& range) const {
-    fail(key, fmt::format("is out of range: it must be {}", range));
 }
 
 }  // namespace diskhb::daemon

@@ -24,8 +24,8 @@ class toml_section {
         : table_(table), name_(std::move(name)), file_(file) {}
 
     bool has(std::string_view key) const { return table_.get(key) != nullptr; }
-    // Position of the key, or of the section if the key is missing: "FILE:LINE:COLUMN".
-    std::string where(std::string_view key = {}) const;
+    bool has_array(std::string_view key) const { return table_[key].is_array(); }
+    std::vector<std::string> keys() const;
 
     // If the key is missing, the functions from text() to number() return nullopt or the fallback,
     // except required_text(), which throws. All of them throw if the value has the wrong type or is
@@ -40,9 +40,12 @@ class toml_section {
                                         std::int64_t maximum);
     // Reads an integer or a decimal fraction, for example a time in milliseconds.
     std::optional<double> number(std::string_view key, double minimum, double maximum);
+    // The position of the value among `words`; nullopt if the key is missing.
+    std::optional<std::size_t> choice(std::string_view key,
+                                      const std::vector<std::string_view>& words);
 
-    // texts() and integers() read an array. They return nullopt if the key is missing or its value
-    // is not an array. Every element must be a non-empty string, or an integer within the limits.
+    // texts() and integers() read an array. They return nullopt if the key is missing. Every
+    // element must be a non-empty string, or an integer within the limits.
     std::optional<std::vector<std::string>> texts(std::string_view key);
     std::optional<std::vector<std::int64_t>> integers(std::string_view key, std::int64_t minimum,
                                                       std::int64_t maximum);
@@ -50,26 +53,37 @@ class toml_section {
     // Reads an array of tables, [[NAME.key]], and returns one section for each table. The result is
     // empty if the key is missing.
     std::vector<toml_section> sections(std::string_view key, const std::string& name);
+    // Reads a sub-table, which is empty if the key is missing. `name` defaults to "[key]".
+    toml_section section(std::string_view key, const std::string& name = "");
 
-    // Marks a key, usually that of a sub-table, as known; a separate toml_section reads it.
+    // Marks a key as known that is read later.
     void take_table(std::string_view key) { (void)take(key); }
 
     // Throws an error for the first key that has not been read.
     void refuse_unknown_keys() const;
 
+    // If the key is missing, the error is about the table, or about a misspelling in it.
     [[noreturn]] void fail(std::string_view key, const std::string& reason) const;
     // "FILE:LINE:COLUMN: key = value: reason", the text of the error that fail() throws.
     std::string error_text(std::string_view key, const std::string& reason) const;
 
   private:
     const toml::node* take(std::string_view key);
-    [[noreturn]] void fail_type(std::string_view key, const char* expected) const;
-    [[noreturn]] void fail_range(std::string_view key, const std::string& range) const;
+    template <class Value>
+    const auto* take_as(std::string_view key, const std::string& expected);
+    template <class Number>
+    Number in_range(std::string_view key, Number value, Number minimum, Number maximum) const;
+    void refuse_misspelt_keys() const;
 
     const toml::table& table_;
     std::string name_;
     const std::string& file_;
     std::set<std::string, std::less<>> taken_;
 };
+
+// The top level of diskhb.toml.
+inline toml_section top_of(const toml::table& root, const std::string& file) {
+    return {root, "diskhb.toml", file};
+}
 
 }  // namespace diskhb::daemon

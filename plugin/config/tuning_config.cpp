@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 namespace diskhb::ringd {
 
@@ -33,20 +34,6 @@ void take_bytes(daemon::toml_section& section, std::string_view key, std::int64_
                 std::int64_t maximum, std::size_t& target) {
     target = static_cast<std::size_t>(
         section.integer(key, static_cast<std::int64_t>(target), minimum, maximum));
-}
-
-io_backend read_io(daemon::toml_section& section) {
-    const auto word = section.text("io").value_or("auto");
-    if (word == "auto") {
-        return io_backend::automatic;
-    }
-    if (word == "uring") {
-        return io_backend::uring;
-    }
-    if (word == "posix") {
-        return io_backend::posix;
-    }
-    section.fail("io", "must be \"auto\", \"uring\" or \"posix\"");
 }
 
 void read_polling(daemon::toml_section& section, node_options& engine) {
@@ -81,7 +68,8 @@ void read_polling(daemon::toml_section& section, node_options& engine) {
 }  // namespace
 
 void read_tuning(daemon::toml_section& section, node_options& engine) {
-    engine.backend = read_io(section);
+    constexpr std::array backends = {io_backend::automatic, io_backend::uring, io_backend::posix};
+    engine.backend = backends.at(section.choice("io", {"auto", "uring", "posix"}).value_or(0));
     take_ms(section, "ttl_ms", 1, 10000, engine.ttl);
     // A reader knows the age of a peer's first frames only to within about one beat interval, so
     // this interval should be shorter than the TTL.

@@ -8,6 +8,7 @@
 #include <cmath>
 #include <map>
 #include <string_view>
+#include <utility>
 
 #include "device/same_place.hpp"
 
@@ -31,30 +32,11 @@ void check_absolute(const daemon::toml_section& section, std::string_view key,
     }
 }
 
-template <class Values>
-void refuse_no_array(const daemon::toml_section& section, std::string_view key,
-                     const Values& values) {
-    if (section.has(key) && !values) {
-        section.fail(key, "must be an array in square brackets");
-    }
-}
-
-copy_mode read_mode(daemon::toml_section& section) {
-    const auto word = section.text("copy");
-    if (!word) {
-        return copy_mode::none;
-    }
-    for (const auto mode : {copy_mode::storage, copy_mode::command, copy_mode::builtin}) {
-        if (*word == copy_mode_name(mode)) {
-            return mode;
-        }
-    }
-    section.fail("copy", "must be \"storage\", \"command\" or \"builtin\"");
-}
-
 copy_config read_copy(daemon::toml_section& section) {
     copy_config copy;
-    copy.mode = read_mode(section);
+    constexpr std::array modes = {copy_mode::storage, copy_mode::command, copy_mode::builtin};
+    const auto chosen = section.choice("copy", {"storage", "command", "builtin"});
+    copy.mode = chosen ? modes.at(*chosen) : copy_mode::none;
     for (const auto& [key, mode] : mode_keys) {
         if (section.has(key) && copy.mode != mode) {
             section.fail(key,
@@ -64,9 +46,7 @@ copy_config read_copy(daemon::toml_section& section) {
                                          : fmt::format("\"{}\"", copy_mode_name(copy.mode))));
         }
     }
-    auto command = section.texts("copy_command");
-    refuse_no_array(section, "copy_command", command);
-    copy.command = std::move(command).value_or(std::vector<std::string>());
+    copy.command = section.texts("copy_command").value_or(std::vector<std::string>());
     copy.interval = std::chrono::milliseconds(
         section.integer("copy_interval_ms", copy.interval.count(), 1, 3'600'000));
     copy.timeout = std::chrono::milliseconds(
@@ -90,53 +70,28 @@ copy_config read_copy(daemon::toml_section& section) {
     return copy;
 }
 
-// The volume that each peer is read from: exactly one per peer.
-class reading_places {
-  public:
-    reading_places(std::uint32_t node_id, const std::vector<std::uint32_t>& peers)
-        : node_id_(node_id), peers_(peers) {}
+// The volume that each peer is read from, by node id; empty until the peer is listed.
+using reading_places = std::map<std::int64_t, std::string>;
 
-    void add(const daemon::toml_section& section, std::string_view key, std::int64_t node,
-             const std::string& volume) {
-        const auto id = static_cast<std::uint32_t>(node);
-        if (std::find(peers_.begin(), peers_.end(), id) == peers_.end()) {
-            section.fail(key, fmt::format("node {} is not in corosync.conf", id));
-        }
-        const auto [place, is_new] = places_.emplace(id, volume);
-        if (!is_new) {
-            section.fail(key, fmt::format("node {} is listed twice: it is already read from {}", id,
-                                          place->second));
-        }
+void add_place(reading_places& places, const daemon::toml_section& section, std::string_view key,
+               std::int64_t node, const std::string& volume) {
+    if (!places.contains(node)) {
+        section.fail(key, fmt::format("node {} is not in corosync.conf", node));
     }
-
-    void refuse_missing(const daemon::toml_section& section) const {
-        for (const std::uint32_t peer : peers_) {
-            if (!places_.contains(peer)) {
-                section.fail(
-                    "send_volume",
-                    fmt::format("node {} has no receive volume: list it in a [[ring.receive]] "
-                                "table, or in shared_with if it also writes to the send volume",
-                                peer));
-            }
-        }
+    if (const auto earlier = std::exchange(places[node], volume); !earlier.empty()) {
+        section.fail(
+            key, fmt::format("node {} is listed twice: it is already read from {}", node, earlier));
     }
+}
 
-    bool is_us(std::int64_t node) const noexcept { return node == node_id_; }
-
-  private:
-    std::uint32_t node_id_;
-    const std::vector<std::uint32_t>& peers_;
-    std::map<std::uint32_t, std::string> places_;
-};
-
-void read_receive_table(daemon::toml_section& section, reading_places& places,
-                        volume_roles& roles) {
+void read_receive_table(daemon::toml_section& section, std::uint32_t node_id,
+                        reading_places& places, volume_roles& roles) {
     receive_volume area;
     area.path = section.required_text("volume");
     check_absolute(section, "volume", area.path);
     const auto nodes = section.integers("nodes", 1, corosync::node_id_max);
     if (!nodes || nodes->empty()) {
-        section.fail(section.has("nodes") ? "nodes" : "",
+        section.fail("nodes",
                      "needs nodes = [ID, ...]: the nodes whose writes are copied to this volume");
     }
     section.refuse_unknown_keys();
@@ -151,12 +106,12 @@ void read_receive_table(daemon::toml_section& section, reading_places& places,
         }
     }
     for (const std::int64_t node : *nodes) {
-        if (places.is_us(node)) {
+        if (node == node_id) {
             section.fail(
                 "nodes",
                 fmt::format("node {} is this node, which does not read its own writes", node));
         }
-        places.add(section, "nodes", node, area.path);
+        add_place(places, section, "nodes", node, area.path);
         area.nodes.push_back(static_cast<std::uint32_t>(node));
     }
     roles.receive_from.push_back(std::move(area));
@@ -207,17 +162,8 @@ volume_roles read_single_volume(daemon::toml_section& section) {
 }  // namespace
 
 const char* copy_mode_name(copy_mode mode) noexcept {
-    switch (mode) {
-        case copy_mode::storage:
-            return "storage";
-        case copy_mode::command:
-            return "command";
-        case copy_mode::builtin:
-            return "builtin";
-        case copy_mode::none:
-            break;
-    }
-    return "none";
+    constexpr std::array names = {"none", "storage", "command", "builtin"};
+    return names[static_cast<std::size_t>(mode)];
 }
 
 volume_roles read_volume_roles(daemon::toml_section& section, std::uint32_t node_id,
@@ -232,19 +178,27 @@ volume_roles read_volume_roles(daemon::toml_section& section, std::uint32_t node
     roles.is_shared = false;
     roles.send_volume = section.required_text("send_volume");
     check_absolute(section, "send_volume", roles.send_volume);
-    reading_places places(node_id, peers);
+    reading_places places;
+    std::ranges::for_each(peers, [&](std::uint32_t peer) { places[peer] = ""; });
     // All nodes of a site have the same shared_with list, so the list may contain our own id.
     const auto shared = section.integers("shared_with", 1, corosync::node_id_max);
-    refuse_no_array(section, "shared_with", shared);
     for (const std::int64_t node : shared.value_or(std::vector<std::int64_t>())) {
-        if (!places.is_us(node)) {
-            places.add(section, "shared_with", node, roles.send_volume);
+        if (node != node_id) {
+            add_place(places, section, "shared_with", node, roles.send_volume);
         }
     }
     for (daemon::toml_section& table : section.sections("receive", "[[ring.receive]]")) {
-        read_receive_table(table, places, roles);
+        read_receive_table(table, node_id, places, roles);
     }
-    places.refuse_missing(section);
+    for (const auto& [peer, volume] : places) {
+        if (volume.empty()) {
+            section.fail(
+                "send_volume",
+                fmt::format("node {} has no receive volume: list it in a [[ring.receive]] "
+                            "table, or in shared_with if it also writes to the send volume",
+                            peer));
+        }
+    }
     roles.copy = read_copy(section);
     check_copy(section, roles);
     return roles;

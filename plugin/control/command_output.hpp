@@ -57,7 +57,8 @@ BOOST_DESCRIBE_STRUCT(verdict_peer, (),
                        avoided_links, cause))
 
 struct verdict_output : command_output {
-    std::string verdict;  // "ok", "network-lost", "storage-lost", "isolated", "maintenance"
+    // "ok", "network-lost", "storage-lost", "isolated", "maintenance", "unknown"
+    std::string verdict;
     bool network = false;
     bool storage = false;
     bool on_ring = false;  // at least one node is reachable only over the ring

@@ -2,8 +2,10 @@
 // The one form in which every check states what it has found.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <string>
+#include <vector>
 
 namespace diskhb {
 
@@ -25,6 +27,7 @@ struct finding {
     std::string text;       // one line: the problem and its value
     std::string fix{};      // empty if `text` says what to do, or if there is nothing to do
     std::string subject{};  // a word or a key, such as "quorum"
+    std::string value{};    // of the key in `subject`, if `text` leaves out both
 
     std::string line() const { return fix.empty() ? text : text + "; " + fix; }
     bool operator==(const finding&) const = default;
@@ -33,6 +36,12 @@ struct finding {
 constexpr const char* name_of(finding::severity how_bad) noexcept {
     constexpr std::array names = {"error", "unknown", "advice", "note"};
     return names[static_cast<std::size_t>(how_bad)];
+}
+
+// The text of the first error; empty if there is none.
+inline std::string first_error(const std::vector<finding>& found) {
+    const auto error = std::ranges::find(found, finding::severity::error, &finding::how_bad);
+    return error == found.end() ? "" : error->text;
 }
 
 }  // namespace diskhb

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb-copyd: copies this node's writes from its send volume to a volume at the other site; see
 // diskhb-copyd(8).
-#include <fmt/core.h>
 #include <spdlog/logger.h>
 
 #include "plugin/copyd/copy_daemon.hpp"
@@ -22,8 +21,8 @@ int run(const program_options& chosen) {
     if (chosen.check) {
         const auto config = read();
         refuse_nothing_to_copy(config);
-        fmt::print("{}", describe(config));
-        fmt::print("{}", check_targets(config));
+        print_safely(describe(config));
+        print_safely(check_targets(config));
         return exit_ok;
     }
     const auto log = make_logger("diskhb-copyd");
@@ -34,8 +33,7 @@ int run(const program_options& chosen) {
     if (!config) {
         return exit_ok;
     }
-    lock_memory(*log);
-    avoid_oom_killer(*log);
+    keep_memory(*log);
     copy_daemon(*config, *log).run();
     return exit_ok;
 }

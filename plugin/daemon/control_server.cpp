@@ -5,14 +5,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/read_until.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
-#include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <filesystem>
 #include <utility>
 
@@ -38,21 +37,9 @@ bool is_alive(asio::io_context& context, const std::string& path) {
     return !error;
 }
 
-[[noreturn]] void throw_socket_error(const std::string& path, const error_code& error) {
-    throw setup_error(
-        error == boost::system::errc::permission_denied ? exit_permission : exit_failed,
-        fmt::format("control socket {}: {}", path, error.message()));
-}
-
-void make_folder(const std::string& path) {
-    const auto folder = std::filesystem::path(path).parent_path();
-    std::error_code error;
-    std::filesystem::create_directories(folder, error);
-    if (error) {
-        throw setup_error(error == std::errc::permission_denied ? exit_permission : exit_failed,
-                          fmt::format("control socket {}: directory {}: {}", path, folder.string(),
-                                      error.message()));
-    }
+[[noreturn]] void throw_socket_error(const std::string& path, const std::error_code& error) {
+    throw setup_error(error == std::errc::permission_denied ? exit_permission : exit_failed,
+                      fmt::format("control socket {}: {}", path, error.message()));
 }
 
 }  // namespace
@@ -60,49 +47,49 @@ void make_folder(const std::string& path) {
 // One connection, kept alive by its pending operations.
 class control_server::session : public std::enable_shared_from_this<session> {
   public:
-    session(stream_protocol::socket socket, request_handler handler,
-            std::shared_ptr<std::size_t> connections)
-        : socket_(std::move(socket)),
-          idle_(socket_.get_executor()),
-          handler_(std::move(handler)),
-          connections_(std::move(connections)) {
-        ++*connections_;
-    }
-    ~session() { --*connections_; }
+    using time_point = asio::steady_timer::time_point;
 
-    void start() {
-        if (*connections_ > connections_max) {
-            closing_ = true;
-            write(error_reply(
-                fmt::format("too many connections: at most {} are allowed", connections_max),
-                exit_failed));
-            return;
-        }
-        read();
+    session(stream_protocol::socket socket, request_handler handler)
+        : socket_(std::move(socket)), idle_(socket_.get_executor()), handler_(std::move(handler)) {}
+
+    // time_point::max() while the client waits for a reply.
+    time_point idle_until() const { return idle_.expiry(); }
+
+    void close() {
+        error_code ignored;
+        (void)socket_.close(ignored);
+    }
+
+    void refuse(const std::string& reason, int exit_code) {
+        closing_ = true;
+        write(error_reply(reason, exit_code));
+    }
+
+    void read() {
+        close_when_idle();
+        asio::async_read_until(
+            socket_, asio::dynamic_buffer(input_, request_bytes_max), '\n',
+            [self = shared_from_this()](const error_code& error, std::size_t size) {
+                self->idle_.expires_at(time_point::max());
+                self->on_line(error, size);
+            });
     }
 
   private:
-    void read() {
+    void close_when_idle() {
         idle_.expires_after(idle_max);
         idle_.async_wait([self = shared_from_this()](const error_code& error) {
             if (!error) {
                 self->close();
             }
         });
-        asio::async_read_until(
-            socket_, asio::dynamic_buffer(input_, request_bytes_max), '\n',
-            [self = shared_from_this()](const error_code& error, std::size_t size) {
-                self->idle_.cancel();
-                self->on_line(error, size);
-            });
     }
 
     void on_line(const error_code& error, std::size_t size) {
         if (error == asio::error::not_found) {
-            closing_ = true;
-            write(error_reply(fmt::format("the request is too long: at most {} bytes are allowed",
-                                          request_bytes_max),
-                              exit_usage));
+            refuse(fmt::format("the request is too long: at most {} bytes are allowed",
+                               request_bytes_max),
+                   exit_usage);
             return;
         }
         if (error) {
@@ -121,13 +108,7 @@ class control_server::session : public std::enable_shared_from_this<session> {
     void write(std::string reply) {
         output_ = std::move(reply);
         output_ += '\n';
-        // Disconnect a client that does not read its reply in time.
-        idle_.expires_after(idle_max);
-        idle_.async_wait([self = shared_from_this()](const error_code& error) {
-            if (!error) {
-                self->close();
-            }
-        });
+        close_when_idle();  // if the client does not read its reply
         asio::async_write(socket_, asio::buffer(output_),
                           [self = shared_from_this()](const error_code& error, std::size_t) {
                               self->idle_.cancel();
@@ -139,15 +120,9 @@ class control_server::session : public std::enable_shared_from_this<session> {
                           });
     }
 
-    void close() {
-        error_code ignored;
-        (void)socket_.close(ignored);
-    }
-
     stream_protocol::socket socket_;
     asio::steady_timer idle_;
     request_handler handler_;
-    std::shared_ptr<std::size_t> connections_;
     std::string input_;
     std::string output_;
     bool closing_ = false;
@@ -156,7 +131,10 @@ class control_server::session : public std::enable_shared_from_this<session> {
 control_server::control_server(asio::io_context& context, const char* program, std::string path,
                                request_handler handler)
     : path_(std::move(path)), handler_(std::move(handler)), acceptor_(context) {
-    make_folder(path_);
+    const auto folder = std::filesystem::path(path_).parent_path();
+    if (std::error_code problem; !std::filesystem::create_directories(folder, problem) && problem) {
+        throw_socket_error(path_ + ": directory " + folder.string(), problem);
+    }
     if (is_alive(context, path_)) {
         throw setup_error(exit_in_use, fmt::format("another {} is already using {}; stop it first",
                                                    program, path_));
@@ -187,13 +165,39 @@ control_server::control_server(asio::io_context& context, const char* program, s
 
 control_server::~control_server() { unlink(path_.c_str()); }
 
+bool control_server::make_room() {
+    const auto idle_until = [](const std::weak_ptr<session>& each) {
+        const auto open = each.lock();  // the thread of a late reply may end a session
+        return open ? open->idle_until() : session::time_point::min();
+    };
+    if (sessions_.size() == connections_max) {
+        const auto oldest = std::ranges::min_element(sessions_, {}, idle_until);
+        if (idle_until(*oldest) == session::time_point::max()) {
+            return false;
+        }
+        if (const auto open = oldest->lock()) {
+            open->close();
+        }
+        sessions_.erase(oldest);
+    }
+    return true;
+}
+
 void control_server::accept() {
     acceptor_.async_accept([this](const error_code& error, stream_protocol::socket socket) {
         if (error == asio::error::operation_aborted) {
             return;
         }
         if (!error) {
-            std::make_shared<session>(std::move(socket), handler_, connections_)->start();
+            const auto added = std::make_shared<session>(std::move(socket), handler_);
+            if (make_room()) {
+                sessions_.push_back(added);
+                added->read();
+            } else {
+                added->refuse(
+                    fmt::format("too many connections: at most {} are allowed", connections_max),
+                    exit_failed);
+            }
             accept();
             return;
         }

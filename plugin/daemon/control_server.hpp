@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "diskhb/error.hpp"
 
@@ -20,8 +21,8 @@ class control_server {
     using answer_function = std::function<void(std::string reply)>;
     using request_handler = std::function<void(const std::string& line, answer_function answer)>;
 
-    // Connections beyond this limit get an error and are closed. Connections that have been idle
-    // for a minute are closed without an error.
+    // Beyond this limit, a connection replaces the one that has been idle longest; if none is idle,
+    // it gets an error and is closed. Connections that have been idle for a minute are closed.
     static constexpr std::size_t connections_max = 32;
 
     // Creates the socket with mode 0660, and its directory if that is missing. Replaces a stale
@@ -36,11 +37,12 @@ class control_server {
   private:
     class session;
     void accept();
+    bool make_room();
 
     std::string path_;
     request_handler handler_;
     boost::asio::local::stream_protocol::acceptor acceptor_;
-    std::shared_ptr<std::size_t> connections_ = std::make_shared<std::size_t>(0);
+    std::vector<std::weak_ptr<session>> sessions_;
 };
 
 }  // namespace diskhb::daemon

@@ -21,11 +21,13 @@
 #include <systemd/sd-journal.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
 
+#include "base/printable.hpp"
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
 
@@ -40,19 +42,24 @@ volatile sig_atomic_t late_exit_code = 0;
 
 // Maps spdlog's levels to syslog priorities, in the same way as spdlog's systemd sink.
 int priority_of(spdlog::level::level_enum level) {
-    switch (level) {
-        case spdlog::level::critical:
-            return LOG_CRIT;
-        case spdlog::level::err:
-            return LOG_ERR;
-        case spdlog::level::warn:
-            return LOG_WARNING;
-        case spdlog::level::info:
-            return LOG_INFO;
-        default:
-            return LOG_DEBUG;
-    }
+    constexpr std::array priorities = {LOG_DEBUG, LOG_DEBUG, LOG_INFO, LOG_WARNING,
+                                       LOG_ERR,   LOG_CRIT,  LOG_INFO};
+    return priorities.at(static_cast<std::size_t>(level));
 }
+
+// Messages quote paths, names and the output of programs, which must not forge a line of the log.
+class printable_logger : public spdlog::logger {
+  public:
+    using spdlog::logger::logger;
+
+  private:
+    void sink_it_(const spdlog::details::log_msg& message) override {
+        const auto text = printable({message.payload.data(), message.payload.size()});
+        auto clean = message;
+        clean.payload = text;
+        spdlog::logger::sink_it_(clean);
+    }
+};
 
 }  // namespace
 
@@ -64,16 +71,12 @@ bool is_journal(int fd) {
 }
 
 std::shared_ptr<spdlog::logger> make_logger(const std::string& program) {
-    std::shared_ptr<spdlog::logger> logger;
-    if (is_journal(STDERR_FILENO)) {
-        auto sink = std::make_shared<spdlog::sinks::systemd_sink_mt>(program);
-        logger = std::make_shared<spdlog::logger>(program, sink);
-        logger->set_pattern("%v");
-    } else {
-        auto sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
-        logger = std::make_shared<spdlog::logger>(program, sink);
-        logger->set_pattern("%Y-%m-%d %H:%M:%S.%e %l: %v");
-    }
+    const bool journal = is_journal(STDERR_FILENO);
+    auto logger = std::make_shared<printable_logger>(
+        program, journal
+                     ? spdlog::sink_ptr(std::make_shared<spdlog::sinks::systemd_sink_mt>(program))
+                     : std::make_shared<spdlog::sinks::stderr_sink_mt>());
+    logger->set_pattern(journal ? "%v" : "%Y-%m-%d %H:%M:%S.%e %l: %v");
     logger->flush_on(spdlog::level::trace);
     return logger;
 }
@@ -84,8 +87,9 @@ void log_event(spdlog::logger& log, spdlog::level::level_enum level, const std::
         log.log(level, "{}", text);
         return;
     }
-    (void)sd_journal_send("MESSAGE=%s", text.c_str(), "MESSAGE_ID=%s", message_id, "PRIORITY=%i",
-                          priority_of(level), "SYSLOG_IDENTIFIER=%s", log.name().c_str(), nullptr);
+    (void)sd_journal_send("MESSAGE=%s", printable(text).c_str(), "MESSAGE_ID=%s", message_id,
+                          "PRIORITY=%i", priority_of(level), "SYSLOG_IDENTIFIER=%s",
+                          log.name().c_str(), nullptr);
 }
 
 void use_small_stacks() {
@@ -100,7 +104,10 @@ void use_small_stacks() {
 #endif
 }
 
-void lock_memory(spdlog::logger& log) {
+void keep_memory(spdlog::logger& log) {
+    if (!(std::ofstream("/proc/self/oom_score_adj") << "-1000" << std::flush)) {
+        log.warn("the OOM killer may kill this daemon: cannot set oom_score_adj to -1000");
+    }
     rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
     if (setrlimit(RLIMIT_MEMLOCK, &unlimited) != 0) {
         rlimit limit{};
@@ -116,14 +123,6 @@ void lock_memory(spdlog::logger& log) {
     if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0) {
         log.warn("memory is not locked: {}; this daemon may stall when the host swaps",
                  std::strerror(errno));
-    }
-}
-
-void avoid_oom_killer(spdlog::logger& log) {
-    std::ofstream file("/proc/self/oom_score_adj");
-    file << "-1000" << std::flush;
-    if (!file) {
-        log.warn("the OOM killer may kill this daemon: cannot set oom_score_adj to -1000");
     }
 }
 
@@ -145,9 +144,11 @@ void become_realtime(spdlog::logger& log) {
 }
 
 void notify_ready(const std::string& status) {
-    (void)sd_notify(0, ("READY=1\nSTATUS=" + status).c_str());
+    (void)sd_notify(0, ("READY=1\nSTATUS=" + printable(status)).c_str());
 }
-void notify_status(const std::string& status) { (void)sd_notify(0, ("STATUS=" + status).c_str()); }
+void notify_status(const std::string& status) {
+    (void)sd_notify(0, ("STATUS=" + printable(status)).c_str());
+}
 void notify_stopping() {
     // systemd would kill a process that stays.
     if (this_process_phase() != process_phase::entering_maintenance) {

@@ -29,17 +29,14 @@ bool is_journal(int fd);
 void log_event(spdlog::logger& log, spdlog::level::level_enum level, const std::string& text,
                const char* message_id);
 
-// Reduces the stack size of all threads started later, because lock_memory() locks entire stacks.
+// Reduces the stack size of all threads started later, because keep_memory() locks entire stacks.
 void use_small_stacks();
 
-// Locks all current and future memory, so that swapping does not stall the daemon. If that fails,
-// logs a warning and continues. Does not lock if RLIMIT_MEMLOCK cannot be raised to unlimited,
-// since later allocations would fail. Call it after reading the configuration, so that a
-// configuration error is the only line logged.
-void lock_memory(spdlog::logger& log);
-
-// Protects the process from the OOM killer. If that fails, logs a warning and continues.
-void avoid_oom_killer(spdlog::logger& log);
+// Protects the process from the OOM killer, and locks all current and future memory, so that
+// swapping does not stall the daemon. If either fails, logs a warning and continues. Does not lock
+// if RLIMIT_MEMLOCK cannot be raised to unlimited, since later allocations would fail. Call it
+// after reading the configuration, so that a configuration error is the only line logged.
+void keep_memory(spdlog::logger& log);
 
 // Tells the kernel that writes to block devices wait for this process, so that its allocations in
 // the kernel do not wait for such writes (PR_SET_IO_FLUSHER in prctl(2)). If that fails, logs it

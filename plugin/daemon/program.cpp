@@ -6,11 +6,13 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
-#include <cstdio>
-#include <exception>
+#include <cmath>
+#include <sstream>
 
+#include "base/printable.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/config/cluster_config.hpp"
+#include "plugin/config/suggestion.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/daemon/process.hpp"
 
@@ -20,40 +22,86 @@ namespace {
 
 // Prints a fatal error. Without a level prefix, the journal would record a line from
 // stderr as informational.
-void print_error(const std::string& name, const char* text) {
-    const bool journal = is_journal(STDERR_FILENO);
-    fmt::print(stderr, "{}{}: {}\n", journal ? SD_ERR : "", name, text);
+int fail(const CLI::App& app, const std::string& text, int exit_code) {
+    fmt::print(stderr, "{}{}: {}\n", is_journal(STDERR_FILENO) ? SD_ERR : "", app.get_name(),
+               printable(text));
+    return exit_code;
+}
+
+std::string usage_text(const CLI::App& app, const CLI::ParseError& problem) {
+    std::string name = app.get_name();
+    const auto* chosen = &app;
+    while (!chosen->get_subcommands().empty()) {
+        chosen = chosen->get_subcommands().front();
+        name += " " + chosen->get_name();
+    }
+    std::vector<std::string> known;
+    for (const auto* verb : chosen->get_subcommands({})) {
+        known.push_back(verb->get_name());
+    }
+    for (const auto* option : chosen->get_options()) {
+        known.push_back(option->get_name());
+    }
+    const auto extras = app.remaining(/*recurse=*/true);
+    const auto typed = extras.empty() ? "" : extras[0].substr(0, extras[0].find('='));
+    return fmt::format("{}{} (see {} --help)", problem.what(), suggestion(typed, known), name);
+}
+
+// "nan" is within each range of CLI11.
+void refuse_nan(CLI::App& app) {
+    for (auto* option : app.get_options()) {
+        if (option->get_type_name().starts_with("FLOAT")) {
+            option->check([](const std::string& text) {
+                return std::isnan(std::strtod(text.c_str(), nullptr))
+                           ? "must be a number, not " + text
+                           : "";
+            });
+        }
+    }
+    for (auto* verb : app.get_subcommands({})) {
+        refuse_nan(*verb);
+    }
 }
 
 }  // namespace
+
+int run_app(CLI::App& app, int argc, char** argv, const std::function<int()>& run) {
+    app.set_version_flag("--version", app.get_name() + " " DISKHB_VERSION);
+    refuse_nan(app);
+    try {
+        app.parse(argc, argv);
+        return run();
+    } catch (const CLI::ParseError& problem) {
+        // --help and --version are no errors.
+        return problem.get_exit_code() == 0 ? app.exit(problem)
+                                            : fail(app, usage_text(app, problem), exit_usage);
+    } catch (const setup_error& problem) {
+        return fail(app, problem.what(), problem.exit_code());
+    } catch (const std::exception& problem) {
+        return fail(app, problem.what(), exit_failed);
+    }
+}
 
 int run_program(int argc, char** argv, const std::string& name, const std::string& description,
                 const std::function<int(const program_options&)>& run) {
     program_options chosen{config_path_default};
     CLI::App app(description, name);
-    app.set_version_flag("--version", name + " " DISKHB_VERSION);
     app.add_option("--config", chosen.config, "see diskhb.toml(5)")->capture_default_str();
     app.add_flag("--check", chosen.check, "check and print the configuration, and exit");
-    try {
-        app.parse(argc, argv);
+    return run_app(app, argc, argv, [&] {
         use_small_stacks();
         const int exit_code = run(chosen);
         if (this_process_phase() == process_phase::entering_maintenance) {
             execute_again(argv);
         }
         return exit_code;
-    } catch (const CLI::ParseError& problem) {
-        if (problem.get_exit_code() == 0) {
-            return app.exit(problem);
-        }
-        fmt::print(stderr, "{}: {} (see {} --help)\n", name, problem.what(), name);
-        return exit_usage;
-    } catch (const setup_error& problem) {
-        print_error(name, problem.what());
-        return problem.exit_code();
-    } catch (const std::exception& problem) {
-        print_error(name, problem.what());
-        return exit_failed;
+    });
+}
+
+void print_safely(const std::string& lines) {
+    std::istringstream input(lines);
+    for (std::string line; std::getline(input, line);) {
+        fmt::print("{}\n", printable(line));
     }
 }
 

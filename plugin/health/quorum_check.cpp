@@ -21,7 +21,7 @@ class checker {
     explicit checker(const quorum_check_facts& input) : input_(input) {}
 
     std::vector<finding> make() {
-        daemon_checks();
+        found_.add(quorumd::check(input_.config));
         for (const auto& device : input_.sbd_devices) {
             sbd_check(device);
         }
@@ -35,16 +35,6 @@ class checker {
 
   private:
     void add(severity how_bad, const std::string& text) { found_.add(how_bad, text); }
-
-    void daemon_checks() {
-        const auto report = quorumd::check(input_.config);
-        for (const auto& text : report.errors) {
-            add(severity::error, text);
-        }
-        for (const auto& text : report.warnings) {
-            add(severity::advice, text);
-        }
-    }
 
     // diskhb-quorumd cannot make this check, because only root can read an SBD device.
     void sbd_check(const sbd_device_facts& device) {

@@ -126,13 +126,12 @@ class setup_checker {
                                                us / 1000);
             for (const auto& each :
                  corosync::check_timers(input_.conf, link, {us, us}, advised, input_.ring_links)) {
-                const bool is_unsafe =
-                    is_usual && each.how_bad == corosync::timer_diagnostic::severity::unsafe;
+                const bool is_unsafe = is_usual && each.how_bad == severity::error;
                 // check_corosync_conf() reports the cipher.
-                if ((keys.insert(each.key).second || is_usual) &&
-                    each.key != "totem.crypto_cipher") {
+                if ((keys.insert(each.subject).second || is_usual) &&
+                    each.subject != "totem.crypto_cipher") {
                     add(is_unsafe ? severity::error : severity::advice,
-                        fmt::format("{} = {}: {}{}; fix: {}", each.key, each.value, each.problem,
+                        fmt::format("{} = {}: {}{}; fix: {}", each.subject, each.value, each.text,
                                     sample, each.fix));
                 }
             }

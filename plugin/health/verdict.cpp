@@ -139,6 +139,7 @@ std::string reason_of(const node_report& report, const node_facts& facts) {
             return std::string(report.network ? "" : "no other node is reachable; ") +
                    daemon::maintenance_text;
         case verdict::ok:
+        case verdict::unknown:
             break;
     }
     if (!cut.empty()) {
@@ -223,6 +224,8 @@ const char* name_of(verdict value) noexcept {
             return "isolated";
         case verdict::maintenance:
             return "maintenance";
+        case verdict::unknown:
+            break;
     }
     return "unknown";
 }

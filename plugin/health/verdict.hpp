@@ -23,6 +23,7 @@ enum class verdict {
     storage_lost,  // no ring works on this node, but it reaches a node over the network
     isolated,      // no ring works or carries this node, and it reaches no node over the network
     maintenance,   // no ring works on this node, as planned
+    unknown,       // diskhbd gives no answer, but its ring carries Corosync; judge() never says so
 };
 const char* name_of(verdict value) noexcept;
 

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # What this host has and does. The daemons link only the first library.
 add_library(diskhb_host STATIC
-    child_process.cpp firewall.cpp firewall_rule.cpp peer_obstacles.cpp programs.cpp
-    service_account.cpp)
-target_link_libraries(diskhb_host PUBLIC diskhb_net diskhb_internal)
+    child_process.cpp corosync_answer.cpp firewall.cpp firewall_rule.cpp peer_obstacles.cpp
+    programs.cpp service_account.cpp)
+target_link_libraries(diskhb_host PUBLIC diskhb_net diskhb_internal PRIVATE diskhb_corosync)
 if(NOT DISKHB_DEMO)
     add_library(diskhb_host_tools STATIC
-        corosync_answer.cpp daemon_status.cpp dlm.cpp file.cpp last_drill.cpp pacemaker_answer.cpp
+        daemon_status.cpp dlm.cpp file.cpp last_drill.cpp pacemaker_answer.cpp
         pacemaker_health.cpp path_silence.cpp remote.cpp)
     target_link_libraries(diskhb_host_tools PUBLIC diskhb_corosync diskhb_volume)
     target_compile_definitions(diskhb_host_tools PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")

@@ -89,8 +89,6 @@ std::string to_string(const ip_address& address) {
     return text;
 }
 
-namespace {
-
 std::optional<ip_address> from_socket_address(const sockaddr* address) {
     std::array<std::uint8_t, 16> bytes{};
     if (address->sa_family == AF_INET) {
@@ -107,8 +105,6 @@ std::optional<ip_address> from_socket_address(const sockaddr* address) {
     }
     return std::nullopt;
 }
-
-}  // namespace
 
 std::optional<ip_address> resolve(const std::string& text, ip_preference preference) {
     addrinfo hints{};

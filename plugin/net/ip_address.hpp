@@ -11,6 +11,8 @@
 #include <span>
 #include <string>
 
+struct sockaddr;
+
 namespace diskhb::net {
 
 enum class ip_family : std::uint8_t { none = 0, v4 = 4, v6 = 6 };
@@ -40,6 +42,9 @@ ip_address address_at(std::span<const std::byte> bytes, std::size_t offset,
 
 // Parses a numeric address; nullopt if the text is not one.
 std::optional<ip_address> parse_ip_address(const std::string& text);
+
+// nullopt if it is neither IPv4 nor IPv6.
+std::optional<ip_address> from_socket_address(const sockaddr* address);
 
 std::string to_string(const ip_address& address);
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb-quorumd: a quorum device for Corosync on shared volumes. See diskhb-quorumd(8).
-#include <fmt/core.h>
 #include <spdlog/logger.h>
 
 #include "plugin/config/quorum_config.hpp"
@@ -15,20 +14,23 @@ namespace {
 using namespace diskhb;
 using namespace diskhb::quorumd;
 
-timing_diagnostics check_or_refuse(const quorum_config& config) {
-    auto report = check(config);
-    if (!report.safe()) {
-        throw setup_error(exit_config, report.errors.front());
+// Returns the warnings.
+std::vector<finding> check_or_refuse(const quorum_config& config) {
+    auto found = check(config);
+    if (const auto error = first_error(found); !error.empty()) {
+        throw setup_error(exit_config, error);
     }
-    return report;
+    return found;
 }
 
 int show(const quorum_config& config) {
-    fmt::print("{}", describe(config));
-    const auto report = check_or_refuse(config);
-    fmt::print("{}", check_volumes(config));
-    for (const auto& warning : report.warnings) {
-        fmt::print("warning: {}\n", warning);
+    daemon::print_safely(describe(config));
+    const auto warnings = check_or_refuse(config);
+    daemon::refuse_invisible(config.path, config.volumes);
+    daemon::refuse_invisible(config.path, config.new_volumes);
+    daemon::print_safely(check_volumes(config));
+    for (const auto& warning : warnings) {
+        daemon::print_safely("warning: " + warning.text);
     }
     return exit_ok;
 }
@@ -36,7 +38,7 @@ int show(const quorum_config& config) {
 // Returns the path of the control socket, for use while the daemon waits for its configuration.
 std::string socket_in(const std::string& path) {
     const auto root = daemon::parse_toml(daemon::read_text(path), path);
-    daemon::toml_section section(daemon::sub_table(root, path, "quorum"), "[quorum]", path);
+    auto section = daemon::top_of(root, path).section("quorum");
     return daemon::read_socket(section, quorum_socket_default);
 }
 
@@ -54,11 +56,10 @@ int run(const daemon::program_options& chosen) {
     if (!config) {
         return exit_ok;
     }
-    const auto report = check_or_refuse(*config);
-    daemon::lock_memory(*log);
-    daemon::avoid_oom_killer(*log);
-    for (const auto& warning : report.warnings) {
-        log->warn("{}", warning);
+    const auto warnings = check_or_refuse(*config);
+    daemon::keep_memory(*log);
+    for (const auto& warning : warnings) {
+        log->warn("{}", warning.text);
     }
     return quorum_daemon(*config, *log).run();
 }

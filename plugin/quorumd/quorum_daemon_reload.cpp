@@ -76,9 +76,8 @@ bool quorum_daemon::count_with(milliseconds detection) {
     timings raised = config_.times;
     raised.detection = detection;
     raised.take = std::max(raised.take, take_min(linger(raised), raised.margin));
-    if (const auto report = check(raised); !report.safe()) {
-        log_.error("token + consensus = {} ms: {}; exiting", detection.count(),
-                   report.errors.front());
+    if (const auto error = first_error(check(raised)); !error.empty()) {
+        log_.error("token + consensus = {} ms: {}; exiting", detection.count(), error);
         begin_stop(exit_failed);
         return false;
     }
@@ -124,8 +123,10 @@ void quorum_daemon::read_nodes() {
     if (count_with(fresh.times.detection)) {
         compare_with_file();
     }
-    for (const auto& error : check(config_).errors) {
-        log_.error("diskhb-quorumd keeps running, but a restart would fail: {}", error);
+    for (const auto& each : check(config_)) {
+        if (each.how_bad == finding::severity::error) {
+            log_.error("diskhb-quorumd keeps running, but a restart would fail: {}", each.text);
+        }
     }
 }
 
@@ -175,10 +176,8 @@ void quorum_daemon::reload() {
 void quorum_daemon::compare_with_file() {
     try {
         const auto fresh = read_quorum_config(config_.path, real_quorum_host());
-        const auto report = check(fresh);
-        if (!report.safe()) {
-            log_.error("diskhb-quorumd keeps running, but a restart would fail: {}",
-                       report.errors.front());
+        if (const auto error = first_error(check(fresh)); !error.empty()) {
+            log_.error("diskhb-quorumd keeps running, but a restart would fail: {}", error);
         } else if (describe(fresh) == describe(config_)) {
             log_.info("no other changes in {} or {}", config_.path, config_.corosync_conf_path);
         } else {

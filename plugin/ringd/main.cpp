@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhbd: a Corosync link over a shared volume. See diskhbd(8).
-#include <fmt/core.h>
 #include <spdlog/logger.h>
+#include <unistd.h>
 
 #include <utility>
 
@@ -10,6 +10,7 @@
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/daemon/startup_wait.hpp"
+#include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/peer_obstacles.hpp"
 #include "plugin/ringd/config/address_conflict.hpp"
 #include "plugin/ringd/config/volume_check.hpp"
@@ -21,37 +22,56 @@ using namespace diskhb;
 using namespace diskhb::daemon;
 using namespace diskhb::ringd;
 
+void warn(const std::string& text) { print_safely(text.empty() ? "" : "warning: " + text); }
+
+// diskhbd reads only a part of corosync.conf. Not for its start: the ring must not wait for
+// Corosync.
+void have_corosync_test(const std::string& path) {
+    std::string why;
+    try {
+        if (geteuid() != 0) {
+            throw setup_error(exit_permission, "only root can have Corosync test it");
+        }
+        why = cli::refusal_of_corosync(read_text(path));
+    } catch (const setup_error& problem) {
+        warn(path + ": not tested: " + problem.what());
+    }
+    if (!why.empty()) {
+        throw setup_error(exit_config, path + ": Corosync would refuse it: " + why);
+    }
+}
+
+int check(const daemon_config& config, const std::string& path) {
+    net::netlink kernel;
+    const auto present = host_addresses(kernel);
+    for (const auto& ring : config.rings) {
+        refuse_invisible(path, volume_paths(ring.roles));
+        if (const auto conflict = address_conflict(ring, present); !conflict.empty()) {
+            throw setup_error(exit_config, conflict);
+        }
+        warn(shared_network_warning(ring, present));
+        warn(ttl_warning(ring.interface, ring.engine));
+    }
+    address_pairs sources;
+    for (const auto& each : config.peers.paths) {
+        if (!config.peers.ring.empty()) {
+            sources.emplace(each.source, each.address);
+        }
+    }
+    const auto rules = sources.empty() ? firewall{} : read_firewall();
+    for (const auto& each : peer_obstacles(sources, route_interface_of(config.peers.ring), rules)) {
+        warn("peers: " + each);
+    }
+    print_safely(describe(config));
+    print_safely(check_volumes(config));
+    have_corosync_test(config.corosync_conf_path);
+    return exit_ok;
+}
+
 int run(const program_options& chosen) {
     const auto read = [path = chosen.config] { return read_config(path, real_host()); };
     if (chosen.check) {
-        const auto config = read();
-        net::netlink kernel;
-        const auto present = host_addresses(kernel);
-        for (const auto& ring : config.rings) {
-            if (const auto conflict = address_conflict(ring, present); !conflict.empty()) {
-                throw setup_error(exit_config, conflict);
-            }
-            if (const auto warning = shared_network_warning(ring, present); !warning.empty()) {
-                fmt::print("warning: {}\n", warning);
-            }
-            if (const auto warning = ttl_warning(ring.interface, ring.engine); !warning.empty()) {
-                fmt::print("warning: {}\n", warning);
-            }
-        }
-        address_pairs sources;
-        for (const auto& path : config.peers.paths) {
-            if (!config.peers.ring.empty()) {
-                sources.emplace(path.source, path.address);
-            }
-        }
-        const auto rules = sources.empty() ? firewall{} : read_firewall();
-        for (const auto& each :
-             peer_obstacles(sources, route_interface_of(config.peers.ring), rules)) {
-            fmt::print("warning: peers: {}\n", each);
-        }
-        fmt::print("{}", describe(config));
-        fmt::print("{}", check_volumes(config));
-        return exit_ok;
+        return check(read(), chosen.config);
     }
     const auto log = make_logger("diskhbd");
     auto config = wait_for_config(
@@ -65,8 +85,7 @@ int run(const program_options& chosen) {
             log->warn("{}", warning);
         }
     }
-    lock_memory(*log);
-    avoid_oom_killer(*log);
+    keep_memory(*log);
     if (!config->peers.ring.empty()) {
         become_io_flusher(*log);
     }

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "base/owned_fd.hpp"
+#include "base/printable.hpp"
 #include "plugin/volume/live_nodes.hpp"
 
 namespace diskhb::cli {
@@ -77,7 +78,7 @@ bool reserve(const slot_volume& volume, const volume_slots& seen, const slot_ass
         write_slots(volume, writes);
     }
     if (is_unchanged && writes.front().table == format::block_kind::table) {
-        fmt::print(stderr, "diskhb: {}: reserved; reading back in {} s\n", volume.path,
+        fmt::print(stderr, "diskhb: {}: reserved; reading back in {} s\n", printable(volume.path),
                    read_back_after.count());
         std::this_thread::sleep_for(read_back_after);
         write_slots(volume, corrections(slots_on(volume), writes));

@@ -7,6 +7,7 @@
 #include <random>
 #include <thread>
 
+#include "device/volume_format.hpp"
 #include "plugin/volume/volume_access.hpp"
 
 namespace diskhb::cli {
@@ -84,6 +85,21 @@ class scratch_writer {
     bool hangs_ = false;
 };
 
+// An unformatted device gets the node table that `diskhb format` would give it.
+device::opened_volume open_even_unformatted(const std::string& path) {
+    device::opened_volume opened{open_device(path, device::path_source::access::read_only), {}, {}};
+    const auto found = device::read_superblocks(*opened.device, io_timeout).either();
+    const auto block_bytes = std::max(format::block_bytes_min, opened.device->block_bytes());
+    const auto geometry = format::make_geometry(
+        block_bytes, 16, device::smallest_ring_bytes(block_bytes), opened.device->size_bytes());
+    if (found || !geometry ||
+        (found.error() != errc::empty_block && found.error() != errc::bad_magic)) {
+        return open_for_reading(path);
+    }
+    opened.superblock.geometry = *geometry;
+    return opened;
+}
+
 }  // namespace
 
 io_times summarise_times(std::vector<std::uint64_t> times_ns) {
@@ -107,11 +123,12 @@ io_times summarise_times(std::vector<std::uint64_t> times_ns) {
 }
 
 volume_times measure_volume(const meter_options& settings) {
-    const auto opened = open_for_reading(settings.path);
+    const auto opened = settings.may_be_unformatted ? open_even_unformatted(settings.path)
+                                                    : open_for_reading(settings.path);
     const auto& geometry = opened.superblock.geometry;
     volume_io reader(settings.path, *opened.device, geometry.table_bytes());
     std::optional<scratch_writer> writer;
-    if (!settings.read_only) {
+    if (!settings.read_only && !opened.first_block.empty()) {
         writer.emplace(settings.path, opened.superblock);
     }
     std::vector<std::uint64_t> read_ns;

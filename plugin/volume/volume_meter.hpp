@@ -44,6 +44,7 @@ struct meter_options {
     bool read_only = false;
     // Called about ten times a second with the elapsed time. Returns false to stop the measurement.
     std::function<bool(std::chrono::milliseconds)> progress;
+    bool may_be_unformatted = false;  // then it is only read, and has no cluster name
 };
 
 // Performs one I/O at a time, at most 500 reads and 500 writes a second. Throws setup_error like

@@ -19,7 +19,7 @@ if(DISKHB_DEMO)
     set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb
         RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
     target_include_directories(diskhb_command PRIVATE ${PROJECT_SOURCE_DIR})
-    target_link_libraries(diskhb_command PRIVATE diskhb_internal PkgConfig::blkid CLI11::CLI11
+    target_link_libraries(diskhb_command PRIVATE diskhb_daemon diskhb_internal PkgConfig::blkid CLI11::CLI11
         nlohmann_json::nlohmann_json)
     use_headers(diskhb_plugin_headers diskhb_command)
     return()

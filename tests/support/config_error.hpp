@@ -7,6 +7,7 @@
 #include <string>
 
 #include "diskhb/error.hpp"
+#include "plugin/control/finding.hpp"
 
 namespace diskhb::test {
 
@@ -22,6 +23,17 @@ std::string config_error_of(Parse parse, int exit_code = exit_config) {
         return error.what();
     }
     return "no error";
+}
+
+inline std::vector<std::string> texts_of(const std::vector<finding>& found,
+                                         finding::severity how_bad) {
+    std::vector<std::string> texts;
+    for (const auto& each : found) {
+        if (each.how_bad == how_bad) {
+            texts.push_back(each.text);
+        }
+    }
+    return texts;
 }
 
 }  // namespace diskhb::test

@@ -3,6 +3,7 @@
 // administrators and the resource agent.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <memory>
@@ -36,29 +37,36 @@ struct verdict_command {
 // The rings in the configuration file, used if diskhbd is not responding.
 std::vector<ring_facts> rings_of_file(const host_config& config, const std::string& interface) {
     std::vector<ring_facts> rings;
-    bool is_there = interface.empty();
     for (const auto& each : config.with_ring().rings) {
-        ring_facts ring;
-        ring.interface = each.interface;
-        ring.link = each.link;
-        rings.push_back(ring);
-        is_there = is_there || each.interface == interface;
+        rings.push_back({each.interface, each.link, false, ""});
     }
-    if (!is_there) {
+    if (!interface.empty() && std::ranges::count(rings, interface, &ring_facts::interface) == 0) {
         throw setup_error(exit_usage,
                           fmt::format("{}: no ring {} is configured", config.path, interface));
     }
     return rings;
 }
 
-node_facts gather(const verdict_command& command, std::optional<host_config>& config) {
+// `silence` says why there is no answer from a diskhbd whose ring still works.
+node_facts gather(const verdict_command& command, std::optional<host_config>& config,
+                  std::string& silence) {
     const auto links = ask_corosync();
     const auto answer = ask_status_if_any<control::ring_daemon_status>(command.socket);
-    if (!answer.status) {
-        config = read_host_config(command.config);
-        return facts_without_daemon(rings_of_file(*config, command.ring), links, answer.problem);
+    if (answer.status) {
+        return facts_of(*answer.status, links, command.ring);
     }
-    return facts_of(*answer.status, links, command.ring);
+    config = read_host_config(command.config);
+    // The daemon took the connection. If it is frozen, its links have gone down during the wait.
+    const bool is_busy = answer.problem.starts_with("diskhbd on ") ||
+                         answer.problem.starts_with("too many connections");
+    auto facts = facts_without_daemon(rings_of_file(*config, command.ring),
+                                      is_busy ? ask_corosync() : links, answer.problem);
+    if (is_busy && std::ranges::any_of(facts.peers, &peer_facts::on_ring)) {
+        silence = answer.problem;
+        facts.rings.front().works = true;
+        std::ranges::for_each(facts.peers, [](auto& peer) { peer.heard = peer.on_ring; });
+    }
+    return facts;
 }
 
 // Returns nullopt if that is not known. A name server or a file server may be lost with the
@@ -102,10 +110,15 @@ bool may_be_quorate() {
 
 int run_verdict(const verdict_command& command) {
     std::optional<host_config> config;  // read only if it is needed
-    auto facts = gather(command, config);
+    std::string silence;
+    auto facts = gather(command, config, silence);
     facts.in_maintenance = daemon::is_outage_planned();
     facts.may_be_quorate = !facts.does_ring_stand_back() || may_be_quorate();
     auto report = judge(facts);
+    if (!silence.empty() && report.how == verdict::ok) {
+        report.how = verdict::unknown;
+        report.reason = "Corosync reaches other nodes over the ring, but: " + printable(silence);
+    }
     report.may_be_quorate =
         report.how == verdict::isolated && facts.may_be_quorate && may_be_quorate();
     if (command.attributes) {

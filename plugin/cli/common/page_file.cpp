@@ -34,7 +34,7 @@ bool write_last_page(const std::string& path, const std::string& html) {
         write_page(path, html);
         return true;
     } catch (const setup_error& problem) {
-        fmt::print(stderr, "diskhb: {}\n", problem.what());
+        fmt::print(stderr, "diskhb: {}\n", printable(problem.what()));
         return false;
     }
 }

@@ -38,6 +38,11 @@ verb add_quorum(CLI::App& app);  // has subcommands: quorum_commands.hpp
 // Adds the verbs of this program. The program of tests/demo has fewer verbs than diskhb.
 std::vector<verb> add_verbs(CLI::App& app);
 
+// Replaces CLI::PositiveNumber, whose message has 309 digits.
+inline std::string above_zero(const std::string& text) {
+    return std::strtod(text.c_str(), nullptr) > 0 ? "" : "must be more than 0, not " + text;
+}
+
 // Adds the option --socket to a verb that queries diskhbd. `socket` must outlive the command.
 inline void add_socket_option(CLI::App& command, std::string& socket) {
     command.add_option("--socket", socket, "the control socket of diskhbd")->capture_default_str();

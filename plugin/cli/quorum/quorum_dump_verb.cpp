@@ -87,7 +87,7 @@ int run_quorum_dump(const quorum_dump_command& command) {
             print_text(report);
         }
         if (!report.error.empty()) {
-            fmt::print(stderr, "diskhb: {}\n", report.error);
+            fmt::print(stderr, "diskhb: {}\n", printable(report.error));
         }
     }
     if (command.json) {

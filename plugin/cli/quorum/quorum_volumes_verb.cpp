@@ -101,7 +101,7 @@ int run_change(const volumes_command& command) {
     for (const auto& volume : file.new_volumes) {
         const auto why = daemon::why_closed_to_service(volume, daemon::volume_access::write);
         if (!why.empty()) {
-            fmt::print(stderr, "diskhb: {}\n", why);
+            fmt::print(stderr, "diskhb: {}\n", printable(why));
         }
     }
     const control::volumes_request request{"volumes", "begin", file.new_volumes};

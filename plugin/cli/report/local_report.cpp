@@ -74,6 +74,7 @@ class report_collector {
         control::report_part part{"diskhb.toml", options_.config, {}, {}};
         try {
             const auto written = daemon::read_text(options_.config);
+            daemon::refuse_deep_keys(written, options_.config);
             settings_ = toml::parse(written);
             remove_arguments(settings_, false, secrets_);
             std::ostringstream text;

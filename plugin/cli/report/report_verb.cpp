@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <memory>
 
+#include "base/printable.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/report/local_report.hpp"
 #include "plugin/cli/report/report_archive.hpp"
@@ -98,8 +99,8 @@ std::vector<control::report_node> collect_reports(const report_command& command)
     hosts.insert(hosts.begin(), corosync::read_host_identity().node_name);
     const auto timeout =
         std::chrono::seconds(command.options.timeout_s) + journal_timeout + connect_timeout;
-    fmt::print(stderr, "diskhb: collecting from {}, for at most {} s\n", fmt::join(hosts, ", "),
-               timeout.count());
+    fmt::print(stderr, "diskhb: collecting from {}, for at most {} s\n",
+               printable(fmt::format("{}", fmt::join(hosts, ", "))), timeout.count());
     const auto results = daemon::run_programs(calls, timeout);
     for (std::size_t index = 0; index < hosts.size(); ++index) {
         nodes.push_back(read_node_report(hosts[index], results[index]));

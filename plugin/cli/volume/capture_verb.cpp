@@ -104,6 +104,13 @@ class capture {
         const auto found = names_.find(owners_.node_of(slot));
         return found == names_.end() ? fmt::format("node{}", owners_.node_of(slot)) : found->second;
     }
+    // Only one incarnation of a node gets its plain name.
+    std::size_t open_interface(capture_file& file, format::slot_index slot,
+                               std::uint64_t incarnation, bool is_plain) {
+        const auto suffix = is_plain ? "" : "/" + incarnation_text(incarnation).substr(0, 8);
+        return file.open_interface(
+            {owners_.node_of(slot), name_of(slot) + suffix, incarnation, clocks_[slot]});
+    }
 
     const capture_command& command_;
     device::opened_volume volume_;
@@ -141,7 +148,7 @@ void capture::read_names() {
         }
         for (const auto& node : conf.nodes) {
             if (!node.name.empty()) {
-                names_[node.node_id] = node.name;
+                names_[node.node_id] = printable(node.name);
             }
         }
         const auto* const local = corosync::find_local_node(conf, corosync::read_host_identity());
@@ -236,12 +243,7 @@ void capture::snapshot(capture_file& file) {
                                           block_state_text(captured.table_error));
         }
         for (auto& one : captured.incarnations) {
-            const auto name = one.is_latest
-                                  ? name_of(slot)
-                                  : fmt::format("{}/{}", name_of(slot),
-                                                incarnation_text(one.incarnation).substr(0, 8));
-            const auto number =
-                file.open_interface({owners_.node_of(slot), name, one.incarnation, clock});
+            const auto number = open_interface(file, slot, one.incarnation, one.is_latest);
             std::uint64_t reported = 0;
             for (auto& frame : one.frames) {
                 reported += frame.missing_before;
@@ -282,12 +284,7 @@ bool capture::follow_slot(capture_file& file, slot_follower& follower, format::s
     if (follower.incarnation() != before) {
         owners_.note(slot, format::owner_in(block_of(table, slot), format::block_kind::table,
                                             geometry(), volume_.superblock.volume_uuid, slot));
-        const auto name = before == 0
-                              ? name_of(slot)
-                              : fmt::format("{}/{}", name_of(slot),
-                                            incarnation_text(follower.incarnation()).substr(0, 8));
-        live_interfaces_[slot] = file.open_interface(
-            {owners_.node_of(slot), name, follower.incarnation(), clocks_[slot]});
+        live_interfaces_[slot] = open_interface(file, slot, follower.incarnation(), before == 0);
     }
     for (const auto& frame : follower.take()) {
         file.add(live_interfaces_[slot], frame);
@@ -369,14 +366,14 @@ verb add_capture(CLI::App& app) {
     command
         ->add_option("-c,--count", options->count,
                      "only the last COUNT frames; with --live: stop after COUNT packets")
-        ->check(CLI::PositiveNumber);
+        ->check(above_zero);
     command->add_option("--duration", options->duration_s, "with --live: stop after SECONDS")
-        ->check(CLI::PositiveNumber);
+        ->check(above_zero);
     command
         ->add_option("--here", options->here,
                      "id of a node whose diskhbd has run on this host since the last boot; the "
                      "timestamps of its packets are then exact")
-        ->check(CLI::PositiveNumber);
+        ->check(above_zero);
     command->add_option(
         "--corosync-conf", options->corosync_conf,
         fmt::format("file to read the node names from (default: {})", corosync_path_default));

@@ -166,7 +166,7 @@ verb add_dump(CLI::App& app) {
     command
         ->add_option("--node", options->node,
                      "only the node with this id, with all batches in its log")
-        ->check(CLI::PositiveNumber);
+        ->check(above_zero);
     command->add_flag("--json", options->json, "print JSON");
     return {command, [options] { return run_dump(*options); }};
 }

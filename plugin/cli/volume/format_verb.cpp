@@ -2,6 +2,8 @@
 // diskhb format: creates a volume, after checking that the device is suitable and not in use.
 #include <fmt/format.h>
 #include <sys/random.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +12,7 @@
 #include <cstdio>
 #include <ctime>
 
+#include "base/content_of.hpp"
 #include "device/io_error.hpp"
 #include "device/same_place.hpp"
 #include "device/volume_format.hpp"
@@ -45,18 +48,20 @@ struct format_command {
     throw setup_error(exit_usage, message);
 }
 
-void check_cluster_name(const std::string& name) {
-    if (name.empty() || name.size() > format::cluster_name_bytes_max || printable(name) != name) {
-        refuse_usage(
-            fmt::format("--cluster '{}': a name must have 1 to {} printable ASCII characters",
-                        printable(name), format::cluster_name_bytes_max));
-    }
+void say(const std::string& path, const std::string& text) {
+    fmt::print(stderr, "diskhb: {}\n", printable(path + ": " + text));
 }
 
-void check_slots(unsigned slots) {
-    if (slots < format::slots_min || slots > format::slots_max) {
-        refuse_usage(fmt::format("--slots {}: must be {} to {}", slots, format::slots_min,
-                                 format::slots_max));
+void check_cluster_name(const std::string& name) {
+    if (name.empty()) {
+        refuse_usage(
+            "--cluster '': give the cluster_name from corosync.conf, or use --copy-of VOLUME");
+    }
+    if (name.size() > format::cluster_name_bytes_max ||
+        !std::ranges::all_of(name, [](char each) { return each >= ' ' && each <= '~'; })) {
+        refuse_usage(
+            fmt::format("--cluster '{}': a name must have 1 to {} printable ASCII characters", name,
+                        format::cluster_name_bytes_max));
     }
 }
 
@@ -125,8 +130,7 @@ std::string describe_content(const std::string& object, const std::string& path,
                              const device::superblock_pair& earlier) {
     std::string content = known_content(object, path);
     if (const auto& found = earlier.either()) {
-        const auto volume =
-            fmt::format("a diskhb volume of cluster {}", printable(found->cluster_name));
+        const auto volume = fmt::format("a diskhb volume of cluster {}", found->cluster_name);
         content = content.empty() ? volume : volume + " and " + content;
     } else if (found.error() == errc::format_1) {
         content += content.empty() ? "a diskhb volume of format 1, which --upgrade converts"
@@ -144,14 +148,14 @@ void refuse_live_volume(const std::string& path, device::block_device& device,
                                  device::volume_use::reading)) {
         return;  // no node can be using such a volume
     }
-    fmt::print(stderr, "diskhb: {}: checking for a few seconds that no node is using it\n", path);
+    say(path, "checking for a few seconds that no node is using it");
     const auto alive = nodes_alive(path, device, earlier, watch_time);
     if (!alive.empty()) {
         throw setup_error(
             exit_in_use,
             fmt::format(
                 "{}: in use by node {} of cluster {}; stop diskhbd and diskhb-quorumd there first",
-                path, fmt::join(alive, ", "), printable(earlier.cluster_name)));
+                path, fmt::join(alive, ", "), earlier.cluster_name));
     }
 }
 
@@ -159,7 +163,7 @@ void refuse_live_volume(const std::string& path, device::block_device& device,
 // previous one.
 void refuse_live_unknown_volume(const std::string& path, device::block_device& device,
                                 std::uint64_t tables_end = 0) {
-    fmt::print(stderr, "diskhb: {}: checking for 11 seconds that no node is using it\n", path);
+    say(path, "checking for 11 seconds that no node is using it");
     if (is_written_to(path, device, tables_end)) {
         throw setup_error(exit_in_use, fmt::format("{}: in use: a node is writing to it; stop "
                                                    "diskhbd and diskhb-quorumd on all nodes first",
@@ -175,7 +179,7 @@ void refuse_or_announce(const format_command& command, const std::string& conten
         throw setup_error(exit_in_use,
                           fmt::format("{}: holds {}; --force destroys it", command.path, content));
     }
-    fmt::print(stderr, "diskhb: {}: destroying {}\n", command.path, content);
+    say(command.path, "destroying " + content);
 }
 
 format::uuid random_uuid() {
@@ -239,7 +243,7 @@ void write(const format_command& command, const claim& claimed, const volume_cha
 // The current superblock of the volume named by --copy-of.
 format::superblock read_original(const format_command& command) {
     if (device::is_same_place(command.path, command.copy_of)) {
-        refuse_usage(fmt::format("{}: is the same volume as --copy-of", printable(command.path)));
+        refuse_usage(command.path + ": is the same volume as --copy-of");
     }
     return open_for_reading(command.copy_of).superblock;
 }
@@ -272,19 +276,32 @@ void report(const format_command& command, const format::superblock& made) {
         output.volume = printable(command.path);
         static_cast<control::superblock_output&>(output) = cli::output_of(made);
         print_output(output);
-    } else if (command.upgrade) {
-        fmt::print("{}: has format {}: cluster {}, {} slots, rings of {}\n", command.path,
-                   made.version, printable(made.cluster_name), geometry.slots,
-                   size_text(geometry.log_bytes));
-    } else if (!command.copy_of.empty()) {
-        fmt::print("{}: ready to hold a copy of {}: cluster {}, {} slots, rings of {}\n",
-                   command.path, command.copy_of, printable(made.cluster_name), geometry.slots,
-                   size_text(geometry.log_bytes));
-    } else {
-        fmt::print("{}: formatted for cluster {} with {} slots, rings of {}, blocks of {}\n",
-                   command.path, command.cluster, geometry.slots, size_text(geometry.log_bytes),
-                   size_text(geometry.block_bytes));
+        return;
     }
+    const auto layout =
+        fmt::format("{} slots, rings of {}", geometry.slots, size_text(geometry.log_bytes));
+    const auto text = command.upgrade ? fmt::format("has format {}: cluster {}, {}", made.version,
+                                                    made.cluster_name, layout)
+                      : !command.copy_of.empty()
+                          ? fmt::format("ready to hold a copy of {}: cluster {}, {}",
+                                        command.copy_of, made.cluster_name, layout)
+                          : fmt::format("formatted for cluster {} with {}, blocks of {}",
+                                        command.cluster, layout, size_text(geometry.block_bytes));
+    fmt::print("{}\n", printable(command.path + ": " + text));
+}
+
+// Whether the device is neither a partition nor a logical volume, and so has no name that tools
+// show.
+bool is_whole_disk(const claim& claimed) {
+    struct stat facts {};
+    if (!claimed.is_block_device() || fstat(claimed.fd(), &facts) != 0) {
+        return false;
+    }
+    const auto folder =
+        fmt::format("/sys/dev/block/{}:{}/", major(facts.st_rdev), minor(facts.st_rdev));
+    const auto mapped = content_of(folder + "dm/uuid");
+    return content_of(folder + "partition").empty() &&
+           (mapped.empty() || mapped.starts_with("mpath-"));
 }
 
 // Creates a superblock from the command line, or returns that of the original volume for --copy-of.
@@ -309,12 +326,11 @@ void check_usage(const format_command& command) {
     if (!command.copy_of.empty()) {
         return;
     }
-    if (command.cluster.empty()) {
-        refuse_usage(
-            "--cluster '': give the cluster_name from corosync.conf, or use --copy-of VOLUME");
-    }
     check_cluster_name(command.cluster);
-    check_slots(command.slots);
+    if (command.slots < format::slots_min || command.slots > format::slots_max) {
+        refuse_usage(fmt::format("--slots {}: must be {} to {}", command.slots, format::slots_min,
+                                 format::slots_max));
+    }
     if (!command.ring_size.empty()) {
         check_ring_bytes(parse_size("--ring-size", command.ring_size));
     }
@@ -382,6 +398,11 @@ int run_format(const format_command& command) {
     write(command, claimed,
           [&](const auto& options) { return device::write_volume(*device, superblock, options); });
     report(command, superblock);
+    if (!command.json && is_whole_disk(claimed)) {
+        say(command.path,
+            "blkid shows nothing on this disk, so it looks unused; a partition labelled diskhb "
+            "would not");
+    }
     return exit_ok;
 }
 

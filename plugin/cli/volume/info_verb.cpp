@@ -189,7 +189,8 @@ int run_info(const info_command& command) {
     if (info.unusable == errc::format_1) {
         // No failure: by the exit code, udev gives the volume to the daemons, which name the
         // remedy.
-        fmt::print(stderr, "diskhb: {}\n", volume_error(command.path, info.unusable).what());
+        fmt::print(stderr, "diskhb: {}\n",
+                   printable(volume_error(command.path, info.unusable).what()));
     } else if (info.unusable) {
         throw volume_error(command.path, info.unusable);
     }

@@ -27,8 +27,6 @@
 namespace diskhb::cli {
 namespace {
 
-using corosync::timer_diagnostic;
-
 struct measure_command {
     std::string path;
     std::string conf_path;  // empty: the default, if it exists
@@ -49,7 +47,7 @@ struct diagnostics {
     corosync::ring_times ring;
     corosync::timers advised;
     std::string conf_path;  // empty: no file was checked
-    std::vector<timer_diagnostic> warnings;
+    std::vector<finding> warnings;
 };
 
 // A progress bar, shown on a terminal if the measurement is long. SIGINT ends the measurement
@@ -112,9 +110,9 @@ diagnostics gather(const measure_command& command) {
     diagnostics found;
     {
         progress_bar bar{std::chrono::seconds(command.seconds)};
-        found.volume =
-            measure_volume({command.path, std::chrono::seconds(command.seconds), command.read_only,
-                            [&](auto passed) { return bar.show(passed); }});
+        found.volume = measure_volume(
+            {command.path, std::chrono::seconds(command.seconds), command.read_only,
+             [&](auto passed) { return bar.show(passed); }, /*may_be_unformatted=*/true});
     }
     const auto listed = conf ? static_cast<unsigned>(conf->nodes.size()) : 0U;
     found.nodes = command.nodes != 0 ? command.nodes
@@ -186,9 +184,9 @@ control::measure_output output_of(const measure_command& command, const diagnost
         output.corosync_conf = printable(found.conf_path);
     }
     for (const auto& each : found.warnings) {
-        const bool is_unsafe = each.how_bad == timer_diagnostic::severity::unsafe;
+        const bool is_unsafe = each.how_bad == finding::severity::error;
         output.warnings.push_back(
-            {is_unsafe ? "unsafe" : "advice", each.key, each.value, each.problem, each.fix});
+            {is_unsafe ? "unsafe" : "advice", each.subject, each.value, each.text, each.fix});
     }
     return output;
 }
@@ -206,7 +204,8 @@ void print_times(const diagnostics& found) {
     } else {
         fmt::print(
             "write a block   not measured: assumed to take as long as 3 reads\n                (to "
-            "measure it, omit --read-only: only an unused block is written)\n");
+            "measure it, {}: only an unused block is written)\n",
+            found.volume.volume.cluster_name.empty() ? "format the volume" : "omit --read-only");
     }
     if (found.copies) {
         fmt::print("to nodes {} and back through the copies: {:.1f} ms (p99), {:.1f} ms (max)\n",
@@ -249,10 +248,10 @@ void print_warnings(const measure_command& command, const diagnostics& found) {
                                                          command.link))
                    : fmt::format("problems found with the ring on link {}", command.link));
     for (const auto& each : found.warnings) {
-        const bool unsafe = each.how_bad == timer_diagnostic::severity::unsafe;
+        const bool unsafe = each.how_bad == finding::severity::error;
         fmt::print("  {} {}, {}: {}\n         fix: {}\n",
                    in_colour(unsafe ? colour::bad : colour::bold, unsafe ? "UNSAFE" : "advice"),
-                   each.key, printable(each.value), each.problem, each.fix);
+                   each.subject, printable(each.value), each.text, each.fix);
     }
 }
 
@@ -264,15 +263,29 @@ int measure_and_print(const measure_command& command, measure_record& record) {
         print_output(record.output);
         return exit_ok;
     }
-    fmt::print("volume {}, cluster {}\n\n", printable(command.path),
-               in_colour(colour::bold, printable(found.volume.volume.cluster_name)));
+    const auto& cluster = found.volume.volume.cluster_name;
+    fmt::print("volume {}, {}\n\n", printable(command.path),
+               cluster.empty()
+                   ? "not formatted: only read, and thin storage may be faster now than later"
+                   : "cluster " + in_colour(colour::bold, printable(cluster)));
     print_times(found);
     print_timers(command, found);
     print_warnings(command, found);
     return exit_ok;
 }
 
-int run_measure(const measure_command& command) {
+int run_measure(measure_command command, bool has_link) {
+    if (command.path.empty()) {
+        const auto& config = config_of_host();
+        if (config.shared_volumes().empty()) {
+            throw setup_error(
+                exit_usage,
+                fmt::format("VOLUME is required: {} is missing or invalid, or names none",
+                            config.path));
+        }
+        command.path = config.shared_volumes().front();
+        command.link = has_link || config.rings.empty() ? command.link : config.rings.front().link;
+    }
     if (!command.report.empty() && device::is_same_place(command.report, command.path)) {
         throw setup_error(exit_usage, fmt::format("--report {}: is the volume; name another file",
                                                   printable(command.report)));
@@ -293,7 +306,8 @@ verb add_measure(CLI::App& app) {
     CLI::App* const command = app.add_subcommand(
         "measure",
         "Measure the latency of a volume and check the timers in corosync.conf against it");
-    command->add_option("VOLUME", options->path, "a block device or a file")->required();
+    command->add_option("VOLUME", options->path,
+                        "a block device or a file; default: the first in diskhb.toml");
     command->add_option("--seconds", options->seconds, "seconds to measure")
         ->check(CLI::Range(1, 3600))
         ->capture_default_str();
@@ -311,7 +325,7 @@ verb add_measure(CLI::App& app) {
         ->capture_default_str();
     command->add_option("--report", options->report, "also write the result to this HTML file");
     command->add_flag("--json", options->json, "print JSON");
-    return {command, [options] { return run_measure(*options); }};
+    return {command, [=] { return run_measure(*options, command->count("--link") != 0); }};
 }
 
 }  // namespace diskhb::cli

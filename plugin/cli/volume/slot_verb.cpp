@@ -50,8 +50,7 @@ void add_to_scope(slot_scope& scope, slot_volume volume) {
                 exit_cluster,
                 fmt::format(
                     "{} belongs to cluster '{}', but {} to '{}'; name only volumes of one cluster",
-                    volume.path, printable(found.cluster_name), other.path,
-                    printable(known.cluster_name)));
+                    volume.path, found.cluster_name, other.path, known.cluster_name));
         }
     }
     scope.volumes.push_back(std::move(volume));
@@ -106,11 +105,11 @@ slot_scope scope_of(const slot_command& command, bool writes) {
             scope.nodelist.insert(node.node_id);
         }
     } else if (writes && !command.force) {
-        throw setup_error(exit_cluster,
-                          fmt::format("{}: belongs to cluster '{}', but {} is for cluster '{}'; "
-                                      "use --force if this is the right volume",
-                                      configured.shared.front(), printable(cluster), conf.path,
-                                      printable(conf.totem.cluster_name)));
+        throw setup_error(
+            exit_cluster,
+            fmt::format("{}: belongs to cluster '{}', but {} is for cluster '{}'; "
+                        "use --force if this is the right volume",
+                        configured.shared.front(), cluster, conf.path, conf.totem.cluster_name));
     }
     return scope;
 }
@@ -120,8 +119,8 @@ std::uint32_t node_in(const slot_scope& scope, const std::string& word) {
     if (id == 0) {
         throw setup_error(
             exit_usage,
-            fmt::format("{}: neither a node name in corosync.conf nor a node id from 1 to {}",
-                        printable(word), UINT32_MAX));
+            fmt::format("{}: neither a node name in corosync.conf nor a node id from 1 to {}", word,
+                        UINT32_MAX));
     }
     return id;
 }
@@ -180,7 +179,8 @@ bool show_slots(const slot_command& command, const slot_scope& scope) {
     if (command.json) {
         print_output(output);
     } else if (!output.problems.empty()) {
-        fmt::print("{}\n", fmt::join(output.problems, "\n"));
+        std::ranges::for_each(output.problems,
+                              [](const auto& each) { fmt::print("{}\n", printable(each)); });
     }
     return output.problems.empty() && std::ranges::all_of(output.volumes, [](const auto& each) {
                return each.without_slot.empty();

@@ -3,6 +3,10 @@
 
 #include <fmt/format.h>
 
+#include <cctype>
+#include <charconv>
+#include <span>
+
 namespace diskhb::corosync {
 
 namespace {
@@ -32,9 +36,17 @@ std::string_view name_before(std::string_view line, std::size_t mark) {
 
 class text_parser {
   public:
-    text_parser(std::string_view text, const std::string& path) : rest_(text), path_(path) {}
+    // A crash can leave zeros at the end of a file; Corosync reads them as empty lines.
+    text_parser(std::string_view text, const std::string& path)
+        : rest_(trim_right(text, {"\0\n", 2})), path_(path) {}
 
-    conf_text parse() {
+    corosync_conf parse() {
+        if (rest_.starts_with("\xef\xbb\xbf")) {
+            throw_conf_error(path_, 1,
+                             "begins with a byte order mark, which Corosync refuses; save it as "
+                             "UTF-8 without BOM");
+        }
+        result_.path = path_;
         std::string_view line;
         while (next_line(line)) {
             parse_line(line);
@@ -46,6 +58,12 @@ class text_parser {
     }
 
   private:
+    struct section {
+        std::string path;
+        std::size_t first_item = 0;
+        unsigned line = 0;
+    };
+
     [[noreturn]] void fail(const std::string& reason) const {
         throw_conf_error(path_, line_number_, reason);
     }
@@ -61,8 +79,9 @@ class text_parser {
         if (line.size() > line_bytes_max) {
             fail(fmt::format("Line too long: {} bytes (maximum {})", line.size(), line_bytes_max));
         }
-        // Corosync would end the line at a zero byte. Reject such a line, so that we never read a
-        // file differently from Corosync.
+        // Corosync ends the line at a zero byte, and then misses the line feed, unless the line is
+        // empty.
+        line = line.starts_with('\0') ? std::string_view() : line;
         if (line.find('\0') != std::string_view::npos) {
             fail("Zero byte in the line");
         }
@@ -100,10 +119,9 @@ class text_parser {
             fail("Extra characters after opening bracket '{'");
         }
         if (open_.size() >= depth_max) {
-            fail("Sections nested too deep");
+            fail(fmt::format("Sections nested too deep (maximum {})", depth_max));
         }
-        const auto full = join(current(), name);
-        open_.push_back(numbered(full));
+        open_.push_back({path_of(name), result_.items.size(), line_number_});
     }
 
     void close_section(std::string_view trimmed) {
@@ -113,22 +131,26 @@ class text_parser {
         if (open_.empty()) {
             fail("Unexpected closing brace");
         }
+        const auto items = std::span(result_.items).subspan(open_.back().first_item);
+        if (open_.back().path == "totem.interface") {
+            number(items, link_in(items));
+        } else if (open_.back().path == "nodelist.node" && !items.empty()) {
+            add_node(items);
+        }
         open_.pop_back();
     }
 
     void add_item(std::string_view line, std::size_t colon) {
         const auto key = name_before(line, colon);
-        if (key.empty()) {
+        if (key.empty() && open_.empty()) {
             fail("Missing key name before ':'");
         }
         const auto value = trim_left(line.substr(colon + 1));
-        result_.items.push_back({join(current(), key), std::string(value), line_number_});
+        result_.items.push_back({path_of(key), std::string(value), line_number_});
     }
 
-    std::string current() const { return open_.empty() ? std::string() : open_.back(); }
-
-    std::string join(const std::string& parent, std::string_view name) const {
-        std::string full = parent.empty() ? std::string(name) : fmt::format("{}.{}", parent, name);
+    std::string path_of(std::string_view name) const {
+        std::string full = (open_.empty() ? "" : open_.back().path + ".") + std::string(name);
         if (full.size() > path_bytes_max) {
             fail(fmt::format("Total cmap path too long: {} bytes (maximum {})", full.size(),
                              path_bytes_max));
@@ -136,29 +158,45 @@ class text_parser {
         return full;
     }
 
-    // Adds a number to the path of an interface or node section, because the file may contain more
-    // than one. The sections of each kind are numbered from 0, in file order.
-    std::string numbered(const std::string& full) {
-        unsigned* counter = nullptr;
-        if (full == "totem.interface") {
-            counter = &interfaces_;
-        } else if (full == "nodelist.node") {
-            counter = &nodes_;
-        } else {
-            return full;
+    // Adds a number to the path of the section that ends, because the file may have several.
+    void number(std::span<conf_item> items, std::size_t value) const {
+        for (auto& item : items) {
+            item.path.insert(open_.back().path.size(), fmt::format(".{}", value));
         }
-        const auto path = fmt::format("{}.{}", full, (*counter)++);
-        result_.sections.push_back({path, line_number_});
-        return path;
+    }
+
+    // A section without "linknumber" is link 0.
+    std::size_t link_in(std::span<const conf_item> items) const {
+        std::size_t link = 0;
+        for (const auto& item : items) {
+            if (item.path == "totem.interface.linknumber") {
+                link = number_of(item, path_, link_count_max - 1);
+            }
+        }
+        return link;
+    }
+
+    void add_node(std::span<conf_item> items) {
+        if (result_.nodes.size() == node_count_max) {
+            fail(fmt::format("Too many nodes: diskhb supports at most {} nodes", node_count_max));
+        }
+        // Corosync reads the link as a number, so ring01_addr is ring1_addr.
+        constexpr std::string_view padded = "nodelist.node.ring0";
+        for (auto& item : items) {
+            while (item.path.starts_with(padded) &&
+                   std::isdigit(item.path[padded.size()] & 0xff) != 0) {
+                item.path.erase(padded.size() - 1, 1);
+            }
+        }
+        number(items, result_.nodes.size());
+        result_.nodes.emplace_back().line = open_.back().line;
     }
 
     std::string_view rest_;
     const std::string& path_;
     unsigned line_number_ = 0;
-    unsigned interfaces_ = 0;
-    unsigned nodes_ = 0;
-    std::vector<std::string> open_;  // paths of the enclosing sections
-    conf_text result_;
+    std::vector<section> open_;
+    corosync_conf result_;
 };
 
 }  // namespace
@@ -167,7 +205,21 @@ void throw_conf_error(const std::string& path, unsigned line, const std::string&
     throw setup_error(exit_config, fmt::format("{}:{}: {}", path, line, reason));
 }
 
-conf_text parse_conf_text(std::string_view text, const std::string& path) {
+std::uint32_t number_of(const conf_item& item, const std::string& path, std::uint32_t maximum) {
+    const char* const last = item.value.data() + item.value.size();
+    long long value = 0;
+    const auto [end, error] =
+        std::from_chars(item.value.data() + (item.value.starts_with('+') ? 1 : 0), last, value);
+    if (error != std::errc() || end != last || value < 0 || value > maximum) {
+        throw_conf_error(path, item.line,
+                         fmt::format("Value of key \"{}\" is expected to be integer in range "
+                                     "(0..{}), but \"{}\" was given",
+                                     item.path, maximum, item.value));
+    }
+    return static_cast<std::uint32_t>(value);
+}
+
+corosync_conf parse_conf_text(std::string_view text, const std::string& path) {
     return text_parser(text, path).parse();
 }
 

@@ -5,25 +5,17 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
 
 namespace diskhb::corosync {
 
-// Start of a numbered section: an interface or a node.
-struct conf_section {
-    std::string path;  // "totem.interface.0" (by position in the file), "nodelist.node.0"
-    unsigned line = 0;
-};
+// Sets `path`, `items`, and the line of each node. Throws setup_error(exit_config) with the message
+// "PATH:LINE: reason".
+corosync_conf parse_conf_text(std::string_view text, const std::string& path);
 
-struct conf_text {
-    std::vector<conf_item> items;        // interface keys are "totem.interface.POSITION.key"
-    std::vector<conf_section> sections;  // interfaces and nodes only
-};
-
-// Throws setup_error(exit_config) with the message "PATH:LINE: reason".
-conf_text parse_conf_text(std::string_view text, const std::string& path);
+// Parses a decimal integer like strtoll: accepts a leading sign, but no trailing characters.
+std::uint32_t number_of(const conf_item& item, const std::string& path, std::uint32_t maximum);
 
 [[noreturn]] void throw_conf_error(const std::string& path, unsigned line,
                                    const std::string& reason);

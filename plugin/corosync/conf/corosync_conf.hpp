@@ -24,6 +24,7 @@ inline constexpr const char* proxmox_master_path = "/etc/pve/corosync.conf";
 inline constexpr std::size_t link_count_max = 8;     // INTERFACE_MAX
 inline constexpr std::uint32_t node_id_max = 65535;  // with knet; udp and udpu have no limit
 inline constexpr std::uint16_t default_port = 5405;  // for link 0; link N uses default_port + N
+inline constexpr std::size_t node_count_max = 128;   // our own limit: the slots of a volume
 
 // One "key: value" as written in the file, with the full path ("totem.token"). Keys of a node in
 // the nodelist have paths like "nodelist.node.0.name".
@@ -49,10 +50,7 @@ struct totem_values {
     std::uint32_t hold_ms = 0;
     std::uint32_t join_ms = 0;
     std::uint32_t consensus_ms = 0;
-    std::uint32_t merge_ms = 0;
-    std::uint32_t knet_pmtud_interval_s = 0;
     std::uint32_t knet_mtu_bytes = 0;  // 0: determined by path MTU discovery
-    std::uint32_t netmtu_bytes = 0;    // 0: not set
 
     bool encrypted() const noexcept { return crypto_cipher != "none" || crypto_hash != "none"; }
     std::uint32_t hash_bytes() const noexcept;  // size of a digest; 0 for "none" or an unknown hash
@@ -74,7 +72,6 @@ struct knet_link {
     std::uint8_t priority = 1;
     std::uint32_t ping_interval_ms = 0;
     std::uint32_t ping_timeout_ms = 0;
-    std::uint32_t ping_precision = 0;
     std::uint32_t pong_count = 0;
     std::string transport = "udp";
     bool timers_given = false;  // the file sets both the ping interval and the ping timeout
@@ -85,6 +82,7 @@ struct conf_node {
     std::uint32_t node_id = 0;                             // not 0
     std::array<std::string, link_count_max> ring_address;  // by link, as written; empty if unset
     unsigned line = 0;                                     // line where the node's section starts
+    std::uint32_t votes = 1;
 };
 
 struct corosync_conf {
@@ -96,6 +94,9 @@ struct corosync_conf {
 
     // The last value given for a path, as in Corosync's map.
     std::optional<std::string> find(std::string_view item_path) const;
+    // Throws setup_error(exit_config) if the value is not a number up to `maximum`.
+    std::optional<std::uint32_t> number(std::string_view item_path,
+                                        std::uint32_t maximum = UINT32_MAX) const;
     // The values whose paths have this prefix. Omits "quorum_votes: 1", a default that pcs deletes.
     std::map<std::string, std::string> values(std::string_view prefix = "") const;
     // Whether the quorum device is that of diskhb. corosync-qdisk has the same model, but keys of
@@ -113,8 +114,9 @@ struct corosync_conf {
 corosync_conf parse_corosync_conf(std::string_view text, const std::string& path,
                                   bool is_encryption_enforced = false);
 
-// Reads and parses a file. Throws setup_error with exit_config or exit_permission if
-// it cannot be read.
+// The text of a configuration file, of Corosync or of diskhb, of at most 1 MiB. Throws setup_error:
+// exit_permission if access is denied, otherwise exit_config. `if_missing` ends that message.
+std::string read_config_file(const std::string& path, const char* if_missing);
 corosync_conf read_corosync_conf(const std::string& path);
 
 // Used to find this host in the nodelist.

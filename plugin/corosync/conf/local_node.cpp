@@ -2,11 +2,9 @@
 // Finds the local node in the nodelist, like find_local_node in exec/totemconfig.c
 // of Corosync 3.1.7.
 #include <ifaddrs.h>
-#include <netinet/in.h>
 #include <sys/utsname.h>
 
 #include <algorithm>
-#include <cstring>
 #include <memory>
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
@@ -15,34 +13,13 @@ namespace diskhb::corosync {
 
 namespace {
 
-// Finds the node whose name or ring0_addr is `wanted`; with strip_domain, ignores everything after
-// the first dot of the name or ring0_addr.
-const conf_node* find_by_name(const corosync_conf& conf, const std::string& wanted,
-                              bool strip_domain) {
-    const auto matches = [&](const std::string& text) {
-        return !text.empty() && wanted == (strip_domain ? text.substr(0, text.find('.')) : text);
-    };
-    const auto found = std::find_if(
-        conf.nodes.begin(), conf.nodes.end(),
-        [&](const conf_node& node) { return matches(node.name) || matches(node.ring_address[0]); });
-    return found == conf.nodes.end() ? nullptr : &*found;
-}
-
-const conf_node* find_by_address(const corosync_conf& conf, const host_identity& host) {
-    const auto is_ours = [&](const std::string& text) {
-        if (text.empty()) {
-            return false;
-        }
-        auto address = net::parse_ip_address(text);
-        if (!address) {
-            address = net::resolve(text, conf.totem.ip_version);
-        }
-        return address && std::find(host.addresses.begin(), host.addresses.end(), *address) !=
-                              host.addresses.end();
-    };
-    const auto found = std::find_if(
-        conf.nodes.begin(), conf.nodes.end(),
-        [&](const conf_node& node) { return is_ours(node.name) || is_ours(node.ring_address[0]); });
+// Finds the first node whose name or ring0_addr matches.
+template <class Predicate>
+const conf_node* find_if_named(const corosync_conf& conf, Predicate matches) {
+    const auto found = std::ranges::find_if(conf.nodes, [&](const conf_node& node) {
+        return (!node.name.empty() && matches(node.name)) ||
+               (!node.ring_address[0].empty() && matches(node.ring_address[0]));
+    });
     return found == conf.nodes.end() ? nullptr : &*found;
 }
 
@@ -60,20 +37,10 @@ host_identity read_host_identity() {
     }
     const std::unique_ptr<ifaddrs, decltype(&freeifaddrs)> owner(list, &freeifaddrs);
     for (const ifaddrs* entry = list; entry != nullptr; entry = entry->ifa_next) {
-        if (entry->ifa_addr == nullptr) {
-            continue;
-        }
-        std::array<std::uint8_t, 16> bytes{};
-        if (entry->ifa_addr->sa_family == AF_INET) {
-            sockaddr_in v4{};
-            std::memcpy(&v4, entry->ifa_addr, sizeof v4);
-            std::memcpy(bytes.data(), &v4.sin_addr, 4);
-            host.addresses.push_back(net::make_ip_address(std::span(bytes).first(4)));
-        } else if (entry->ifa_addr->sa_family == AF_INET6) {
-            sockaddr_in6 v6{};
-            std::memcpy(&v6, entry->ifa_addr, sizeof v6);
-            std::memcpy(bytes.data(), &v6.sin6_addr, 16);
-            host.addresses.push_back(net::make_ip_address(bytes));
+        if (const auto address = entry->ifa_addr == nullptr
+                                     ? std::nullopt
+                                     : net::from_socket_address(entry->ifa_addr)) {
+            host.addresses.push_back(*address);
         }
     }
     return host;
@@ -82,7 +49,8 @@ host_identity read_host_identity() {
 const conf_node* find_local_node(const corosync_conf& conf, const host_identity& host) {
     std::string name = host.node_name;
     while (true) {
-        if (const auto* node = find_by_name(conf, name, false); node != nullptr) {
+        if (const auto* node =
+                find_if_named(conf, [&](const auto& text) { return text == name; })) {
             return node;
         }
         const auto dot = name.rfind('.');
@@ -91,10 +59,16 @@ const conf_node* find_local_node(const corosync_conf& conf, const host_identity&
         }
         name.erase(dot);
     }
-    if (const auto* node = find_by_name(conf, name, true); node != nullptr) {
-        return node;
-    }
-    return find_by_address(conf, host);
+    const auto has_host_name = [&](const std::string& text) {
+        return text.substr(0, text.find('.')) == name;
+    };
+    const auto is_ours = [&](const std::string& text) {
+        const auto numeric = net::parse_ip_address(text);
+        const auto address = numeric ? numeric : net::resolve(text, conf.totem.ip_version);
+        return address && std::ranges::count(host.addresses, *address) != 0;
+    };
+    const auto* const node = find_if_named(conf, has_host_name);
+    return node != nullptr ? node : find_if_named(conf, is_ours);
 }
 
 }  // namespace diskhb::corosync

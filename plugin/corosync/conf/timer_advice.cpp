@@ -58,7 +58,7 @@ class checker {
         std::erase(networks_, link_);
     }
 
-    std::vector<timer_diagnostic> run() {
+    std::vector<finding> run() {
         if (conf_.totem.transport != "knet") {
             unsafe("totem.transport", conf_.totem.transport,
                    "only knet supports multiple links, so a ring requires knet", "transport: knet");
@@ -75,24 +75,21 @@ class checker {
         check_ticks();
         check_token();
         check_membership();
-        check_sizes();
-        check_secrecy();
-        std::stable_sort(found_.begin(), found_.end(), [](const auto& one, const auto& two) {
-            return one.how_bad < two.how_bad;
-        });
+        check_packets();
+        std::ranges::stable_sort(found_, {}, &finding::how_bad);
         return std::move(found_);
     }
 
   private:
-    using severity = timer_diagnostic::severity;
+    using severity = finding::severity;
 
     void unsafe(const std::string& key, const std::string& value, const std::string& problem,
                 const std::string& fix) {
-        found_.push_back({severity::unsafe, key, value, problem, fix});
+        found_.push_back({severity::error, problem, fix, key, value});
     }
     void advice(const std::string& key, const std::string& value, const std::string& problem,
                 const std::string& fix) {
-        found_.push_back({severity::advice, key, value, problem, fix});
+        found_.push_back({severity::advice, problem, fix, key, value});
     }
     std::string key_of(std::size_t link, const char* name) const {
         return fmt::format("link {} {}", link, name);
@@ -203,12 +200,12 @@ class checker {
         if (totem.join_ms < least_join_ms(times_)) {
             // If `join` is shorter than one round trip, no reply can arrive in time.
             const bool too_short = totem.join_ms * join_round_trips < least_join_ms(times_);
-            found_.push_back({too_short ? severity::unsafe : severity::advice, "totem.join",
-                              fmt::format("{} ms", totem.join_ms),
+            found_.push_back({too_short ? severity::error : severity::advice,
                               fmt::format("shorter than {} round trips over this volume: on the "
                                           "ring alone, nodes retransmit before a reply can arrive",
                                           join_round_trips),
-                              fmt::format("join: {}", advised_.join_ms)});
+                              fmt::format("join: {}", advised_.join_ms), "totem.join",
+                              fmt::format("{} ms", totem.join_ms)});
         }
         // Round 1.2 x token down, as Corosync does for its default, so that the default passes.
         if (totem.consensus_ms < std::uint64_t{totem.token_ms} * 12 / 10) {
@@ -219,7 +216,7 @@ class checker {
         }
     }
 
-    void check_sizes() {
+    void check_packets() {
         if (conf_.totem.knet_mtu_bytes != 0) {
             advice("totem.knet_mtu", fmt::format("{} bytes", conf_.totem.knet_mtu_bytes),
                    "also limits the packets on the ring: with larger packets, the ring would carry "
@@ -227,9 +224,6 @@ class checker {
                    "remove the line, unless you use avoid_faulty_network: knet determines the MTU "
                    "of each link");
         }
-    }
-
-    void check_secrecy() {
         if (!conf_.totem.encrypted()) {
             advice("totem.crypto_cipher", "none",
                    "anyone who can write to the volume can impersonate any node of the cluster",
@@ -242,7 +236,7 @@ class checker {
     const ring_times times_;
     const timers& advised_;
     std::vector<unsigned> networks_;
-    std::vector<timer_diagnostic> found_;
+    std::vector<finding> found_;
 };
 
 }  // namespace
@@ -303,9 +297,9 @@ timers needed_timers(const corosync_conf& conf, const ring_times& times) {
     return chosen;
 }
 
-std::vector<timer_diagnostic> check_timers(const corosync_conf& conf, std::size_t ring_link,
-                                           const ring_times& times, const timers& advised,
-                                           std::span<const unsigned> other_rings) {
+std::vector<finding> check_timers(const corosync_conf& conf, std::size_t ring_link,
+                                  const ring_times& times, const timers& advised,
+                                  std::span<const unsigned> other_rings) {
     return checker(conf, ring_link, times, advised, other_rings).run();
 }
 

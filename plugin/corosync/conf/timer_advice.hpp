@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "plugin/control/finding.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 
 namespace diskhb::corosync {
@@ -59,21 +60,11 @@ timers advise_timers(const ring_times& times, unsigned nodes);
 // must outlast the switch to the ring and the stalls that were measured, but no longer one.
 timers needed_timers(const corosync_conf& conf, const ring_times& times);
 
-struct timer_diagnostic {
-    // `unsafe`: the ring can make the cluster less reliable than it would be without a ring.
-    // `advice`: the cluster is no worse off, but tolerates fewer failures than it could.
-    enum class severity { unsafe, advice };
-    severity how_bad = severity::advice;
-    std::string key;      // "totem.token", "link 1 knet_ping_timeout"
-    std::string value;    // the effective value of `key`
-    std::string problem;  // what is wrong with the value, in one sentence
-    std::string fix;      // what to change in corosync.conf
-};
-
-// `ring_link` is the ring's link number, 0 .. link_count_max - 1. Returns `unsafe` warnings first.
-// All links count as networks, except `ring_link` and `other_rings`.
-std::vector<timer_diagnostic> check_timers(const corosync_conf& conf, std::size_t ring_link,
-                                           const ring_times& times, const timers& advised,
-                                           std::span<const unsigned> other_rings = {});
+// `ring_link` is the ring's link number; all links but it and `other_rings` count as networks.
+// Returns errors first: with them, the ring can make the cluster less reliable than it was. With
+// advice, it tolerates fewer failures than it could. The subject is a key, such as "totem.token".
+std::vector<finding> check_timers(const corosync_conf& conf, std::size_t ring_link,
+                                  const ring_times& times, const timers& advised,
+                                  std::span<const unsigned> other_rings = {});
 
 }  // namespace diskhb::corosync

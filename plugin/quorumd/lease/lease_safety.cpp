@@ -37,7 +37,7 @@ volume_agreement::options agreement_options(const lease_options& options,
 lease_safety::lease_safety(const lease_options& options)
     : context_(options), agreement_(agreement_options(options, context_.times)) {
     DISKHB_ASSERT(options.slot < options.slots && options.slots <= format::slots_max);
-    DISKHB_ASSERT(options.incarnation != 0 && check(options.times).safe());
+    DISKHB_ASSERT(options.incarnation != 0 && first_error(check(options.times)).empty());
     block_.node_id = options.node_id;
     block_.incarnation = options.incarnation;
     block_.statement = options.statement;
@@ -83,7 +83,7 @@ void lease_safety::pass_time(std::uint64_t now_ns) {
 void lease_safety::raise_times(const timings& times) {
     const lease_times raised(times);
     const lease_times before = std::exchange(context_.times, raised);
-    DISKHB_ASSERT(check(times).safe() && raised.message_ns >= before.message_ns &&
+    DISKHB_ASSERT(first_error(check(times)).empty() && raised.message_ns >= before.message_ns &&
                   raised.take_ns >= before.take_ns);
     quarantine_end_ns_ += raised.take_ns - before.take_ns;
     standing_.prolong(raised.poll_ns - before.poll_ns);

@@ -40,26 +40,32 @@ milliseconds sync_timeout_for(milliseconds answer) noexcept {
     return std::chrono::ceil<seconds>(std::max(answer + answer_reserve_min, answer * 50 / 49));
 }
 
-void check_ranges(const timings& times, timing_diagnostics& report) {
+template <class... Values>
+void refuse(std::vector<finding>& report, fmt::format_string<Values...> text, Values&&... values) {
+    report.push_back(
+        {finding::severity::error, fmt::format(text, std::forward<Values>(values)...)});
+}
+
+void check_ranges(const timings& times, std::vector<finding>& report) {
     if (times.interval < interval_min || times.interval > interval_max) {
-        report.errors.push_back(
-            fmt::format("interval = {} ms is out of range: it must be between {} and {} ms",
-                        times.interval.count(), interval_min.count(), interval_max.count()));
+        refuse(report, "interval = {} ms is out of range: it must be between {} and {} ms",
+               times.interval.count(), interval_min.count(), interval_max.count());
     }
     if (times.drop < intervals_in_drop_min * times.interval) {
-        report.errors.push_back(fmt::format(
+        refuse(
+            report,
             "drop = {} ms is less than {} intervals of {} ms: one late write would cost the vote; "
             "set drop to {} ms or more",
             times.drop.count(), intervals_in_drop_min, times.interval.count(),
-            (intervals_in_drop_min * times.interval).count()));
+            (intervals_in_drop_min * times.interval).count());
     }
     if (times.margin < milliseconds(1) || times.settle < milliseconds(0) ||
         times.device_timeout < milliseconds(1) || times.sync_timeout < milliseconds(1)) {
-        report.errors.push_back(
-            fmt::format("margin = {} ms, settle = {} ms, timeout = {} ms, sync_timeout = {} ms: "
-                        "none may be negative, and only settle may be 0",
-                        times.margin.count(), times.settle.count(), times.device_timeout.count(),
-                        times.sync_timeout.count()));
+        refuse(report,
+               "margin = {} ms, settle = {} ms, timeout = {} ms, sync_timeout = {} ms: "
+               "none may be negative, and only settle may be 0",
+               times.margin.count(), times.settle.count(), times.device_timeout.count(),
+               times.sync_timeout.count());
     }
 }
 
@@ -80,7 +86,7 @@ std::optional<std::string> check_bounds(const timings& times) {
     return std::nullopt;
 }
 
-void check_take(const timings& times, timing_diagnostics& report) {
+void check_take(const timings& times, std::vector<finding>& report) {
     const milliseconds least = take_min(linger(times), times.margin);
     const auto text = [&](milliseconds take) {
         return fmt::format(
@@ -91,44 +97,51 @@ void check_take(const timings& times, timing_diagnostics& report) {
             least.count());
     };
     if (times.take < least) {
-        report.errors.push_back(text(times.take));
+        report.push_back({finding::severity::error, text(times.take)});
     } else if (times.short_take != milliseconds(0)) {
-        report.warnings.push_back(text(times.short_take) +
-                                  "; that time is used instead; remove take_ms");
+        report.push_back({finding::severity::advice,
+                          text(times.short_take) + "; that time is used instead; remove take_ms"});
     }
 }
 
-void check_sync(const timings& times, timing_diagnostics& report) {
+void check_sync(const timings& times, std::vector<finding>& report) {
     const milliseconds quick = times.settle + decision(times);
     if (times.answer + answer_reserve_min > times.sync_timeout) {
-        report.errors.push_back(fmt::format(
+        refuse(
+            report,
             "answer = {} ms leaves less than {} ms of quorum.device.sync_timeout = {} ms: Corosync "
             "would stop waiting before the node answers; raise sync_timeout",
-            times.answer.count(), answer_reserve_min.count(), times.sync_timeout.count()));
+            times.answer.count(), answer_reserve_min.count(), times.sync_timeout.count());
     } else if (times.answer < quick) {
-        report.errors.push_back(fmt::format(
+        refuse(
+            report,
             "quorum.device.sync_timeout = {} ms is too short: nodes need {} ms (settle) + {} ms "
             "(ballot) to decide, but must answer within {} ms; set sync_timeout to {} ms or more",
             times.sync_timeout.count(), times.settle.count(), decision(times).count(),
-            times.answer.count(), sync_timeout_for(quick).count()));
+            times.answer.count(), sync_timeout_for(quick).count());
     } else if (times.answer < undecided_max(times)) {
-        report.warnings.push_back(fmt::format(
-            "quorum.device.sync_timeout = {} ms: after a node failure, the other nodes may lack "
-            "the device's vote for up to {} ms, because take is {} ms and Corosync reports the "
-            "failure after {} ms; lower quorum.device.timeout, or raise sync_timeout to {} ms",
-            times.sync_timeout.count(), (undecided_max(times) - times.answer).count(),
-            times.take.count(), times.detection.count(), sync_timeout_min(times).count()));
+        report.push_back(
+            {finding::severity::advice,
+             fmt::format(
+                 "quorum.device.sync_timeout = {} ms: after a node failure, the other nodes may "
+                 "lack "
+                 "the device's vote for up to {} ms, because take is {} ms and Corosync reports "
+                 "the "
+                 "failure after {} ms; lower quorum.device.timeout, or raise sync_timeout to {} ms",
+                 times.sync_timeout.count(), (undecided_max(times) - times.answer).count(),
+                 times.take.count(), times.detection.count(), sync_timeout_min(times).count())});
     }
 }
 
-void check_watchdog(const timings& times, timing_diagnostics& report) {
+void check_watchdog(const timings& times, std::vector<finding>& report) {
     if (times.watchdog && times.sync_timeout > *times.watchdog) {
-        report.errors.push_back(fmt::format(
+        refuse(
+            report,
             "quorum.device.sync_timeout = {} ms is longer than SBD_WATCHDOG_TIMEOUT = {} ms: SBD "
             "would distrust Corosync's quorum; set sync_timeout to {} ms or less, or the watchdog "
             "timeout to {} s",
             times.sync_timeout.count(), times.watchdog->count(), times.watchdog->count(),
-            (times.sync_timeout.count() + 999) / 1000));
+            (times.sync_timeout.count() + 999) / 1000);
     }
 }
 
@@ -173,12 +186,11 @@ timings complete(timings times) noexcept {
     return times;
 }
 
-timing_diagnostics check(const timings& times) {
-    timing_diagnostics report;
+std::vector<finding> check(const timings& times) {
     if (const auto error = check_bounds(times)) {
-        report.errors.push_back(*error);
-        return report;
+        return {{finding::severity::error, *error}};
     }
+    std::vector<finding> report;
     check_ranges(times, report);
     check_take(times, report);
     check_sync(times, report);

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "plugin/control/finding.hpp"
+
 namespace diskhb::quorumd {
 
 using std::chrono::milliseconds;
@@ -83,14 +85,9 @@ milliseconds device_timeout_max(const timings& times) noexcept;
 // Computes `answer` if it is 0, and raises `take` if it is too short.
 timings complete(timings times) noexcept;
 
-struct timing_diagnostics {
-    std::vector<std::string> errors;    // settings that prevent the daemon from starting
-    std::vector<std::string> warnings;  // settings that are safe, but worth reporting
-    bool safe() const noexcept { return errors.empty(); }
-};
-// Returns one line per problem, with the values and the remedy. REQUIRES: `times` was returned by
-// complete().
-timing_diagnostics check(const timings& times);
+// Returns one line per problem, with the values and the remedy. An error keeps the daemon from
+// starting. REQUIRES: `times` was returned by complete().
+std::vector<finding> check(const timings& times);
 // Describes the constraints with their values, one per line. REQUIRES:
 // `times` was returned by complete().
 std::vector<std::string> explain(const timings& times);

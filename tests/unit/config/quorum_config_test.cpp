@@ -87,8 +87,8 @@ std::string error_of_line(const std::string& line) { return error_of(smallest + 
 // Returns the first error that would keep the daemon from starting.
 std::string refusal_of(const std::string& conf, const std::string& text = smallest,
                        const std::string& sbd = "") {
-    const auto report = check(parse(text, conf, sbd));
-    return report.errors.empty() ? "no error" : report.errors.front();
+    const auto error = first_error(check(parse(text, conf, sbd)));
+    return error.empty() ? "no error" : error;
 }
 std::string refusal_with(const std::string& what, const std::string& with) {
     return refusal_of(replaced(four_nodes, what, with));
@@ -110,7 +110,7 @@ TEST(quorum_config, fills_in_everything_from_corosync_conf) {
     EXPECT_GT(config.times.take, milliseconds(13000));
     EXPECT_FALSE(config.times.watchdog);
     EXPECT_EQ(config.heuristics.mode, heuristics_config::when::off);
-    EXPECT_THAT(check(config).errors, IsEmpty());
+    EXPECT_THAT(test::texts_of(check(config), finding::severity::error), IsEmpty());
 }
 
 TEST(quorum_config, uses_corosync_defaults_for_unset_keys) {
@@ -180,6 +180,14 @@ TEST(quorum_config, refuses_volumes_that_are_replicated_between_sites) {
     EXPECT_THAT(error_of("[quorum]\n" + two_sites), HasSubstr("the rings have 0 volumes"));
 }
 
+TEST(quorum_config, sees_the_volumes_of_a_ring_that_diskhbd_would_refuse) {
+    const std::string ring = "[[ring]]\ninterface = 5\ncopy_target = 5\nsend_volume = \"/dev/q\"\n";
+    EXPECT_THAT(error_of("[quorum]\nvolumes = [\"/dev/q\"]\n" + ring),
+                HasSubstr("is a ring's send volume"));
+    EXPECT_EQ(error_of("[quorum]\nvolumes = [\"/dev/r\"]\n" + ring), "no error");
+    EXPECT_EQ(error_of("[quorum]\nvolumes = [\"/dev/r\"]\n[ring]\n"), "no error");
+}
+
 TEST(quorum_config, reads_a_tie_breaker_of_each_kind) {
     EXPECT_EQ(parse(std::string(smallest) + "tie_breaker = \"highest\"\n").ties.by,
               tie_breaker::rule::highest);
@@ -246,8 +254,8 @@ TEST(quorum_config, refuses_expected_votes_that_do_not_add_up) {
 TEST(quorum_config, raises_a_take_that_is_too_short_with_a_warning) {
     const auto config = parse(std::string(smallest) + "take_ms = 5000\n");
     EXPECT_EQ(config.times.take, parse().times.take);
-    EXPECT_THAT(check(config).errors, IsEmpty());
-    EXPECT_THAT(check(config).warnings,
+    EXPECT_THAT(test::texts_of(check(config), finding::severity::error), IsEmpty());
+    EXPECT_THAT(test::texts_of(check(config), finding::severity::advice),
                 ElementsAre(HasSubstr("d.toml: [quorum] take = 5000 ms is too short")));
 }
 

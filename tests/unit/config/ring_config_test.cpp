@@ -290,7 +290,7 @@ TEST(config, refuses_unknown_keys_and_tables) {
     EXPECT_THAT(error_of(std::string("corosync = 1\n") + smallest), HasSubstr("must be a table"));
     EXPECT_THAT(error_of("[corosync]\nfile = \"x\"\n"), HasSubstr("d.toml:2:1: 'file'"));
     EXPECT_THAT(error_of("[control]\n"), HasSubstr("at least one [[ring]] table"));
-    EXPECT_THAT(error_of("ring = 5\n"), HasSubstr("at least one [[ring]] table"));
+    EXPECT_THAT(error_of("ring = 5\n"), HasSubstr("must be one or more tables: [[ring]]"));
 }
 
 TEST(config, needs_a_link_and_an_absolute_volume_path) {

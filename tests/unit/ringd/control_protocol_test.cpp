@@ -180,7 +180,7 @@ TEST_F(control_server_test, closes_a_connection_whose_line_never_ends) {
     close(client);
 }
 
-TEST_F(control_server_test, refuses_connections_beyond_its_limit) {
+TEST_F(control_server_test, closes_the_longest_idle_connection_beyond_its_limit) {
     start();
     std::vector<int> clients;
     for (std::size_t index = 0; index < daemon::control_server::connections_max; ++index) {
@@ -188,9 +188,15 @@ TEST_F(control_server_test, refuses_connections_beyond_its_limit) {
         say(clients.back(), "x\n");
         EXPECT_EQ(hear(clients.back()), "[x]");
     }
+    say(clients[0], "y\n");
+    EXPECT_EQ(hear(clients[0]), "[y]");
     const int late = connect_client();
-    EXPECT_THAT(hear(late), HasSubstr("connections"));
-    EXPECT_EQ(hear(late), "");
+    for (const int client : {late, clients[0], clients[2]}) {
+        say(client, "z\n");
+        EXPECT_EQ(hear(client), "[z]");
+    }
+    char byte = 0;
+    EXPECT_EQ(recv(clients[1], &byte, 1, MSG_DONTWAIT), 0);
     close(late);
     for (const int client : clients) {
         close(client);

@@ -92,12 +92,10 @@ TEST(corosync_conf, computes_the_defaults_of_corosync_for_three_nodes) {
     EXPECT_EQ(conf.totem.token_retransmit_ms, 869U);
     EXPECT_EQ(conf.totem.hold_ms, 685U);
     EXPECT_EQ(conf.totem.join_ms, 50U);
-    EXPECT_EQ(conf.totem.knet_pmtud_interval_s, 30U);
     EXPECT_EQ(conf.totem.knet_mtu_bytes, 0U);
     EXPECT_EQ(conf.links[0].ping_timeout_ms, 1825U);
     EXPECT_EQ(conf.links[0].ping_interval_ms, 912U);
     EXPECT_EQ(conf.links[0].pong_count, 2U);
-    EXPECT_EQ(conf.links[0].ping_precision, 2048U);
 }
 
 TEST(corosync_conf, adds_no_coefficient_for_two_nodes_and_obeys_a_coefficient_of_zero) {
@@ -154,7 +152,7 @@ TEST(corosync_conf, names_file_and_line_of_each_mistake) {
     EXPECT_EQ(error_of("{\n}\n"), "c.conf:1: Missing section name before opening bracket '{'");
     EXPECT_EQ(error_of("totem {\n} x\n"),
               "c.conf:2: Extra characters before or after closing bracket '}'");
-    EXPECT_EQ(error_of("totem {\n : 5\n}\n"), "c.conf:2: Missing key name before ':'");
+    EXPECT_EQ(error_of("\n : 5\n"), "c.conf:2: Missing key name before ':'");
 }
 
 TEST(corosync_conf, names_key_value_and_range_of_a_bad_number) {
@@ -184,6 +182,15 @@ TEST(corosync_conf, refuses_missing_or_duplicate_node_ids) {
               "c.conf:5: Nodeid 1 appears twice");
     EXPECT_NE(error_of("nodelist {\n node {\n nodeid: 65536\n }\n}\n").find("less than 65536"),
               std::string::npos);
+}
+
+TEST(corosync_conf, numbers_only_nodes_that_have_keys) {
+    const auto conf =
+        parse("nodelist {\nnode {\n}\nnode {\nnodeid: 7\nring01_addr: a\nquorum_votes: 0\n}\n}\n");
+    ASSERT_EQ(conf.nodes.size(), 1U);
+    EXPECT_EQ(conf.nodes[0].line, 4U);
+    EXPECT_EQ(conf.nodes[0].votes, 0U);
+    EXPECT_EQ(conf.find("nodelist.node.0.ring1_addr"), "a");
 }
 
 TEST(corosync_conf, survives_any_truncation_of_a_good_file) {

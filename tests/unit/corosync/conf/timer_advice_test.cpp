@@ -39,8 +39,8 @@ std::string conf_text(const timers& advised, unsigned nodes) {
 }
 
 // Checks the advised corosync.conf after `old_line` has been replaced with `new_line`.
-std::vector<timer_diagnostic> check_with(const std::string& old_line, const std::string& new_line,
-                                         const ring_times& times = fast) {
+std::vector<finding> check_with(const std::string& old_line, const std::string& new_line,
+                                const ring_times& times = fast) {
     const auto advised = advise_timers(fast, 3);
     std::string text = conf_text(advised, 3);
     const auto at = text.find(old_line);
@@ -49,17 +49,17 @@ std::vector<timer_diagnostic> check_with(const std::string& old_line, const std:
     return check_timers(parse_corosync_conf(text, "c.conf"), 1, times, advise_timers(times, 3));
 }
 
-void expect_one(const std::vector<timer_diagnostic>& found, timer_diagnostic::severity how_bad,
+void expect_one(const std::vector<finding>& found, finding::severity how_bad,
                 const std::string& key) {
-    ASSERT_EQ(found.size(), 1U) << (found.empty() ? key : found.back().key);
-    EXPECT_EQ(found[0].key, key);
+    ASSERT_EQ(found.size(), 1U) << (found.empty() ? key : found.back().subject);
+    EXPECT_EQ(found[0].subject, key);
     EXPECT_EQ(found[0].how_bad, how_bad);
-    EXPECT_FALSE(found[0].problem.empty());
+    EXPECT_FALSE(found[0].text.empty());
     EXPECT_FALSE(found[0].fix.empty());
 }
 
-constexpr auto unsafe = timer_diagnostic::severity::unsafe;
-constexpr auto advice = timer_diagnostic::severity::advice;
+constexpr auto unsafe = finding::severity::error;
+constexpr auto advice = finding::severity::advice;
 
 TEST(timer_advice, sums_the_one_way_delay_from_its_parts) {
     EXPECT_EQ(one_way_us(100, 50, 10'000), 10'200U);
@@ -84,8 +84,8 @@ TEST(timer_advice, advises_nothing_that_its_own_check_warns_of) {
                 const auto advised = advise_timers(times, nodes);
                 const auto conf = parse_corosync_conf(conf_text(advised, nodes), "c.conf");
                 for (const auto& each : check_timers(conf, 1, times, advised)) {
-                    ADD_FAILURE() << p999_us << " us, " << nodes << " nodes: " << each.key << " "
-                                  << each.value << ": " << each.problem;
+                    ADD_FAILURE() << p999_us << " us, " << nodes << " nodes: " << each.subject
+                                  << " " << each.value << ": " << each.text;
                 }
             }
         }
@@ -133,7 +133,7 @@ TEST(timer_check, finds_a_ring_timeout_that_the_volume_cannot_meet) {
     const auto found =
         check_with("knet_ping_timeout: 4000", "knet_ping_timeout: 4000", {100'000, 200'000});
     ASSERT_FALSE(found.empty());
-    EXPECT_EQ(found[0].key, "link 1 knet_ping_timeout");
+    EXPECT_EQ(found[0].subject, "link 1 knet_ping_timeout");
     EXPECT_EQ(found[0].how_bad, unsafe);
 }
 
@@ -187,7 +187,7 @@ TEST(timer_check, reports_when_no_node_is_on_the_link) {
     const auto found = check_timers(conf, 5, fast, advised);
     ASSERT_FALSE(found.empty());
     EXPECT_TRUE(std::any_of(found.begin(), found.end(),
-                            [](const auto& each) { return each.key == "link 5"; }));
+                            [](const auto& each) { return each.subject == "link 5"; }));
 }
 
 TEST(timer_check, does_not_take_a_second_ring_for_a_network) {
@@ -209,7 +209,7 @@ TEST(timer_check, accepts_the_shipped_configuration) {
     const auto conf = read_corosync_conf(source_path("ha-configs/corosync.conf"));
     const auto advised = advise_timers(fast, static_cast<unsigned>(conf.nodes.size()));
     for (const auto& each : check_timers(conf, 1, fast, advised)) {
-        ADD_FAILURE() << each.key << " " << each.value << ": " << each.problem;
+        ADD_FAILURE() << each.subject << " " << each.value << ": " << each.text;
     }
 }
 

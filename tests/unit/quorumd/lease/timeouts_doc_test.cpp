@@ -103,7 +103,7 @@ TEST(timeouts_doc, compares_two_sets_of_times_as_the_code_computes_them) {
     row("recovery time: after a fault, a working partition has the vote within", recovery_max);
     expect_line(fmt::format("| example: timeout {}, sync_timeout {} |",
                             example().device_timeout.count(), example().sync_timeout.count()));
-    EXPECT_TRUE(check(defaults()).safe());
+    EXPECT_EQ(first_error(check(defaults())), "");
 }
 
 TEST(timeouts_doc, has_examples_without_a_warning_in_which_a_death_does_not_cost_take) {
@@ -112,8 +112,7 @@ TEST(timeouts_doc, has_examples_without_a_warning_in_which_a_death_does_not_cost
     beside_sbd.watchdog =
         std::chrono::seconds(configured("beside-sbd.default", "SBD_WATCHDOG_TIMEOUT="));
     for (const timings& times : {example(), beside_sbd}) {
-        EXPECT_TRUE(check(times).safe());
-        EXPECT_TRUE(check(times).warnings.empty());
+        EXPECT_TRUE(check(times).empty());
         EXPECT_LE(times.device_timeout, device_timeout_max(times));
     }
 }

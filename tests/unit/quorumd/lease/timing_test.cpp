@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "plugin/quorumd/lease/lease_context.hpp"
+#include "support/config_error.hpp"
 
 namespace diskhb::quorumd {
 namespace {
@@ -43,8 +44,9 @@ TEST(timing, raises_a_take_that_is_too_short_and_warns) {
     times.take = milliseconds(16722);
     times = complete(times);
     EXPECT_EQ(times.take.count(), 16723);
-    EXPECT_THAT(check(times).errors, IsEmpty());
-    EXPECT_THAT(check(times).warnings, ElementsAre(HasSubstr("take = 16722 ms is too short")));
+    EXPECT_THAT(test::texts_of(check(times), finding::severity::error), IsEmpty());
+    EXPECT_THAT(test::texts_of(check(times), finding::severity::advice),
+                ElementsAre(HasSubstr("take = 16722 ms is too short")));
 }
 
 TEST(timing, does_not_warn_of_a_take_that_is_unset_or_long_enough) {
@@ -53,14 +55,15 @@ TEST(timing, does_not_warn_of_a_take_that_is_unset_or_long_enough) {
         times.take = milliseconds(take_ms);
         times = complete(times);
         EXPECT_EQ(times.take.count(), std::max(take_ms, 16723));
-        EXPECT_THAT(check(times).warnings, IsEmpty()) << take_ms;
+        EXPECT_THAT(test::texts_of(check(times), finding::severity::advice), IsEmpty()) << take_ms;
     }
 }
 
 TEST(timing, refuses_a_take_that_was_shortened_after_it_was_completed) {
     timings times = complete(with_timeouts(5000, 15000, 6600));
     times.take -= milliseconds(1);
-    EXPECT_THAT(check(times).errors, ElementsAre(HasSubstr("take = 16722 ms is too short")));
+    EXPECT_THAT(test::texts_of(check(times), finding::severity::error),
+                ElementsAre(HasSubstr("take = 16722 ms is too short")));
 }
 
 TEST(timing, answers_shortly_before_the_sync_phase_ends) {
@@ -87,7 +90,9 @@ TEST(timing, finds_the_shortest_sync_timeout_that_leaves_no_gap) {
         for (const int detection_ms : {2200, 6600, 8030, 60000}) {
             SCOPED_TRACE(testing::Message() << device_ms << " " << detection_ms);
             const auto warnings_with = [&](int sync_ms) {
-                return check(complete(with_timeouts(device_ms, sync_ms, detection_ms))).warnings;
+                return test::texts_of(
+                    check(complete(with_timeouts(device_ms, sync_ms, detection_ms))),
+                    finding::severity::advice);
             };
             const auto least = static_cast<int>(
                 sync_timeout_min(complete(with_timeouts(device_ms, 30000, detection_ms))).count());
