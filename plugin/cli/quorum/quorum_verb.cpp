@@ -6,6 +6,7 @@
 #include <memory>
 #include <thread>
 
+#include "base/printable.hpp"
 #include "control/control_client.hpp"
 #include "plugin/cli/common/daemon_sockets.hpp"
 #include "plugin/cli/quorum/quorum_status_text.hpp"
@@ -63,7 +64,7 @@ int run_quorum_dump(const quorum_command& command) {
         } catch (const setup_error& problem) {
             output.volumes.push_back({printable(path), printable(problem.what()), {}});
             exit_code = exit_code == exit_ok ? problem.exit_code() : exit_code;
-            fmt::print(stderr, "diskhb: {}\n", problem.what());
+            fmt::print(stderr, "diskhb: {}\n", printable(problem.what()));
         }
     }
     if (command.json) {
@@ -148,7 +149,7 @@ int run_change(const quorum_command& command) {
     for (const auto& volume : file.new_volumes) {
         const auto why = daemon::why_closed_to_service(volume, daemon::volume_access::write);
         if (!why.empty()) {
-            fmt::print(stderr, "diskhb: {}\n", why);
+            fmt::print(stderr, "diskhb: {}\n", printable(why));
         }
     }
     const control::volumes_request request{"volumes", "begin", file.new_volumes};

@@ -141,7 +141,7 @@ int run_info(const info_command& command) {
     if (unusable == errc::format_1) {
         // No failure: by the exit code, udev gives the volume to the daemons, which name the
         // remedy.
-        fmt::print(stderr, "diskhb: {}\n", volume_error(path, unusable).what());
+        fmt::print(stderr, "diskhb: {}\n", printable(volume_error(path, unusable).what()));
     } else if (unusable) {
         throw volume_error(path, unusable);
     }
