@@ -42,8 +42,7 @@ void remove_arguments(toml::node& node, bool is_command, secret_filter& secrets)
 
 class report_collector {
   public:
-    explicit report_collector(const report_options& options)
-        : options_(options), conf_path_(corosync_conf_path(options.config)) {}
+    explicit report_collector(const report_options& options) : options_(options) {}
 
     std::vector<control::report_part> collect() {
         const auto settings = read_settings();
@@ -74,24 +73,31 @@ class report_collector {
         control::report_part part{"diskhb.toml", options_.config, {}, {}};
         try {
             const auto written = daemon::read_text(options_.config);
-            settings_ = toml::parse(written);
-            remove_arguments(settings_, false, secrets_);
-            std::ostringstream text;
-            text << settings_ << "\n";
-            part.text = text.str();
-            const auto config = parse_host_config(written, options_.config);
-            const auto shared = config.shared_volumes();
-            volumes_.insert(shared.begin(), shared.end());
-            for (const auto& ring : config.rings) {
-                volumes_.insert(ring.written.begin(), ring.written.end());
-                volumes_.insert(ring.received.begin(), ring.received.end());
+            try {
+                take(parse_host_config(written, options_.config));
+            } catch (const setup_error& refusal) {
+                settings_ = toml::parse(written);  // support needs a refused file most
+                part.problem = refusal.what();
             }
+            remove_arguments(settings_, false, secrets_);
+            part.text = (std::ostringstream() << settings_ << "\n").str();
         } catch (const toml::parse_error& error) {
             part.problem = fmt::format("line {} is not valid TOML", error.source().begin.line);
         } catch (const setup_error& problem) {
             part.problem = problem.what();
         }
         return part;
+    }
+
+    void take(host_config config) {
+        const auto shared = config.shared_volumes();
+        volumes_.insert(shared.begin(), shared.end());
+        for (const auto& ring : config.rings) {
+            volumes_.insert(ring.written.begin(), ring.written.end());
+            volumes_.insert(ring.received.begin(), ring.received.end());
+        }
+        conf_path_ = config.corosync_conf;
+        settings_ = std::move(config.root);
     }
 
     // `negative`: the exit code with which the command reports a bad state, as opposed to a
@@ -144,7 +150,8 @@ class report_collector {
 
     void plan_rings() {
         const auto config = "--config=" + options_.config;
-        plan_verb("status.txt", {"status"}, "control.socket");
+        plan_verb("status.txt", {"status", "--verbose", config}, "control.socket");
+        plan_verb("check.txt", {"check", "--local", config}, "control.socket");
         plan_verb("status.json", {"status", "--json"}, "control.socket");
         plan_verb("cluster.txt", {"status", "--cluster", config}, "control.socket");
         plan_verb("verdict.txt", {"verdict", config}, "control.socket");
@@ -189,7 +196,7 @@ class report_collector {
     }
 
     const report_options& options_;
-    std::string conf_path_;
+    std::string conf_path_ = corosync_path_default;
     toml::table settings_;
     secret_filter secrets_;
     std::set<std::string> volumes_;
@@ -199,16 +206,17 @@ class report_collector {
     std::vector<int> negative_;
 };
 
-// crm report and crm_report (pcs cluster report) have no hooks, but both collect the journal.
+// crm report and crm_report (pcs cluster report) have no hooks, but both collect the journal. The
+// priority keeps the copy out of the way of those who read about an incident.
 void copy_to_journal(control::report_node& node) {
     auto shown = node;
     std::erase_if(shown.parts, [](const auto& part) {
         return part.name.ends_with(".log") || part.name.ends_with(".json");
     });
     const daemon::program_call call{
-        {"systemd-cat", "--identifier=diskhb-report", "--level-prefix=false"}, parts_text(shown)};
-    if (const auto done = daemon::run_programs({call}, journal_timeout).front();
-        done.exit_code != 0) {
+        {"systemd-cat", "--identifier=diskhb-report", "--level-prefix=false", "--priority=debug"},
+        parts_text(shown)};
+    if (const auto done = daemon::run_one(call, journal_timeout); done.exit_code != 0) {
         node.parts.push_back({"copy in the journal", call.words.front(), done.problem, {}});
     }
 }
@@ -222,14 +230,6 @@ control::report_node collect_local_report(const report_options& options) {
         copy_to_journal(node);
     }
     return node;
-}
-
-std::string corosync_conf_path(const std::string& config) {
-    try {
-        return read_host_config(config).corosync_conf;
-    } catch (const setup_error&) {
-        return corosync_path_default;
-    }
 }
 
 }  // namespace diskhb::cli

@@ -22,7 +22,4 @@ inline constexpr std::chrono::seconds journal_timeout{5};
 
 control::report_node collect_local_report(const report_options& options);
 
-// The path of corosync.conf according to diskhb.toml; the default if that cannot be read.
-std::string corosync_conf_path(const std::string& config);
-
 }  // namespace diskhb::cli

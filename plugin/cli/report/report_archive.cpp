@@ -76,17 +76,24 @@ std::string missing_text(const std::vector<control::report_node>& nodes) {
 std::string report_archive(const std::string& folder,
                            const std::vector<control::report_node>& nodes, std::time_t at) {
     std::string archive;
-    auto summary = missing_text(nodes);
+    std::string summary;
+    std::string sources;
     for (const auto& node : nodes) {
         for (const auto& part : node.parts) {
+            if (part.name == "status.txt" && part.text && !part.text->empty()) {
+                const auto headline = part.text->substr(0, part.text->find('\n'));
+                summary += printable(fmt::format("{} says: {}", node.name, headline)) + "\n";
+            }
             if (part.text && (!part.text->empty() || part.problem.empty())) {
-                summary +=
+                sources +=
                     printable(fmt::format("{}/{}: {}", node.name, part.name, part.source)) + "\n";
                 archive += tar_member(member_name(folder) + "/" + member_name(node.name), part.name,
                                       *part.text, at);
             }
         }
     }
+    summary += missing_text(nodes) + "Next, read status.txt and check.txt of each node.\n";
+    archive += tar_member(member_name(folder), "sources.txt", sources, at);
     archive += tar_member(member_name(folder), "summary.txt", summary, at);
     archive.append(2 * tar_block_bytes, '\0');
     return archive;

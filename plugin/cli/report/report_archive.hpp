@@ -15,7 +15,8 @@ namespace diskhb::cli {
 std::string parts_text(const control::report_node& node);
 // One line for each node or part that is missing; empty if the report is complete.
 std::string missing_text(const std::vector<control::report_node>& nodes);
-// A tar archive with FOLDER/summary.txt and FOLDER/NODE/PART. `at`: the time of the files.
+// A tar archive with FOLDER/summary.txt, FOLDER/sources.txt and FOLDER/NODE/PART. `at`: the time of
+// the files.
 std::string report_archive(const std::string& folder,
                            const std::vector<control::report_node>& nodes, std::time_t at);
 

@@ -4,22 +4,21 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include <filesystem>
+#include <future>
 #include <memory>
 
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/report/local_report.hpp"
 #include "plugin/cli/report/report_archive.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
-#include "plugin/config/cluster_config.hpp"
+#include "plugin/config/host_config.hpp"
 #include "plugin/host/file.hpp"
-#include "plugin/host/programs.hpp"
+#include "plugin/host/remote.hpp"
 #include "plugin/text/json_output.hpp"
 
 namespace diskhb::cli {
 namespace {
 
-constexpr std::chrono::seconds connect_timeout{10};
 constexpr std::chrono::seconds gzip_timeout{60};
 
 struct report_command {
@@ -31,33 +30,15 @@ struct report_command {
     bool json = false;
 };
 
-// The call that prints the report of a node. `host`: empty for this node.
-daemon::program_call report_call(const report_options& options, const std::string& host) {
-    daemon::program_call call{
-        {daemon::own_program(), "report", "--print", "--json", "--config=" + options.config,
-         fmt::format("--hours={}", options.hours), fmt::format("--timeout={}", options.timeout_s)}};
-    if (options.no_journal) {
-        call.words.emplace_back("--no-journal");
-    }
-    if (host.empty()) {
-        return call;
-    }
-    return {{"ssh", "-T", "-oBatchMode=yes",
-             fmt::format("-oConnectTimeout={}", connect_timeout.count()), "--", host,
-             daemon::command_line(call.words)}};
-}
-
 // The other nodes in corosync.conf. Throws setup_error.
-std::vector<std::string> other_hosts(const std::string& config) {
-    const auto conf = corosync::read_corosync_conf(corosync_conf_path(config));
-    const auto* const own = corosync::find_local_node(conf, corosync::read_host_identity());
-    std::vector<std::string> hosts;
-    for (const auto& node : conf.nodes) {
-        if (&node != own) {
-            hosts.push_back(node.name.empty() ? node.ring_address[0] : node.name);
-        }
+std::vector<remote_node> nodes_in(const std::string& config) {
+    std::string conf_path = corosync_path_default;
+    try {
+        conf_path = read_host_config(config).corosync_conf;
+    } catch (const setup_error&) {
+        // The report of this node names the problem.
     }
-    return hosts;
+    return other_nodes(corosync::read_corosync_conf(conf_path));
 }
 
 control::report_node read_node_report(const std::string& name, const daemon::program_result& done) {
@@ -75,34 +56,45 @@ control::report_node read_node_report(const std::string& name, const daemon::pro
         return {name, {}, std::move(received.nodes.front().parts)};
     }
     return {name,
-            fmt::format("{}; run diskhb report --local there",
+            fmt::format("{}; give an address with --node, or run diskhb report --local there",
                         done.problem.empty() ? "the answer is not a report" : done.problem),
             {}};
 }
 
 std::vector<control::report_node> collect_reports(const report_command& command) {
     std::vector<control::report_node> nodes;
-    auto hosts = command.hosts;
+    std::vector<remote_node> others;
+    for (const auto& host : command.hosts) {
+        others.push_back({host, {host}});
+    }
     try {
-        if (hosts.empty() && !command.local) {
-            hosts = other_hosts(command.options.config);
+        if (others.empty() && !command.local) {
+            others = nodes_in(command.options.config);
         }
     } catch (const setup_error& problem) {
         nodes.push_back(
             {"other nodes", secret_filter().apply(problem.what()) + "; name them with --node", {}});
     }
-    std::vector<daemon::program_call> calls{report_call(command.options, "")};
-    for (const auto& host : hosts) {
-        calls.push_back(report_call(command.options, host));
+    const auto& options = command.options;
+    std::vector<std::string> words{"report",
+                                   "--print",
+                                   "--json",
+                                   "--config=" + options.config,
+                                   fmt::format("--hours={}", options.hours),
+                                   fmt::format("--timeout={}", options.timeout_s)};
+    if (options.no_journal) {
+        words.emplace_back("--no-journal");
     }
-    hosts.insert(hosts.begin(), corosync::read_host_identity().node_name);
-    const auto timeout =
-        std::chrono::seconds(command.options.timeout_s) + journal_timeout + connect_timeout;
-    fmt::print(stderr, "diskhb: collecting from {}, for at most {} s\n", fmt::join(hosts, ", "),
-               timeout.count());
-    const auto results = daemon::run_programs(calls, timeout);
-    for (std::size_t index = 0; index < hosts.size(); ++index) {
-        nodes.push_back(read_node_report(hosts[index], results[index]));
+    const auto timeout = std::chrono::seconds(options.timeout_s) + journal_timeout;
+    fmt::print(stderr, "diskhb: collecting for at most {} s from each node that answers\n",
+               (timeout + ssh_timeout).count());
+    auto remote = std::async(std::launch::async, run_on, std::ref(others), words, timeout);
+    words.insert(words.begin(), daemon::own_program());
+    nodes.push_back(read_node_report(corosync::read_host_identity().node_name,
+                                     daemon::run_one({words}, timeout + ssh_timeout)));
+    remote.get();
+    for (const auto& node : others) {
+        nodes.push_back(read_node_report(node.name, node.result));
     }
     return nodes;
 }
@@ -114,7 +106,7 @@ std::string write_archive(const std::string& wanted,
     const auto folder = fmt::format("diskhb-report-{:%Y%m%dT%H%M%S}Z", fmt::gmtime(now));
     const auto path = wanted.empty() ? folder + ".tar.gz" : wanted;
     const daemon::program_call pack{{"gzip"}, report_archive(folder, nodes, now)};
-    const auto packed = daemon::run_programs({pack}, gzip_timeout).front();
+    const auto packed = daemon::run_one(pack, gzip_timeout);
     if (packed.exit_code != 0) {
         throw setup_error(exit_failed, fmt::format("{}: not written: gzip: {}; use --print", path,
                                                    packed.problem));

@@ -77,11 +77,22 @@ def healthy(lab, report):
     for node in lab.nodes:
         for name, text in (("versions.txt", "Corosync Cluster Engine"), ("status.txt", "ring dhb0"),
                            ("status.json", f'"node": {node.id},\n  "name"'), ("quorum-status.txt", "vote"),
-                           ("volume-1-dump.txt", "incarnation"), ("corosync.log", "[KNET"),
+                           ("check.txt", "drill"), ("volume-1-dump.txt", "incarnation"), ("corosync.log", "[KNET"),
                            ("corosync.conf", "key: (removed)"), ("diskhb.toml", "/bin/true (removed)")):
             holds(report, files, f"{node.name}/{name}", text)
         wait_until(lambda: "==== diskhb.toml" in node.run(["journalctl", "-t", "diskhb-report"]).stdout, 10, "the journal")
+        report.check("====" not in node.run(["journalctl", "-p", "info"]).stdout, "the copy floods the journal")
+        holds(report, files, "summary.txt", f"{node.name} says: " + files[f"{node.name}/status.txt"].splitlines()[0])
     report.check(os.stat(lab.nodes[0].holder.path("/run/report.tar.gz")).st_mode & 0o777 == 0o640, "all may read the archive")
+
+
+def without_names(lab, report):
+    report.step("the name of n2 does not resolve")
+    node = lab.nodes[0]
+    node.run(["sh", "-c", "cp /run/hosts /run/all-hosts; grep -v n2 /run/all-hosts >/run/hosts; "
+                          "echo 'hosts: files' >/run/nsswitch; mount --bind /run/nsswitch /etc/nsswitch.conf"])
+    holds(report, collect(lab, report, True, 30), "n2/status.txt", "ring dhb0")
+    node.run(["sh", "-c", "cat /run/all-hosts >/run/hosts; umount /etc/nsswitch.conf"])
 
 
 def other_tools(lab, report):
@@ -123,6 +134,7 @@ def broken(lab, report):
 def reports(lab, report):
     prepare(lab)
     healthy(lab, report)
+    without_names(lab, report)
     other_tools(lab, report)
     broken(lab, report)
 

@@ -35,8 +35,20 @@ TEST(report_archive, keeps_the_names_from_another_node_inside_its_folder) {
     const daemon::program_call list{{"tar", "-t"}, report_archive("top", {hostile}, 0)};
     const auto listed = daemon::run_programs({list}, std::chrono::seconds(60)).front();
     EXPECT_EQ(listed.problem, "");
-    EXPECT_EQ(listed.output,
-              "top/_../_.._.._etc_x\ntop/_../" + std::string(70, 'a') + "\ntop/summary.txt\n");
+    EXPECT_EQ(listed.output, "top/_../_.._.._etc_x\ntop/_../" + std::string(70, 'a') +
+                                 "\ntop/sources.txt\ntop/summary.txt\n");
+}
+
+TEST(report_archive, sums_up_what_each_node_says_and_what_is_missing) {
+    const std::vector<control::report_node> nodes{
+        {"n1", "", {{"status.txt", "diskhb status", "", "degraded: n2 has no network\nrow\n"}}},
+        {"n2", "no answer", {}}};
+    const auto summary =
+        daemon::run_one({{"tar", "-xO", "top/summary.txt"}, report_archive("top", nodes, 0)},
+                        std::chrono::seconds(60));
+    EXPECT_EQ(summary.output,
+              "n1 says: degraded: n2 has no network\nnot collected: n2: no answer\n"
+              "Next, read status.txt and check.txt of each node.\n");
 }
 
 }  // namespace
