@@ -20,6 +20,8 @@
 
 DISKHB=${DISKHB:-/usr/sbin/diskhb}
 JOURNAL=/run/systemd/journal/socket
+# Pacemaker fences a node on which a stop times out, so no stop may wait for attrd longer than this.
+ATTRD_PATIENCE_S=5
 
 # The file that exists while the resource is started. ring and quorum have no process that could
 # show this.
@@ -118,7 +120,7 @@ publish() {
 }
 
 withdraw() { # NAME
-    attrd_updater -D -n "$1" -d "$OCF_RESKEY_dampen" >/dev/null 2>&1
+    timeout -s KILL "$ATTRD_PATIENCE_S" attrd_updater -D -n "$1" -d "$OCF_RESKEY_dampen" >/dev/null 2>&1
 }
 
 # log_event MESSAGE_ID PRIORITY TEXT: logs to the journal with the id, or to the cluster's log if there is
@@ -156,12 +158,13 @@ agent_start() {
 agent_stop() {
     if [ -e "$(state_file)" ] && have_binary attrd_updater; then
         for stop_name in $ATTRIBUTES; do
-            withdraw "${OCF_RESKEY_prefix}-$stop_name"
+            withdraw "${OCF_RESKEY_prefix}-$stop_name" &
         done
         # Even if health is off now: it may have been on, and a leftover red would ban the node.
         [ -z "${HEALTH_ATTRIBUTE:-}" ] || withdraw "$HEALTH_ATTRIBUTE"
+        wait
     fi
-    rm -f "$(state_file)"
+    rm -f "$(state_file)" "$(state_file).clean"
     bring_down
     return "$OCF_SUCCESS"
 }
@@ -189,10 +192,31 @@ agent_reload() {
 agent_monitor() {
     refresh_running -U
     if [ "$(value_of degraded)" = 1 ]; then
-        ocf_exit_reason "$(value_of reason)"
+        rm -f "$(state_file).clean"
+        # Not ocf_exit_reason, which would log an error at each monitor: tell_changes logs it once.
+        printf '%s%s\n' "${OCF_EXIT_REASON_PREFIX:-ocf-exit-reason:}" "$(value_of reason)" >&2
         return "$OCF_DEGRADED"
     fi
+    forget_degraded
     return "$OCF_SUCCESS"
+}
+
+# Pacemaker lists a degraded result as a failed action until a cleanup, so a healthy monitor makes one, if
+# such a result is listed. The probe that follows finds the resource running: nothing restarts. The cleanup
+# cancels this monitor and kills its process group, so it runs later, in a session of its own.
+forget_degraded() {
+    [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] && [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ] &&
+        [ ! -e "$(state_file).clean" ] && touch "$(state_file).clean" || return 0
+    # shellcheck disable=SC2016  # for the inner shell
+    setsid sh -c 'sleep 1
+        timeout 20 cibadmin --query --xpath \
+            "//node_state[@uname=\"$2\"]//lrm_resource[@id=\"$1\"]/lrm_rsc_op[@rc-code=\"$3\"]"
+        case $? in
+            0) timeout 20 crm_resource --cleanup --force --resource "$1" --node "$2" || rm -f "$4" ;;
+            105) ;; # CRM_EX_NOSUCH
+            *) rm -f "$4" ;; # the next monitor tries again
+        esac' sh "$OCF_RESOURCE_INSTANCE" "$OCF_RESKEY_CRM_meta_on_node" "$OCF_DEGRADED" "$(state_file).clean" \
+        </dev/null >/dev/null 2>&1 &
 }
 
 # Keeps the values for tell_changes of the next action. Atomic, since an administrator may run a monitor at
@@ -205,13 +229,17 @@ was() {
     sed -n "s/^$1=//p" "$(state_file)" 2>/dev/null
 }
 
+# keep NAME [VALUE]: replaces the value of NAME in VALUES, or only this value, by the previous one.
+keep() {
+    VALUES=$(printf '%s\n' "$VALUES" | sed "s/^$1=${2:-.*}\$/$1=$(was "$1")/")
+}
+
 # During maintenance of the storage, replaces each NAME=VALUE of ALARMS by the previous value, so that no
 # alert is sent and no resource moves. Without a previous value, the attribute is not set.
 hold_alarms() {
     [ "$(value_of maintenance)" = 1 ] || return 0
     for hold_alarm in $ALARMS; do
-        hold_name=${hold_alarm%=*}
-        VALUES=$(printf '%s\n' "$VALUES" | sed "s/^$hold_alarm\$/$hold_name=$(was "$hold_name")/")
+        keep "${hold_alarm%=*}" "${hold_alarm#*=}"
     done
 }
 
