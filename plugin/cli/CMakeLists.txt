@@ -9,7 +9,7 @@ add_library(diskhb_cli STATIC
     ring/peer_text.cpp ring/route_text.cpp ring/top.cpp volume/capture_file.cpp
     volume/measure_page.cpp volume/pcapng.cpp volume/slot_capture.cpp)
 compile_by_folder(diskhb_cli)
-target_link_libraries(diskhb_cli PUBLIC diskhb_setup)
+target_link_libraries(diskhb_cli PUBLIC diskhb_setup diskhb_drill_run)
 
 add_executable(diskhb_command main.cpp verbs.cpp
     cluster/check_verb.cpp

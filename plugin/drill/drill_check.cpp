@@ -15,18 +15,11 @@ namespace {
 constexpr std::uint32_t knet_tick_ms = 200;  // KNET_THREADS_TIMERES in libknet/internals.h
 constexpr std::uint32_t margin_ms = 500;
 
-// Whether the node has a working ring. Without one, it hears no other node, even if all nodes are
-// alive.
-bool hears_anything(const drill::view& view) {
-    return std::any_of(view.rings.begin(), view.rings.end(),
-                       [](const auto& ring) { return ring.works; });
-}
-
 class drill_checker {
   public:
     explicit drill_checker(const drill_facts& facts) : facts_(facts) {}
 
-    std::vector<drill_precondition> make() {
+    std::vector<finding> make() {
         check_quorum();
         check_answers();
         check_ways("network", &watch::node_view::on_network,
@@ -37,29 +30,29 @@ class drill_checker {
         check_heard();
         check_timers();
         check_setup_diagnostics();
-        check_pacemaker();
+        add("pacemaker", facts_.pacemaker.how_bad, facts_.pacemaker.line());
         check_cutters();
         return std::move(checks_);
     }
 
   private:
-    void add(const char* what, bool is_good, const std::string& text) {
-        checks_.push_back({what, is_good ? answer::yes : answer::no, printable(text)});
+    using enum finding::severity;
+
+    void add(const char* what, finding::severity how_bad, const std::string& text) {
+        checks_.push_back({how_bad, printable(text), "", what});
     }
-    void add_unknown(const char* what, const std::string& text) {
-        checks_.push_back({what, answer::unknown, printable(text)});
+    void add(const char* what, const std::vector<std::string>& wrong, const std::string& if_good) {
+        add(what, wrong.empty() ? note : error,
+            wrong.empty() ? if_good : fmt::format("{}", fmt::join(wrong, "; ")));
     }
     // Adds a check that covers all nodes. If no node has a problem but one has not replied, the
     // result is unknown.
     void add_of_nodes(const char* what, const std::vector<std::string>& wrong,
                       const std::string& if_good) {
-        const auto silent = silent_nodes();
-        if (!wrong.empty()) {
-            add(what, false, fmt::format("{}", fmt::join(wrong, "; ")));
-        } else if (!silent.empty()) {
-            add_unknown(what, fmt::format("unknown for {}: no response", fmt::join(silent, ", ")));
+        if (const auto silent = silent_nodes(); wrong.empty() && !silent.empty()) {
+            add(what, unknown, fmt::format("unknown for {}: no response", fmt::join(silent, ", ")));
         } else {
-            add(what, true, if_good);
+            add(what, wrong, if_good);
         }
     }
     std::vector<std::string> silent_nodes() const {
@@ -110,14 +103,12 @@ class drill_checker {
             }
         }
         if (!silent.empty()) {
-            add("answers", false,
+            add("answers", error,
                 fmt::format("no response from {}: start diskhb-watch there (systemctl enable --now "
                             "diskhb-watch, or diskhb watch --serve)",
                             fmt::join(silent, ", ")));
-        } else if (!refusals.empty()) {
-            add("answers", false, fmt::format("{}", fmt::join(refusals, "; ")));
         } else {
-            add("answers", true, fmt::format("all {} nodes", facts_.views.size()));
+            add("answers", refusals, fmt::format("all {} nodes", facts_.views.size()));
         }
     }
 
@@ -164,22 +155,21 @@ class drill_checker {
         std::vector<std::string> wrong;
         std::vector<std::string> blind;
         for (const auto& [node_id, view] : facts_.views) {
-            if (!hears_anything(view)) {
+            // Without a working ring, a node hears no other node, even if all nodes are alive.
+            if (std::ranges::none_of(view.rings, &drill::ring_view::works)) {
                 blind.push_back(name(node_id));
                 continue;
             }
             for (const auto& node : facts_.conf.nodes) {
-                const bool is_heard = std::find(view.heard.begin(), view.heard.end(),
-                                                node.node_id) != view.heard.end();
-                if (node.node_id != node_id && !is_heard) {
+                if (node.node_id != node_id && std::ranges::count(view.heard, node.node_id) == 0) {
                     wrong.push_back(
                         fmt::format("{} does not hear {}", name(node_id), name(node.node_id)));
                 }
             }
         }
         if (wrong.empty() && !blind.empty()) {
-            add_unknown("volume", fmt::format("unknown for {}: no ring is working there",
-                                              fmt::join(blind, ", ")));
+            add("volume", unknown,
+                fmt::format("unknown for {}: no ring is working there", fmt::join(blind, ", ")));
             return;
         }
         if (!wrong.empty()) {
@@ -192,13 +182,13 @@ class drill_checker {
     void check_timers() {
         const auto& limits = facts_.limits;
         if (limits.leave_room()) {
-            add("timers", true,
+            add("timers", note,
                 fmt::format(
                     "if the ring fails during the drill, the drill is aborted after {} ms and the "
                     "network is restored {} ms later, within the token timeout of {} ms",
                     limits.silence_ms, limits.return_ms, limits.token_ms));
         } else {
-            add("timers", false,
+            add("timers", error,
                 fmt::format("if the ring fails during the drill, the network is restored only "
                             "after {} + {} ms, later than the token timeout of {} ms: run diskhb "
                             "measure to get suitable timers",
@@ -207,27 +197,18 @@ class drill_checker {
     }
 
     void check_setup_diagnostics() {
-        std::vector<std::string> errors;
-        std::vector<std::string> unknown;
-        for (const auto& each : facts_.setup) {
-            if (each.how_bad == finding::severity::error) {
-                errors.push_back(each.text);
-            } else if (each.how_bad == finding::severity::unknown) {
-                unknown.push_back(each.text);
+        for (const auto how_bad : {error, unknown}) {
+            std::vector<std::string> lines;
+            for (const auto& each : facts_.setup) {
+                if (each.how_bad == how_bad) {
+                    lines.push_back(each.line());
+                }
+            }
+            if (!lines.empty()) {
+                return add("set-up", how_bad, fmt::format("{}", fmt::join(lines, "; ")));
             }
         }
-        if (errors.empty() && !unknown.empty()) {
-            add_unknown("set-up", fmt::format("{}", fmt::join(unknown, "; ")));
-            return;
-        }
-        add("set-up", errors.empty(),
-            errors.empty() ? "the cluster and ring configuration has no errors"
-                           : fmt::format("{}", fmt::join(errors, "; ")));
-    }
-
-    void check_pacemaker() {
-        checks_.push_back(
-            {"pacemaker", facts_.pacemaker.is_well, printable(facts_.pacemaker.text)});
+        add("set-up", note, "the cluster and ring configuration has no errors");
     }
 
     void check_cutters() {
@@ -238,19 +219,15 @@ class drill_checker {
                 wrong.push_back(fmt::format("{}: {}", name(node_id), view.cut_refusal));
             }
         }
-        const auto text = [&](const char* who) {
-            return fmt::format("{} can cut the network and restore it", who);
-        };
         if (facts_.for_all) {
-            add_of_nodes("cut", wrong, text("every node"));
+            add_of_nodes("cut", wrong, "every node can cut the network and restore it");
         } else {
-            add("cut", wrong.empty(),
-                wrong.empty() ? text("this node") : fmt::format("{}", fmt::join(wrong, "; ")));
+            add("cut", wrong, "this node can cut the network and restore it");
         }
     }
 
     const drill_facts& facts_;
-    std::vector<drill_precondition> checks_;
+    std::vector<finding> checks_;
 };
 
 }  // namespace
@@ -277,14 +254,7 @@ drill_limits limits_of(const corosync::corosync_conf& conf,
     return limits;
 }
 
-std::vector<drill_precondition> check_drill(const drill_facts& facts) {
-    return drill_checker(facts).make();
-}
-
-bool is_safe(const std::vector<drill_precondition>& checks) noexcept {
-    return std::all_of(checks.begin(), checks.end(),
-                       [](const auto& each) { return each.is_good == answer::yes; });
-}
+std::vector<finding> check_drill(const drill_facts& facts) { return drill_checker(facts).make(); }
 
 std::chrono::milliseconds wait_before_cut(const control::ring_daemon_status& status) {
     std::chrono::milliseconds wait{0};

@@ -13,7 +13,6 @@
 #include "plugin/control/finding.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/drill/group_message.hpp"
-#include "plugin/host/pacemaker_health.hpp"
 #include "plugin/watch/event_text.hpp"
 #include "plugin/watch/interconnect.hpp"
 
@@ -33,14 +32,6 @@ struct drill_limits {
 drill_limits limits_of(const corosync::corosync_conf& conf,
                        const std::vector<unsigned>& ring_links);
 
-// The result of one check. `text` describes what was found, what is wrong and how to correct it, or
-// what could not be determined.
-struct drill_precondition {
-    std::string what;
-    answer is_good = answer::unknown;
-    std::string text;
-};
-
 struct drill_facts {
     corosync::corosync_conf conf;
     std::vector<unsigned> ring_links;
@@ -49,12 +40,11 @@ struct drill_facts {
     watch::interconnect_state state;             // as seen by this node
     std::map<std::uint32_t, drill::view> views;  // from nodes that replied, including this one
     std::vector<finding> setup;                  // findings of check_setup()
-    pacemaker_health pacemaker;
+    finding pacemaker;
     watch::node_names names;
 };
-std::vector<drill_precondition> check_drill(const drill_facts& facts);
-// True if every check has passed.
-bool is_safe(const std::vector<drill_precondition>& checks) noexcept;
+// One finding for each check, named by its subject; a note if the check has passed.
+std::vector<finding> check_drill(const drill_facts& facts);
 
 // Longer than network_judge::flap_window, whose intervals stretch under load.
 inline constexpr std::chrono::seconds drill_spacing{35};

@@ -12,10 +12,6 @@ namespace {
 
 std::string whole_us_text(std::uint64_t us) { return latency_text(static_cast<double>(us)); }
 
-std::string detection_text(const control::nullable<std::uint32_t>& ms) {
-    return ms ? fmt::format("{} ms", *ms) : "-";
-}
-
 void add_drill_verdict(html_page& page, const control::drill_output& output,
                        const std::string& problem) {
     const std::string untouched =

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <type_traits>
 
 #include "base/crc32c.hpp"
 
@@ -23,6 +22,12 @@ namespace {
 constexpr milliseconds switching_time{500};
 // How long to wait for messages still in transit after the streams have ended.
 constexpr milliseconds collect_time{10'000};
+// The agents' hold is renewed while the network is cut, so that it ends even if we are killed. It
+// outlasts the time that knet needs to return to the network, which grows with silence_ms.
+constexpr milliseconds renew_interval{1000};
+constexpr milliseconds aftermath{10'000};
+// If the cut was short, knet may lose the network only after it is restored.
+constexpr milliseconds aftermath_on_network{5000};
 
 std::int64_t ns_of(watch::steady_time at) {
     return duration_cast<std::chrono::nanoseconds>(at.time_since_epoch()).count();
@@ -107,14 +112,13 @@ void drill_participant::begin(const corosync::group_member& from, const drill_be
         }
         return;
     }
-    if (std::find(message.participants.begin(), message.participants.end(), self) ==
-        message.participants.end()) {
+    if (std::ranges::count(message.participants, self) == 0) {
         elsewhere_ = from;
         elsewhere_until_ = now + milliseconds(message.time_limit_ms);
         return;
     }
-    // Forget the previous drill; keep only this node's pid and name.
-    *this = drill_participant(pid_, name_);
+    // Forget the previous drill; keep only this node's pid and the names.
+    *this = drill_participant(pid_, names_);
     is_active_ = true;
     plan_ = message;
     coordinator_ = from;
@@ -126,12 +130,16 @@ void drill_participant::begin(const corosync::group_member& from, const drill_be
     }
 }
 
+std::string drill_participant::running_on(steady_time now) const {
+    const auto& starter = is_active_ ? coordinator_ : elsewhere_.value_or(coordinator_);
+    return is_active_ || is_elsewhere(now) ? watch::name_of_node(starter.node_id, names_) : "";
+}
+
 std::string drill_participant::refusal(steady_time now) const {
     if (is_active_) {
         return "is already taking part in a drill";
     }
-    return is_elsewhere(now) ? fmt::format("knows of another drill in progress, started on node {}",
-                                           elsewhere_->node_id)
+    return is_elsewhere(now) ? "knows of another drill in progress, started on " + running_on(now)
                              : "";
 }
 
@@ -148,15 +156,16 @@ drill_actions drill_participant::enter(const drill_phase& message, bool is_ours,
     part_ = message.part;
     if (part_ == drill_part::after) {
         back_at_ = now;
-        const bool held = std::exchange(holds_network_, false);
-        return held ? drill_actions{give_network_back{}} : drill_actions{};
+        return let_go();
     }
     cut_at_ = now;
-    if (!message.for_all && !is_ours) {
+    hold_ = milliseconds(message.hold_ms);
+    cut_node_id_ = message.for_all ? 0 : coordinator_.node_id;
+    // On a slow cluster, this message may arrive after this node has given up.
+    if ((!message.for_all && !is_ours) || !problem_.empty()) {
         return {};
     }
     holds_network_ = true;
-    hold_ = milliseconds(message.hold_ms);
     return {cut_network{hold_}};
 }
 
@@ -230,8 +239,12 @@ drill_actions drill_participant::give_up(const std::string& why) {
     if (problem_.empty()) {
         problem_ = why;
     }
-    const bool held = std::exchange(holds_network_, false);
-    return held ? drill_actions{give_network_back{}} : drill_actions{};
+    return let_go();
+}
+
+drill_actions drill_participant::let_go() {
+    return std::exchange(holds_network_, false) ? drill_actions{give_network_back{}}
+                                                : drill_actions{};
 }
 
 drill_actions drill_participant::on_events(std::span<const interconnect_event> events,
@@ -249,25 +262,27 @@ drill_actions drill_participant::on_events(std::span<const interconnect_event> e
         has_ended_early_ = has_ended_early_ ||
                            (event.kind == kind::network_back && is_cut_ && now < cut_at_ + hold_);
     }
+    auto actions = tick(state, now);
     if (part_ == drill_part::after && !restored_at_ && all_on_network(state)) {
         restored_at_ = now;
+        actions.emplace_back(hold_agents{cut_node_id_, aftermath_on_network});
     }
-    return tick(state, now);
+    return actions;
 }
 
 std::string drill_participant::what_is_wrong(const interconnect_state& state,
                                              steady_time now) const {
     if (state.corosync != watch::corosync_state::running) {
-        return fmt::format("Corosync is {}", watch::name_of(state.corosync));
+        return fmt::format("Corosync is {}; see its log", watch::name_of(state.corosync));
     }
     if (!state.is_quorate || quorum_losses_ != 0) {
-        return "quorum was lost";
+        return "quorum was lost; see diskhb status, and Corosync's log";
     }
     if (membership_changes_ != 0) {
-        return "the membership changed";
+        return "the membership changed; see diskhb status, and Corosync's log";
     }
     if (ring_losses_ != 0) {
-        return "the ring lost its connection to a node";
+        return "the ring lost its connection to a node; see diskhb status, and the log of diskhbd";
     }
     if (has_ended_early_) {
         return "the network came back during the cut: another program, such as a firewall reload, "
@@ -278,7 +293,12 @@ std::string drill_participant::what_is_wrong(const interconnect_state& state,
         const auto last_ns = std::max(each.record.last_at_ns(), ns_of(begun_at_));
         const auto silence_ms = (ns_of(now) - last_ns) / 1'000'000;
         if (silence_ms > plan_.silence_ms) {
-            return fmt::format("no message from node {} for {} ms", node_id, silence_ms);
+            return fmt::format("no message from {} for {} ms: {}",
+                               watch::name_of_node(node_id, names_), silence_ms,
+                               part_ == drill_part::before
+                                   ? too_slow_text
+                                   : "the ring has stalled, or a node is overloaded; run diskhb "
+                                     "status and diskhb measure");
         }
     }
     return {};
@@ -299,6 +319,11 @@ drill_actions drill_participant::tick(const interconnect_state& state, steady_ti
         if (const auto wrong = what_is_wrong(state, now); !wrong.empty()) {
             actions = give_up(wrong);
         }
+    }
+    if (part_ == drill_part::during && now < cut_at_ + hold_ && now >= renew_at_) {
+        renew_at_ = now + renew_interval;
+        actions.emplace_back(
+            hold_agents{cut_node_id_, aftermath + 2 * milliseconds(plan_.silence_ms)});
     }
     if (!ending_since_) {
         send_due(actions, now);
@@ -346,19 +371,12 @@ bool drill_participant::has_all() const {
 drill_report drill_participant::report() const {
     drill_report made;
     made.drill = plan_.drill;
-    made.name = name_;
+    made.name = watch::name_of_node(node_id_, names_);
     for (const auto& [node_id, each] : books_) {
         const auto& record = each.record;
-        sender_book sender;
-        sender.node_id = node_id;
-        sender.received = record.received();
-        sender.lost = record.lost();
-        sender.duplicated = record.duplicated();
-        sender.reordered = record.reordered();
-        sender.corrupt = record.corrupt();
-        sender.is_complete = record.sent().has_value();
-        sender.longest_gap_us = us_of(record.longest_gap_ns());
-        made.senders.push_back(sender);
+        made.senders.push_back({node_id, record.received(), record.lost(), record.duplicated(),
+                                record.reordered(), record.corrupt(), record.sent().has_value(),
+                                us_of(record.longest_gap_ns())});
     }
     for (std::size_t part = 0; part < latency_parts; ++part) {
         const auto us = [](std::int64_t value) { return static_cast<std::uint64_t>(value); };

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "plugin/drill/group_message.hpp"
-#include "plugin/watch/interconnect.hpp"
+#include "plugin/watch/event_text.hpp"
 #include "plugin/watch/stream_record.hpp"
 
 namespace diskhb::drill {
@@ -34,8 +34,16 @@ struct cut_network {
     std::chrono::milliseconds hold{};
 };
 struct give_network_back {};
-using drill_action = std::variant<send_to_group, cut_network, give_network_back>;
+// Makes the resource agents overlook the cut, until the next such action or for at most `time`.
+struct hold_agents {
+    std::uint32_t node_id = 0;  // whose network is cut; 0: that of every node
+    std::chrono::milliseconds time{};
+};
+using drill_action = std::variant<send_to_group, cut_network, give_network_back, hold_agents>;
 using drill_actions = std::vector<drill_action>;
+
+inline constexpr const char* too_slow_text =
+    "the cluster is too slow even on its network; look for an overloaded node or network";
 
 class drill_participant {
   public:
@@ -51,9 +59,12 @@ class drill_participant {
     using steady_time = watch::steady_time;
     using members = std::vector<corosync::group_member>;
 
-    drill_participant(std::uint32_t pid, std::string name) : pid_(pid), name_(std::move(name)) {}
+    drill_participant(std::uint32_t pid, watch::node_names names)
+        : pid_(pid), names_(std::move(names)) {}
 
     bool is_active() const noexcept { return is_active_; }
+    // The name of the node that runs a drill now, with or without this process; otherwise empty.
+    std::string running_on(steady_time now) const;
     // Why this node would refuse another drill now; empty if it would not. The group runs one drill
     // at a time: all nodes receive messages in the same order, so if two drills are started
     // simultaneously, all accept the same one.
@@ -76,6 +87,8 @@ class drill_participant {
 
     // Why the network was restored early or not cut; empty if neither has happened.
     const std::string& problem() const noexcept { return problem_; }
+    // The time within which 99 % of this node's messages have arrived before the cut.
+    std::int64_t network_us_p99() const { return latency_[0].percentile_us(0.99); }
     // Whether this process started a drill, but another drill began first.
     bool has_yielded() const noexcept { return has_yielded_; }
     // Whether the message is about the last drill, in which this node took part to the end without
@@ -99,6 +112,7 @@ class drill_participant {
     void take_data(const corosync::group_member& from, const drill_data& data, steady_time now);
     void count_latency(const drill_data& data, steady_time now);
     drill_actions give_up(const std::string& why);
+    drill_actions let_go();
     std::string what_is_wrong(const watch::interconnect_state& state, steady_time now) const;
     void send_due(drill_actions& actions, steady_time now);
     drill_data make_data(bool is_last, steady_time now) const;
@@ -106,7 +120,7 @@ class drill_participant {
     drill_report report() const;
 
     std::uint32_t pid_;
-    std::string name_;
+    watch::node_names names_;
     bool is_active_ = false;
     bool has_yielded_ = false;
     // The node that started a drill in which this node is not taking part, and the latest time at
@@ -120,6 +134,8 @@ class drill_participant {
     drill_part part_ = drill_part::before;
     bool holds_network_ = false;  // the network is cut or about to be
     bool is_cut_ = false;
+    std::uint32_t cut_node_id_ = 0;     // as in hold_agents
+    steady_time renew_at_{};            // of hold_agents
     std::chrono::milliseconds hold_{};  // the longest time for which the network stays cut
     bool has_ended_early_ = false;      // the network worked although this node had cut it
     steady_time begun_at_{};

@@ -10,19 +10,8 @@ namespace diskhb::drill {
 using std::chrono::milliseconds;
 
 const char* name_of(drill_stage value) noexcept {
-    switch (value) {
-        case drill_stage::before:
-            return "before";
-        case drill_stage::during:
-            return "during";
-        case drill_stage::after:
-            return "after";
-        case drill_stage::counting:
-            return "counting";
-        case drill_stage::done:
-            return "done";
-    }
-    return "unknown";
+    constexpr std::array names = {"before", "during", "after", "counting", "done"};
+    return names[static_cast<std::size_t>(value)];
 }
 
 drill_actions drill_script::start(steady_time now) {
@@ -39,15 +28,20 @@ drill_actions drill_script::start(steady_time now) {
     return {send_to_group{first}};
 }
 
-drill_actions drill_script::tick(const watch::interconnect_state& state, const std::string& problem,
-                                 steady_time now) {
-    if (!problem.empty()) {
-        stop(problem);
-    }
+drill_actions drill_script::tick(const watch::interconnect_state& state,
+                                 const drill_participant& own, steady_time now) {
+    stop(own.problem());
     const auto lasted = now - since_;
     has_returned_ = state.runs_on == watch::carrier::network;
     switch (stage_) {
         case drill_stage::before:
+            if (!has_returned_) {
+                stop("the network failed before the cut; see diskhb status");
+            }
+            if (const auto slow = why_too_slow(static_cast<std::uint64_t>(own.network_us_p99()));
+                lasted >= plan_.before && !slow.empty()) {
+                stop(fmt::format("{}: {}", slow, too_slow_text));
+            }
             if (!stopped_.empty()) {
                 return enter(drill_stage::counting, now);
             }
@@ -62,8 +56,9 @@ drill_actions drill_script::tick(const watch::interconnect_state& state, const s
             }
             return {};
         case drill_stage::counting:
-            return has_all_reports() || lasted >= report_timeout ? enter(drill_stage::done, now)
-                                                                 : drill_actions{};
+            return reports_.size() == plan_.participants.size() || lasted >= report_timeout
+                       ? enter(drill_stage::done, now)
+                       : drill_actions{};
         case drill_stage::done:
             break;
     }
@@ -99,20 +94,15 @@ void drill_script::stop(const std::string& why) {
     }
 }
 
-bool drill_script::is_ours(const corosync::group_member& from, std::uint64_t drill) const {
-    return drill == plan_.drill && std::ranges::count(plan_.participants, from) != 0;
-}
-
-void drill_script::on_report(const corosync::group_member& from, const drill_report& report) {
-    if (is_ours(from, report.drill)) {
-        reports_.insert_or_assign(from.node_id, report);
-    }
-}
-
-void drill_script::on_tcp_report(const corosync::group_member& from,
-                                 const drill_tcp_report& report) {
-    if (is_ours(from, report.drill)) {
-        connections_.insert_or_assign(from.node_id, report.connections);
+void drill_script::on_message(const corosync::group_member& from, const group_message& message) {
+    const auto is_ours = [&](const auto* report) {
+        return report && report->drill == plan_.drill &&
+               std::ranges::count(plan_.participants, from) != 0;
+    };
+    if (const auto* const report = std::get_if<drill_report>(&message); is_ours(report)) {
+        reports_.insert_or_assign(from.node_id, *report);
+    } else if (const auto* const tcp = std::get_if<drill_tcp_report>(&message); is_ours(tcp)) {
+        connections_.insert_or_assign(from.node_id, tcp->connections);
     }
 }
 
@@ -122,26 +112,31 @@ void drill_script::judge_connections(drill_result& result) const {
     const auto limit = std::min(tcp_pause_max, plan_.during);
     for (const auto& [node_id, books] : connections_) {
         for (const auto& each : books) {
-            const auto which = fmt::format("node {}: the TCP connection to node {} at {}", node_id,
-                                           each.node_id, each.address);
+            const auto which = fmt::format("{}: the TCP connection to {} at {}", name(node_id),
+                                           name(each.node_id), each.address);
             if (each.is_lost) {
-                result.failures.push_back(which + " was lost");
+                result.failures.push_back(which + " was lost; run diskhb check");
             } else if (milliseconds(each.longest_pause_ms) >= limit) {
-                result.failures.push_back(fmt::format(
-                    "{} paused for {} ms, but the limit is {} ms; run diskhb setup --check on both "
-                    "nodes",
-                    which, each.longest_pause_ms, limit.count()));
+                result.failures.push_back(
+                    fmt::format("{} paused for {} ms, but the limit is {} ms; run diskhb check",
+                                which, each.longest_pause_ms, limit.count()));
             }
         }
     }
 }
 
-bool drill_script::has_all_reports() const { return reports_.size() == plan_.participants.size(); }
+// Empty if this latency is within the limit.
+std::string drill_script::why_too_slow(std::uint64_t us_p99) const {
+    return std::chrono::microseconds(us_p99) <= plan_.latency_max
+               ? ""
+               : fmt::format("99 % of the messages took up to {:.1f} ms, but the limit is {} ms",
+                             static_cast<double>(us_p99) / 1000, plan_.latency_max.count());
+}
 
 void drill_script::judge(const drill_report& report, std::uint32_t node_id,
                          drill_result& result) const {
     const auto fail = [&](const std::string& why) {
-        result.failures.push_back(fmt::format("node {}: {}", node_id, why));
+        result.failures.push_back(fmt::format("{}: {}", name(node_id), why));
     };
     if (!report.problem.empty() && report.problem != stopped_) {
         fail(report.problem);
@@ -162,25 +157,21 @@ void drill_script::judge(const drill_report& report, std::uint32_t node_id,
         result.lost += sender.lost;
         if (sender.lost != 0 || sender.duplicated != 0 || sender.reordered != 0 ||
             sender.corrupt != 0) {
-            fail(fmt::format(
-                "of node {}'s messages, {} were lost, {} duplicated, {} out of order, {} "
-                "damaged",
-                sender.node_id, sender.lost, sender.duplicated, sender.reordered, sender.corrupt));
+            fail(
+                fmt::format("of {}'s messages, {} were lost, {} duplicated, {} out of order, {} "
+                            "damaged",
+                            name(sender.node_id), sender.lost, sender.duplicated, sender.reordered,
+                            sender.corrupt));
         } else if (!sender.is_complete) {
-            fail(fmt::format("the last message from node {} did not arrive", sender.node_id));
+            fail(fmt::format("the last message from {} did not arrive", name(sender.node_id)));
         }
     }
     constexpr std::size_t on_ring = 2;
     if (report.latency.size() > on_ring) {
-        const auto limit_us = static_cast<std::uint64_t>(plan_.latency_max.count()) * 1000;
-        if (report.latency[on_ring].us_p99 > limit_us) {
-            fail(
-                fmt::format("too slow on the ring: 99 % of the messages took up to {:.1f} ms, but "
-                            "the limit is {} ms",
-                            static_cast<double>(report.latency[on_ring].us_p99) / 1000,
-                            plan_.latency_max.count()));
+        if (const auto slow = why_too_slow(report.latency[on_ring].us_p99); !slow.empty()) {
+            fail(fmt::format("too slow on the ring: {}; run diskhb measure", slow));
         } else if (report.latency[on_ring].messages == 0 && stopped_.empty()) {
-            fail("no message went over the ring");
+            fail("no message went over the ring; repeat the drill with more --seconds");
         }
     }
 }
@@ -192,21 +183,23 @@ drill_result drill_script::result() const {
         result.failures.push_back("drill aborted: " + stopped_);
     }
     if (stage_ == drill_stage::done && !has_returned_) {
-        result.failures.push_back("the network did not come back on this node");
+        result.failures.push_back("the network did not come back on this node; see diskhb status");
     }
     const bool was_cut = stopped_.empty();
     for (const auto& each : plan_.participants) {
         const auto found = reports_.find(each.node_id);
         if (found == reports_.end()) {
             result.failures.push_back(
-                fmt::format("node {} did not report its results", each.node_id));
+                fmt::format("{} did not report its results; see the log of diskhb-watch there",
+                            name(each.node_id)));
             continue;
         }
         const auto& report = found->second;
         judge(report, each.node_id, result);
         if (was_cut && !report.detected_ms) {
-            result.failures.push_back(
-                fmt::format("node {} did not notice the loss of the network", each.node_id));
+            result.failures.push_back(fmt::format(
+                "{} did not notice the loss of the network; repeat the drill with more --seconds",
+                name(each.node_id)));
         }
         if (report.detected_ms) {
             result.detected_ms = std::max(result.detected_ms.value_or(0), *report.detected_ms);

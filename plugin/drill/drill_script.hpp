@@ -30,6 +30,7 @@ struct drill_plan {
     std::chrono::milliseconds silence{};      // a longer gap in a stream aborts the cut
     std::chrono::milliseconds latency_max{};  // limit for 99 % of the messages sent over the ring
     std::vector<corosync::group_member> participants;  // including this node
+    watch::node_names names;
 };
 
 enum class drill_stage { before, during, after, counting, done };
@@ -63,11 +64,11 @@ class drill_script {
     explicit drill_script(drill_plan plan) : plan_(std::move(plan)) {}
 
     drill_actions start(steady_time now);
-    // `problem`: this node's drill_participant::problem().
-    drill_actions tick(const watch::interconnect_state& state, const std::string& problem,
+    // `own`: this process's participant.
+    drill_actions tick(const watch::interconnect_state& state, const drill_participant& own,
                        steady_time now);
-    void on_report(const corosync::group_member& from, const drill_report& report);
-    void on_tcp_report(const corosync::group_member& from, const drill_tcp_report& report);
+    // Takes the participants' reports, and ignores other messages.
+    void on_message(const corosync::group_member& from, const group_message& message);
     // Ends the drill as soon as possible, after restoring the network.
     void stop(const std::string& why);
 
@@ -79,8 +80,10 @@ class drill_script {
 
   private:
     drill_actions enter(drill_stage next, steady_time now);
-    bool has_all_reports() const;
-    bool is_ours(const corosync::group_member& from, std::uint64_t drill) const;
+    std::string name(std::uint32_t node_id) const {
+        return watch::name_of_node(node_id, plan_.names);
+    }
+    std::string why_too_slow(std::uint64_t us_p99) const;
     void judge_connections(drill_result& result) const;
     void judge(const drill_report& report, std::uint32_t node_id, drill_result& result) const;
 

@@ -24,8 +24,11 @@ std::string ms_text(std::uint64_t us) {
                          : fmt::format("{:.1f}", static_cast<double>(us) / 1000);
 }
 
-std::string optional_ms(const std::optional<std::uint32_t>& ms) {
-    return ms ? fmt::format("{} ms", *ms) : "-";
+answer answer_of(const finding& check) {
+    using enum finding::severity;
+    return check.how_bad == error     ? answer::no
+           : check.how_bad == unknown ? answer::unknown
+                                      : answer::yes;
 }
 
 control::nullable<std::uint32_t> or_null(const std::optional<std::uint32_t>& value) {
@@ -45,7 +48,7 @@ control::drill_node output_of(const drill_report& report) {
     node.detected_ms = or_null(report.detected_ms);
     node.back_ms = or_null(report.back_ms);
     node.longest_gap_us = longest_gap_us(report);
-    for (std::size_t part = 0; part < report.latency.size() && part < drill::latency_parts;
+    for (std::size_t part = 0; part < std::min(report.latency.size(), drill::latency_parts);
          ++part) {
         const auto& each = report.latency[part];
         node.latency.push_back(
@@ -65,24 +68,30 @@ control::drill_node output_of(const drill_report& report) {
 
 }  // namespace
 
-std::string checks_text(const std::vector<drill_precondition>& checks) {
-    std::string text;
-    for (const auto& each : checks) {
-        const bool is_good = each.is_good == answer::yes;
-        const auto word = fmt::format("{:<9}", is_good                      ? "ok"
-                                               : each.is_good == answer::no ? "UNSAFE"
-                                                                            : "UNKNOWN");
-        text += fmt::format("  {}{:<11}{}\n", in_colour(is_good ? colour::good : colour::bad, word),
-                            each.what, each.text);
-    }
-    return text;
+std::string detection_text(const std::optional<std::uint32_t>& ms) {
+    return ms ? fmt::format("{} ms", *ms) : "-";
 }
 
-std::vector<control::drill_check_output> output_of(const std::vector<drill_precondition>& checks) {
+std::string checks_text(const std::vector<finding>& checks) {
+    std::string text;
+    for (const auto& each : checks) {
+        const bool is_good = answer_of(each) == answer::yes;
+        const char* const word = is_good                         ? "ok"
+                                 : answer_of(each) == answer::no ? "UNSAFE"
+                                                                 : "UNKNOWN";
+        text +=
+            fmt::format("  {}{:<11}{}\n",
+                        in_colour(is_good ? colour::good : colour::bad, fmt::format("{:<9}", word)),
+                        each.subject, each.text);
+    }
+    return folded(text, terminal_width());
+}
+
+std::vector<control::drill_check_output> output_of(const std::vector<finding>& checks) {
     std::vector<control::drill_check_output> output;
     for (const auto& each : checks) {
-        output.push_back(
-            {each.what, each.is_good == answer::yes, diskhb::name_of(each.is_good), each.text});
+        output.push_back({each.subject, answer_of(each) == answer::yes,
+                          diskhb::name_of(answer_of(each)), each.text});
     }
     return output;
 }
@@ -120,13 +129,15 @@ std::string result_text(const drill_result& result, const watch::node_names& nam
                  {"p99 after", 5}});
     for (const auto& [node_id, report] : result.reports) {
         const auto latency = [&part = report.latency](std::size_t index) {
-            return index < part.size() ? ms_text(part[index].us_p99) + " ms" : std::string("-");
+            return index < part.size() && part[index].messages != 0
+                       ? ms_text(part[index].us_p99) + " ms"
+                       : "-";
         };
-        nodes.add({watch::name_of_node(node_id, names), optional_ms(report.detected_ms),
-                   optional_ms(report.back_ms), ms_text(longest_gap_us(report)) + " ms", latency(0),
-                   latency(2), latency(3)});
+        nodes.add({watch::name_of_node(node_id, names), detection_text(report.detected_ms),
+                   detection_text(report.back_ms), ms_text(longest_gap_us(report)) + " ms",
+                   latency(0), latency(2), latency(3)});
     }
-    auto text = nodes.text(terminal_width());
+    auto text = nodes.text(terminal_width() != 0 ? terminal_width() : 80);
     text += fmt::format("  messages delivered: {} of {}, {} lost\n", result.delivered,
                         result.expected, result.lost);
     if (const auto tcp = connections_text(output_of(result, names).connections); !tcp.empty()) {
@@ -135,13 +146,13 @@ std::string result_text(const drill_result& result, const watch::node_names& nam
     for (const auto& failure : result.failures) {
         text += "  " + in_colour(colour::bad, printable(failure)) + "\n";
     }
-    return text +
+    return folded(text, terminal_width()) +
            (result.has_passed
-                ? in_colour(colour::good, "passed") +
-                      fmt::format(": network loss detected after {} ms, no messages lost, longest "
-                                  "gap {} ms; the ring works\n",
-                                  result.detected_ms.value_or(0), ms_text(result.longest_gap_us))
-                : in_colour(colour::bad, "FAILED") + "\n");
+                ? fmt::format(
+                      "{}: network loss detected after {} ms, no messages lost; the ring works\n",
+                      in_colour(colour::good, "passed"), result.detected_ms.value_or(0))
+                : in_colour(colour::bad, "FAILED") +
+                      ": fix the cause, and repeat the drill; diskhb report collects the logs\n");
 }
 
 control::drill_result_output output_of(const drill_result& result, const watch::node_names& names) {

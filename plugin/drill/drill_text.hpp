@@ -12,9 +12,11 @@
 
 namespace diskhb::cli {
 
-std::string checks_text(const std::vector<drill_precondition>& checks);
-std::vector<control::drill_check_output> output_of(const std::vector<drill_precondition>& checks);
+std::string checks_text(const std::vector<finding>& checks);
+std::vector<control::drill_check_output> output_of(const std::vector<finding>& checks);
 
+// For example "1300 ms"; "-" if nothing was detected.
+std::string detection_text(const std::optional<std::uint32_t>& ms);
 std::string result_text(const drill::drill_result& result, const watch::node_names& names);
 control::drill_result_output output_of(const drill::drill_result& result,
                                        const watch::node_names& names);

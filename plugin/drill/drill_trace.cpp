@@ -32,9 +32,9 @@ tone tone_of(watch::carrier carrier) {
 
 }  // namespace
 
-drill_trace::drill_trace(drill::drill_plan plan, watch::node_names names,
-                         const watch::interconnect_state& state, steady_time now)
-    : plan_(std::move(plan)), names_(std::move(names)), node_id_(state.local_node_id), began_(now) {
+drill_trace::drill_trace(drill::drill_plan plan, const watch::interconnect_state& state,
+                         steady_time now)
+    : plan_(std::move(plan)), node_id_(state.local_node_id), began_(now) {
     for (const auto& each : plan_.participants) {
         streams_[each.node_id].pid = each.pid;
     }
@@ -74,8 +74,9 @@ void drill_trace::on_state(const watch::interconnect_state& state, steady_time n
     for (const auto& [link, is_up] : {std::pair("Network", &watch::node_view::on_network),
                                       std::pair("Ring", &watch::node_view::on_ring)}) {
         for (const auto& node : state.others) {
-            extend_lane(fmt::format("{} to {}", link, watch::name_of_node(node.node_id, names_)),
-                        node.*is_up ? tone::good : tone::bad, node.*is_up ? "up" : "down");
+            extend_lane(
+                fmt::format("{} to {}", link, watch::name_of_node(node.node_id, plan_.names)),
+                node.*is_up ? tone::good : tone::bad, node.*is_up ? "up" : "down");
         }
     }
 }
@@ -123,7 +124,7 @@ lane_chart drill_trace::time_line() const {
         fmt::format(
             "As seen from {}. A link counts as up until Corosync detects its loss. A block in "
             "a row of messages is a gap: no message arrived for {} or more.",
-            watch::name_of_node(node_id_, names_), latency_text(gap_min_s() * 1e6)),
+            watch::name_of_node(node_id_, plan_.names), latency_text(gap_min_s() * 1e6)),
         axis(), lanes_};
     if (!cut_s_) {
         chart.caption += " No cut of the network was recorded.";
@@ -132,7 +133,8 @@ lane_chart drill_trace::time_line() const {
     }
     for (const auto& [node_id, sender] : streams_) {
         chart.lanes.push_back(
-            {fmt::format("Messages from {}", watch::name_of_node(node_id, names_)), sender.spans});
+            {fmt::format("Messages from {}", watch::name_of_node(node_id, plan_.names)),
+             sender.spans});
         if (!sender.is_complete && end_s_ - sender.last_s >= gap_min_s()) {
             chart.lanes.back().spans.push_back({sender.last_s, end_s_, tone::bad, "missing"});
         }
@@ -156,7 +158,7 @@ latency_chart drill_trace::latencies() const {
     }
     return {fmt::format("The time until Corosync delivers a message back to its sender, for the "
                         "messages that {} sent in each {}. The scale is logarithmic.",
-                        watch::name_of_node(node_id_, names_), latency_text(step_s * 1e6)),
+                        watch::name_of_node(node_id_, plan_.names), latency_text(step_s * 1e6)),
             axis(),
             {slowest, median},
             chart_mark{1000.0 * static_cast<double>(plan_.latency_max.count()),

@@ -20,8 +20,7 @@ class drill_trace {
   public:
     using steady_time = watch::steady_time;
 
-    drill_trace(drill::drill_plan plan, watch::node_names names,
-                const watch::interconnect_state& state, steady_time now);
+    drill_trace(drill::drill_plan plan, const watch::interconnect_state& state, steady_time now);
 
     // Call often: the time-line ends at the last call.
     void on_state(const watch::interconnect_state& state, steady_time now);
@@ -50,7 +49,6 @@ class drill_trace {
     void extend_lane(const std::string& title, tone shade, const std::string& text);
 
     drill::drill_plan plan_;
-    watch::node_names names_;
     std::uint32_t node_id_;
     steady_time began_;
     double end_s_ = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/drill/network_cut.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -8,11 +9,14 @@
 #include <algorithm>
 #include <boost/asio/buffer.hpp>
 #include <charconv>
+#include <cstring>
 #include <fstream>
 #include <set>
 #include <utility>
 
+#include "base/owned_fd.hpp"
 #include "plugin/drill/cut_guard.hpp"
+#include "plugin/host/child_process.hpp"
 #include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::drill {
@@ -24,19 +28,23 @@ namespace {
 constexpr const char* table = "inet diskhb_drill";
 constexpr unsigned tun_link_type = 65534;  // ARPHRD_NONE in linux/if_arp.h
 
+bool is_ipv6(const std::string& address) { return address.find(':') != std::string::npos; }
+
+// Corosync appends the zone to each IPv6 address, as in 2001:db8::1%2. nft knows no zones.
+std::string without_zone(const std::string& address) {
+    return address.substr(0, address.find('%'));
+}
+
 // The address pairs of one IP version as elements of an nft set, each with its timeout.
 std::string elements_of(const std::vector<knet_path>& paths, bool is_v6,
                         std::chrono::milliseconds hold) {
-    std::vector<std::string> elements;
+    std::set<std::string> elements;
     for (const auto& path : paths) {
-        const bool is_of_v6 = path.peer_address.find(':') != std::string::npos;
-        if (is_of_v6 == is_v6) {
-            elements.push_back(fmt::format("{} . {} . {} timeout {}ms", path.peer_address,
-                                           path.local_address, path.port, hold.count()));
+        if (is_ipv6(path.peer_address) == is_v6) {
+            elements.insert(fmt::format("{} . {} . {} timeout {}ms", path.peer_address,
+                                        path.local_address, path.port, hold.count()));
         }
     }
-    std::sort(elements.begin(), elements.end());
-    elements.erase(std::unique(elements.begin(), elements.end()), elements.end());
     return fmt::format("{}", fmt::join(elements, ", "));
 }
 
@@ -48,7 +56,7 @@ std::string tcp_rules(const std::vector<knet_path>& paths, std::chrono::millisec
         std::set<std::string> ends;
         for (const auto& path : paths) {
             for (const auto& address : {path.local_address, path.peer_address}) {
-                if ((address.find(':') != std::string::npos) == is_v6) {
+                if (is_ipv6(address) == is_v6) {
                     ends.insert(fmt::format("{} . {}", address, path.port));
                 }
             }
@@ -91,9 +99,7 @@ bool may_change_network() {
 bool is_usable(const knet_path& path) {
     const auto local = net::parse_ip_address(path.local_address);
     const auto peer = net::parse_ip_address(path.peer_address);
-    return local && peer && path.port != 0 &&
-           (path.local_address.find(':') == std::string::npos) ==
-               (path.peer_address.find(':') == std::string::npos);
+    return local && peer && path.port != 0 && local->family == peer->family;
 }
 
 }  // namespace
@@ -104,14 +110,10 @@ std::vector<knet_path> network_paths(const corosync::link_report& report,
     std::vector<knet_path> paths;
     for (const auto& node : report.others) {
         for (unsigned link = 0; link < node.links.size(); ++link) {
-            if (!node.links[link].enabled ||
-                std::find(ring_links.begin(), ring_links.end(), link) != ring_links.end()) {
-                continue;
-            }
-            const knet_path path{node.links[link].local_address, node.links[link].peer_address,
-                                 conf.links[link].port};
-            if (is_usable(path)) {
-                paths.push_back(path);
+            const auto& each = node.links[link];
+            if (each.enabled && std::ranges::count(ring_links, link) == 0) {
+                paths.push_back({without_zone(each.local_address), without_zone(each.peer_address),
+                                 conf.links[link].port});
             }
         }
     }
@@ -152,7 +154,15 @@ std::string cut_script(const std::vector<knet_path>& paths, std::chrono::millise
     return script;
 }
 
-std::string why_not_able_to_cut() {
+std::string why_not_able_to_cut(const std::vector<knet_path>& paths) {
+    if (paths.empty()) {
+        return "knet has no addresses on the network: see corosync-cfgtool -n";
+    }
+    if (const auto odd = std::ranges::find_if_not(paths, is_usable); odd != paths.end()) {
+        return fmt::format(
+            "the path from '{}' to '{}', port {}, cannot be cut: see corosync-cfgtool -n",
+            odd->local_address, odd->peer_address, odd->port);
+    }
     if (!may_change_network()) {
         return "diskhb watch cannot cut the network without CAP_NET_ADMIN";
     }
@@ -176,14 +186,18 @@ void network_cut::cut(const std::vector<knet_path>& paths, std::chrono::millisec
         words.insert(words.end(),
                      {path.local_address, path.peer_address, std::to_string(path.port)});
     }
-    guard_process started;
-    if (const auto problem = started.start(words); !problem.empty()) {
-        handlers_.on_cut(problem, std::chrono::steady_clock::now());
+    std::array<int, 2> in{-1, -1};
+    std::array<int, 2> out{-1, -1};
+    const bool has_pipes = pipe2(in.data(), O_CLOEXEC) == 0 && pipe2(out.data(), O_CLOEXEC) == 0;
+    std::array ends{owned_fd(in[0]), owned_fd(in[1]), owned_fd(out[0]), owned_fd(out[1])};
+    // In its own session, the guard survives Ctrl-C and a terminal hangup.
+    pid_ = has_pipes ? daemon::spawn(words, {in[0], out[1], -1}, {}, true) : -1;
+    if (pid_ < 0) {
+        handlers_.on_cut(std::strerror(errno), std::chrono::steady_clock::now());
         return;
     }
-    pid_ = started.pid;
-    said_.assign(started.stdout_fd);
-    rope_.assign(started.stdin_fd);
+    rope_.assign(ends[1].release());
+    said_.assign(ends[2].release());
     read();
 }
 

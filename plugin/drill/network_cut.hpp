@@ -25,7 +25,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,15 +41,15 @@ struct knet_path {
     std::uint16_t port = 0;
 };
 
-// All of knet's paths to other nodes, except paths over rings. Invalid addresses are left out.
+// All of knet's paths to other nodes, except paths over rings.
 std::vector<knet_path> network_paths(const corosync::link_report& report,
                                      const corosync::corosync_conf& conf,
                                      const std::vector<unsigned>& ring_links);
 
 // The script for nft -f, executed as one transaction; it replaces a leftover table.
 std::string cut_script(const std::vector<knet_path>& paths, std::chrono::milliseconds hold);
-// Why this process cannot cut the network: no permission, or no nft. Empty if it can.
-std::string why_not_able_to_cut();
+// Why this process cannot cut all of these paths; empty if it can.
+std::string why_not_able_to_cut(const std::vector<knet_path>& paths);
 
 inline constexpr std::chrono::milliseconds hold_max{120'000};
 

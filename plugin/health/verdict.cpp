@@ -212,19 +212,8 @@ std::uint64_t slowest_ring_us(const node_facts& facts) {
 }  // namespace
 
 const char* name_of(verdict value) noexcept {
-    switch (value) {
-        case verdict::ok:
-            return "ok";
-        case verdict::network_lost:
-            return "network-lost";
-        case verdict::storage_lost:
-            return "storage-lost";
-        case verdict::isolated:
-            return "isolated";
-        case verdict::maintenance:
-            return "maintenance";
-    }
-    return "unknown";
+    constexpr std::array names = {"ok", "network-lost", "storage-lost", "isolated", "maintenance"};
+    return names[static_cast<std::size_t>(value)];
 }
 
 bool node_facts::does_ring_stand_back() const noexcept {
@@ -244,6 +233,7 @@ node_facts facts_of(const control::ring_daemon_status& status, const corosync::l
                     const std::string& interface) {
     std::vector<ring_facts> all;
     node_facts facts;
+    facts.node_id = links.local_node_id;
     std::string names;
     for (const auto& ring : status.rings) {
         all.push_back(facts_of_ring(ring));
@@ -282,6 +272,15 @@ node_facts facts_without_daemon(std::vector<ring_facts> rings, const corosync::l
     // All rings have the same problem: report it once, with the first ring.
     rings.resize(std::min<std::size_t>(rings.size(), 1));
     facts.rings = std::move(rings);
+    return facts;
+}
+
+node_facts without_drill(node_facts facts, std::uint32_t drilled_id) {
+    for (auto& peer : facts.peers) {
+        const bool is_cut =
+            drilled_id == 0 || drilled_id == facts.node_id || drilled_id == peer.node_id;
+        peer.on_network = peer.on_network || (is_cut && peer.heard && peer.on_ring);
+    }
     return facts;
 }
 

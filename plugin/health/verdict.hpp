@@ -50,6 +50,7 @@ struct peer_facts {
 };
 
 struct node_facts {
+    std::uint32_t node_id = 0;
     std::vector<ring_facts> rings;
     std::vector<peer_facts> peers;
     bool in_maintenance = false;
@@ -66,6 +67,10 @@ node_facts facts_of(const control::ring_daemon_status& status, const corosync::l
 // `rings`: interface and link of the rings in diskhb.toml.
 node_facts facts_without_daemon(std::vector<ring_facts> rings, const corosync::link_report& links,
                                 const std::string& problem);
+
+// The facts as they would be without a drill that has cut the network of `drilled_id` (0: of every
+// node). All that the drill does not explain remains.
+node_facts without_drill(node_facts facts, std::uint32_t drilled_id);
 
 struct node_report {
     verdict how = verdict::ok;

@@ -17,53 +17,14 @@
 #include <fstream>
 #include <utility>
 
+#include "base/owned_fd.hpp"
+
 namespace diskhb::daemon {
 
 namespace asio = boost::asio;
 using boost::system::error_code;
 
 namespace {
-
-// Options for posix_spawn(3). The setters allocate memory, which the destructor frees.
-struct spawn_options {
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-
-    spawn_options(const child_process::streams& given, int stderr_fd) {
-        posix_spawn_file_actions_init(&files);
-        for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-            const int from = given[static_cast<std::size_t>(fd)];
-            if (from >= 0 || fd == STDERR_FILENO) {
-                posix_spawn_file_actions_adddup2(&files, from >= 0 ? from : stderr_fd, fd);
-            } else {
-                posix_spawn_file_actions_addopen(&files, fd, "/dev/null", O_RDWR, 0);
-            }
-        }
-        // Do not pass on any of our file descriptors, such as volumes or sockets.
-        posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-        posix_spawnattr_init(&attributes);
-        sigset_t none;
-        sigset_t all;
-        sigemptyset(&none);
-        sigfillset(&all);
-        posix_spawnattr_setsigmask(&attributes, &none);
-        posix_spawnattr_setsigdefault(&attributes, &all);
-        // Use a separate process group, so that kill() also reaches the program's children.
-        posix_spawnattr_setpgroup(&attributes, 0);
-        // Do not let unknown programs inherit our real-time scheduling.
-        const sched_param ordinary{0};
-        posix_spawnattr_setschedpolicy(&attributes, SCHED_OTHER);
-        posix_spawnattr_setschedparam(&attributes, &ordinary);
-        posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
-                                                  POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSCHEDULER);
-    }
-    ~spawn_options() {
-        posix_spawn_file_actions_destroy(&files);
-        posix_spawnattr_destroy(&attributes);
-    }
-    spawn_options(const spawn_options&) = delete;
-    spawn_options& operator=(const spawn_options&) = delete;
-};
 
 std::vector<char*> pointers(const std::vector<std::string>& words) {
     std::vector<char*> all;
@@ -97,40 +58,72 @@ std::vector<std::string> environment_with(const std::vector<std::string>& added)
 
 }  // namespace
 
+pid_t spawn(const std::vector<std::string>& words, const program_streams& streams,
+            const std::vector<std::string>& environment, bool in_own_session) {
+    const auto full_environment = environment_with(environment);
+    const auto argument_pointers = pointers(words);
+    const auto environment_pointers = pointers(full_environment);
+    posix_spawn_file_actions_t files;
+    posix_spawn_file_actions_init(&files);
+    for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+        if (const int from = streams[static_cast<std::size_t>(fd)]; from >= 0) {
+            posix_spawn_file_actions_adddup2(&files, from, fd);
+        } else {
+            posix_spawn_file_actions_addopen(&files, fd, "/dev/null", O_RDWR, 0);
+        }
+    }
+    // Do not pass on any of our file descriptors, such as volumes or sockets.
+    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+    posix_spawnattr_t attributes;
+    posix_spawnattr_init(&attributes);
+    sigset_t signals;
+    sigemptyset(&signals);
+    posix_spawnattr_setsigmask(&attributes, &signals);
+    sigfillset(&signals);
+    posix_spawnattr_setsigdefault(&attributes, &signals);
+    // Do not let unknown programs inherit our real-time scheduling.
+    const sched_param ordinary{0};
+    posix_spawnattr_setschedpolicy(&attributes, SCHED_OTHER);
+    posix_spawnattr_setschedparam(&attributes, &ordinary);
+    // Use a separate process group, so that kill() also reaches the program's children.
+    const int apart = in_own_session ? POSIX_SPAWN_SETSID : POSIX_SPAWN_SETPGROUP;
+    posix_spawnattr_setflags(
+        &attributes, static_cast<short>(apart | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
+                                        POSIX_SPAWN_SETSCHEDULER));
+    pid_t pid = 0;
+    const int error = posix_spawnp(&pid, words.front().c_str(), &files, &attributes,
+                                   argument_pointers.data(), environment_pointers.data());
+    posix_spawn_file_actions_destroy(&files);
+    posix_spawnattr_destroy(&attributes);
+    errno = error;
+    return error == 0 ? pid : -1;
+}
+
 std::string child_process::start(const std::vector<std::string>& words,
                                  const std::vector<std::string>& environment, listener on_end,
-                                 const streams& given) {
+                                 program_streams given) {
     std::array<int, 2> pipe_fds{-1, -1};
     if (pipe2(pipe_fds.data(), O_CLOEXEC) != 0) {
         return std::strerror(errno);
     }
-    const auto full_environment = environment_with(environment);
-    const auto argument_pointers = pointers(words);
-    const auto environment_pointers = pointers(full_environment);
-    int error = 0;
-    {
-        const spawn_options options(given, pipe_fds[1]);
-        error = posix_spawnp(&pid_, words.front().c_str(), &options.files, &options.attributes,
-                             argument_pointers.data(), environment_pointers.data());
-    }
-    close(pipe_fds[1]);
-    if (error != 0) {
-        pid_ = 0;
-        close(pipe_fds[0]);
-        return std::strerror(error);
+    owned_fd our_end(pipe_fds[0]);
+    const owned_fd its_end(pipe_fds[1]);
+    given.back() = given.back() >= 0 ? given.back() : its_end.get();
+    pid_ = spawn(words, given, environment);
+    if (pid_ < 0) {
+        return std::strerror(errno);
     }
     expose_to_oom_killer(pid_);
     // Use the system call directly: <sys/pidfd.h> in glibc 2.36 cannot be used from C++.
     const int fd = static_cast<int>(syscall(SYS_pidfd_open, pid_, 0));
     if (fd < 0) {
         const std::string why = std::strerror(errno);
-        close(pipe_fds[0]);
         kill();
         (void)waitpid(std::exchange(pid_, 0), nullptr, 0);
         return why;
     }
     on_end_ = std::move(on_end);
-    errors_.assign(pipe_fds[0]);
+    errors_.assign(our_end.release());
     errors_.non_blocking(true);
     read_errors();
     ended_.assign(fd);

@@ -16,6 +16,15 @@
 
 namespace diskhb::daemon {
 
+// The descriptors for a program's stdin, stdout and stderr; -1: /dev/null.
+using program_streams = std::array<int, 3>;
+
+// Starts a program in a process group of its own; `in_own_session` also shields it from our
+// terminal. The caller must reap it. Returns -1 and sets errno if it cannot be started.
+// Thread-safe.
+pid_t spawn(const std::vector<std::string>& words, const program_streams& streams,
+            const std::vector<std::string>& environment = {}, bool in_own_session = false);
+
 // Pending operations keep the object alive until the program has been reaped, however long that
 // takes.
 class child_process : public std::enable_shared_from_this<child_process> {
@@ -28,18 +37,16 @@ class child_process : public std::enable_shared_from_this<child_process> {
     using listener = std::function<void(const outcome&)>;
     static constexpr std::size_t line_bytes_max = 400;
 
-    // Descriptors for the program. -1: /dev/null, and for stderr the pipe for `last_line`.
-    using streams = std::array<int, 3>;
-
     explicit child_process(boost::asio::io_context& loop) : ended_(loop), errors_(loop) {}
 
     // `words` contains the program, which is searched in $PATH, and its arguments; `environment`
     // contains NAME=VALUE entries to add to our own environment. The program does not inherit our
     // real-time scheduling or our protection from the OOM killer. Returns an empty string, or the
-    // reason why the program could not be started; `on_end` is not called in that case.
+    // reason why the program could not be started; `on_end` is not called in that case. Without a
+    // descriptor in `given`, stderr is the source of `last_line`.
     std::string start(const std::vector<std::string>& words,
                       const std::vector<std::string>& environment, listener on_end,
-                      const streams& given = {-1, -1, -1});
+                      program_streams given = {-1, -1, -1});
     // Sends SIGKILL to the program's process group; `on_end` is called as usual.
     void kill() noexcept;
     // Like kill(), but `on_end` is not called.

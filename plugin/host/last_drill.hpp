@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The time at which this node last took part in a drill that passed. Thread-safe.
+// What a drill leaves on a node: the time of the last one that passed, and the mark of one that
+// cuts the network now. Thread-safe.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <ctime>
 #include <optional>
 #include <string>
@@ -16,6 +19,12 @@ using last_drill = std::optional<std::time_t>;
 last_drill read_last_drill();
 // Records the current time. Returns an empty string, or the reason why it is not recorded.
 std::string record_passed_drill();
+
+// Marks for `time` that a drill explains the loss of this node's network; 0: of every node's.
+// Returns as above.
+std::string mark_drilled_node(std::uint32_t node_id, std::chrono::milliseconds time);
+// The node of that mark, unless it has expired.
+std::optional<std::uint32_t> drilled_node();
 
 // Whether a scheduled drill should run: not right after that of another node. A pure function.
 bool is_drill_due(last_drill last, std::time_t now) noexcept;

@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/host/pacemaker_answer.hpp"
 
-#include <fcntl.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
-#include <poll.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
-#include <csignal>
 #include <cstring>
 #include <filesystem>
 
 #include "plugin/control/pacemaker_status.hpp"
 #include "plugin/host/daemon_status.hpp"
+#include "plugin/host/programs.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
 
@@ -24,78 +19,11 @@ namespace diskhb::cli {
 
 namespace {
 
-using std::chrono::steady_clock;
-constexpr std::size_t answer_bytes_max = std::size_t{1} << 20;
-
 control::pacemaker_status failed(const std::string& error) {
     control::pacemaker_status status;
     status.error = error;
     return status;
 }
-
-// The helper process, with its stdout connected to our pipe; the destructor kills and reaps it.
-class helper_process {
-  public:
-    explicit helper_process(const std::string& path) {
-        std::array<int, 2> pipe_ends{};
-        if (pipe2(pipe_ends.data(), O_CLOEXEC) != 0) {
-            error_ = errno;
-            return;
-        }
-        output_ = pipe_ends[0];
-        posix_spawn_file_actions_t files;
-        posix_spawn_file_actions_init(&files);
-        posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-        posix_spawn_file_actions_adddup2(&files, pipe_ends[1], STDOUT_FILENO);
-        posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-        std::string program = path;
-        const std::array<char*, 2> words = {program.data(), nullptr};
-        error_ = posix_spawn(&pid_, path.c_str(), &files, nullptr, words.data(), environ);
-        posix_spawn_file_actions_destroy(&files);
-        (void)close(pipe_ends[1]);
-    }
-    helper_process(const helper_process&) = delete;
-    helper_process& operator=(const helper_process&) = delete;
-    ~helper_process() {
-        if (output_ >= 0) {
-            (void)close(output_);
-        }
-        if (error_ == 0) {
-            (void)kill(pid_, SIGKILL);
-            (void)waitpid(pid_, nullptr, 0);
-        }
-    }
-
-    int error() const { return error_; }  // errno if the helper could not be started; otherwise 0
-
-    // Reads the helper's output until the helper closes stdout. Returns false if the deadline
-    // passes first.
-    bool read_all(std::string& text, steady_clock::time_point deadline) const {
-        std::array<char, 4096> piece{};
-        while (text.size() <= answer_bytes_max) {
-            const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
-                deadline - steady_clock::now());
-            pollfd wanted{output_, POLLIN, 0};
-            const int ready =
-                left.count() <= 0 ? 0 : poll(&wanted, 1, static_cast<int>(left.count()));
-            if (ready == 0) {
-                return false;
-            }
-            const auto count = ready < 0 ? -1 : read(output_, piece.data(), piece.size());
-            if (count > 0) {
-                text.append(piece.data(), static_cast<std::size_t>(count));
-            } else if (count == 0 || errno != EINTR) {
-                return true;
-            }
-        }
-        return true;
-    }
-
-  private:
-    pid_t pid_ = 0;
-    int output_ = -1;
-    int error_ = 0;
-};
 
 std::string cib_text(const control::cib_status& cib) {
     if (!cib.connected) {
@@ -157,21 +85,18 @@ std::string default_pacemaker_helper() {
 
 control::pacemaker_status ask_pacemaker(const std::string& helper,
                                         std::chrono::milliseconds timeout) {
-    const helper_process process(helper);
-    if (process.error() == ENOENT) {
-        return failed(helper + " does not exist: install diskhb-resource-agents");
+    if (access(helper.c_str(), X_OK) != 0) {
+        return failed(errno == ENOENT ? helper + " does not exist: install diskhb-resource-agents"
+                                      : fmt::format("{}: {}", helper, std::strerror(errno)));
     }
-    if (process.error() != 0) {
-        return failed(fmt::format("{}: {}", helper, std::strerror(process.error())));
-    }
-    std::string text;
-    if (!process.read_all(text, steady_clock::now() + timeout)) {
-        return failed(
-            fmt::format("Pacemaker did not respond within {} s",
-                        std::chrono::duration_cast<std::chrono::seconds>(timeout).count()));
+    const auto began = std::chrono::steady_clock::now();
+    const auto limit = std::chrono::ceil<std::chrono::seconds>(timeout);
+    const auto done = daemon::run_one({{std::filesystem::absolute(helper)}}, limit);
+    if (!done.exit_code && std::chrono::steady_clock::now() - began >= limit) {
+        return failed(fmt::format("Pacemaker did not respond within {} s", limit.count()));
     }
     control::pacemaker_status status;
-    if (!control::read_json(control::json::parse(text, nullptr, false), status)) {
+    if (!control::read_json(control::json::parse(done.output, nullptr, false), status)) {
         return failed(helper + " returned no valid response");
     }
     status.error = "";

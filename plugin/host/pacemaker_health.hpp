@@ -5,20 +5,16 @@
 #include <string>
 
 #include "plugin/control/finding.hpp"
+#include "plugin/host/programs.hpp"
 
 namespace diskhb::cli {
 
-struct pacemaker_health {
-    answer is_well = answer::unknown;  // also yes if Pacemaker is not installed or not running
-    std::string text;                  // the state, the problem, or why the state is unknown
-};
+// Runs crm_mon, for a few seconds at most. Thread-safe.
+finding ask_pacemaker_health();
 
-// Runs crm_mon, for a few seconds at most. Not thread-safe.
-pacemaker_health ask_pacemaker_health();
-
-// Evaluates the output of `crm_mon --output-as=xml`, and the exit code of the shell that runs
-// crm_mon under timeout(1). Pure.
-pacemaker_health health_of(int exit_code, const std::string& crm_mon_xml);
+// Evaluates a run of `crm_mon --output-as=xml`. A note if all is well, or if Pacemaker is not
+// installed or not running. Pure.
+finding health_of(const daemon::program_result& crm_mon);
 
 // The problems that the XML reports; empty if there are none. Pure.
 std::string problem_in(const std::string& crm_mon_xml);

@@ -4,7 +4,6 @@
 #include <fmt/core.h>
 #include <grp.h>
 #include <pwd.h>
-#include <spawn.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -12,16 +11,13 @@
 #include <cerrno>
 #include <vector>
 
+#include "plugin/host/programs.hpp"
+
 namespace diskhb::daemon {
 
 namespace {
 
-int wait_for(pid_t child) {
-    int status = 0;
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-}
+constexpr std::chrono::seconds udev_timeout{15};
 
 std::vector<gid_t> groups_of(const passwd& account) {
     int count = 0;
@@ -41,20 +37,9 @@ bool is_closed(const std::string& path, int mode, const passwd& account) {
                                 setgid(account.pw_gid) == 0 && setuid(account.pw_uid) == 0;
         _exit(is_changed && access(path.c_str(), mode) != 0 && errno == EACCES ? 1 : 0);
     }
-    return child > 0 && wait_for(child) == 1;
-}
-
-constexpr const char* udev_timeout_s = "15";
-
-// Returns false if udev has not finished in time.
-bool let_udev_look(const std::string& path) {
-    constexpr int timed_out = 124;  // timeout(1)
-    const char* const words[] = {"timeout",  udev_timeout_s, "udevadm", "trigger",
-                                 "--settle", path.c_str(),   nullptr};
-    pid_t child = 0;
-    return posix_spawnp(&child, words[0], nullptr, nullptr, const_cast<char* const*>(words),
-                        environ) != 0 ||
-           wait_for(child) != timed_out;
+    int status = 0;
+    return child > 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child &&
+           WIFEXITED(status) && WEXITSTATUS(status) == 1;
 }
 
 }  // namespace
@@ -72,15 +57,15 @@ std::string why_closed_to_service(const std::string& path, volume_access how,
             "{}: the daemons' user {} is not allowed to open it: change its group to {}", path,
             account, account);
     }
-    const bool has_finished = let_udev_look(path);
+    const auto udev = run_one({{"udevadm", "trigger", "--settle", path}}, udev_timeout);
     if (!is_closed(path, mode, *known)) {
         return {};
     }
-    if (!has_finished) {
+    if (!udev.exit_code) {
         return fmt::format(
             "{}: the daemons' user {} is not allowed to open it yet, and udev has not processed it "
             "within {} s: check that the volume responds, and try again",
-            path, account, udev_timeout_s);
+            path, account, udev_timeout.count());
     }
     return fmt::format(
         "{}: the daemons' user {} is not allowed to open it, and udev does not set its group to "

@@ -41,7 +41,7 @@ const char* verb_for(const interconnect_event& event) noexcept {
     return event.node_ids.size() == 1 ? "is" : "are";
 }
 
-// Lists the paths that are down, for the `started` event.
+// Lists the paths that are down.
 std::string ways_down(const interconnect_state& state, const node_names& names) {
     std::vector<std::uint32_t> network;
     std::vector<std::uint32_t> ring;
@@ -134,6 +134,12 @@ std::string event_text(const interconnect_event& event, const interconnect_state
                        const node_names& names) {
     return fmt::format("{}: {}; {}", name_of(event.kind), news_of(event, state, names),
                        state_words(state));
+}
+
+std::string state_text(const interconnect_state& state, const node_names& names) {
+    return state.corosync == corosync_state::running
+               ? state_words(state) + ways_down(state, names)
+               : fmt::format("the state is unknown: Corosync is {}", name_of(state.corosync));
 }
 
 int priority_of(kind which) noexcept {

@@ -30,6 +30,9 @@ std::string time_text(wall_time at);
 std::string event_text(const interconnect_event& event, const interconnect_state& state,
                        const node_names& names);
 
+// For example "quorate, on the ring; not reachable over the network: n2, n3".
+std::string state_text(const interconnect_state& state, const node_names& names);
+
 // Priority for syslog(3): an error if the cluster loses its network, its quorum or all paths, a
 // warning if it loses redundancy or Corosync.
 int priority_of(interconnect_event_kind kind) noexcept;

@@ -9,63 +9,22 @@ namespace diskhb::watch {
 using kind = interconnect_event_kind;
 
 const char* name_of(carrier value) noexcept {
-    switch (value) {
-        case carrier::nothing:
-            return "nothing";
-        case carrier::network:
-            return "network";
-        case carrier::both:
-            return "both";
-        case carrier::ring:
-            return "ring";
-    }
-    return "unknown";
+    constexpr std::array names = {"nothing", "network", "both", "ring"};
+    return names[static_cast<std::size_t>(value)];
 }
 
 const char* name_of(corosync_state value) noexcept {
-    switch (value) {
-        case corosync_state::unknown:
-            return "unknown";
-        case corosync_state::running:
-            return "running";
-        case corosync_state::silent:
-            return "silent";
-        case corosync_state::gone:
-            return "gone";
-    }
-    return "unknown";
+    constexpr std::array names = {"unknown", "running", "silent", "gone"};
+    return names[static_cast<std::size_t>(value)];
 }
 
 const char* name_of(interconnect_event_kind value) noexcept {
-    switch (value) {
-        case kind::started:
-            return "started";
-        case kind::network_lost:
-            return "network-lost";
-        case kind::network_back:
-            return "network-back";
-        case kind::on_ring:
-            return "on-ring";
-        case kind::ring_lost:
-            return "ring-lost";
-        case kind::ring_back:
-            return "ring-back";
-        case kind::cut_off:
-            return "cut-off";
-        case kind::inquorate:
-            return "inquorate";
-        case kind::quorate:
-            return "quorate";
-        case kind::members:
-            return "members";
-        case kind::corosync_silent:
-            return "corosync-silent";
-        case kind::corosync_gone:
-            return "corosync-gone";
-        case kind::corosync_back:
-            return "corosync-back";
-    }
-    return "unknown";
+    constexpr std::array names = {
+        "started",         "network-lost",  "network-back", "on-ring", "ring-lost",
+        "ring-back",       "cut-off",       "inquorate",    "quorate", "members",
+        "corosync-silent", "corosync-gone", "corosync-back"};
+    static_assert(names.size() == static_cast<std::size_t>(kind::corosync_back) + 1);
+    return names[static_cast<std::size_t>(value)];
 }
 
 std::vector<interconnect_event> interconnect::step(const interconnect_input& input,

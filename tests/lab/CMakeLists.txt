@@ -135,12 +135,13 @@ add_lab_test(split 400 ring/test_split.py)
 # The long version of `watch` runs under load for ten minutes, and then makes a hundred cuts.
 add_lab_test(watch 5400 ring/test_watch.py)
 add_lab_test(drill 1200 ring/test_drill.py)
+add_lab_test(drill_ipv6 300 ring/test_drill_ipv6.py)
 add_lab_test(drill_timer 300 ring/test_drill_timer.py)
 add_lab_test(report 400 ring/test_report.py)
 add_lab_test(network_users 120 ring/test_network_users.py)
 side_by_side(WAITS format_1 without_uring cleanup report network_users spare)
 side_by_side(STREAMS drill watch volume_faults node_list daemon_restart cuts_in_a_row without_ring
-    node_death ring_stall split drill_timer)
+    node_death ring_stall split drill_timer drill_ipv6)
 side_by_side(LOADED cuts_3_nodes volume_replaced)
 add_lab_test(demo 300 ring/test_demo.py)
 add_lab_test(demo_two_sites 600 ring/test_demo.py --two-sites)
@@ -246,6 +247,7 @@ foreach(case frozen faulty mixed)
 endforeach()
 # Tests with Pacemaker and the resource agents.
 add_lab_test(pacemaker 900 pacemaker/test_pacemaker.py)
+add_lab_test(pacemaker_drill 600 pacemaker/test_pacemaker.py drill)
 add_lab_test(pacemaker_copy 900 pacemaker/test_copy.py)
 foreach(shell pcs crm)
     add_lab_test(pacemaker_setup_${shell} 900 pacemaker/test_setup.py ${shell})
@@ -295,7 +297,7 @@ side_by_side(STREAMS readme_sites sites_20_ms sites_command sites_deadline
 set_tests_properties(lab.readme_sites lab.sites_20_ms lab.sites_command lab.sites_deadline
     PROPERTIES RESOURCE_LOCK two_sites ${DISKHB_LOADED})
 side_by_side(LOADED readme routes channel demo demo_two_sites)
-side_by_side(PACEMAKER pacemaker pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
+side_by_side(PACEMAKER pacemaker pacemaker_drill pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
 # The cluster tests that tests/run runs without --full: those that guard the law (tests/README.md).
 set(quick

@@ -19,6 +19,7 @@
 #include "plugin/health/verdict.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
+#include "plugin/host/last_drill.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/text.hpp"
 
@@ -105,11 +106,14 @@ int run_verdict(const verdict_command& command) {
     auto facts = gather(command, config);
     facts.in_maintenance = daemon::is_outage_planned();
     facts.may_be_quorate = !facts.does_ring_stand_back() || may_be_quorate();
-    auto report = judge(facts);
+    // A drill must move no resource. People still see the truth.
+    const auto drilled = command.attributes ? drilled_node() : std::nullopt;
+    auto report = judge(drilled ? without_drill(facts, *drilled) : facts);
     report.may_be_quorate =
         report.how == verdict::isolated && facts.may_be_quorate && may_be_quorate();
     if (command.attributes) {
-        fmt::print("{}{}", to_attributes(report), maintenance_attribute(report.maintenance));
+        fmt::print("{}{}{}", to_attributes(report), maintenance_attribute(report.maintenance),
+                   drilled ? "drill=1\n" : "");
         return exit_ok;
     }
     const auto needs = what_needs_the_network(command, std::move(config));

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/watch/service/cluster_session.hpp"
 
-#include <fmt/format.h>
-
 #include <csignal>
 #include <utility>
 
@@ -19,7 +17,6 @@ cluster_session::cluster_session(const options& how, handlers call)
       ticks_(loop_) {
     if (how.in_group) {
         conf_ = daemon::read_cluster(how.config.root, how.config.path, daemon::real_host());
-        name_ = daemon::local_node(*conf_, daemon::real_host()).name;
         for (const auto& node : conf_->nodes) {
             names_[node.node_id] = node.name;
         }
@@ -27,15 +24,14 @@ cluster_session::cluster_session(const options& how, handlers call)
     }
 }
 
-cluster_session::~cluster_session() = default;
-
 void cluster_session::make_agent() {
     group_agent::options agent;
     agent.ring_links = ring_links_;
     agent.conf = *conf_;
     agent.config = options_.config.path;
     agent.socket = options_.socket;
-    agent.name = name_;
+    agent.name = daemon::local_node(*conf_, daemon::real_host()).name;
+    agent.names = names_;
     agent.serves = options_.serves;
     agent.may_cut = options_.may_cut;
     agent.send = [this](std::vector<std::byte> message) {
@@ -111,16 +107,13 @@ void cluster_session::take(const watch::interconnect_input& input) {
             stop();
             return;
         }
-        links_.reset();
         if (agent_) {
             // Without a connection to Corosync, this node is no longer in the process group.
             agent_->on_group({});
         }
-    } else if (const auto* const report = std::get_if<corosync::link_report>(&input)) {
-        links_ = *report;
-        if (agent_) {
-            agent_->on_links(*report);
-        }
+    } else if (const auto* const report = std::get_if<corosync::link_report>(&input);
+               report && agent_) {
+        agent_->on_links(*report);
     }
     const auto events = machine_.step(input, std::chrono::steady_clock::now());
     if (handlers_.on_event) {

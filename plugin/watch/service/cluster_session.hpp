@@ -43,7 +43,6 @@ class cluster_session {
 
     // Throws setup_error if a configuration file is invalid.
     cluster_session(const options& how, handlers call);
-    ~cluster_session();
     cluster_session(const cluster_session&) = delete;
     cluster_session& operator=(const cluster_session&) = delete;
 
@@ -61,7 +60,6 @@ class cluster_session {
     const std::vector<unsigned>& ring_links() const noexcept { return ring_links_; }
     // conf() and agent() require options::in_group.
     const corosync::corosync_conf& conf() const noexcept { return *conf_; }
-    const std::optional<corosync::link_report>& links() const noexcept { return links_; }
     group_agent& agent() noexcept { return *agent_; }
 
   private:
@@ -74,11 +72,9 @@ class cluster_session {
     handlers handlers_;
     std::vector<unsigned> ring_links_;
     std::optional<corosync::corosync_conf> conf_;
-    std::string name_;
     boost::asio::io_context loop_;
     watch::interconnect machine_;
     watch::node_names names_;
-    std::optional<corosync::link_report> links_;
     boost::asio::signal_set signals_;
     boost::asio::steady_timer ticks_;
     boost::system::error_code refused_;

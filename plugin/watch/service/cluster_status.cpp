@@ -8,6 +8,7 @@
 #include <random>
 #include <set>
 
+#include "plugin/host/daemon_status.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/watch/service/cluster_session.hpp"
 
@@ -44,28 +45,33 @@ class question {
     cluster_session::handlers handlers() {
         cluster_session::handlers call;
         call.on_tick = [this] { look(); };
-        // If multiple processes on one node reply, prefers the view of a service to that of a
-        // short-lived command, which has just started and knows less about its node.
-        call.group.on_view = [this](const auto& from, const auto& view) {
+        call.group.on_message = [this](const auto& from, const auto& message, auto) {
+            take(from, message);
+        };
+        return call;
+    }
+
+    void take(const corosync::group_member& from, const drill::group_message& message) {
+        if (const auto* const view = std::get_if<drill::view>(&message);
+            view != nullptr && view->token == token_ && token_ != 0) {
+            // If multiple processes on one node reply, prefers the view of a service to that of a
+            // short-lived command, which has just started and knows less about its node.
             const auto found = picture_.views.find(from.node_id);
-            if (view.token == token_ && token_ != 0) {
-                if (found == picture_.views.end() || found->second.is_passing) {
-                    picture_.views[from.node_id] = view;
-                }
-                answered_.insert(from);
-                look();
+            if (found == picture_.views.end() || found->second.is_passing) {
+                picture_.views[from.node_id] = *view;
             }
-        };
-        call.group.on_dlm_view = [this](const auto& from, const auto& view) {
-            picture_.dlm[from.node_id] = view.protocols;
-        };
-        call.group.on_note = [this](const auto& from, const control::node_note& note) {
+            answered_.insert(from);
+            look();
+        } else if (const auto* const dlm = std::get_if<drill::dlm_view>(&message)) {
+            picture_.dlm[from.node_id] = dlm->protocols;
+        } else if (const auto* const sent = std::get_if<drill::note_message>(&message)) {
+            const auto note =
+                read_status<control::node_note>(control::json::parse(sent->json, nullptr, false));
             auto& known = picture_.notes[from.node_id];
             const auto check = note.check ? note.check : known.check;
             known = note.check ? known : note;
             known.check = check;
-        };
-        return call;
+        }
     }
 
     // A service that has sent no note is too old to check its node.
@@ -143,8 +149,7 @@ bool knows_links(const drill::view& view) {
     return view.corosync == watch::corosync_state::running;
 }
 bool knows_heard(const drill::view& view) {
-    return std::any_of(view.rings.begin(), view.rings.end(),
-                       [](const auto& ring) { return ring.works; });
+    return std::ranges::any_of(view.rings, &drill::ring_view::works);
 }
 
 std::string view_text(const cluster_picture& picture, std::uint32_t node_id,
@@ -177,13 +182,8 @@ std::string view_text(const cluster_picture& picture, std::uint32_t node_id,
 
 control::cluster_view output_of(const drill::view& view, std::uint32_t node_id,
                                 const watch::node_names& names) {
-    watch::interconnect_state state;
-    state.corosync = view.corosync;
-    state.runs_on = view.runs_on;
-    state.is_quorate = view.is_quorate;
-    state.local_node_id = node_id;
-    state.members = view.members;
-    state.others = view.others;
+    const watch::interconnect_state state{view.corosync, view.runs_on, view.is_quorate,
+                                          node_id,       view.members, view.others};
     control::cluster_view output;
     static_cast<control::interconnect_output&>(output) = watch::output_of(state, names);
     output.knows_links = knows_links(view);

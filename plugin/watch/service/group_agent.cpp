@@ -37,11 +37,9 @@ group_agent::group_agent(boost::asio::io_context& loop, options how, handlers ca
     : loop_(loop),
       options_(std::move(how)),
       handlers_(std::move(call)),
-      participant_(static_cast<std::uint32_t>(getpid()), options_.name),
+      participant_(static_cast<std::uint32_t>(getpid()), options_.names),
       ticks_(loop),
       alive_(std::make_shared<int>()) {}
-
-group_agent::~group_agent() = default;
 
 void group_agent::on_events(std::span<const watch::interconnect_event> events) {
     run(participant_.on_events(events, *options_.state, std::chrono::steady_clock::now()));
@@ -58,40 +56,18 @@ void group_agent::on_message(const corosync::group_member& from, std::span<const
     if (!message) {
         return;
     }
+    if (handlers_.on_message) {
+        handlers_.on_message(from, *message, delivered);
+    }
     if (const auto* const request = std::get_if<drill::view_request>(&*message)) {
         answer(request->token);
-    } else if (const auto* const view = std::get_if<drill::view>(&*message)) {
-        if (handlers_.on_view) {
-            handlers_.on_view(from, *view);
-        }
-    } else if (const auto* const dlm = std::get_if<drill::dlm_view>(&*message)) {
-        if (handlers_.on_dlm_view) {
-            handlers_.on_dlm_view(from, *dlm);
-        }
-    } else if (const auto* const note = std::get_if<drill::note_message>(&*message)) {
-        if (handlers_.on_note) {
-            handlers_.on_note(from, read_status<control::node_note>(
-                                        control::json::parse(note->json, nullptr, false)));
-        }
     } else if (std::holds_alternative<drill::check_request>(*message)) {
         check();
-    } else if (const auto* const report = std::get_if<drill::drill_report>(&*message)) {
-        if (handlers_.on_report) {
-            handlers_.on_report(from, *report);
-        }
-    } else if (const auto* const tcp = std::get_if<drill::drill_tcp_report>(&*message)) {
-        if (handlers_.on_tcp_report) {
-            handlers_.on_tcp_report(from, *tcp);
-        }
     } else if (const auto* const passed = std::get_if<drill::drill_passed>(&*message)) {
         if (participant_.confirms(from, *passed)) {
             record_pass();
         }
     } else {
-        const auto* const data = std::get_if<drill::drill_data>(&*message);
-        if (data != nullptr && handlers_.on_data) {
-            handlers_.on_data(from, *data, delivered);
-        }
         const auto actions = participant_.on_message(from, *message, *options_.state, delivered);
         follow_tcp(*message);
         run(actions);
@@ -207,10 +183,7 @@ drill::view group_agent::make_view(std::uint64_t token, const ring_answer& own) 
     seen.members = state.members;
     seen.others = state.others;
     seen.refusal = participant_.refusal(std::chrono::steady_clock::now());
-    seen.cut_refusal =
-        options_.may_cut
-            ? drill::why_not_able_to_cut()
-            : "must not cut its network, because diskhb watch is running there with --no-cut";
+    seen.cut_refusal = cut_refusal();
     return seen;
 }
 
@@ -220,55 +193,75 @@ void group_agent::run(const drill::drill_actions& actions) {
             options_.send(drill::encode(message->message));
         } else if (const auto* const wanted = std::get_if<drill::cut_network>(&action)) {
             cut(wanted->hold);
+        } else if (const auto* const hold = std::get_if<drill::hold_agents>(&action)) {
+            if (const auto why = mark_drilled_node(hold->node_id, hold->time); !why.empty()) {
+                fmt::print(stderr, "diskhb: Pacemaker may take this drill for a fault: {}\n", why);
+            }
         } else {
-            give_back();
+            participant_.on_given_back();
+            if (cut_) {
+                cut_->release();
+            }
         }
+    }
+    if (auto now_on = participant_.running_on(std::chrono::steady_clock::now());
+        now_on != drill_on_) {
+        tell(now_on.empty()
+                 ? fmt::format("the drill of {} has ended", drill_on_)
+                 : fmt::format("{} begins a drill, and will cut the network on purpose", now_on));
+        drill_on_ = std::move(now_on);
     }
 }
 
+void group_agent::tell(const std::string& activity) const {
+    if (handlers_.on_activity) {
+        handlers_.on_activity(activity);
+    }
+}
+
+std::vector<drill::knet_path> group_agent::paths_to_cut() const {
+    auto paths = drill::network_paths(links_, options_.conf, options_.ring_links);
+    for (std::size_t index = peers_ ? paths.size() : 0; index-- > 0;) {
+        paths.push_back({paths[index].local_address, paths[index].peer_address,
+                         static_cast<std::uint16_t>(peers_->port)});
+    }
+    return paths;
+}
+
+std::string group_agent::cut_refusal() const {
+    return options_.may_cut
+               ? drill::why_not_able_to_cut(paths_to_cut())
+               : "must not cut its network, because diskhb watch is running there with --no-cut";
+}
+
 void group_agent::cut(std::chrono::milliseconds hold) {
-    const auto activity = [this](const std::string& what) {
-        if (handlers_.on_activity) {
-            handlers_.on_activity(what);
-        }
-    };
-    const auto done = [this, activity](const std::string& problem, watch::steady_time at) {
-        activity(problem.empty() ? "the network is cut" : "the network was not cut: " + problem);
+    const auto done = [this](const std::string& problem, watch::steady_time at) {
+        tell(problem.empty() ? "the network is cut" : "the network was not cut: " + problem);
         if (problem.empty() && handlers_.on_cut) {
             handlers_.on_cut(true, at);
         }
         run(participant_.on_cut(problem, at));
     };
-    const auto ended = [this, activity](bool is_clean) {
-        activity(is_clean ? "the network is back"
-                          : "the process guarding the network cut has died: the "
-                            "kernel will restore the network when the cut expires");
-        if (is_clean && handlers_.on_cut) {
+    const auto ended = [this](bool is_clean) {
+        if (!is_clean) {
+            fmt::print(stderr,
+                       "diskhb: the process guarding the network cut has died: the "
+                       "kernel will restore the network when the cut expires\n");
+            return;
+        }
+        tell("the network is back");
+        if (handlers_.on_cut) {
             handlers_.on_cut(false, std::chrono::steady_clock::now());
         }
     };
-    auto paths = drill::network_paths(links_, options_.conf, options_.ring_links);
-    if (!options_.may_cut || paths.empty()) {
-        done(options_.may_cut ? "knet has no addresses on the network"
-                              : "diskhb watch is running with --no-cut",
-             std::chrono::steady_clock::now());
+    if (const auto why = cut_refusal(); !why.empty()) {
+        done(why, std::chrono::steady_clock::now());
         return;
     }
-    for (std::size_t index = peers_ ? paths.size() : 0; index-- > 0;) {
-        paths.push_back({paths[index].local_address, paths[index].peer_address,
-                         static_cast<std::uint16_t>(peers_->port)});
-    }
-    activity(fmt::format("a drill is cutting this node's network for at most {} ms", hold.count()));
+    tell(fmt::format("a drill is cutting this node's network for at most {} ms", hold.count()));
     cut_.emplace(loop_, std::vector<std::string>{"/proc/self/exe", "drill", "--guard"},
                  drill::network_cut::handlers{done, ended});
-    cut_->cut(paths, hold);
-}
-
-void group_agent::give_back() {
-    participant_.on_given_back();
-    if (cut_) {
-        cut_->release();
-    }
+    cut_->cut(paths_to_cut(), hold);
 }
 
 // Runs the participant's own timer during a drill, because cluster_session ticks too slowly for it.

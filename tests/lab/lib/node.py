@@ -75,7 +75,9 @@ class Node:
         self.lab.hub_run(["ip", "link", "add", f"port{self.id}", "type", "veth",
                           "peer", "name", "eth0", "netns", self.holder.pid])
         self.lab.hub_run(["ip", "link", "set", f"port{self.id}", "master", "switch", "up"])
-        self.run(["ip", "address", "add", f"{config.network_address(self.id)}/24", "dev", "eth0"])
+        address = config.network_address(self.id)
+        words = [f"{address}/64", "nodad"] if ":" in address else [f"{address}/24"]
+        self.run(["ip", "address", "add", *words, "dev", "eth0"])
         self.run(["ip", "link", "set", "eth0", "up"])
 
     def write_config(self, corosync_conf, diskhb_toml):

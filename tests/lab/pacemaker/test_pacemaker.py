@@ -9,10 +9,12 @@ be without diskhb.
 
     test_pacemaker.py last-node   two nodes and a quorum disk: changed parameters take effect without
                                   a restart, and the last node keeps its resources without a ring
+    test_pacemaker.py drill       a drill, even a killed one, changes nothing; a fault after it does
 """
 import json
 import os
 import signal
+import subprocess
 import sys
 import time
 import xml.etree.ElementTree as xml
@@ -141,6 +143,8 @@ def network_of_one(cluster):
     lab.heal("n3")
     cluster.wait_for("n3 healed", {name: dict(WELL) for name in ALL}, cluster.limit_s + 10)
     cluster.wait_where("web", "n3")
+    wait_until(lambda: not pacemaker.failures(), SLACK_S, "the failed actions to be cleared", 0.5)
+    pacemaker.wait_idle()
     cluster.check_calm("n3 healed", expected)
     cluster.wait_alerts(told, ("network-back", "n3"), ("off-ring", "n1"), ("off-ring", "n3"))
     settle(lab)
@@ -264,6 +268,41 @@ def body(lab, report):
         event(cluster)
 
 
+def drills(lab, report):
+    cluster = Cluster(lab, report)
+    pacemaker, n3 = cluster.pacemaker, lab.nodes[2]
+    for node in lab.nodes:
+        node.start_process("diskhb-watch", [lab.binary("bin/diskhb"), "watch", "--serve"])
+    pacemaker.start()
+    cluster.configure()
+    wait_until(lambda: n3.run(["diskhb", "drill", "--check"], check=False).returncode == 0, 60, "a safe drill", 1)
+    pacemaker.wait_idle()
+    expected, told = cluster.starts(), len(pacemaker.alerts())
+
+    def check_unchanged(what):
+        wait_until(lambda: not any("drill=1" in node.run(["diskhb", "verdict", "--attributes"]).stdout for node in lab.nodes),
+                   30, "the hold to end", 0.5)
+        time.sleep(INTERVAL_S + DAMPEN_S + 1)
+        cluster.check_calm(what, expected)
+        report.check(len(pacemaker.alerts()) == told, f"{what}: alerts {pacemaker.alerts()[told:]}")
+        report.check(not any("OCF_DEGRADED" in node.log_text(LOG) for node in lab.nodes) and not pacemaker.failures(),
+                     f"{what}: a monitor was degraded")
+
+    report.step("a drill on the node that runs web")
+    done = n3.run(["diskhb", "drill", "--rate", "20", "--settle", "4"], check=False, timeout_s=150)
+    report.check(done.returncode == 0, done.stdout + done.stderr)
+    check_unchanged("after a drill")
+
+    report.step("a drill of all nodes is killed")
+    child = n3.popen(["diskhb", "drill", "--all", "--rate", "20", "--settle", "2", "--seconds", "60"], stdout=subprocess.DEVNULL)
+    wait_until(lambda: n3.run(["diskhb", "verdict"], check=False).stdout.startswith("network-lost"), 60, "the cut", 0.5)
+    time.sleep(INTERVAL_S + DAMPEN_S + 1)
+    child.kill()
+    child.wait()
+    check_unchanged("after a killed drill")
+    network_of_one(cluster)
+
+
 def wait_health(pacemaker, wanted):
     """Waits until the health attributes in the CIB are these. crm_mon does not show them."""
     def reached():
@@ -338,5 +377,7 @@ def last_node(lab, report):
 if __name__ == "__main__":
     if sys.argv[1:] == ["last-node"]:
         run("pacemaker_last_node", last_node, nodes=2, quorum={})
+    elif sys.argv[1:] == ["drill"]:
+        run("pacemaker_drill", drills, nodes=3)
     else:
         run("pacemaker", body, nodes=3, volume="nbd")

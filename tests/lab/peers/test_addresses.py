@@ -127,7 +127,7 @@ def found(lab, report):
                "ip rule add priority 100 ipproto tcp lookup 100")
     report.check(all("10.77.0.2 get the source address 10.77.0.98" in said for said in checks()), f"{checks()}")
     done = drill()
-    report.check(done.returncode == 1 and "the TCP connection to node 2 at 10.77.0.2 paused" in done.stdout, done.stdout)
+    report.check(done.returncode == 1 and "the TCP connection to n2 at 10.77.0.2 paused" in done.stdout, done.stdout)
 
 
 WHAT, NODES = {"carried": (carried, 3), "found": (found, 2)}[sys.argv[1]]

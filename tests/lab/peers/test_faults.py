@@ -289,7 +289,7 @@ def drill(lab, report):
                      f"no remedy in: {said}")
     settle(lab)
     done = peers.diskhb(one, *words)
-    report.check(done.returncode == 1 and "the TCP connection to node 2 at 10.77.0.2 paused" in done.stdout, done.stdout)
+    report.check(done.returncode == 1 and "the TCP connection to n2 at 10.77.0.2 paused" in done.stdout, done.stdout)
     two.run(remedy.split())
     report.check("firewall" not in findings(two), f"after the remedy: {findings(two)}")
 

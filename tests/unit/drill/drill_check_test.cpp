@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "plugin/health/findings.hpp"
 #include "plugin/host/pacemaker_health.hpp"
 #include "plugin/ringd/choice/network_judge.hpp"
 
@@ -13,6 +14,7 @@ namespace {
 using namespace std::chrono_literals;
 using drill::view;
 using testing::HasSubstr;
+using severity = finding::severity;
 
 static_assert(drill_spacing >
               ringd::network_judge::flap_window * ringd::network_judge::probe_interval);
@@ -41,17 +43,20 @@ TEST(pacemaker_health, names_failed_and_blocked_resources_and_nodes_to_be_fenced
 
 TEST(pacemaker_health, is_unknown_without_a_reply) {
     constexpr const char* well = "<summary></summary><resource id=\"ip\" failed=\"false\"/>";
-    EXPECT_EQ(health_of(0, well).is_well, answer::yes);
-    EXPECT_EQ(health_of(0, "<summary></summary><resource id=\"a\" failed=\"true\">").is_well,
-              answer::no);
-    EXPECT_EQ(health_of(127, "").text, "is not installed here");
-    EXPECT_EQ(health_of(102, "<status code=\"102\"/>").text, "is not running here");
-    // Exit codes of crm_mon: 124 after a timeout (see timeout(1)), 137 if it was killed, 0 with no
-    // status in the output, and other failures.
-    for (const int code : {124, 137, 0, 1, 4}) {
-        const auto health = health_of(code, "");
-        EXPECT_EQ(health.is_well, answer::unknown) << code;
-        EXPECT_THAT(health.text, HasSubstr("crm_mon")) << code;
+    const auto health = [](std::optional<int> exit_code, const char* output) {
+        return health_of({exit_code, output, "", ""});
+    };
+    EXPECT_EQ(health(0, well).how_bad, severity::note);
+    EXPECT_EQ(health(0, "<summary></summary><resource id=\"a\" failed=\"true\">").how_bad,
+              severity::error);
+    EXPECT_EQ(health(127, ""), (finding{severity::note, "is not installed here"}));
+    EXPECT_EQ(health(102, "<status code=\"102\"/>"),
+              (finding{severity::note, "is not running here"}));
+    // crm_mon has not ended, has printed no status, or has failed.
+    for (const auto& found :
+         {health(std::nullopt, well), health(0, ""), health(1, well), health(4, "")}) {
+        EXPECT_EQ(found.how_bad, severity::unknown) << found.text;
+        EXPECT_THAT(found.text, HasSubstr("crm_mon"));
     }
 }
 
@@ -87,23 +92,23 @@ class drill_check_test : public testing::Test {
             facts_.views[id] = seen;
         }
         facts_.limits = limits_of(facts_.conf, facts_.ring_links);
-        facts_.pacemaker = {answer::yes, "no failed resources"};
+        facts_.pacemaker = {severity::note, "no failed resources"};
     }
     // The result of the check named `what`.
-    answer answer_of(const std::string& what) const {
+    severity answer_of(const std::string& what) const {
         for (const auto& each : check_drill(facts_)) {
-            if (each.what == what) {
-                return each.is_good;
+            if (each.subject == what) {
+                return each.how_bad;
             }
         }
         ADD_FAILURE() << "there is no check " << what;
-        return answer::no;
+        return severity::error;
     }
-    // The texts of all checks whose result is not `yes`.
+    // The texts of all checks that have not passed.
     std::string wrong() const {
         std::string text;
         for (const auto& each : check_drill(facts_)) {
-            text += each.is_good == answer::yes ? "" : each.what + ": " + each.text + "\n";
+            text += each.how_bad == severity::note ? "" : each.subject + ": " + each.text + "\n";
         }
         return text;
     }
@@ -139,7 +144,7 @@ TEST_F(drill_check_test, reports_unsafe_conditions) {
     facts_.state.members = {1};
     EXPECT_THAT(wrong(), HasSubstr("n2 is not in the membership"));
     facts_ = whole;
-    facts_.pacemaker = {answer::no, "resource web has failed"};
+    facts_.pacemaker = {severity::error, "resource web has failed"};
     EXPECT_THAT(wrong(), HasSubstr("pacemaker: resource web has failed"));
     facts_ = whole;
     facts_.setup = {{finding::severity::error, "the ring goes before the network"}};
@@ -148,25 +153,25 @@ TEST_F(drill_check_test, reports_unsafe_conditions) {
 
 TEST_F(drill_check_test, a_check_that_could_not_be_made_is_not_safe) {
     const auto whole = facts_;
-    facts_.pacemaker = {answer::unknown, "crm_mon did not respond"};
-    EXPECT_EQ(answer_of("pacemaker"), answer::unknown);
+    facts_.pacemaker = {severity::unknown, "crm_mon did not respond"};
+    EXPECT_EQ(answer_of("pacemaker"), severity::unknown);
     EXPECT_FALSE(is_safe(check_drill(facts_)));
     facts_ = whole;
     facts_.setup = {{finding::severity::unknown, "/dev/x: I/O error"}};
-    EXPECT_EQ(answer_of("set-up"), answer::unknown);
+    EXPECT_EQ(answer_of("set-up"), severity::unknown);
     // Node 2 does not answer. What node 2 sees may differ from what node 1 sees, so these checks
     // have no result.
     facts_ = whole;
     facts_.for_all = true;
     facts_.views.erase(2);
-    EXPECT_EQ(answer_of("answers"), answer::no);
+    EXPECT_EQ(answer_of("answers"), severity::error);
     for (const char* const what : {"quorum", "network", "ring", "rings", "volume", "cut"}) {
-        EXPECT_EQ(answer_of(what), answer::unknown) << what;
+        EXPECT_EQ(answer_of(what), severity::unknown) << what;
     }
     facts_ = whole;
     facts_.views[2].rings[0].works = false;
     facts_.views[2].heard.clear();
-    EXPECT_EQ(answer_of("volume"), answer::unknown);
+    EXPECT_EQ(answer_of("volume"), severity::unknown);
 }
 
 TEST_F(drill_check_test, only_affected_nodes_must_be_able_to_cut_their_network) {
@@ -174,6 +179,14 @@ TEST_F(drill_check_test, only_affected_nodes_must_be_able_to_cut_their_network) 
     EXPECT_EQ(wrong(), "");
     facts_.for_all = true;
     EXPECT_THAT(wrong(), HasSubstr("cut: n2: must not cut its network"));
+}
+
+TEST_F(drill_check_test, the_shortest_timers_of_the_set_up_leave_time_to_recover) {
+    facts_.conf.totem.token_ms = 3000;
+    facts_.conf.totem.token_retransmit_ms = 294;
+    facts_.conf.links[0].ping_interval_ms = 200;
+    facts_.conf.links[0].ping_timeout_ms = 800;
+    EXPECT_TRUE(limits_of(facts_.conf, facts_.ring_links).leave_room());
 }
 
 TEST_F(drill_check_test, timers_that_leave_no_time_to_recover_are_unsafe) {

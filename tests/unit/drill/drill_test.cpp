@@ -22,10 +22,12 @@ using kind = watch::interconnect_event_kind;
 using testing::Contains;
 using testing::HasSubstr;
 
+const watch::node_names names{{1, "n1"}, {2, "n2"}, {3, "n3"}};
+
 class drill_test : public testing::Test {
   protected:
     struct node {
-        explicit node(std::uint32_t id) : participant(100 + id, "n" + std::to_string(id)) {
+        explicit node(std::uint32_t id) : participant(100 + id, names) {
             state.corosync = watch::corosync_state::running;
             state.runs_on = watch::carrier::network;
             state.is_quorate = true;
@@ -41,6 +43,8 @@ class drill_test : public testing::Test {
         watch::interconnect_state state;
         bool is_cut = false;
         unsigned cuts = 0;
+        std::uint32_t held_for = 0;
+        watch::steady_time held_until{};
         bool gets_messages = true;
     };
 
@@ -48,6 +52,7 @@ class drill_test : public testing::Test {
 
     void begin(drill_plan plan) {
         plan.drill = 42;
+        plan.names = names;
         plan.before = plan.after = 2s;
         plan.during = 3s;
         plan.silence = 2s;
@@ -69,6 +74,9 @@ class drill_test : public testing::Test {
                 self.is_cut = true;
                 ++self.cuts;
                 act(id, self.participant.on_cut("", now_));
+            } else if (const auto* const hold = std::get_if<hold_agents>(&action)) {
+                self.held_for = hold->node_id;
+                self.held_until = now_ + hold->time;
             } else {
                 self.is_cut = false;
                 self.participant.on_given_back();
@@ -82,10 +90,7 @@ class drill_test : public testing::Test {
             group_.pop_front();
             const auto message = decode(bytes);
             ASSERT_TRUE(message.has_value());
-            if (const auto* const report = std::get_if<drill_report>(&*message)) {
-                script_->on_report(from, *report);
-                continue;
-            }
+            script_->on_message(from, *message);
             for (std::uint32_t id = 1; id <= 3; ++id) {
                 auto& each = nodes_[id - 1];
                 if (each.gets_messages) {
@@ -136,7 +141,7 @@ class drill_test : public testing::Test {
         for (std::uint32_t id = 1; id <= 3; ++id) {
             act(id, nodes_[id - 1].participant.tick(nodes_[id - 1].state, now_));
         }
-        act(1, script_->tick(nodes_[0].state, nodes_[0].participant.problem(), now_));
+        act(1, script_->tick(nodes_[0].state, nodes_[0].participant, now_));
         look_at_the_network();
         deliver();
     }
@@ -145,6 +150,27 @@ class drill_test : public testing::Test {
             run_a_step();
         }
         ASSERT_EQ(script_->stage(), stage);
+    }
+
+    // Messages that are sent in this stage arrive late.
+    void run_with_delay(drill_stage slow, std::chrono::milliseconds late_by) {
+        std::deque<std::pair<watch::steady_time, decltype(group_)::value_type>> late;
+        for (int step = 0; step < 20'000 && script_->stage() != drill_stage::done; ++step) {
+            now_ += 5ms;
+            for (std::uint32_t id = 1; id <= 3; ++id) {
+                act(id, nodes_[id - 1].participant.tick(nodes_[id - 1].state, now_));
+            }
+            act(1, script_->tick(nodes_[0].state, nodes_[0].participant, now_));
+            look_at_the_network();
+            const auto delay = script_->stage() == slow ? late_by : 0ms;
+            for (; !group_.empty(); group_.pop_front()) {
+                late.emplace_back(now_ + delay, group_.front());
+            }
+            for (; !late.empty() && late.front().first <= now_; late.pop_front()) {
+                group_.push_back(late.front().second);
+            }
+            deliver();
+        }
     }
 
     std::deque<node> nodes_;
@@ -169,7 +195,7 @@ TEST_F(drill_test, passes_when_the_ring_carries_the_traffic) {
     EXPECT_FALSE(nodes_[0].is_cut);
     EXPECT_EQ(result.reports.at(2).latency.size(), latency_parts);
     EXPECT_GT(result.reports.at(2).latency[2].messages, 100U);
-    const auto text = cli::result_text(result, {{1, "n1"}, {2, "n2"}, {3, "n3"}});
+    const auto text = cli::result_text(result, names);
     EXPECT_THAT(text, HasSubstr("passed"));
     EXPECT_EQ(cli::output_of(result, {}).nodes.size(), 3U);
 }
@@ -205,7 +231,7 @@ TEST_F(drill_test, every_node_restores_its_own_network_when_no_message_arrives) 
     }
     for (const auto& each : nodes_) {
         EXPECT_FALSE(each.is_cut);
-        EXPECT_THAT(each.participant.problem(), HasSubstr("no message from node"));
+        EXPECT_THAT(each.participant.problem(), HasSubstr("no message from n1"));
     }
     EXPECT_GE(script_->stage(), drill_stage::after);
 }
@@ -271,34 +297,76 @@ TEST_F(drill_test, fails_for_a_node_that_does_not_report) {
     run_to(drill_stage::after);
     nodes_[2].gets_messages = false;
     run_until_done();
-    EXPECT_THAT(script_->result().failures, Contains("node 3 did not report its results"));
+    EXPECT_THAT(script_->result().failures, Contains(HasSubstr("n3 did not report its results")));
 }
 
 TEST_F(drill_test, fails_when_the_ring_is_too_slow) {
     begin({});
     run_to(drill_stage::during);
     // Messages sent while the network is cut arrive 1.2 s late, which the cluster survives.
-    std::deque<std::pair<watch::steady_time, decltype(group_)::value_type>> late;
-    for (int step = 0; step < 20'000 && script_->stage() != drill_stage::done; ++step) {
-        now_ += 5ms;
-        for (std::uint32_t id = 1; id <= 3; ++id) {
-            act(id, nodes_[id - 1].participant.tick(nodes_[id - 1].state, now_));
-        }
-        act(1, script_->tick(nodes_[0].state, nodes_[0].participant.problem(), now_));
-        look_at_the_network();
-        const auto delay = script_->stage() == drill_stage::during ? 1200ms : 0ms;
-        for (; !group_.empty(); group_.pop_front()) {
-            late.emplace_back(now_ + delay, group_.front());
-        }
-        for (; !late.empty() && late.front().first <= now_; late.pop_front()) {
-            group_.push_back(late.front().second);
-        }
-        deliver();
-    }
+    run_with_delay(drill_stage::during, 1200ms);
     const auto result = script_->result();
     EXPECT_FALSE(result.has_passed);
     EXPECT_EQ(result.lost, 0U);
     EXPECT_THAT(result.failures, Contains(HasSubstr("too slow on the ring")));
+}
+
+TEST_F(drill_test, does_not_cut_a_cluster_that_is_slow_on_its_network) {
+    begin({});
+    deliver();
+    run_with_delay(drill_stage::before, 1200ms);
+    EXPECT_EQ(nodes_[0].cuts, 0U);
+    EXPECT_EQ(nodes_[0].held_until, watch::steady_time{});
+    const auto result = script_->result();
+    EXPECT_THAT(result.failures, Contains(HasSubstr("too slow even on its network")));
+    const auto text = cli::result_text(result, names);
+    EXPECT_THAT(text, HasSubstr("\nFAILED"));
+    EXPECT_THAT(text, testing::ContainsRegex("n1 +- +- +[0-9.]+ ms +[0-9.]+ ms +- +-\n"));
+}
+
+TEST_F(drill_test, does_not_cut_after_the_network_has_failed) {
+    begin({});
+    run_a_step();
+    nodes_[0].state.runs_on = watch::carrier::both;
+    run_until_done();
+    EXPECT_EQ(nodes_[0].cuts, 0U);
+    EXPECT_THAT(script_->result().failures, Contains(HasSubstr("failed before the cut")));
+}
+
+TEST_F(drill_test, a_node_that_has_given_up_does_not_cut) {
+    drill_plan plan;
+    plan.for_all = true;
+    begin(plan);
+    run_a_step();
+    event(2, kind::ring_lost);
+    run_until_done();
+    EXPECT_EQ(nodes_[1].cuts, 0U);
+    EXPECT_THAT(script_->result().failures, Contains(HasSubstr("n2: the ring lost")));
+}
+
+TEST_F(drill_test, holds_the_agents_of_all_nodes_until_the_network_is_back) {
+    begin({});
+    run_to(drill_stage::during);
+    while (script_->stage() == drill_stage::during) {
+        run_a_step();
+        for (const auto& each : nodes_) {
+            ASSERT_GT(each.held_until, now_ + 4s);
+            ASSERT_EQ(each.held_for, 1U);
+        }
+    }
+    event(2, kind::network_back);
+    EXPECT_EQ(nodes_[1].held_until, now_ + 5s);
+}
+
+TEST_F(drill_test, the_hold_ends_by_itself_if_the_drill_hangs) {
+    begin({});
+    run_to(drill_stage::during);
+    const auto cut_at = now_;
+    for (; now_ < cut_at + 60s; now_ += 100ms) {
+        act(2, nodes_[1].participant.tick(nodes_[1].state, now_));
+    }
+    EXPECT_GT(nodes_[1].held_until, cut_at + script_->hold());
+    EXPECT_LE(nodes_[1].held_until, cut_at + script_->hold() + 14s);
 }
 
 TEST_F(drill_test, an_interrupted_drill_restores_the_network_first) {
@@ -315,7 +383,7 @@ TEST_F(drill_test, an_interrupted_drill_restores_the_network_first) {
 TEST_F(drill_test, no_node_joins_a_drill_that_exceeds_the_limits) {
     begin({});
     deliver();
-    drill_participant other(102, "n2");
+    drill_participant other(102, names);
     drill_begin greedy{1, 100'000, 1024, 60'000, 2'000, {member(2)}};
     other.on_message(member(1), greedy, nodes_[1].state, now_);
     EXPECT_FALSE(other.is_active());
@@ -345,23 +413,25 @@ TEST_F(drill_test, only_the_first_of_two_concurrent_drills_continues) {
     deliver();
     // Node 1 starts a drill in which another process on n2 takes part. `watching`, also on n2,
     // takes no part in the drill but knows about it.
-    drill_participant watching(102, "n2");
+    drill_participant watching(102, names);
     const drill_begin first{7, 100, 1024, 60'000, 2'000, {member(1), {2, 999}}};
     const drill_begin second{8, 100, 1024, 60'000, 2'000, {member(1), member(2)}};
     watching.on_message(member(1), first, nodes_[1].state, now_);
-    EXPECT_THAT(watching.refusal(now_), HasSubstr("another drill in progress, started on node 1"));
+    EXPECT_THAT(watching.refusal(now_), HasSubstr("another drill in progress, started on n1"));
+    EXPECT_EQ(watching.running_on(now_), "n1");
+    EXPECT_EQ(watching.running_on(now_ + 61s), "");
     watching.on_message(member(3), second, nodes_[1].state, now_);
     EXPECT_FALSE(watching.is_active());
     EXPECT_EQ(watching.problem(), "");
     // The process that starts the second drill learns from its own participant that another drill
     // is in progress, and cuts no network.
-    drill_participant beginner(102, "n2");
+    drill_participant beginner(102, names);
     beginner.on_message(member(1), first, nodes_[1].state, now_);
     beginner.on_message(member(2), second, nodes_[1].state, now_);
     EXPECT_FALSE(beginner.is_active());
     EXPECT_TRUE(beginner.has_yielded());
     EXPECT_FALSE(watching.has_yielded());
-    EXPECT_THAT(beginner.problem(), HasSubstr("another drill in progress, started on node 1"));
+    EXPECT_THAT(beginner.problem(), HasSubstr("another drill in progress, started on n1"));
     // A drill ends with its end message, with the exit of the process that started it, or when its
     // time is up.
     auto until_end = watching;
@@ -411,7 +481,7 @@ TEST(cut_script, contains_addresses_ports_and_the_kernel_timeout) {
     EXPECT_THAT(script, HasSubstr("add table inet diskhb_drill\ndelete table inet diskhb_drill\n"));
 }
 
-TEST(network_paths, omit_rings_and_invalid_addresses) {
+TEST(network_paths, omit_rings_and_zones_and_are_cut_only_if_all_are_valid) {
     corosync::link_report report;
     report.others.resize(1);
     auto& links = report.others[0].links;
@@ -419,12 +489,18 @@ TEST(network_paths, omit_rings_and_invalid_addresses) {
     links[1] = {true, true, "10.1.0.1", "10.1.0.2"};
     links[2] = {true, true, "10.2.0.1", "x; flush ruleset"};
     links[3] = {false, false, "10.3.0.1", "10.3.0.2"};
+    links[4] = {true, true, "2001:db8::1%2", "2001:db8::2%2"};
     corosync::corosync_conf conf;
     for (auto& link : conf.links) {
         link.port = 5405;
     }
-    const auto paths = network_paths(report, conf, {1});
-    ASSERT_EQ(paths.size(), 1U);
+    EXPECT_THAT(why_not_able_to_cut(network_paths(report, conf, {1})),
+                HasSubstr("'x; flush ruleset'"));
+    EXPECT_THAT(why_not_able_to_cut({}), HasSubstr("no addresses"));
+    const auto paths = network_paths(report, conf, {1, 2});
+    EXPECT_THAT(why_not_able_to_cut(paths), testing::Not(HasSubstr("cannot be cut")));
+    ASSERT_EQ(paths.size(), 2U);
+    EXPECT_EQ(paths[1].local_address + " " + paths[1].peer_address, "2001:db8::1 2001:db8::2");
     EXPECT_EQ(paths[0].peer_address, "10.0.0.2");
     EXPECT_EQ(paths[0].port, 5405);
 }

@@ -28,7 +28,8 @@ class drill_page_test : public testing::Test {
     drill_page_test() {
         drill::drill_plan plan;
         plan.participants = {{1, 10}, {2, 10}};
-        record_.trace.emplace(plan, watch::node_names{{1, hostile}, {2, "n2"}}, state_, at(0));
+        plan.names = {{1, hostile}, {2, "n2"}};
+        record_.trace.emplace(plan, state_, at(0));
     }
 
     static watch::steady_time at(int ms) { return watch::steady_time(milliseconds(ms)); }

@@ -98,6 +98,22 @@ TEST(verdict, is_network_lost_on_the_node_that_lost_it_and_ok_on_the_others) {
     EXPECT_EQ(other.reason, "reachable only over the volume: n3");
 }
 
+TEST(verdict, overlooks_only_what_a_drill_explains) {
+    const auto drilled = [](const view& seen, std::uint32_t node_id) {
+        return to_attributes(
+            judge(without_drill(facts_of(seen.status(), seen.links(), ""), node_id)));
+    };
+    const auto healthy = to_attributes(view{.peers = {well, well}}.judged());
+    EXPECT_EQ(drilled({.peers = {cut, cut}}, 0), healthy);
+    EXPECT_EQ(drilled({.peers = {cut, cut}}, 1), healthy);
+    EXPECT_EQ(drilled({.peers = {well, cut}}, 3), healthy);
+    for (const auto& fault :
+         {view{.peers = {cut, well}}, view{.peers = {well, gone}}, view{.peers = {silent, well}},
+          view{.peers = {late, well}}, view{.ring_state = "volume_lost", .peers = {gone, gone}}}) {
+        EXPECT_EQ(drilled(fault, 3), to_attributes(fault.judged()));
+    }
+}
+
 TEST(verdict, is_network_lost_on_both_of_two_nodes) {
     EXPECT_EQ((view{.peers = {cut}}.judged().how), verdict::network_lost);
 }

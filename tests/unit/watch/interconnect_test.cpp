@@ -257,5 +257,14 @@ TEST(event_text, names_the_affected_nodes_and_the_path_in_use) {
               "n2 is not reachable over the network; it is avoided");
 }
 
+TEST(state_text, says_what_the_cluster_runs_on_only_if_that_is_known) {
+    interconnect_state state{corosync_state::running, carrier::ring, true, 1, {1, 2},
+                             {{2, true, false, true}}};
+    EXPECT_EQ(state_text(state, {{2, "n2"}}),
+              "quorate, on the ring; not reachable over the network: n2");
+    state.corosync = corosync_state::silent;
+    EXPECT_EQ(state_text(state, {}), "the state is unknown: Corosync is silent");
+}
+
 }  // namespace
 }  // namespace diskhb::watch
