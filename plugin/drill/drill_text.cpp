@@ -87,7 +87,7 @@ std::string checks_text(const std::vector<finding>& checks) {
     return folded(text, terminal_width());
 }
 
-std::vector<control::drill_check_output> output_of(const std::vector<finding>& checks) {
+std::vector<control::drill_check_output> checks_output(const std::vector<finding>& checks) {
     std::vector<control::drill_check_output> output;
     for (const auto& each : checks) {
         output.push_back({each.subject, answer_of(each) == answer::yes,

@@ -13,7 +13,7 @@
 namespace diskhb::cli {
 
 std::string checks_text(const std::vector<finding>& checks);
-std::vector<control::drill_check_output> output_of(const std::vector<finding>& checks);
+std::vector<control::drill_check_output> checks_output(const std::vector<finding>& checks);
 
 // For example "1300 ms"; "-" if nothing was detected.
 std::string detection_text(const std::optional<std::uint32_t>& ms);

@@ -244,7 +244,7 @@ class drill_run {
         const auto checks = check_drill(facts_);
         const bool is_safe_now = is_safe(checks);
         record_.output.refused = !is_safe_now;
-        record_.output.checks = output_of(checks);
+        record_.output.checks = checks_output(checks);
         if (is_safe_now && !command_.check_only) {
             start();
             return;
