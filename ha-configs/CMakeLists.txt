@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Units, rules and examples for administrators, and the Debian packages (see build-packages).
-install_for_prefix(FILE ${DISKHB_UNIT_DIR} diskhb diskhbd.service diskhb-quorumd.service
-    diskhb-copyd.service diskhb-metrics.service diskhb-watch.service diskhb-storage.service
-    diskhb-drill.service diskhb-drill.timer)
-install_for_prefix(PROGRAM ${DISKHB_LIBEXEC_DIR} diskhb trigger-volumes package-hook)
+install_for_prefix(FILE ${DISKHB_UNIT_DIR} diskhb units/diskhbd.service units/diskhb-quorumd.service
+    units/diskhb-copyd.service units/diskhb-metrics.service units/diskhb-watch.service units/diskhb-storage.service
+    units/diskhb-drill.service units/diskhb-drill.timer)
+install_for_prefix(PROGRAM ${DISKHB_LIBEXEC_DIR} diskhb units/trigger-volumes package-hook)
 install(PROGRAMS check-agents-removal DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)
-install_for_prefix(FILE ${DISKHB_UDEV_DIR} diskhb 66-diskhb.rules)
-install(FILES diskhb.sysusers DESTINATION lib/sysusers.d RENAME diskhb.conf COMPONENT diskhb)
+install_for_prefix(FILE ${DISKHB_UDEV_DIR} diskhb units/66-diskhb.rules)
+install(FILES units/diskhb.sysusers DESTINATION lib/sysusers.d RENAME diskhb.conf COMPONENT diskhb)
 # Corosync and the daemons look in /etc, whatever the prefix.
-install(FILES corosync-uidgid DESTINATION /etc/corosync/uidgid.d RENAME diskhb COMPONENT diskhb)
+install(FILES units/corosync-uidgid DESTINATION /etc/corosync/uidgid.d RENAME diskhb COMPONENT diskhb)
 install(DIRECTORY DESTINATION /etc/diskhb COMPONENT diskhb)
 install(FILES bash-completion DESTINATION share/bash-completion/completions RENAME diskhb
     COMPONENT diskhb)
@@ -20,11 +20,14 @@ foreach(daemon diskhbd diskhb-quorumd diskhb-copyd)
         DESTINATION share/bash-completion/completions COMPONENT diskhb)
 endforeach()
 install(FILES
-    corosync-beside-sbd.conf corosync-quorum.conf corosync-two-sites.conf corosync.conf iscsid.conf
-    multipath.conf diskhb-beside-sbd.toml diskhb-quorum.toml diskhb-two-sites.toml diskhb.toml
-    grafana-dashboard.json prometheus-alerts.yml pacemaker-three-nodes.crm pacemaker-two-nodes.crm nvme-connect.sh
-    pacemaker-three-nodes.sh diskhb-routes.nft firewall.nft beside-sbd.sfdisk beside-sbd.default
-    65-diskhb-names.rules README.md diskhb-copy-dd
+    examples/corosync-beside-sbd.conf examples/corosync-quorum.conf examples/corosync-two-sites.conf
+    examples/corosync.conf examples/iscsid.conf examples/multipath.conf
+    examples/diskhb-beside-sbd.toml examples/diskhb-quorum.toml examples/diskhb-two-sites.toml
+    examples/diskhb.toml examples/grafana-dashboard.json examples/prometheus-alerts.yml
+    examples/pacemaker-three-nodes.crm examples/pacemaker-two-nodes.crm examples/nvme-connect.sh
+    examples/pacemaker-three-nodes.sh examples/diskhb-routes.nft examples/firewall.nft
+    examples/beside-sbd.sfdisk examples/beside-sbd.default examples/65-diskhb-names.rules
+    examples/README.md examples/diskhb-copy-dd
     DESTINATION share/doc/diskhb/examples COMPONENT diskhb)
 # The manual is installed in one folder, which messages name, so its links are adapted.
 find_program(SED sed REQUIRED)
@@ -41,7 +44,7 @@ install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
 foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/emergency admin/faulty-network
         admin/messages admin/metrics
         admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/routes
-        admin/security admin/storage admin/suitable-storage admin/timers admin/troubleshooting admin/two-sites
+        admin/security admin/status admin/storage admin/suitable-storage admin/timers admin/troubleshooting admin/two-sites
         design/architecture design/channel design/path-choice
         design/engine design/format design/glossary design/hacking
         design/library design/quorum design/replication design/timeouts)
@@ -53,8 +56,8 @@ endforeach()
 install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/admin/drill-timeline.png
     ../diskhb/doc/admin/measure-report.png DESTINATION share/doc/diskhb COMPONENT diskhb)
 
-install(FILES corosync-qdevice.service DESTINATION ${DISKHB_UNIT_DIR} COMPONENT qdevice-shim)
-install_for_prefix(PROGRAM sbin qdevice-shim corosync-qdevice-tool)
+install(FILES units/corosync-qdevice.service DESTINATION ${DISKHB_UNIT_DIR} COMPONENT qdevice-shim)
+install_for_prefix(PROGRAM sbin qdevice-shim units/corosync-qdevice-tool)
 
 # --- Debian packages ---------------------------------------------------------------------------
 # cpack does not build all targets first (CMAKE_SKIP_INSTALL_ALL_DEPENDENCY): no package contains

@@ -7,6 +7,6 @@ s#\]\(\.\./\.\./admin/#](../#g
 s#\]\((diskhb/doc/|\.\./)?(admin|design)/#](#g
 s#\]\((diskhb/doc/|\.\./)CHANGELOG#](CHANGELOG#g
 s#\]\((\.\./)+README#](README#g
-s#\]\((\.\./)*ha-configs/#](examples/#g
+s#\]\((\.\./)*ha-configs/examples/#](examples/#g
 # Sources and tests are not installed: only the text of such a link stays.
 s#\[([^]]*)\]\((\.\./\.\./|tests/|LICENSE)[^)]*\)#\1#g

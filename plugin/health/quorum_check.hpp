@@ -21,8 +21,8 @@
 
 namespace diskhb::cli {
 
-// WatchdogSec + RestartSec of ha-configs/diskhb-quorumd.service: the time within which systemd
-// restarts a daemon that hangs.
+// WatchdogSec + RestartSec of ha-configs/units/diskhb-quorumd.service: the time within which
+// systemd restarts a daemon that hangs.
 inline constexpr std::chrono::milliseconds unit_restart{6000};
 
 struct quorum_volume_facts {

@@ -85,7 +85,7 @@ install_later() {
     layer machine && mount -t proc proc machine/proc && mount -t sysfs sysfs machine/sys || return 1
     DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8 chroot machine \
         sh -c 'dpkg -i /var/cache/apt/archives/*.deb' || return 1
-    cp "$root/ha-configs/beside-sbd.default" machine/etc/default/sbd
+    cp "$root/ha-configs/examples/beside-sbd.default" machine/etc/default/sbd
 }
 unlayer() { # NAME...: unmounts these layers and everything mounted in them
     local name

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Pacemaker, with SBD on another partition of the ring's disk, as in ha-configs/beside-sbd.*"""
+"""Pacemaker, with SBD on another partition of the ring's disk, as in ha-configs/examples/beside-sbd.*"""
 
 from cluster import (DUMMY, EXAMPLES, STORAGE, Failed, boot_of, expect, expect_restart, expect_takeover, last, on_both,
                      online, start_pacemaker, whole, without)

@@ -58,7 +58,7 @@ logging {
     to_syslog: yes
 }
 """
-# Those of ha-configs/corosync.conf, doubled: an emulated processor is that slow.
+# Those of ha-configs/examples/corosync.conf, doubled: an emulated processor is that slow.
 INTERFACES = """    interface {
         linknumber: 0
         knet_link_priority: 10

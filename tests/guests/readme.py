@@ -32,7 +32,7 @@ def readme(lab):
     expect(120, "both nodes are members", lambda: all(last(node)["members"] == [1, 2] for node in lab.nodes))
 
     # The partitions of the example, and two for other checks: an LVM volume group, and a volume that pcs sets up.
-    with open(f"{HERE}/../../ha-configs/beside-sbd.sfdisk", encoding="utf-8") as example:
+    with open(f"{HERE}/../../ha-configs/examples/beside-sbd.sfdisk", encoding="utf-8") as example:
         layout = example.read() + 'size=300MiB, name="lvm"\nsize=256MiB, name="other"\n'
     lab.write("/tmp/layout", layout, [lab.n1])
     lab.n1.run("sfdisk /dev/sda </tmp/layout && udevadm settle")

@@ -6,7 +6,7 @@
      n3 eth0 ─┘            └─ n2 eth0
 
 n2 forwards the packets and translates their addresses, with the rules of
-ha-configs/diskhb-routes.nft. The outside host has no route to the cluster's own addresses. It
+ha-configs/examples/diskhb-routes.nft. The outside host has no route to the cluster's own addresses. It
 serves a folder over HTTP and HTTPS.
 """
 import os
@@ -18,7 +18,7 @@ from sandbox import Holder, LabError, spawn, wait_until
 
 ADDRESS = "192.0.2.80"
 ADDRESS6 = "fd02::80"
-NFT = os.path.join(SOURCE, "ha-configs/diskhb-routes.nft")
+NFT = os.path.join(SOURCE, "ha-configs/examples/diskhb-routes.nft")
 HERE = os.path.dirname(os.path.abspath(__file__))
 
 

@@ -132,6 +132,6 @@ def diskhb(node, *words):
 def add_shim(lab):
     """Installs the files of the package diskhb-qdevice-shim."""
     for node in lab.nodes:
-        node.run(["install", "-m", "644", f"{SOURCE}/ha-configs/corosync-qdevice.service",
+        node.run(["install", "-m", "644", f"{SOURCE}/ha-configs/units/corosync-qdevice.service",
                   "/etc/systemd/system/"])
-        node.run(["install", "-m", "755", f"{SOURCE}/ha-configs/corosync-qdevice-tool", "/usr/sbin/"])
+        node.run(["install", "-m", "755", f"{SOURCE}/ha-configs/units/corosync-qdevice-tool", "/usr/sbin/"])

@@ -134,7 +134,7 @@ def prepare(lab, stand_ins=("systemctl", "scp", "sftp", "ssh")):
         _write(node, "/run/sftp", SFTP, 0o755)
         _write(node, "/run/ssh", SSH, 0o755)
         _write(node, "/etc/hosts", "127.0.0.1 localhost\n" + hosts)
-        node.run(["sh", "-ec", SETUP.format(units=os.path.join(lab.source(), "ha-configs"),
+        node.run(["sh", "-ec", SETUP.format(units=os.path.join(lab.source(), "ha-configs/units"),
                                             build=lab.build(), stand_ins=" ".join(stand_ins))])
 
 

@@ -19,7 +19,7 @@ from quorum_scenario import (FORMING_MS, SYNCING_MS, detection_ms, hold, patienc
 
 # quorum_watch polls the device every 20 ms. On a busy machine, it may notice a change later.
 SLACK_MS = 100
-# systemd's RestartSec in ha-configs/diskhb-quorumd.service.
+# systemd's RestartSec in ha-configs/units/diskhb-quorumd.service.
 RESTART_S = 1
 
 

@@ -14,7 +14,7 @@ from volume_sets import another_volume, change_step, write_volumes
 
 DAEMON = "diskhb-quorumd"
 LOG = "/var/log/diskhb-quorumd.log"
-# RestartSec in ha-configs/diskhb-quorumd.service.
+# RestartSec in ha-configs/units/diskhb-quorumd.service.
 RESTART_S = 1
 
 

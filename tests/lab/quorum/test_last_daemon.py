@@ -9,7 +9,7 @@ import time
 from quorum_scenario import hold, run_quorum, times
 from sandbox import wait_until
 
-# systemd's RestartSec in ha-configs/diskhb-quorumd.service.
+# systemd's RestartSec in ha-configs/units/diskhb-quorumd.service.
 RESTART_S = 1
 
 

@@ -12,7 +12,7 @@ from sandbox import wait_until
 from scenario import run, wait_link
 from test_drill import FAILED, begin, diskhb, start_watch
 
-UNIT = os.path.join(os.path.dirname(__file__), "../../../ha-configs/diskhb-drill.service")
+UNIT = os.path.join(os.path.dirname(__file__), "../../../ha-configs/units/diskhb-drill.service")
 # Sends the header of an SCTP packet to knet's port. A raw socket needs no SCTP in the kernel.
 SEND_SCTP = ["/usr/bin/python3", "-c", f"""import socket, struct
 socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_SCTP).sendto(

@@ -103,7 +103,7 @@ class Administrator:
 
     def start_unit(self, node, unit):
         """Starts a daemon like the example unit, and waits until it works."""
-        with open(os.path.join(SOURCE, f"ha-configs/{unit}.service"), encoding="utf-8") as file:
+        with open(os.path.join(SOURCE, f"ha-configs/units/{unit}.service"), encoding="utf-8") as file:
             command = re.search(r"^ExecStart=(.*)$", file.read(), re.MULTILINE).group(1)
         argv = command.replace("/usr/sbin", f"{self.prefix}/sbin").split()
         argv = [word for word in argv if not word.startswith("$")]

@@ -28,7 +28,7 @@ case $(cat {mode}) in
     hang) exec sleep 1000 ;;
     die) kill -KILL $$ ;;
 esac
-exec {source}/ha-configs/diskhb-copy-dd "$1"
+exec {source}/ha-configs/examples/diskhb-copy-dd "$1"
 """
 
 

@@ -20,7 +20,7 @@ using testing::IsEmpty;
 using testing::Not;
 
 std::string file(const std::string& name) {
-    std::ifstream input(source_path("ha-configs/" + name));
+    std::ifstream input(source_path("ha-configs/examples/" + name));
     return {std::istreambuf_iterator<char>(input), {}};
 }
 

@@ -206,7 +206,7 @@ TEST(timer_check, refuses_transports_without_links) {
 }
 
 TEST(timer_check, accepts_the_shipped_configuration) {
-    const auto conf = read_corosync_conf(source_path("ha-configs/corosync.conf"));
+    const auto conf = read_corosync_conf(source_path("ha-configs/examples/corosync.conf"));
     const auto advised = advise_timers(fast, static_cast<unsigned>(conf.nodes.size()));
     for (const auto& each : check_timers(conf, 1, fast, advised)) {
         ADD_FAILURE() << each.subject << " " << each.value << ": " << each.text;

@@ -41,7 +41,8 @@ milliseconds detection_of(unsigned nodes, int token_ms = 0) {
 
 // Returns the number that follows `prefix` in a file of ha-configs.
 long configured(const std::string& name, const std::string& prefix) {
-    std::ifstream file(source_path("ha-configs/" + name));
+    std::ifstream file(source_path(
+        (name.ends_with(".service") ? "ha-configs/units/" : "ha-configs/examples/") + name));
     const std::regex setting(" *" + prefix + "(\\d+)");
     for (std::string line; std::getline(file, line);) {
         std::smatch parts;
@@ -221,7 +222,7 @@ TEST(timeouts_doc, draws_time_lines_with_the_times_of_the_code) {
 
 // Whether the example systemd unit contains this line.
 bool unit_says(const std::string& wanted) {
-    std::ifstream file(source_path("ha-configs/diskhb-quorumd.service"));
+    std::ifstream file(source_path("ha-configs/units/diskhb-quorumd.service"));
     for (std::string line; std::getline(file, line);) {
         if (line == wanted) {
             return true;
