@@ -203,7 +203,8 @@ agent_monitor() {
 
 # Pacemaker lists a degraded result as a failed action until a cleanup, so a healthy monitor makes one, if
 # such a result is listed. The probe that follows finds the resource running: nothing restarts. The cleanup
-# cancels this monitor and kills its process group, so it runs later, in a session of its own.
+# cancels this monitor and kills its process group, so it runs later, in a session of its own. It may
+# miss its target while another node cleans up, so monitors repeat this until the CIB has no such result.
 forget_degraded() {
     [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] && [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ] &&
         [ ! -e "$(state_file).clean" ] && touch "$(state_file).clean" || return 0
@@ -212,10 +213,10 @@ forget_degraded() {
         timeout 20 cibadmin --query --xpath \
             "//node_state[@uname=\"$2\"]//lrm_resource[@id=\"$1\"]/lrm_rsc_op[@rc-code=\"$3\"]"
         case $? in
-            0) timeout 20 crm_resource --cleanup --force --resource "$1" --node "$2" || rm -f "$4" ;;
-            105) ;; # CRM_EX_NOSUCH
-            *) rm -f "$4" ;; # the next monitor tries again
-        esac' sh "$OCF_RESOURCE_INSTANCE" "$OCF_RESKEY_CRM_meta_on_node" "$OCF_DEGRADED" "$(state_file).clean" \
+            105) exit ;; # CRM_EX_NOSUCH
+            0) timeout 20 crm_resource --cleanup --force --resource "$1" --node "$2" ;;
+        esac
+        rm -f "$4"' sh "$OCF_RESOURCE_INSTANCE" "$OCF_RESKEY_CRM_meta_on_node" "$OCF_DEGRADED" "$(state_file).clean" \
         </dev/null >/dev/null 2>&1 &
 }
 

@@ -4,7 +4,6 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "plugin/control/cluster_output.hpp"
 #include "plugin/drill/drill_check.hpp"

@@ -185,7 +185,6 @@ drill_result drill_script::result() const {
     if (stage_ == drill_stage::done && !has_returned_) {
         result.failures.push_back("the network did not come back on this node; see diskhb status");
     }
-    const bool was_cut = stopped_.empty();
     for (const auto& each : plan_.participants) {
         const auto found = reports_.find(each.node_id);
         if (found == reports_.end()) {
@@ -196,7 +195,7 @@ drill_result drill_script::result() const {
         }
         const auto& report = found->second;
         judge(report, each.node_id, result);
-        if (was_cut && !report.detected_ms) {
+        if (stopped_.empty() && !report.detected_ms) {
             result.failures.push_back(fmt::format(
                 "{} did not notice the loss of the network; repeat the drill with more --seconds",
                 name(each.node_id)));

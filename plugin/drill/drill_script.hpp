@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "plugin/drill/drill_participant.hpp"
-#include "plugin/watch/interconnect.hpp"
 
 namespace diskhb::drill {
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "plugin/control/finding.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 
