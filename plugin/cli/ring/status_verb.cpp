@@ -2,6 +2,7 @@
 // diskhb status: prints the state of the running diskhbd, its rings and peers.
 #include <fmt/format.h>
 
+#include <unistd.h>
 #include <cstdio>
 #include <future>
 #include <memory>
@@ -234,11 +235,15 @@ int run_status(const status_command& command) {
     control::json reply;
     try {
         reply = status_reply(command.socket, "diskhbd");
-    } catch (const setup_error&) {
+    } catch (const setup_error& problem) {
         // Print the state of the cluster even if diskhbd is not responding, because that is when it
         // matters most.
         if (command.cluster && !command.json) {
             fmt::print("{}", folded(cluster.text, terminal_width()));
+        }
+        // A person has read the cause in the summary.
+        if (!command.json && isatty(STDOUT_FILENO) == 1) {
+            return problem.exit_code();
         }
         (void)std::fflush(stdout);
         throw;
