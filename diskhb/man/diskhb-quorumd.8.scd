@@ -75,8 +75,8 @@ _quorum_votes_ other than 1, nor a _quorum.expected_votes_ that differs from the
 on all volumes (*diskhb slot list*). *diskhb quorum check* reports all errors at once.
 
 At its start and after each reload the daemon compares the active settings of the device with those
-in the file, and ends if they differ. To activate the file, run *corosync-cfgtool -R* on one node, and then start the
-daemons. *corosync-quorumtool* shows the device under the name _disk_.
+in the file, and ends if they differ. A device that Corosync does not count yet is no difference. So to add the device,
+start the daemons on all nodes, and then run *corosync-cfgtool -R* on one. *corosync-quorumtool* shows the device under the name _disk_.
 
 _take_ms_ is calculated from _token_ and _consensus_. If *corosync-cfgtool -R* or a new node raises them in a running
 cluster, the daemon uses the longer times at once, and logs this. It uses shorter times only after a restart.
@@ -189,7 +189,7 @@ With a _quorum.device.model_ in corosync.conf, *pcs cluster start*, *stop* and *
 enable the unit _corosync-qdevice_, regardless of the model, and fail if it does not exist. The package
 diskhb-qdevice-shim contains a unit of that name that represents diskhb-quorumd; without it, use systemctl for
 Corosync and Pacemaker. *pcs quorum device add model disk* needs *--force*. crmsh does not change models other than net,
-but *crm cluster join* and *remove* set _two_node_: remove it again. *diskhb setup*, see diskhb(8), does this correctly.
+but *crm cluster join* and *remove* set _two_node_: remove it again.
 
 # LIMITS
 

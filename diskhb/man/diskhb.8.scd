@@ -6,6 +6,14 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 # SYNOPSIS
 
+*diskhb setup* --volume _VOLUME_ [--quorum] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--network _NETWORK_] [--link _N_] [--json]
+
+*diskhb setup* --remove [--all | --local] [--pcs | --crm] [--apply] [--keep-timers] [--json]
+
+*diskhb status* [-v] [--cluster [--pacemaker-helper _PATH_]] [--config _FILE_] [--socket _PATH_] [--json]
+
+*diskhb check* [--local] [--json | --nagios | --ring-idle] [--config _FILE_] [--socket _PATH_]
+
 *diskhb format* _VOLUME_ --cluster _NAME_ [--slots _N_] [--ring-size _SIZE_] [--force] [--json]
 
 *diskhb format* _VOLUME_ --copy-of _ORIGINAL_ [--force] [--json]
@@ -18,21 +26,19 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb capture* _VOLUME_ -w _FILE_ [--node _NODE_]... [--live [--duration _SECONDS_]] [-c _N_] [--here _ID_]... [--corosync-conf _FILE_] [--json]
 
-*diskhb status* [--cluster [--config _FILE_] [--pacemaker-helper _PATH_]] [--socket _PATH_] [--json]
-
 *diskhb ping* _NODE_ [-c _N_] [-i _SECONDS_] [-W _SECONDS_] [--ring _INTERFACE_] [--socket _PATH_] [--json]
 
 *diskhb copy now* [--ring _INTERFACE_] [--from _ID_] [--wait] [--timeout _SECONDS_] [--socket _PATH_] [--json]
 
 *diskhb copy status* [--socket _PATH_] [--json | --attributes [--behind-max _SECONDS_]]
 
-*diskhb measure* _VOLUME_ [--seconds _N_] [--read-only] [--corosync _FILE_] [--link _N_] [--nodes _N_] [--socket _PATH_] [--report _FILE_] [--json]
+*diskhb measure* [_VOLUME_] [--seconds _N_] [--read-only] [--corosync _FILE_] [--link _N_] [--nodes _N_] [--socket _PATH_] [--report _FILE_] [--json]
 
 *diskhb verdict* [--ring _INTERFACE_] [--socket _PATH_] [--config _FILE_] [--json | --attributes]
 
 *diskhb metrics* [--output _FILE_ | --listen _ADDRESS_:_PORT_] [--socket _PATH_] [--quorum-socket _PATH_]
 
-*diskhb maintenance* [on | off [--timeout _SECONDS_]] [--config _FILE_] [--socket _PATH_] [--quorum-socket _PATH_] [--copy-socket _PATH_] [--json]
+*diskhb maintenance* [on | off [--all] [--timeout _SECONDS_]] [--config _FILE_] [--socket _PATH_] [--quorum-socket _PATH_] [--copy-socket _PATH_] [--json]
 
 *diskhb top* [-i _SECONDS_] [-c _N_] [--socket _PATH_] [--quorum-socket _PATH_]
 
@@ -41,12 +47,6 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 *diskhb drill* [--all] [--check | --scheduled] [--seconds _N_] [--settle _N_] [--rate _N_] [--size _BYTES_] [--config _FILE_] [--socket _PATH_] [--report _FILE_] [--json]
 
 *diskhb report* [-o _FILE_ | --print] [--local | --node _HOST_...] [--hours _N_] [--timeout _SECONDS_] [--no-journal] [--config _FILE_] [--json]
-
-*diskhb setup* --pcs | --crm --volume _VOLUME_ [--apply] [--quorum] [--network _NETWORK_] [--link _N_] [--no-agents] [--no-peers]
-
-*diskhb setup* --pcs | --crm --remove [--apply] [--keep-timers]
-
-*diskhb setup* --check [--json]
 
 *diskhb quorum status* [--socket _PATH_] [--json | --attributes]
 
@@ -69,7 +69,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 # VERBS
 
 *format* _VOLUME_ --cluster _NAME_
-	Formats a volume for the cluster _NAME_ (_cluster_name_ in corosync.conf). Writes zeros to the start and the
+	Formats a volume for the cluster _NAME_ (_cluster_name_ in corosync.conf, printable ASCII). Writes zeros to the start and the
 	end of the device, to the tables of all nodes and to the start of each log (to the whole logs if _VOLUME_ is a
 	file), reads them back, and writes the first superblock last. An interrupted format leaves either no volume or a
 	complete one.
@@ -79,7 +79,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	too small; or if it holds a file system, a partition table, other data that *blkid*(8) recognizes, an *sbd*(8) header,
 	a diskhb volume, or anything but zeros in its first or last MiB or where it would be written. It names the data of
 	sanlock, OpenSVC, GPFS, VxVM and tar. It cannot see whether SBD or a file system uses the device on another node: check that before you
-	use *--force*.
+	use *--force*. Prefer a labelled partition to a whole disk, on which *blkid*(8) shows nothing.
 
 	*--slots* _N_
 		The number of nodes that the volume has room for, 2 to 128 (96 if the device has 4 KiB blocks). Default 16.
@@ -205,21 +205,26 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		_unknown_), the numbers of packets written and left out, and the missing packets.
 
 *status*
-	Shows the rings of the running *diskhbd*. For each peer it shows whether it is alive, when it was last heard, the
+	Shows in one line whether the cluster is _protected_, _degraded_, _not protected_ or _unknown_, with the reason and what to
+	do. Then one row for each node: _network_ and _ring_ (ok, lost, partial, faulty, down), _volume_ (ok, lost, silent,
+	maintenance) and _vote_ (yes, no); _status.md_ of the documentation explains the words. The exit code is 0 if diskhbd
+	answers, whatever the state: scripts use *check*.
+
+	*-v*, *--verbose* also shows the rings of the running *diskhbd*. For each peer it shows whether it is alive, when it was last heard, the
 	lost packets, the time until the peer has read a packet (_lag_, a round trip), and whether it reads this node's log. A
 	peer is _late_ if it takes longer than *read_deadline_ms* of diskhb.toml(5). For a ring between two sites it also shows
 	the receive volumes, and how this node's writes are replicated, with lag and last error. A running ring whose volume has
 	not answered for a second is _silent_; values that are then unknown are shown as _(not known)_. It is _impaired_ if its
 	interface is down, or lacks its address or a route. While the network works, a ring carries only pings,
 	and a line says that its volume is read less often; see *poll_spare_ms* in diskhb.toml(5). A terminal that is too
-	narrow for all columns shows only the more important ones. *--json* adds all counters.
+	narrow for all columns shows only the more important ones. *--json* prints this part alone, with all counters.
 
 	_paths_ shows whether Corosync reaches each node over _network_, _ring_ or _none_, and why a link is avoided or the ring
 	stands back: see diskhbd(8), "PATHS". With *peers* = true, it also shows each address of the other nodes as
 	_network_, _ring_ or _NO REPLY_ (it does not answer probes, and its traffic does not use the ring).
 
 	*--cluster*
-		Also shows the state that every node of the cluster reports: whether it is quorate, whether it runs on network or
+		Like *--verbose*, and also shows the state that every node of the cluster reports: whether it is quorate, whether it runs on network or
 		ring, the nodes that it reaches over each and hears on the volume, and its failed rings. The request goes over
 		Corosync (process group _diskhb_), and each node answers on which *diskhb watch --serve* runs. It takes at most
 		three seconds, or five if Corosync does not answer. Nodes that do not answer are marked; values that a node does
@@ -234,17 +239,40 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Both are shown even if diskhbd does not answer; the exit code depends on diskhbd alone.
 
 	*--config* _FILE_
-		With *--cluster*: the configuration that names the cluster. Default: _/etc/diskhb/diskhb.toml_.
+		The configuration that names the cluster. Default: _/etc/diskhb/diskhb.toml_.
 
 	*--pacemaker-helper* _PATH_
 		With *--cluster*: the program that queries Pacemaker. Default: _/usr/libexec/diskhb/pacemaker-state_.
+
+*check*
+	Checks configuration, ring, quorum, storage and firewall, on this node and, through diskhb-watch.service, on the others,
+	and compares their corosync.conf. Each finding is an _error_, _unknown_ (the check was not possible), _advice_ or _note_,
+	and names a fix. Exits with 0 if the cluster is protected and there is neither error nor unknown, and otherwise with 1.
+	Storage paths, the quorum volumes and Pacemaker's configuration are checked only on this node. Run it as root.
+
+	*--local*
+		Does not ask the other nodes.
+
+	*--nagios*
+		Prints one line. Exits with 0 (protected), 1 (degraded, or in maintenance), 2 (not protected, or an error) or 3 (unknown).
+
+	*--ring-idle*
+		Only checks that nothing needs the ring now: all nodes are members, they are known to reach each other over a
+		network, and no traffic of *peers* or a route uses the ring. Otherwise exits with 10. With more than two nodes,
+		this needs diskhb-watch.service on the others.
+
+	*--json*
+		Prints _safe_, _unknown_ and _findings_, and the _state_, _reason_ and _nodes_ of *status*.
+
+	*--config* _FILE_
+		Default: _/etc/diskhb/diskhb.toml_.
 
 *ping* _NODE_
 	Measures the round trip from the local daemon to the daemon of _NODE_ (id, or name in corosync.conf) over the volume,
 	without IP. Runs until it is interrupted, and then prints a summary.
 
 	*-c*, *--count* _N_
-		Stops after _N_ pings. Default 0: until interrupted.
+		Stops after _N_ pings, at most 1000000. Default 0: until interrupted.
 
 	*-i*, *--interval* _SECONDS_
 		Seconds between two pings. Default 1.
@@ -287,7 +315,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	*--socket* _PATH_
 		The control socket of diskhb-copyd. Default: _/run/diskhb/diskhb-copyd.sock_.
 
-*measure* _VOLUME_
+*measure* [_VOLUME_]
 	Measures the latency of a volume for the reads and writes of a ring (percentiles 50, 99 and 99.9, and maximum). Prints
 	the timers of knet and totem that suit it, ready for corosync.conf. Also reports each value in the current corosync.conf
 	that is unsafe with such a ring, or that tolerates shorter outages than it could, with a better value. The formulas and
@@ -297,8 +325,11 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	belongs to no node, each at most 500 times a second, so its throughput is not the volume's capacity. The exit code is 0 regardless of findings in corosync.conf. Measure
 	under the expected storage load, and on the slowest node.
 
+	The default _VOLUME_ is that of the first ring in diskhb.toml, or else the first quorum volume. A device that is not
+	formatted is only read; thin storage may then answer faster than it will later.
+
 	*--seconds* _N_
-		Seconds to measure. Default 10. A short measurement can miss the longest stall.
+		Seconds to measure, at most 3600. Default 10. A short measurement can miss the longest stall.
 
 	*--read-only*
 		Measures reads only and writes nothing. Writes are then assumed to take three times as long as reads.
@@ -325,11 +356,15 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	(_off_, _on_, or _incomplete_ with exit code 1) and of its daemons, and which nodes are in maintenance.
 
 	*on* makes diskhb-quorumd, diskhbd and diskhb-copyd of this node close their volumes, in this order. They wait until *off*,
-	also after a reboot. Alerts are quiet meanwhile, and diskhb does not protect the node. Exits with 10 if the node needs the
-	ring or the vote now, or if that is not known, and with 1 if a daemon has not confirmed in time.
+	also after a reboot. Alerts are quiet meanwhile, and diskhb does not protect the node. Exits with 10 if the cluster needs the
+	ring, a route over it or the vote now, during a change of the quorum volumes, or if Corosync or a daemon does not answer.
+	Exits with 1 if a daemon has not confirmed in time.
 
-	*off* lets the daemons use their volumes again. Exits with 1 if rings and vote are not back in time; the maintenance
+	*off* lets the daemons read their configuration and use their volumes again. Exits with 1 if rings and vote are not back in time; the maintenance
 	has ended nevertheless.
+
+	*--all*
+		On all nodes at once, by *ssh*(1). Names the nodes that ssh does not reach, which does not change the exit code.
 
 	*--timeout* _SECONDS_
 		How long *on* waits for each daemon, and *off* for rings and vote. Default: 60.
@@ -338,8 +373,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		diskhb.toml, and the control sockets of diskhbd, diskhb-quorumd and diskhb-copyd.
 
 *verdict*
-	Reports whether this node has lost its network, its storage, or both: _ok_, _network-lost_, _storage-lost_ or
-	_isolated_, with the reason and the state of each node. Queries diskhbd and Corosync. Exits with 0 for _ok_, 1 for the
+	Reports whether this node has lost its network, its storage, or both: _ok_, _network-lost_, _storage-lost_,
+	_isolated_ or _unknown_, with the reason and the state of each node. Queries diskhbd and Corosync. Exits with 0 for _ok_, 1 for the
 	others, and 8 if Corosync does not answer. The rules are in _pacemaker.md_ of the documentation. During maintenance
 	the verdict is _maintenance_, with exit code 0 while the network reaches another node.
 	Also names the services that fail with the network although the ring keeps the cluster together (_needs_network_ in
@@ -352,13 +387,15 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		The configuration that names the rings, if diskhbd does not answer. Default: _/etc/diskhb/diskhb.toml_.
 
 	*--attributes*
-		Prints a line NAME=VALUE for each node attribute that ocf_diskhb_ring(7) sets, and exits with 0.
+		Prints a line NAME=VALUE for each node attribute that ocf_diskhb_ring(7) sets, and exits with 0. During a drill,
+		the paths that it cuts count as working, and a line says _drill=1_.
 
 *watch*
 	Reports whether the cluster runs on network or ring, and each change, within about 100 ms after knet notices it. Prints
 	a line for each event, with the time in UTC and the new state, until SIGTERM or SIGINT. Needs no diskhbd. Only members
 	of the cluster count. A dead node remains a member until totem removes it, so its loss appears as _network-lost_ first.
 	If diskhbd avoids the link or the ring stands back, _network-lost_ and _ring-lost_ name the cause.
+	It also logs the begin and the end of a drill; the events between them end in "a drill is running".
 
 	_started_
 		The state at the start, with all faults.
@@ -400,7 +437,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Interval between two checks of Corosync's links, 20 to 400. Default 100.
 
 	*--serve*
-		Joins the process group _diskhb_: answers *status --cluster*, and takes part in drills that other nodes start. The
+		Joins the process group _diskhb_: answers *status* and *check*, and takes part in drills that other nodes start. The
 		unit diskhb-watch.service uses this option; add further options in _/etc/default/diskhb-watch_.
 
 	*--no-cut*
@@ -411,31 +448,35 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	nodes over Corosync, restores it, and reports whether the ring carried the messages: when each node detected the cut and
 	received messages again, the longest gap, the lost messages (there must be none), and the latency before the cut, on the
 	ring and afterwards. Exits with 0 if the drill passed, 1 if it failed, and 10 if it was refused.
+	The last line begins with _passed:_ or _FAILED:_. A drill moves no resource, and every node's journal marks it.
 
-	Other nodes need *diskhb watch --serve* (systemctl enable --now diskhb-watch). With it, an administrator of one node can
+	Other nodes need *diskhb watch --serve* (diskhb-watch.service, which *setup* starts). With it, an administrator of one node can
 	run a drill on the whole cluster. A drill is refused, with the reason and without touching the network, unless all of
 	these conditions hold: this node and all others are quorate members; all answer, and no other drill runs; every node
 	reaches every other node over network and ring and hears it on the volume; each ring works, and a token could pass round it
-	three times within the token timeout; the timers leave time to switch back if the ring fails; *setup --check* finds no
+	three times within the token timeout; the timers leave time to switch back if the ring fails; *check --local* finds no
 	error; Pacemaker, if it runs, has no failed resource and no node to fence. A check that cannot be made, for example because
-	*crm_mon*(8) does not answer, is UNKNOWN, and also refuses the drill.
+	*crm_mon*(8) does not answer, is UNKNOWN, and also refuses the drill. The drill fails without a cut if the network
+	fails before it, if a node falls silent, or if the 99th percentile of the latency already exceeds a third of the token timeout.
 
 	The cut drops only UDP and SCTP between the addresses and ports of knet's links that are not rings, with a separate nftables
-	table (*inet diskhb_drill*, nft(8)). The network is restored as soon as quorum, a member or the ring is lost, or no message
-	arrives for longer than knet may need. If the drill is interrupted or killed, a guard process in its own session restores
-	it; if that is killed too, the kernel does so when the time is over, because the addresses are in sets with timeouts. Do not
+	table (*inet diskhb_drill*, nft(8)), so ssh keeps working. Only one drill runs at a time; if two start at once, Corosync's
+	message order decides. Each node restores its network as soon as quorum, a member or the ring is lost, or no message
+	arrives for longer than knet may need. If the drill or a watch is interrupted or killed, a guard process in its own session
+	restores it, and the other nodes follow at once; if the guard is killed too, the kernel does so when the time is over, because
+	the addresses are in sets with timeouts. The empty table then stays. Do not
 	start a drill while the network is unstable: for 10 s after the network is back, knet detects a loss up to ten times
 	more slowly.
 
 	With *peers* = true, the cut also drops the probes of diskhbd, so all traffic between the nodes' Corosync addresses, such as
-	that of DLM and DRBD, uses the ring. The drill then opens TCP connections between the nodes, and fails if one is lost or
-	pauses for 4 s.
+	that of DLM and DRBD, uses the ring. The drill then opens a TCP connection between each two nodes, from the source that any
+	program would get, and fails if one is lost, or pauses for 4 s or the whole cut. One that cannot be opened is reported as not measured.
 
 	*--all*
 		Cuts the network of every node, which tests all paths over the ring. Default: of this node alone.
 
 	*--check*
-		Only reports whether a drill would be safe now.
+		Only lists the checks, and reports whether a drill would be safe now.
 
 	*--scheduled*
 		Does nothing and exits with 0 if another drill is running, or has passed within the last hour (_skipped_ in JSON). So
@@ -467,12 +508,13 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 *report*
 	Writes a support bundle: an archive with a directory for each node, which holds versions, the status of the daemons and of
 	Corosync, the results of the checks, the superblocks and tables of the volumes (no contents of packets), addresses, routes,
-	disks, logs, diskhb.toml and corosync.conf. Run it as root. It reaches the other nodes by *ssh*(1), under their names in
-	corosync.conf and without a password. A node that ssh does not reach still shows in the tables, and in _cluster.txt_ if
+	disks, logs, diskhb.toml and corosync.conf. Run it as root. It reaches the other nodes by *ssh*(1), under their names or
+	addresses in corosync.conf, and without a password. A node that ssh does not reach still shows in the tables, and in _cluster.txt_ if
 	diskhb-watch is running there.
 
 	A dead volume, daemon or node delays the report by at most the timeout and 15 s. The command and _summary.txt_ in the
-	archive name what was not collected, and why. Exits with 0 if the report is complete, and with 1 if not; it writes the
+	archive name what was not collected, and why. That file also has each node's first line of *status*, and _sources.txt_
+	lists the commands. Exits with 0 if the report is complete, and with 1 if not; it writes the
 	archive in both cases.
 
 	The report omits Corosync's key, comments in the settings, the arguments of heuristics and copy commands, and values of
@@ -481,7 +523,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	has logged: read it before you share it.
 
 	*crm report* and *pcs cluster report* cannot be extended, but they collect the journal. So each node also writes its
-	report, without logs and JSON, to its journal, with the identifier _diskhb-report_. Run *diskhb report* at least a minute
+	report, without logs and JSON, to its journal, with the identifier _diskhb-report_ and the priority debug. Run *diskhb report* at least a minute
 	before them, and their _journal.log_ of each node contains it.
 
 	*-o*, *--output* _FILE_
@@ -495,7 +537,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Prints the report of this node instead of writing an archive.
 
 	*--hours* _N_
-		Hours of the journal; at most 20000 lines, the newest first. Default 24.
+		Hours of the journal, up to 8760; at most 20000 lines, the newest first. Default 24.
 
 	*--timeout* _SECONDS_
 		How long each node waits for its volumes and daemons. Default 20.
@@ -528,27 +570,43 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	*-c*, *--count* _N_
 		Stops after _N_ screens. Default: never.
 
-*setup* *--pcs* | *--crm*
-	Prints the shell commands that add a ring to the cluster of this host: the volume, diskhb.toml, a free private network for
-	the ring's addresses, the link, timers that suit the volume, the services, and the resource agents. Steps that
-	pcs or crmsh does not support are marked, and done in another way or left to you: with either shell, corosync.conf
-	is edited directly for the timers of the network links. To start a second ring, you restart the daemons yourself.
-	A new diskhb.toml has *avoid_faulty_network* = true if corosync.conf sets _knet_mtu_; an existing one is never changed.
+*setup*
+	Adds a ring to the running cluster: formats and measures the volume, writes diskhb.toml and corosync.conf with a free link
+	and a free private network, starts the daemons, reloads Corosync, starts diskhb-watch, and creates the resource agents if
+	Pacemaker runs. Without *--apply*, it prints the plan: its price, the steps and a diff of both files. See _setup.md_ of the
+	documentation.
+
+	It runs itself on the other nodes by *ssh*(1). If ssh does not reach a node, it names that node and exits with 0: run the
+	same command there. A process waits for that for up to 12 hours, and nothing changes until the last node has come.
+
+	A new diskhb.toml has *avoid_faulty_network* = true if corosync.conf sets _knet_mtu_. An existing one only gets a missing
+	_[quorum]_. To start a second ring, you restart diskhbd yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
 
 	*--volume* _VOLUME_
-		The shared block device.
+		The shared block device, by an absolute path that is the same on all nodes.
 
 	*--apply*
-		Runs the steps on this host instead of printing them, and stops at the first failure. Steps to do by hand are only
-		printed. After a failure, fix the cause and run it again while Corosync runs; it continues with what is missing. Run
-		it on one node first, then on the others, with *--link*. Before it changes corosync.conf, it has Corosync check the
-		new text, and saves the old and the new text with the suffixes _.before-diskhb_ and _.with-diskhb_, for *--remove*.
-		Before *--pcs --quorum*, install diskhb-qdevice-shim on all nodes.
+		Takes the steps. Exits with 10 if corosync.conf must change and a node is not a member, or if this node is in
+		maintenance. After a failure, fix the cause and run it again; it continues with what is missing. Before it changes
+		corosync.conf, it has Corosync check the new text, and saves the old and the new text with the suffixes
+		_.before-diskhb_ and _.with-diskhb_, for *--remove*. With *--quorum* on nodes that have pcs, install
+		diskhb-qdevice-shim first.
+
+	*--local*
+		Does not use ssh.
+
+	*--pcs*, *--crm*
+		Like *--local*. If Pacemaker runs, that shell copies corosync.conf, so a change that adds no quorum device takes
+		effect with the first node.
+
+	*--json*
+		Prints _state_ (planned, waiting, done or failed), _changed_ (in a plan: whether *--apply* would change anything),
+		_price_, _steps_, _notes_, _waiting_for_, _needs_all_, _error_ and _exit_code_. A plan also has the new texts, as
+		_corosync_conf_ and _config_. After some refusals before the first step, there is only the error on standard error.
 
 	*--link* _N_
-		Link number of the ring in corosync.conf. Default: the link in diskhb.toml, otherwise the first number above all
-		links in use. Required on a node without diskhb.toml once another node has added the link, because *setup* cannot
-		distinguish the ring from a network whose address is missing.
+		Link number of the ring in corosync.conf. Default: the link in diskhb.toml, or the ring that another node has added, or
+		else the first number above all links in use.
 
 	*--quorum*
 		Also sets up a quorum device on the volume, in mode last-man-standing: see diskhb-quorumd(8). Refused if *quorum check*
@@ -565,19 +623,19 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		the file that the daemons read: _conf_ of _[corosync]_, or _/etc/corosync/corosync.conf_.
 
 	*--seconds* _N_
-		Seconds to measure a volume that is already formatted. This writes to its scratch block, also without *--apply*.
-		Default 3. With 0, or on a new volume, nothing is measured, and the timers suit a slow array.
+		Seconds to measure the volume, at most 3600. Default 3. This writes to its scratch block, also in a plan if the volume
+		is formatted. With 0, the volume counts as fast.
 
 	*--no-agents*
-		Does not set up resource agents, for a cluster without Pacemaker.
+		Does not create resource agents, although Pacemaker runs.
 
 	*--no-peers*
 		Leaves *peers* = true out of a new diskhb.toml, so that the ring carries only Corosync's traffic.
 
-*setup* *--pcs* | *--crm* *--remove*
-	Prints the shell commands that take the resource agents, the quorum device and all rings of diskhb.toml out of the running
-	cluster; *--apply* runs them. No node leaves the membership or loses quorum. Run it first on the node where *setup --apply*
-	ran first, then on the others. After a failure, run it again.
+*setup* *--remove*
+	Prints the plan that takes the resource agents, the quorum device and all rings of diskhb.toml out of the running cluster;
+	*--apply* follows it. No node leaves the membership or loses quorum. With *--all*, it runs itself on the other nodes by ssh;
+	otherwise run it on each. With *--pcs* or *--crm*, begin on the node where *setup --apply* ran first. After a failure, run it again.
 
 	corosync.conf returns to its state before *setup*. Values and comments that you have changed since then stay. _two_node_ and
 	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces and
@@ -592,8 +650,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		that was set up by hand, or whose backups are lost.
 
 *setup* *--check*
-	Checks the running cluster and its configuration files, as *quorum check* does for the quorum disk. Each finding is an
-	_error_, _unknown_, _advice_ or _note_, and names a fix. Exits with 1 if there is an error, or a check that cannot be made.
+	The findings of *check --local*. Exits with 1 if there is an error or an unknown, and with 3 if a file cannot be read.
 
 *quorum status*
 	Shows the state of the running *diskhb-quorumd*(8): whether this node votes and how much longer its vote is valid; the
@@ -645,7 +702,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	The control socket of diskhb-quorumd, for *metrics* and *top*.
 
 *--socket* _PATH_
-	The control socket of the daemon, for *status*, *ping*, *copy*, *measure*, *verdict*, *watch*, *drill*, *metrics*, *top* and
+	The control socket of the daemon, for *setup*, *status*, *check*, *ping*, *copy*, *measure*, *verdict*, *watch*, *drill*, *metrics*, *top* and
 	*quorum status*.
 
 *--json*
@@ -655,10 +712,11 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	which many readers of JSON round: it is also there as a string, in a member whose name ends in _\_text_. Incarnations
 	are hexadecimal strings, since they use all 64 bits.
 
-*--version*, *--help*
-	Print the version, or a summary; *--help* after a verb prints its options.
+*--version*, *--help*, *help* [_VERB_]
+	Print the version, or the verbs in groups, or the options of a verb. *diskhb* alone prints the verbs, and exits with 2.
 
-An error is one line on standard error that starts with _diskhb:_. Colours are used only on a terminal, and not if
+An error is one line on standard error that starts with _diskhb:_. It suggests the right name for a mistyped verb, option or
+key, and shows control characters as question marks. Colours are used only on a terminal, and not if
 NO_COLOR is set. On a terminal, *status*, *top* and *quorum status* continue a long line on the next one, indented. A table
 names the columns that do not fit, and *top* counts the lines that do not fit.
 
@@ -695,7 +753,7 @@ _lapped_
 
 # EXIT STATUS
 
-The exit codes are the same for all diskhb programs; scripts may rely on them.
+The exit codes are the same for all diskhb programs; scripts may rely on them. Only *check --nagios* has its own.
 
 |[ *0*
 :< Success.
@@ -718,7 +776,7 @@ The exit codes are the same for all diskhb programs; scripts may rely on them.
 |  *9*
 :  Not permitted, or read-only.
 |  *10*
-:  Refused, because it would not be safe: a drill, a removal or maintenance now, a change of the quorum volumes, or a *diskhb-quorumd* with other
+:  Refused, because it would not be safe: a drill, a set-up, a removal or maintenance now, a change of the quorum volumes, or a *diskhb-quorumd* with other
    volumes than the running nodes.
 
 # FILES
@@ -732,8 +790,14 @@ _/run/diskhb/diskhb-quorumd.sock_
 _/etc/diskhb/maintenance_
 	Exists while this node is in maintenance.
 
+_/run/diskhb-setup.json_
+	The _pid_ and the state of the last *setup --apply*. SIGTERM ends a process that waits.
+
+_/run/diskhb/drill_
+	Renewed every second while a drill cuts the network.
+
 _/var/lib/diskhb/last-drill_
-	When this node last took part in a drill that passed, for *setup --check* and *metrics*.
+	When this node last took part in a drill that passed, for *check* and *metrics*.
 
 _/usr/share/diskhb/schema/\*.json_
 	The JSON Schemas of what the commands print with *--json*.
@@ -745,6 +809,13 @@ _/etc/diskhb/diskhb.toml_
 	The configuration of diskhbd, diskhb-copyd and diskhb-quorumd; see *diskhb.toml*(5).
 
 # EXAMPLES
+
+Protect a running cluster, and prove it:
+
+```
+diskhb setup --volume /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 --quorum --apply
+diskhb drill
+```
 
 Format a volume on a shared disk, on one node only, and inspect it from another:
 

@@ -28,6 +28,14 @@ volume = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
 
 is a complete file.
 
+# LIMITS OF THE FILES
+
+diskhb.toml and corosync.conf must be UTF-8, and have at most 1 MiB each. Only diskhb.toml may begin with a byte order mark.
+A key of diskhb.toml has at most 32 parts, and values are nested at most 256 deep. corosync.conf has at most 128 nodes, lines of
+at most 510 bytes, and sections that are nested at most 32 deep. A file beyond a limit is refused at once, with exit code 3.
+
+diskhb reads corosync.conf as Corosync does: a _node_ without keys is no node, and _ring01_addr_ belongs to link 1.
+
 # WHAT COROSYNC.CONF MUST HAVE
 
 - *totem.transport* knet (the default) and *totem.cluster_name*, with the cluster name of the
@@ -74,7 +82,7 @@ is a complete file.
 	false: none.
 
 	Each real-time thread of a ring uses at most half of a processor. If the host does not permit real-time
-	scheduling, diskhbd runs without it, and *diskhb setup --check* reports that.
+	scheduling, diskhbd runs without it, and *diskhb check* reports that.
 
 # [[ring]]
 
@@ -161,7 +169,7 @@ volume, and the matching timers of Corosync. The keys for polling, beats and que
 
 *io* = "auto" | "uring" | "posix"
 	How the volume is read and written: by io_uring(7), by pread(2) and pwrite(2), or by the method that
-	suits the volume. Where io_uring is not allowed, "uring" works as "posix", with a warning. *diskhb status* shows the
+	suits the volume. Where io_uring is not allowed, "uring" works as "posix", with a warning. *diskhb status -v* shows the
 	method in use. Default: "auto".
 
 *mtu* = _1280..65535_

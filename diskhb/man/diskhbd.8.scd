@@ -43,7 +43,9 @@ A failure of the ring alone does not affect a cluster whose network works. _choo
 	id without a slot, or a receive volume that is the send volume, a copy of it, or of another geometry;
 	4 for a volume that cannot be read, or a read-only send volume; 5 for a device that is not a diskhb volume or has
 	another format version; 6 for a volume of another cluster; as root also 9 for a volume that the account diskhb,
-	under which the service runs, may not open. A missing volume is not an error.
+	under which the service runs, may not open. A missing volume is not an error, unless its path ends with a blank or has
+	an invisible character (3). Last, Corosync tests its file (*corosync -t*): a refusal, as for a missing authkey, is exit
+	code 3. Without root or without Corosync, a warning says that the file was not tested.
 
 *--help*, *--version*
 	Print a summary of the options, or the version.
@@ -71,7 +73,7 @@ configure it as unmanaged in NetworkManager or systemd-networkd, and let the fir
 the link's port (5405 + link number) between the ring addresses. That does not keep systemd-networkd from removing
 rules and unreachable routes, which have no interface: see _peers.md_ of the documentation.
 
-A network driver that hangs can block all changes of interfaces and routes. After 0.5 s, the log and *diskhb status*
+A network driver that hangs can block all changes of interfaces and routes. After 0.5 s, the log and *diskhb status -v*
 report that the kernel does not answer netlink. The ring continues, and traffic of routes and *peers* keeps its path.
 Do not restart diskhbd then: it cannot start until the kernel answers.
 
@@ -179,6 +181,7 @@ connection states. It can misjudge rules with other conditions, such as marks, M
 A unix stream socket, by default _/run/diskhb/diskhbd.sock_, for root and the group diskhb
 (mode 0660). Each request is a JSON object on one line, and so is each reply; a connection can carry several requests. A
 request has at most 4096 bytes. There are at most 32 connections; each is closed after it was idle for a minute.
+A further one replaces the one that has been idle longest; it is refused only if all wait for a reply.
 
 *{"verb":"status"}*
 	All rings, their nodes and counters; *diskhb status --json* prints this reply. Latencies are in
@@ -230,7 +233,7 @@ a file system that hangs blocks diskhbd's main loop, and so its watchdog.
 
 A run succeeds if the program exits with 0. After *copy_timeout_ms* it is killed (SIGKILL) with all child processes in
 its process group. A failed run is retried after twice the interval, then four
-times, up to ten seconds. Its exit status and its last line on stderr are in *diskhb status* and in the log, which
+times, up to ten seconds. Its exit status and its last line on stderr are in *diskhb status -v* and in the log, which
 repeats them only if they change.
 
 # REQUESTS OF OTHER NODES
@@ -248,7 +251,7 @@ requests and answers have a lower priority than all of Corosync's packets.
 The unit has Type=notify. It is ready when the interfaces are up, so that Corosync can start; *systemctl status* shows the
 state of the rings. If this node is not found in corosync.conf because its name or address is not available yet, or if
 a ring address is a name that does not resolve yet, diskhbd waits, as for a volume: it reports
-ready, *systemctl status* and *diskhb status* show what it waits for, and it retries every second. After an error
+ready, *systemctl status* and *diskhb status -v* show what it waits for, and it retries every second. After an error
 in a file it ends with exit code 3, and stays down until it is started manually. The main loop triggers the watchdog,
 also while a volume or a network driver hangs.
 Corosync's unit wants this unit, but does not require it. Messages go to the journal, one for each change of a ring or a
@@ -282,7 +285,7 @@ _/etc/diskhb/diskhb.toml_
 	The configuration, diskhb.toml(5).
 
 _/etc/corosync/corosync.conf_
-	Nodes, addresses, timers.
+	Nodes, addresses, timers. diskhb.toml(5) states the limits of both files.
 
 _/run/diskhb/diskhbd.sock_
 	The control socket.

@@ -9,7 +9,8 @@ ocf_diskhb_copy - runs the replication of a two-site diskhb ring
 *pcs resource create* diskhb-copy *ocf:diskhb:copy* [_PARAMETER_=_VALUE_...] *meta* requires=nothing *clone*
 
 *crm configure primitive* diskhb-copy *ocf:diskhb:copy* [*params* _PARAMETER_=_VALUE_...] *meta*
-requires=nothing *op monitor* interval=10s timeout=20s
+requires=nothing *op monitor* interval=10s timeout=20s++
+*crm configure clone* diskhb-copy-clone diskhb-copy
 
 # DESCRIPTION
 
@@ -19,12 +20,17 @@ clone on all of these nodes, or place it on those that need it.
 
 If diskhb-copyd has ended or does not answer, Pacemaker restarts it. While a device is lost, the target is refused, or
 the lag exceeds *behind_max*, the monitor returns 190 (degraded): Pacemaker shows this, and restarts
-nothing.
+nothing. Replication resumes by itself, and the first healthy monitor clears that result.
 
 A start does nothing if this resource already runs diskhb-copyd. If the systemd unit runs it, the start fails
-with a message: use only one of the two. A stop ends diskhb-copyd. If the device of the other site does not answer, the
+with a message: use only one of the two (*systemctl disable --now diskhb-copyd*). It also fails if no ring has
+*copy* = "builtin" here (2), or if the user does not exist (5). It waits 5 s for a device that hangs, and then succeeds; the
+resource is degraded until the device answers.
+
+A stop, as by a standby, ends diskhb-copyd, and with it this node's ring to the other site. If the device of the other site does not answer, the
 ended process may remain in the kernel until it does. The stop succeeds nevertheless, because a failed stop
-would have the node fenced, and the next start fails until the device has answered.
+would have the node fenced, and the next start fails until the device has answered; if only writes are left, it waits instead
+(_waiting_for_target_).
 
 Without *requires=nothing* a cluster that has lost its quorum may be unable to start the replication that it needs to
 regain it. The unit diskhb-copyd.service does not have this dependency; it is the better choice unless Pacemaker must
@@ -35,7 +41,7 @@ Pacemaker stops the replication on an unhealthy node, and with it the ring to th
 
 # PARAMETERS
 
-_behind_max_ and _dampen_ take effect without a restart. A change of another parameter restarts diskhb-copyd.
+Paths must be absolute. _behind_max_ and _dampen_ take effect without a restart. A change of another parameter restarts diskhb-copyd.
 
 *config* (/etc/diskhb/diskhb.toml)
 	The configuration, see diskhb.toml(5).
@@ -51,7 +57,7 @@ _behind_max_ and _dampen_ take effect without a restart. A change of another par
 	Maximum replication lag in seconds before the resource is degraded: 1 to 3600; 0: any lag.
 
 *prefix* (diskhb-copy)
-	The prefix of the node attributes' names.
+	The prefix of the node attributes' names: a letter, then letters, digits, hyphens and underscores; at most 32.
 
 *dampen* (5s)
 	How long a changed attribute waits for further changes before Pacemaker acts on it: 0 to 3600s.
@@ -59,7 +65,7 @@ _behind_max_ and _dampen_ take effect without a restart. A change of another par
 # ATTRIBUTES
 
 *diskhb-copy-state*
-	_copying_, _proving_, _waiting_for_target_, _waiting_for_source_ or _refused_, see diskhb-copyd(8);
+	_copying_, _proving_, _waiting_for_target_, _waiting_for_source_, _stopped_ or _refused_, see diskhb-copyd(8);
 	with several rings the worst state. After *diskhb maintenance on* it is _maintenance_, which does not set
 	diskhb-copy-ready to 0, and does not degrade the resource.
 

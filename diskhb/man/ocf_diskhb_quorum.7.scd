@@ -9,7 +9,8 @@ ocf_diskhb_quorum - state of a diskhb quorum device as node attributes
 *pcs resource create* diskhb-quorum *ocf:diskhb:quorum* [_PARAMETER_=_VALUE_...] *clone*
 
 *crm configure primitive* diskhb-quorum *ocf:diskhb:quorum* [*params* _PARAMETER_=_VALUE_...] *op monitor*
-interval=10s timeout=20s
+interval=10s timeout=20s++
+*crm configure clone* diskhb-quorum-clone diskhb-quorum
 
 # DESCRIPTION
 
@@ -18,17 +19,18 @@ attributes that show whether the device votes for this node, whether its blocks 
 the grant. Run it as a clone on all nodes.
 
 It only monitors: start, stop and recovery do not affect diskhb-quorumd. While a volume is lost or the
-daemon does not answer, the monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing.
+daemon does not answer, the monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the
+fault, the first healthy monitor clears that result.
 
 If the cluster has a _node-health-strategy_, set the meta attribute *allow-unhealthy-nodes=true* on the clone, so that
 an unhealthy node keeps its attributes.
 
 # PARAMETERS
 
-A change of _prefix_ restarts the agent. The other parameters take effect without a restart.
+Paths must be absolute. A change of _prefix_ restarts the agent. The other parameters take effect without a restart.
 
 *prefix* (diskhb-quorum)
-	The prefix of the node attributes' names.
+	The prefix of the node attributes' names: a letter, then letters, digits, hyphens and underscores; at most 32.
 
 *dampen* (5s)
 	How long a changed attribute waits for further changes before Pacemaker acts on it: 0 to 3600s.

@@ -9,7 +9,8 @@ ocf_diskhb_ring - state of a diskhb ring as node attributes
 *pcs resource create* diskhb-ring *ocf:diskhb:ring* [_PARAMETER_=_VALUE_...] *clone*
 
 *crm configure primitive* diskhb-ring *ocf:diskhb:ring* [*params* _PARAMETER_=_VALUE_...] *op monitor*
-interval=5s timeout=20s
+interval=5s timeout=20s++
+*crm configure clone* diskhb-ring-clone diskhb-ring
 
 # DESCRIPTION
 
@@ -20,18 +21,22 @@ before it is needed. Run it as a clone on all nodes.
 
 It only monitors: start, stop and recovery do not affect diskhbd or the ring. While the cluster runs
 on the ring alone, has no spare link, or a node reads later than *read_deadline_ms* of diskhb.toml(5) allows, the
-monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing.
+monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the fault, the first healthy monitor
+clears that result and the fail count of the resource on this node, by *crm_resource --refresh*.
+
+Start and each monitor set the attributes; stop deletes them. A stop waits at most 5 s for that, and succeeds in any case.
+During *diskhb drill*, the paths that it cuts count as working, so no attribute changes.
 
 # PARAMETERS
 
-A change of _prefix_ restarts the agent. The other parameters take effect without a restart.
+Paths must be absolute. A change of _prefix_ restarts the agent. The other parameters take effect without a restart.
 
 *interface* (all rings)
-	The network interface of the ring to monitor, as in diskhb.toml(5). Default: all rings of the node;
-	one working ring is enough.
+	The network interface of the ring to monitor, as in diskhb.toml(5): at most 15 letters, digits, dots, hyphens and
+	underscores. Default: all rings of the node; one working ring is enough.
 
 *prefix* (diskhb)
-	The prefix of the node attributes' names.
+	The prefix of the node attributes' names: a letter, then letters, digits, hyphens and underscores; at most 32.
 
 *dampen* (5s)
 	How long a changed attribute waits for further changes before Pacemaker acts on it: 0 to 3600s.
@@ -41,6 +46,7 @@ A change of _prefix_ restarts the agent. The other parameters take effect withou
 	resource is degraded, otherwise green. The cluster property _node-health-strategy_ determines the consequences.
 	Set the meta attribute *allow-unhealthy-nodes=true* on the clone. Without it, Pacemaker stops the agent on a node
 	that its health bans; the stop deletes the attribute, and all resources start and stop there in a loop.
+	A change to false deletes the attribute.
 
 *socket* (/run/diskhb/diskhbd.sock)
 	The control socket of diskhbd.
@@ -51,7 +57,7 @@ A change of _prefix_ restarts the agent. The other parameters take effect withou
 # ATTRIBUTES
 
 *diskhb-verdict*
-	_ok_, _network-lost_, _storage-lost_, _isolated_ or _maintenance_; *diskhb verdict* prints the same with its reason.
+	_ok_, _network-lost_, _storage-lost_, _isolated_, _maintenance_ or _unknown_; *diskhb verdict* prints the same with its reason.
 	Maintenance does not set diskhb-storage or diskhb-spare to 0, and does not degrade the resource.
 
 *diskhb-storage*
@@ -70,10 +76,11 @@ A change of _prefix_ restarts the agent. The other parameters take effect withou
 	Number of nodes that are heard over the volume.
 
 *diskhb-late*
-	Number of these nodes that read this node's writes later than *read_deadline_ms* allows.
+	Number of these nodes that read this node's writes later than *read_deadline_ms* allows; 0 without that key.
 
 *diskhb-latency-us*
-	Latency of one write and one read of the volume, rounded up to 1, 2 or 5 times a power of ten.
+	Latency of one write and one read of the volume, rounded up to 1, 2 or 5 times a power of ten. It changes only
+	by two such steps or more, so it may be off by a factor of 2.5. 0 if it is not known.
 
 # EXAMPLES
 
@@ -88,6 +95,13 @@ Publish the health of each node:
 ```
 pcs resource meta diskhb-ring-clone allow-unhealthy-nodes=true
 pcs resource update diskhb-ring health=true
+```
+
+or
+
+```
+crm resource meta diskhb-ring-clone set allow-unhealthy-nodes true
+crm resource param diskhb-ring set health true
 ```
 
 # SEE ALSO

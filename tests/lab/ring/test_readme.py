@@ -21,7 +21,7 @@ ELSEWHERE = (
     "tests/run",  # runs this test
     "tests/install-packages", "cmake --preset", "cmake --build",  # tests/run, with the preset release
     "ha-configs/build-packages", "apt-get install",  # admin.from_clone, admin.packages, tests/guests
-    "diskhb setup --pcs", "diskhb setup --crm",  # lab.pacemaker_setup_pcs, lab.pacemaker_setup_crm
+    "diskhb setup",  # setup/test_one_command.py, admin.first_setup_pcs, admin.first_setup_crm
     "diskhb drill --all --report",  # lab.drill
 )
 
@@ -86,7 +86,7 @@ class Administrator:
                 continue
             path = f"PATH={self.prefix}/sbin:{os.environ['PATH']}"
             done = node.run(["env", path, *argv], check=False, timeout_s=150)
-            if line == "diskhb setup --check" and only_timers_are_short(done.stdout):
+            if line == "diskhb check" and only_timers_are_short(done.stdout):
                 self.report.step("the machine is too busy for these timers: " + done.stdout)
                 continue
             self.report.check(done.returncode == 0, f"'{line}' failed on {node.name}: "
@@ -159,8 +159,9 @@ def follow_readme(lab, report):
     toml = readme_block("[[ring]]", readme_text())
     typed.write_files(conf, toml)
 
-    on_one = ("diskhb format", "corosync-", "diskhb setup", "diskhb top", "diskhb status",
+    on_one = ("diskhb format", "corosync-", "diskhb check", "diskhb top", "diskhb status",
               "diskhb ping", "diskhb measure", "diskhb quorum status", "diskhb drill")
+    has_daemon = False
     for line in commands:
         if line in install:
             continue
@@ -168,11 +169,12 @@ def follow_readme(lab, report):
             wait_link(lab, 1, True, 30)
         if line.startswith("diskhb quorum check"):
             typed.add_quorum(conf, toml)
-        if line.startswith("diskhb quorum status"):
+        if line == "corosync-cfgtool -R" and has_daemon:  # the page requires this wait
             for node in lab.nodes:
                 wait_until(lambda each=node: each.device().votes, 60,
                            f"the device's vote of {node.name}", 0.2)
-        if line in ("diskhb drill", "diskhb drill --all"):  # the manual page requires this wait
+        has_daemon |= line.endswith("--now diskhb-quorumd")
+        if line == "diskhb drill":  # the manual page requires this wait
             settle(lab, stream)
         typed.type(line, lab.nodes[:1] if line.startswith(on_one) else lab.nodes)
 
