@@ -7,7 +7,7 @@
 #
 # When all paths are lost, I/O fails after fast_io_fail_tmo, so that diskhb can open the volume again when it is back;
 # by default I/O would wait for ctrl-loss-tmo, 600 s. ctrl-loss-tmo is also how long the kernel tries to reconnect
-# (-1: without limit). diskhb setup --check shows the values in force.
+# (-1: without limit). diskhb check shows the values in force.
 set -e
 modprobe nvme-tcp
 subsystem=nqn.2014-08.org.example:diskhb

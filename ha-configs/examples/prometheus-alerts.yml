@@ -142,4 +142,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: diskhbd on {{ $labels.instance }} cannot choose between network and ring as configured
-          description: diskhb setup --check shows the reason and the remedy.
+          description: diskhb check shows the reason and the remedy.
