@@ -107,7 +107,9 @@ control::setup_output follow_job(const std::string& request,
         if (other.request == request) {
             break;
         }
-        end_job(other);
+        if (other.output.state == "waiting") {  // one that has begun to act may finish
+            end_job(other);
+        }
     }
     // The last node may have arrived just now.
     constexpr int looks_while_waiting = 10;

@@ -251,8 +251,8 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
     }
 }
 
-int apply(const setup_command& command, const plan_facts& input, const setup_plan& plan,
-          std::vector<remote_node> others, bool together) {
+control::setup_output apply(const setup_command& command, const plan_facts& input,
+                            std::vector<remote_node> others, bool together) {
     const auto arguments = arguments_of(command);
     // Each of them returns when it waits for this node.
     run_on(others,
@@ -265,8 +265,10 @@ int apply(const setup_command& command, const plan_facts& input, const setup_pla
         if (theirs.state == "failed") {
             throw setup_error(theirs.exit_code, theirs.error);
         }
-        std::ranges::transform(theirs.steps, std::back_inserter(changed),
-                               [&](const auto& step) { return node.name + ": " + step; });
+        for (const auto& step : theirs.steps) {
+            const auto line = theirs.needs_all ? step : node.name + ": " + step;
+            changed.insert(changed.end(), std::ranges::count(changed, line) == 0 ? 1 : 0, line);
+        }
     }
     control::setup_output shown;
     const auto show = [&](const control::setup_output& now) {
@@ -282,8 +284,12 @@ int apply(const setup_command& command, const plan_facts& input, const setup_pla
     auto output = follow_job(
         daemon::command_line(arguments) + (together ? " --together" : ""),
         [&](const job_report& report) { run_job(input, together, report); }, show);
-    output.changed |= !changed.empty();
     output.steps = joined(changed, output.steps);
+    return output;
+}
+
+int report(const setup_command& command, const plan_facts& input, unsigned link,
+           const control::setup_output& output) {
     if (command.json) {
         print_output(output);
     }
@@ -291,7 +297,7 @@ int apply(const setup_command& command, const plan_facts& input, const setup_pla
         throw setup_error(output.exit_code, printable(output.error));
     }
     if (!command.json) {
-        print_end(command, input, plan.link, output);
+        print_end(command, input, link, output);
     }
     return exit_ok;
 }
@@ -302,24 +308,38 @@ int run_setup(setup_command command) {
     if (command.check) {
         return run_node_check(command);
     }
-    auto input = survey_for_plan(command);
-    if (!command.apply && !command.remove) {
-        measure_for_plan(input);
+    // The same command on another node may finish the job between this one's plan and its wait.
+    constexpr int attempts_max = 3;
+    word_list done;
+    for (int attempt = 1;; ++attempt) {
+        auto input = survey_for_plan(command);
+        if (!command.apply && !command.remove) {
+            measure_for_plan(input);
+        }
+        const auto plan = plan_for(input);
+        auto output = output_of(input, plan);
+        const auto others = plan_on_others(command, input, output);
+        if (!command.apply) {
+            output.waiting_for.resize(output.changed ? output.waiting_for.size() : 0);
+            command.json ? print_output(output) : print_plan(command, input, output);
+        }
+        if (!output.error.empty() && (command.apply || command.remove)) {
+            throw setup_error(
+                output.exit_code,
+                printable((command.remove ? "removal refused: " : "nothing was changed: ") +
+                          output.error));
+        }
+        if (!command.apply) {
+            return exit_ok;
+        }
+        const bool reaches_all = output.waiting_for.empty();
+        output = apply(command, input, others, command.together || output.needs_all);
+        output.steps = done = joined(done, output.steps);
+        output.changed |= !done.empty();
+        if (output.state != "waiting" || !reaches_all || attempt == attempts_max) {
+            return report(command, input, plan.link, output);
+        }
     }
-    const auto plan = plan_for(input);
-    auto output = output_of(input, plan);
-    const auto others = plan_on_others(command, input, output);
-    if (!command.apply) {
-        output.waiting_for.resize(output.changed ? output.waiting_for.size() : 0);
-        command.json ? print_output(output) : print_plan(command, input, output);
-    }
-    if (!output.error.empty() && (command.apply || command.remove)) {
-        throw setup_error(output.exit_code, printable((command.remove ? "removal refused: "
-                                                                      : "nothing was changed: ") +
-                                                      output.error));
-    }
-    return command.apply ? apply(command, input, plan, others, command.together || output.needs_all)
-                         : exit_ok;
 }
 
 }  // namespace

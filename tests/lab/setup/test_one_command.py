@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """From installed packages to a passed drill in two commands on one node, and back.
 
-    test_one_command.py pcs|crm|plain|proxmox|cloud|ipv6|no_ssh
+    test_one_command.py pcs|crm|plain|proxmox|cloud|ipv6|no_ssh|at_once
 """
 import json
 import os
 import re
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 from lab import SOURCE
 from pacemaker import Pacemaker
@@ -51,7 +52,17 @@ def start_pacemaker(lab):
     return pacemaker
 
 
+def at_once(lab, report, words, last_word):
+    """As Ansible runs it."""
+    with ThreadPoolExecutor(len(lab.nodes)) as pool:
+        texts = list(pool.map(lambda node: typed(report, node, *words), lab.nodes))
+    report.check(all(last_word in text for text in texts), f"not every node says '{last_word}'")
+    return texts[1]
+
+
 def set_up(lab, report, words):
+    if KIND == "at_once":
+        return at_once(lab, report, words, "protected: ")
     if KIND != "no_ssh":
         return typed(report, lab.nodes[1], *words)
     before = [node.log_text(CONF) for node in lab.nodes]
@@ -80,8 +91,12 @@ def check_proxmox(lab, report):
 
 
 def remove(lab, report, before):
-    for node in lab.nodes if KIND == "no_ssh" else lab.nodes[:1]:
-        typed(report, node, "setup", "--remove", "--all", "--apply")
+    words = ["setup", "--remove", "--all", "--apply"]
+    if KIND == "at_once":
+        at_once(lab, report, words, "done: ")
+    else:
+        for node in lab.nodes if KIND == "no_ssh" else lab.nodes[:1]:
+            typed(report, node, *words)
     for node in lab.nodes:
         wait_until(lambda: not any("diskhb" in line for line in lab.processes(node).values() if "cpg_stream" not in line), 20, f"the end of diskhb on {node.name}")
         now = node.log_text(CONF)
