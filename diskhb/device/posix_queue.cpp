@@ -1,23 +1,18 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "device/posix_queue.hpp"
 
-#include <linux/futex.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
-#include <ctime>
 #include <vector>
 
 #include "device/alignment.hpp"
 #include "device/io_error.hpp"
+#include "device/wake_flag.hpp"
 
 namespace diskhb::device {
 namespace {
-
-static_assert(sizeof(std::atomic<std::uint32_t>) == sizeof(std::uint32_t));
 
 class posix_queue final : public queue {
   public:
@@ -42,39 +37,22 @@ class posix_queue final : public queue {
 
     void wait(std::chrono::nanoseconds timeout) noexcept override {
         const auto deadline = std::chrono::steady_clock::now() + timeout;
-        // Pairs with the exchange in wake(): after this exchange, the thread sees everything that
-        // the caller of wake() stored before that call.
-        while (done_.empty() && woken_.exchange(0, std::memory_order_acq_rel) == 0) {
+        while (done_.empty() && !woken_.lower()) {
             const auto left = deadline - std::chrono::steady_clock::now();
             if (left <= std::chrono::nanoseconds::zero()) {
                 return;
             }
-            sleep(left);
+            woken_.sleep(left);
         }
     }
 
-    void wake() noexcept override {
-        // Pairs with the exchange in wait(). Only the first wake() after that exchange makes the
-        // system call.
-        if (woken_.exchange(1, std::memory_order_acq_rel) == 0) {
-            syscall(SYS_futex, &woken_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
-        }
-    }
+    void wake() noexcept override { woken_.raise(); }
 
   private:
-    // The kernel checks that woken_ is still 0 before it puts the thread to sleep, so a wake-up
-    // just before the system call is not lost.
-    void sleep(std::chrono::nanoseconds longest) noexcept {
-        const auto whole = std::chrono::duration_cast<std::chrono::seconds>(longest);
-        const timespec limit{static_cast<time_t>(whole.count()),
-                             static_cast<long>((longest - whole).count())};
-        syscall(SYS_futex, &woken_, FUTEX_WAIT_PRIVATE, 0, &limit, nullptr, 0);
-    }
-
     std::shared_ptr<const open_file> file_;
     std::uint32_t block_bytes_;
-    std::vector<completion> done_;         // never longer than the queue's depth
-    std::atomic<std::uint32_t> woken_{0};  // 1: a wake-up is pending; cleared by wait()
+    std::vector<completion> done_;  // never longer than the queue's depth
+    wake_flag woken_;
 };
 
 }  // namespace

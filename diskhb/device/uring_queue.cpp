@@ -13,6 +13,7 @@
 
 #include "device/alignment.hpp"
 #include "device/io_error.hpp"
+#include "device/wake_flag.hpp"
 
 namespace diskhb::device {
 namespace {
@@ -138,26 +139,24 @@ class uring_queue final : public queue {
     void wait(std::chrono::nanoseconds timeout) noexcept override {
         enable();
         const auto deadline = std::chrono::steady_clock::now() + timeout;
-        while (!has_completion()) {
-            // Pairs with the exchange in wake(): after this exchange, the thread sees everything
-            // that the caller of wake() stored before that call.
-            if (woken_.exchange(false, std::memory_order_acq_rel)) {
-                return;
-            }
+        while (!has_completion() && !woken_.lower()) {
             const auto left = deadline - std::chrono::steady_clock::now();
             if (left <= std::chrono::nanoseconds::zero()) {
                 return;
             }
-            sleep(left);
+            // The kernel counts a sleep in io_uring as iowait, even if only the eventfd is read.
+            if (free_.size() == flight_.size()) {
+                woken_.sleep(left);
+            } else {
+                woken_.sleep_elsewhere([&] { sleep(left); });
+            }
         }
     }
 
     bool is_uring() const noexcept override { return true; }
 
     void wake() noexcept override {
-        // Pairs with the exchange in wait(). Each change to true is followed by a write to the
-        // eventfd, which ends the current or the next sleep.
-        if (!woken_.exchange(true, std::memory_order_acq_rel)) {
+        if (woken_.raise()) {
             const std::uint64_t one = 1;
             [[maybe_unused]] const auto written = write(eventfd_, &one, sizeof one);
         }
@@ -231,7 +230,7 @@ class uring_queue final : public queue {
     std::vector<in_flight> flight_;
     std::vector<unsigned> free_;       // indexes of the free entries in flight_
     std::vector<completion> refused_;  // results of invalid requests, not passed to the kernel
-    std::atomic<bool> woken_{false};   // a wake-up is pending; cleared by wait()
+    wake_flag woken_;
 };
 
 }  // namespace

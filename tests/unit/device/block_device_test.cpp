@@ -3,6 +3,7 @@
 #include "device/block_device.hpp"
 
 #include <gtest/gtest.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 #include <atomic>
 #include <cerrno>
 #include <filesystem>
+#include <fstream>
 #include <thread>
 
 namespace diskhb::device {
@@ -178,6 +180,23 @@ TEST_P(block_device_on, loses_no_wakeup_from_another_thread) {
     }
     EXPECT_EQ(seen.load(), rounds);
     EXPECT_LT(clock::now() - start, 20s);
+}
+
+TEST_P(block_device_on, sleeps_outside_io_uring_without_io_in_flight) {
+    const std::string path = "/proc/self/task/" + std::to_string(gettid()) + "/syscall";
+    if (!std::ifstream(path)) {
+        GTEST_SKIP() << "cannot read " << path;
+    }
+    long call = -1;
+    const std::jthread waker([&] {
+        // The file says "running" until the thread sleeps.
+        do {
+            std::this_thread::sleep_for(20ms);
+        } while (!(std::ifstream(path) >> call));
+        queue_->wake();
+    });
+    queue_->wait(30s);
+    EXPECT_NE(call, SYS_io_uring_enter);
 }
 
 TEST_P(block_device_on, returns_at_once_while_a_completion_is_pending) {
