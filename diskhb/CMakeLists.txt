@@ -11,7 +11,7 @@ add_library(diskhb STATIC
     device/io_error.cpp device/path_device.cpp device/posix_queue.cpp device/process_queue.cpp
     device/same_place.cpp
     device/uring_queue.cpp device/volume.cpp device/volume_error.cpp device/volume_format.cpp
-    log/counters.cpp log/liveness.cpp log/peer_reader.cpp log/send_log.cpp
+    log/counters.cpp log/liveness.cpp log/peer_reader.cpp log/send_log.cpp log/work.cpp
     engine/flusher.cpp engine/flusher_loop.cpp engine/message_service.cpp engine/node.cpp
     engine/node_options_check.cpp engine/receive_queue.cpp engine/receiver.cpp
     engine/receiver_loop.cpp engine/receiver_peers.cpp engine/ring_engine.cpp

@@ -3,6 +3,7 @@
 // when no I/O is in flight.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -11,6 +12,9 @@
 #include "diskhb/statistics.hpp"
 
 namespace diskhb::engine {
+
+// A leading frame waits this long for the frames that follow it: each write takes a whole block.
+inline constexpr std::uint64_t leading_wait_ns = 500'000;
 
 struct flush_options {
     bool when_idle = true;
@@ -25,6 +29,7 @@ struct flush_facts {
     std::uint64_t last_write_ns = 0;  // when the table block was last written
     bool after_write = false;         // a write has just completed; affects only `reason`
     std::optional<std::uint64_t> acknowledge_by_ns;  // when an acknowledgement is due
+    bool is_leading = false;                         // the newest queued frame is
 };
 
 struct flush_decision {
@@ -43,7 +48,7 @@ inline flush_decision decide_flush(const flush_options& settings, const flush_fa
         }
     };
     if (input.queued_bytes > 0) {
-        if (settings.when_idle) {
+        if (settings.when_idle && !input.is_leading) {
             decision.reason =
                 input.after_write ? counter::wakes_write_done : counter::wakes_idle_device;
             return decision;
@@ -52,7 +57,8 @@ inline flush_decision decide_flush(const flush_options& settings, const flush_fa
             decision.reason = counter::wakes_fill;
             return decision;
         }
-        due(input.oldest_ns + settings.deadline_ns, counter::wakes_deadline);
+        const std::uint64_t longest_ns = settings.when_idle ? leading_wait_ns : never_ns;
+        due(input.oldest_ns + std::min(settings.deadline_ns, longest_ns), counter::wakes_deadline);
     }
     if (input.acknowledge_by_ns) {
         due(*input.acknowledge_by_ns, counter::wakes_acknowledge);

@@ -94,12 +94,18 @@ std::uint64_t flusher::step(std::uint64_t now_ns) noexcept {
     if (io_.is_pending() || lost_ || farewell_done_ || incarnation_ == 0) {
         return never_ns;
     }
+    // Frames gather while the budget is used up. A beat never waits.
+    const std::uint64_t free_ns = allowance_.free_by(last_write_ns_ + options_.flush.beat_ns);
+    if (now_ns < free_ns && !stopping_) {
+        return free_ns;
+    }
     const auto level = outgoing_->filled();
     const flush_facts input{.queued_bytes = level.bytes,
                             .oldest_ns = level.oldest_ns,
                             .last_write_ns = last_write_ns_,
                             .after_write = just_written_,
-                            .acknowledge_by_ns = board_->wanted_by_ns()};
+                            .acknowledge_by_ns = board_->wanted_by_ns(),
+                            .is_leading = level.is_leading};
     const auto decision = decide_flush(options_.flush, input, now_ns);
     if (!decision.reason && !stopping_) {
         just_written_ = false;
@@ -123,9 +129,9 @@ std::uint64_t flusher::step(std::uint64_t now_ns) noexcept {
 
 std::uint64_t flusher::sleep(std::uint64_t now_ns, std::uint64_t until_ns,
                              std::size_t level_bytes) noexcept {
-    const bool gather = !options_.flush.when_idle && level_bytes > 0;
-    const auto level = outgoing_->arm(
-        gather ? send_queue::wake_when::filled : send_queue::wake_when::any_frame, waker_);
+    using wake_when = send_queue::wake_when;
+    const wake_when gathered = options_.flush.when_idle ? wake_when::followed : wake_when::filled;
+    const auto level = outgoing_->arm(level_bytes > 0 ? gathered : wake_when::any_frame, waker_);
     if (level.bytes != level_bytes) {
         return now_ns;  // frames arrived in the meantime: decide again
     }
@@ -268,7 +274,7 @@ std::optional<flusher::frame_run> flusher::inline_before_fresh_keepalives(
         if (!is_fresh) {
             older.bytes += format::frame_bytes(one.payload.size());
             ++older.count;
-        } else if (log::work_of(one, slot_, options_.classify) != 0) {
+        } else if (log::work_of(one, options_.classify) != 0) {
             return std::nullopt;
         }
     }
@@ -325,7 +331,7 @@ std::uint32_t flusher::drain(std::span<std::byte> area, std::size_t& offset,
         area, offset, std::max(now_ns - std::min(now_ns, options_.ttl_ns), heeded_floor_ns_),
         [&](const format::frame& one) {
             ++unwritten_frames_;
-            work_ |= log::work_of(one, slot_, options_.classify);
+            work_ |= log::work_of(one, options_.classify);
             if (one.destination == format::every_slot) {
                 destinations_.set();
             } else if (one.destination < destinations_.size()) {
@@ -436,6 +442,7 @@ void flusher::start_planned() noexcept {
         io_.submit(*queue_, {device::operation::write, each.offset, each.bytes, write_tag}, now_ns);
     }
     started_count_ = std::exchange(planned_count_, 0);
+    allowance_.spend(started_count_ * options_.io_price_ns, now_ns);
     // If the write proof does not cover another flush, read the superblock in parallel with the
     // batch write, so that the next flush does not have to wait for it.
     if (phase_ == phase::ring_write && !may_write(flush_blocks_most(options_), now_ns)) {
@@ -447,6 +454,7 @@ void flusher::read_identity(std::uint64_t now_ns) noexcept {
     reads_identity_ = true;
     proof_blocks_ = proof_->blocks_begun();
     counts_->add(counter::identity_reads);
+    allowance_.spend(options_.io_price_ns, now_ns);
     reads_own_block_ = last_write_ns_ != 0 &&
                        now_ns > last_write_ns_ + options_.flush.beat_ns + format::slot_recheck_ns;
     const auto into = superblock_.span().first(reads_own_block_ ? superblock_.size()

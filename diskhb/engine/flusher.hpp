@@ -24,6 +24,7 @@
 #include "device/block_device.hpp"
 #include "diskhb/node_note.hpp"
 #include "engine/acknowledgement_board.hpp"
+#include "engine/allowance.hpp"
 #include "engine/flush_policy.hpp"
 #include "engine/io_group.hpp"
 #include "engine/io_retries.hpp"
@@ -69,7 +70,8 @@ struct flusher_options {
     // A keepalive stays in the table block for this long, if there is room.
     std::uint64_t keep_inline_ns = 0;
     flush_options flush;
-    log::log_start start;  // where each incarnation's log starts
+    std::uint64_t io_price_ns = 0;  // see allowance; 0: no limit
+    log::log_start start;           // where each incarnation's log starts
     format::node_statement statement;
     const log::clock_watch* watch = nullptr;        // null: assume that our clock never stops
     const datagram_classifier* classify = nullptr;  // see log::work_of()
@@ -203,6 +205,7 @@ class flusher {
     std::array<planned_write, 2> planned_{};
     std::size_t planned_count_ = 0;
     std::size_t started_count_ = 0;  // entries of planned_ in the last write
+    allowance allowance_;
     io_retries retries_;
     io_group io_;
     bool has_written_ = false;            // the I/O in flight includes writes

@@ -72,6 +72,10 @@ node_options checked_options(node_options options, const std::string& send_volum
     if (options.poll_spare > options.poll_idle) {
         require<nanoseconds>("poll_spare", options.poll_spare, 0ns, poll_spare_max(options));
     }
+    if (options.max_iops != 0) {
+        require<std::uint32_t>("max_iops", options.max_iops, 50, 1'000'000);
+    }
+    require<nanoseconds>("poll_slowest", options.poll_slowest, 0ns, poll_spare_max(options));
     require<nanoseconds>("work_time", options.work_time, 0ns, 60s);
     require<nanoseconds>("poll_hot", options.poll_hot, 0ns, options.poll_idle);
     require<nanoseconds>("hot_time", options.hot_time, 0ns, 1s);

@@ -23,6 +23,9 @@ constexpr std::uint64_t acknowledge_within_ns = 1'000'000;
 // One table read per interval covers all slots, to find those that `diskhb slot add` has assigned.
 constexpr std::uint64_t scan_interval_ns = 1'000'000'000;
 
+// A reader that finds this much in the logs at once could be overtaken if it slept.
+constexpr std::uint64_t bulk_bytes = 64 << 10;
+
 }  // namespace
 
 receiver::peer_entry::peer_entry(const receiver_options& options, const slotted_node& node,
@@ -48,7 +51,6 @@ receiver::receiver(const receiver_options& options, acknowledgement_board& board
       observer_(&observer),
       watch_(options.peer_timeout_ns),
       poll_(options.poll),
-      hot_(options.poll),
       slots_(options.geometry.slots),
       table_(options.geometry.table_offset() + options.geometry.table_bytes()) {
     set_peers(options.peers);
@@ -120,24 +122,25 @@ std::uint64_t receiver::step(std::uint64_t now_ns) noexcept {
 void receiver::take_sent_work(std::uint64_t now_ns) noexcept {
     // Stored before sent_ is read, and both sequentially consistent, like their counterparts in
     // on_sent(): either this step sees the work, or its sender wakes us.
-    const log::work_set ends_spare = poll_.is_spare() ? log::work::any : 0;
-    wakes_for_.store(poll_.is_idle() ? ends_spare | hot_.hot_if_sent() : 0);
+    wakes_for_.store(poll_.wakes_for(own_slot_));
     const log::work_set sent = sent_.exchange(0);
-    hot_.on_work_of(own_slot_, sent, now_ns);
-    const bool is_hot = hot_.on_sent(sent, now_ns);
-    on_work(sent, is_hot, now_ns);
-    if (is_hot || (sent & ends_spare) != 0) {
-        next_poll_ns_ = std::min(next_poll_ns_, now_ns);
+    if ((sent & log::work::any) != 0) {
+        poll_.on_work(own_slot_, sent, false, now_ns);
+        next_poll_ns_ = std::min(next_poll_ns_, poll_.next_after_sending_ns(poll_due_ns_, now_ns));
     }
 }
 
-void receiver::on_work(log::work_set seen, bool is_hot, std::uint64_t now_ns) noexcept {
-    if (is_hot) {
-        poll_.hurry(now_ns);
+// Charges the poll that has just ended to the budget, with what the flusher has done meanwhile.
+void receiver::pay(bool has_data, std::uint64_t now_ns) noexcept {
+    const std::uint64_t paid_ios = writer_ios_;
+    if (options_.source == log::block_source::shared_volume) {
+        writer_ios_ = counts_->get(counter::table_writes) + counts_->get(counter::ring_writes) +
+                      counts_->get(counter::identity_reads);
     }
-    if ((seen & log::work::any) != 0) {
-        poll_.stay_at_work(now_ns);
-    }
+    counts_->add(counter::empty_polls, has_data ? 0 : 1);
+    poll_.pay({times_.done_ns - times_.issued_ns, 1 + ring_reads_used_ + writer_ios_ - paid_ios,
+               peers_.size() + 1, has_data},
+              now_ns);
 }
 
 bool receiver::on_sent(log::work_set sent) noexcept {
@@ -289,7 +292,8 @@ void receiver::on_peer_block(peer_entry& peer, std::uint64_t now_ns) noexcept {
     const std::uint64_t incarnation_before = peer.reader.incarnation();
     const news seen = peer.reader.on_table(block_of(peer.slot), times_);
     if (peer.reader.incarnation() != incarnation_before) {
-        poll_.stay_at_work(now_ns);  // frequent reads narrow the age bound of a new incarnation
+        // Frequent reads narrow the age bound of a new incarnation.
+        poll_.on_work(peer.slot, log::work::data, false, now_ns);
     }
     auto observed = log::observation::nothing_new;
     if (seen == news::beat) {
@@ -418,15 +422,15 @@ void receiver::finish_cycle(std::uint64_t log_bytes, std::uint64_t now_ns) noexc
     retries_.on_success();
     phase_ = phase::sleeping;
     bool unread = false;
-    log::work_set found = 0;
+    bool has_data = false;
     bool owes_answer = false;
     for (auto& each : peers_) {
         const std::uint64_t before = each.reader.next_sequence();
         each.reader.on_inline(now_ns, *observer_);
         frames_came_ = frames_came_ || each.reader.next_sequence() != before;
         const log::work_set work = each.reader.take_work();
-        hot_.on_work_of(each.slot, work, now_ns);
-        found |= work;
+        poll_.on_work(each.slot, work, log_bytes >= bulk_bytes, now_ns);
+        has_data = has_data || log::has_data(work);
         unread = unread || each.reader.wanted(options_.read_bytes).has_value();
         board_->set(each.slot, {each.reader.incarnation(), each.reader.next_sequence(),
                                 observer_->message_sequence_from(each.slot), each.reader.beat()});
@@ -441,10 +445,13 @@ void receiver::finish_cycle(std::uint64_t log_bytes, std::uint64_t now_ns) noexc
         board_->want_by(now_ns + acknowledge_within_ns);
     }
     // A read without frames from an unread log: it had only padding, or the batch is not there yet.
-    on_work(found, hot_.on_read(found, log_bytes, now_ns) || (unread && !frames_came_), now_ns);
+    if (unread && !frames_came_) {
+        poll_.hurry(now_ns);
+    }
+    pay(has_data, now_ns);
     ring_reads_used_ = 0;
     const std::uint64_t next_ns = poll_.next_ns(poll_due_ns_, now_ns);
-    next_poll_ns_ = unread && frames_came_ ? now_ns : next_ns;
+    next_poll_ns_ = unread && frames_came_ ? poll_.earliest_ns(poll_due_ns_, now_ns) : next_ns;
     is_spare_.store(poll_.is_spare(), std::memory_order_relaxed);
 }
 

@@ -20,7 +20,6 @@
 #include "engine/acknowledgement_board.hpp"
 #include "engine/echo_deadline.hpp"
 #include "engine/flusher.hpp"
-#include "engine/hot_policy.hpp"
 #include "engine/io_group.hpp"
 #include "engine/io_retries.hpp"
 #include "engine/poll_policy.hpp"
@@ -192,7 +191,7 @@ class receiver {
     void on_ring_reads(std::uint64_t now_ns) noexcept;
     void finish_cycle(std::uint64_t log_bytes, std::uint64_t now_ns) noexcept;
     void take_sent_work(std::uint64_t now_ns) noexcept;
-    void on_work(log::work_set seen, bool is_hot, std::uint64_t now_ns) noexcept;
+    void pay(bool has_data, std::uint64_t now_ns) noexcept;
     void heed_clock_watch() noexcept;
     void forget_before(std::uint64_t floor_ns) noexcept;
     std::optional<volume_loss> check_identity(std::uint64_t now_ns) noexcept;
@@ -225,7 +224,7 @@ class receiver {
     std::atomic<std::uint64_t> restored_{0};     // our incarnation, if restored from a snapshot
     slot_watch watch_;
     poll_policy poll_;
-    hot_policy hot_;
+    std::uint64_t writer_ios_ = 0;  // of the flusher, as far as poll_ has paid for them
     // Modified only by the receiver's thread, under lock_; that thread can therefore
     // read it without the lock.
     std::list<peer_entry> peers_;

@@ -58,9 +58,18 @@ message_options messages_of(const node_options& options, const format::superbloc
     return setup;
 }
 
+std::uint64_t io_price_ns(const node_options& options) noexcept {
+    return options.max_iops == 0 ? 0 : ns(std::chrono::seconds(1)) / options.max_iops;
+}
+
 poll_options poll_of(const node_options& options) noexcept {
-    return {ns(options.poll_hot), ns(options.hot_time), ns(options.poll_idle),
-            ns(options.poll_spare), ns(options.work_time)};
+    return {ns(options.poll_hot),
+            ns(options.hot_time),
+            ns(options.poll_idle),
+            ns(options.poll_spare),
+            ns(options.work_time),
+            io_price_ns(options),
+            options.max_iops == 0 ? 0 : ns(options.poll_slowest)};
 }
 
 format::node_statement statement_of(const node_options& options) noexcept {
@@ -72,7 +81,7 @@ format::node_statement statement_of(const node_options& options) noexcept {
     statement.program_version = format::program_version();
     statement.features = format::ring_features();
     statement.write_interval_us = us(options.beat_interval);
-    statement.poll_interval_us = us(std::chrono::nanoseconds(poll_of(options).longest_ns()));
+    statement.poll_interval_us = us(std::chrono::nanoseconds(poll_of(options).stretched_ns()));
     return statement;
 }
 
@@ -91,6 +100,8 @@ flusher_options flusher_of(const ring_resources& context, const format::superblo
     }
     setup.flush = {options.flush_when_idle, options.fill_bytes, ns(options.flush_deadline),
                    ns(options.beat_interval)};
+    // The writes come first, but may take only half of the budget: no write helps if nobody reads.
+    setup.io_price_ns = 2 * io_price_ns(options);
     setup.start = context.start;
     setup.statement = statement_of(options);
     setup.watch = &watch;
@@ -130,7 +141,7 @@ receiver_options receiver_of(const ring_resources& context, const format::superb
 // Each read of our superblock permits two flushes: one that is in flight during the next read, and
 // one after that flush.
 proof_limits proof_of(const ring_resources& context, const flusher_options& setup) {
-    return {poll_of(*context.options).longest_ns(), 2 * flush_blocks_most(setup)};
+    return {poll_of(*context.options).stretched_ns(), 2 * flush_blocks_most(setup)};
 }
 
 }  // namespace

@@ -5,12 +5,13 @@
 #include <utility>
 
 #include "format/datagram_set.hpp"
+#include "log/work.hpp"
 
 namespace diskhb::engine {
 
 send_queue::send_queue(std::size_t capacity_bytes, std::size_t fill_bytes,
-                       const routed_share& routed)
-    : fill_bytes_(fill_bytes), routed_flush_bytes_(routed.flush_bytes) {
+                       const routed_share& routed, const datagram_classifier* classify)
+    : fill_bytes_(fill_bytes), routed_flush_bytes_(routed.flush_bytes), classify_(classify) {
     for (auto& each : lanes_) {
         each.capacity_bytes = is_routed(each) ? routed.queue_bytes : capacity_bytes;
         for (auto& buffer : each.buffers) {
@@ -34,6 +35,7 @@ std::size_t send_queue::memory_bytes() const noexcept {
 
 boost::system::error_code send_queue::submit(packet_type type,
                                              const format::frame& content) noexcept {
+    const bool is_leading = (log::work_of(content, classify_) & log::work::leading) != 0;
     std::shared_ptr<waker> to_wake;
     {
         const std::lock_guard guard(lock_);
@@ -47,8 +49,10 @@ boost::system::error_code send_queue::submit(packet_type type,
         if (content.destination < format::slots_max) {
             to.filling_destinations.set(content.destination);
         }
+        is_leading_ = is_leading;
         const bool wanted = wake_when_ == wake_when::any_frame ||
-                            (wake_when_ == wake_when::filled && queued_bytes_ >= fill_bytes_);
+                            (wake_when_ == wake_when::followed && !is_leading) ||
+                            (wake_when_ != wake_when::never && queued_bytes_ >= fill_bytes_);
         if (wanted) {
             wake_when_ = wake_when::never;
             to_wake = std::move(waker_);
@@ -73,7 +77,7 @@ send_queue::level send_queue::arm(wake_when when, std::shared_ptr<waker> target)
 }
 
 send_queue::level send_queue::level_locked() const noexcept {
-    level now{.bytes = 0, .oldest_ns = UINT64_MAX};
+    level now{.bytes = 0, .oldest_ns = UINT64_MAX, .is_leading = is_leading_};
     for (const auto& each : lanes_) {
         now.bytes += each.filled_bytes + (each.drain_end - each.drain_begin);
         if (each.drain_begin != each.drain_end) {

@@ -43,20 +43,24 @@ struct routed_share {
 class send_queue {
   public:
     // Each packet type except `routed` has two buffers of `capacity_bytes` each.
-    send_queue(std::size_t capacity_bytes, std::size_t fill_bytes, const routed_share& routed = {});
+    // `classify` finds the leading frames (log::work_of()); null: there are none.
+    send_queue(std::size_t capacity_bytes, std::size_t fill_bytes, const routed_share& routed = {},
+               const datagram_classifier* classify = nullptr);
 
     // Copies the frame; wakes the flusher if arm() requested it. Error: full.
     // Callable from any thread.
     boost::system::error_code submit(packet_type type, const format::frame& content) noexcept;
 
     // Which calls to submit() wake the flusher. Set by the flusher before it sleeps.
-    enum class wake_when { never, any_frame, filled };
+    // `followed`: filled, or a frame that is not leading.
+    enum class wake_when { never, any_frame, filled, followed };
 
     // All functions below except memory_bytes() must be called only on the flusher's thread.
 
     struct level {
         std::size_t bytes = 0;        // encoded size of all frames, of all packet types
         std::uint64_t oldest_ns = 0;  // submission time of the oldest frame; valid if bytes > 0
+        bool is_leading = false;      // the newest frame is; likewise
     };
     level filled() const noexcept;
     // Arms the wake-up and returns the fill level under the same lock, so that no
@@ -141,8 +145,10 @@ class send_queue {
     std::array<format::frame, format::slots_max> moved_{};  // result of move_front()
     std::size_t fill_bytes_;
     std::size_t routed_flush_bytes_;
+    const datagram_classifier* classify_;
     mutable priority_mutex lock_;  // guards the buffers being filled, and the members below
     std::array<lane, packet_type_count> lanes_;
+    bool is_leading_ = false;  // the newest frame is
     wake_when wake_when_ = wake_when::never;
     std::shared_ptr<waker> waker_;
     std::size_t queued_bytes_ = 0;  // bytes in the buffers being filled, of all types

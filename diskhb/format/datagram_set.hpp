@@ -37,7 +37,7 @@ class datagram_set {
     std::size_t size() const noexcept { return members_.size() / member_bytes_; }
     slot_index slot(std::size_t index) const noexcept;  // REQUIRES: index < size()
     std::optional<std::size_t> index_of(slot_index wanted) const noexcept;
-    // Rebuilds the datagram of one member in `buffer`, which must have max_payload_bytes.
+    // Rebuilds the datagram of one member in `buffer`, which must be as long as the payload.
     std::span<const std::byte> datagram(std::size_t index,
                                         std::span<std::byte> buffer) const noexcept;
 

@@ -323,7 +323,7 @@ void peer_reader::take_frames(std::span<const std::byte> area, std::uint64_t fir
             continue;
         }
         next_sequence_ = sequence + 1;
-        work_ |= work_of(*found, options_.own_slot, options_.classify);
+        work_ |= work_of(*found, options_.classify);
         if (found->destination != options_.own_slot && found->destination != format::every_slot) {
             continue;
         }

@@ -205,10 +205,10 @@ datagram_role role_of(std::span<const std::byte> bytes, const knet_traits& knet)
     // knet often finds the MTU by bisection from above, so its probes are larger than half of it.
     // Large messages look the same, but the token that follows them does not.
     if (knet.encrypted && bytes.size() > knet.mtu_bytes / 2) {
-        return datagram_role::keepalive_or_multicast;
+        return datagram_role::keepalive_or_leading;
     }
-    return size <= encrypted_bytes(token_bytes_max, knet) ? datagram_role::token
-                                                          : datagram_role::multicast;
+    return size <= encrypted_bytes(token_bytes_max, knet) ? datagram_role::filler
+                                                          : datagram_role::leading;
 }
 
 outbound_decision decide_outbound(std::span<const std::byte> bytes, const address_table& addresses,

@@ -78,9 +78,10 @@ struct knet_traits {
 packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept;
 
 // What the packet is for. Keepalives also pass while Corosync does not use the link: knet's ping,
-// pong, MTU probe or its reply, and the ICMP error of a node whose Corosync has stopped. Tokens and
-// encrypted packets are recognized by their size: a token is larger than a ping, and smaller than a
-// CPG message or a probe.
+// pong, MTU probe or its reply, and the ICMP error of a node whose Corosync has stopped. The token
+// is filler, and the messages of its holder are leading. Tokens and encrypted packets are
+// recognized by their size: a token is larger than a ping, and smaller than a CPG message or a
+// probe.
 datagram_role role_of(std::span<const std::byte> bytes, const knet_traits& knet) noexcept;
 
 // Why a packet read from the TUN device is not sent.

@@ -11,7 +11,7 @@ set(sources
     log/peer_reader_copy_test.cpp log/peer_reader_limits_test.cpp log/peer_reader_test.cpp
     log/send_log_test.cpp engine/datagram_set_test.cpp engine/echo_deadline_test.cpp
     engine/engine_doc_test.cpp engine/flush_policy_test.cpp engine/flusher_proof_test.cpp
-    engine/flusher_test.cpp engine/hot_policy_test.cpp engine/loop_test.cpp
+    engine/flusher_test.cpp engine/poll_budget_test.cpp engine/loop_test.cpp
     engine/message_service_test.cpp engine/message_window_test.cpp engine/node_sites_test.cpp
     engine/node_test.cpp engine/poll_policy_test.cpp engine/receive_queue_test.cpp
     engine/receiver_test.cpp engine/ring_engine_test.cpp engine/send_queue_test.cpp

@@ -116,6 +116,7 @@ add_lab_test(spare_8_nodes 600 ring/test_spare.py 8 encrypted)
 add_lab_test(format_1 200 ring/test_format_1.py)
 add_lab_test(without_uring 200 ring/test_without_uring.py)
 add_lab_test(cost 200 ring/test_cost.py)
+add_lab_test(guest 300 ring/test_guest.py)
 add_lab_test(one_copy 300 ring/test_one_copy.py 4)
 add_lab_test(ipv6_one_copy 300 --ipv6 ring/test_one_copy.py 4)
 add_lab_test(ipv6_spare 400 --ipv6 ring/test_spare.py 3 encrypted)
@@ -305,7 +306,7 @@ set(quick
     # Always one.
     quorum_survivors_2 quorum_survivors_3 ${half_broken} quorum_change_refusals
     # Never worse off than without diskhb.
-    ${fault_rows}
+    ${fault_rows} guest
     # No message lost, doubled, reordered or damaged.
     cuts_3_nodes node_death channel
     # No write outside a node's own blocks.

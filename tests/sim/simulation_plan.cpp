@@ -62,7 +62,8 @@ void draw_spare_polling(plan& made, test::sim_random& random) {
         made.options.poll_spare = poll_spare_max(made.options);
         made.options.work_time = nanoseconds(random.between(1, 50) * ms);
         made.options.classify = [](auto payload) {
-            constexpr std::array roles = {datagram_role::token, datagram_role::multicast,
+            constexpr std::array roles = {datagram_role::filler, datagram_role::leading,
+                                          datagram_role::keepalive_or_leading,
                                           datagram_role::other};
             return payload.size() < 400 ? datagram_role::keepalive
                                         : roles.at(payload.size() % roles.size());
@@ -83,6 +84,17 @@ void draw_spare_ring(plan& made, test::sim_random& random) {
     made.options.poll_spare = poll_spare_max(made.options);
     made.options.work_time = nanoseconds(2 * second);
     made.options.flush_when_idle = true;
+}
+
+// Without faults, only a budget that the traffic cannot use up: no frame may then expire.
+void draw_budget(plan& made, test::sim_random& random, fault_choice faults) {
+    if (made.options.classify && random.chance(0.7)) {
+        const bool is_tight = faults == fault_choice::all && random.chance(0.5);
+        made.options.max_iops =
+            is_tight ? static_cast<std::uint32_t>(random.between(200, 2000)) : 20'000;
+        made.options.hot_time = {};
+        made.options.poll_slowest = made.options.poll_spare;
+    }
 }
 
 }  // namespace
@@ -106,6 +118,7 @@ plan draw_plan(test::sim_random& random, fault_choice faults) {
             draw_spare_ring(made, random);
         }
     }
+    draw_budget(made, random, faults);
     return made;
 }
 
@@ -118,12 +131,12 @@ std::uint64_t age_ns_most(const plan& drawn) {
 std::string describe(const plan& drawn) {
     return fmt::format(
         "{} nodes, TTL {} ms, beat {} ms, timeout {} ms, poll {} us, spare {} us, slow {} ms, "
-        "gathers {} us, sends each {} ms",
+        "gathers {} us, sends each {} ms, {} IOPS",
         drawn.nodes, drawn.ttl_ns / ms, drawn.beat_ns / ms, drawn.timeout_ns / ms,
         drawn.options.poll_idle.count() / 1000, drawn.options.poll_spare.count() / 1000,
         drawn.slow_ns / ms,
         drawn.options.flush_when_idle ? 0 : drawn.options.flush_deadline.count() / 1000,
-        drawn.send_every_ns / ms);
+        drawn.send_every_ns / ms, drawn.options.max_iops);
 }
 
 }  // namespace diskhb::sim

@@ -86,7 +86,8 @@ engine::ring_resources virtual_node::process::ring_context_of(virtual_node& node
 
 virtual_node::process::process(virtual_node& node)
     : queue(node.plan_.options.queue_bytes, node.plan_.options.fill_bytes,
-            {node.plan_.options.queue_bytes, node.plan_.options.routed_flush_bytes}),
+            {node.plan_.options.queue_bytes, node.plan_.options.routed_flush_bytes},
+            node.plan_.options.max_iops == 0 ? nullptr : &node.plan_.options.classify),
       engine(ring_context_of(node)),
       readers(node.areas_.size()) {
     const auto slot = static_cast<format::slot_index>(node.id() - 1);

@@ -66,7 +66,8 @@ namespace diskhb {
     X(messages_delivered, "messages handed to receive_message")                              \
     X(message_frames_resent, "message frames resent after a loss")                           \
     X(messages_refused, "messages rejected: the window was full")                            \
-    X(echo_requests, "echo requests answered")
+    X(echo_requests, "echo requests answered")                                               \
+    X(empty_polls, "reads of the node table that found no data")
 
 DISKHB_DEFINE_COUNTERS(counter, DISKHB_COUNTERS)
 

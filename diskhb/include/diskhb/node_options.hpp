@@ -30,13 +30,17 @@ struct receive_volume {
     std::vector<std::uint32_t> nodes;
 };
 
-// What a datagram is for. This affects only how often the volume is read.
+// What a datagram is for. This affects only when the volume is read and written.
 enum class datagram_role {
-    keepalive,               // only tests the ring, so its delay does not matter
-    token,                   // passes from node to node, even if nobody has anything to send
-    multicast,               // sent by the holder of the token
-    keepalive_or_multicast,  // cannot be told apart
+    keepalive,             // only tests the ring, so its delay does not matter
+    filler,                // passes from node to node, even if nobody has anything to send
+    leading,               // data that is sent right before filler, and may share its write
+    keepalive_or_leading,  // cannot be told apart
     other,
+    // Other names for the same roles.
+    token = filler,
+    multicast = leading,
+    keepalive_or_multicast = keepalive_or_leading,
 };
 // Called for the datagrams of all nodes, on several threads at once; must not block, throw or trust
 // its input.
@@ -72,8 +76,7 @@ struct node_options {
     std::chrono::nanoseconds poll_spare{0};
     std::chrono::nanoseconds work_time = std::chrono::seconds(2);  // 0 .. 60 s
     // Minimum interval between reads while data is flowing, and for hot_time after the last frame.
-    // If a read takes longer, or if this is 0, the next read starts immediately. With poll_spare,
-    // not every frame counts (doc/design/engine.md, "Hot polling").
+    // If a read takes longer, or if this is 0, the next read starts immediately.
     std::chrono::nanoseconds poll_hot = std::chrono::microseconds(30);
     std::chrono::nanoseconds hot_time = std::chrono::milliseconds(2);
     // Whether to flush as soon as no write is in flight. If false, frames are collected until they
@@ -103,6 +106,12 @@ struct node_options {
     // If set, called for each beat, under the same rules as on_datagram. The peers find the result
     // in peer_status::note, while all live nodes support notes.
     std::function<node_note()> note;
+
+    // The budget (doc/design/engine.md): reads and writes a second on each volume, 50 .. 1,000,000.
+    // After hot_time, polls then follow the rhythm of the frames. 0: no budget.
+    std::uint32_t max_iops = 0;
+    // The budget may stretch poll_idle and poll_spare to this. Limited like poll_spare.
+    std::chrono::nanoseconds poll_slowest{0};
 };
 
 // The longest poll_spare that the other options allow.

@@ -81,6 +81,9 @@ daemon_config with_derived_times_of(const daemon_config& running, daemon_config 
             engine.ttl = in_use.ttl;
             engine.beat_interval = in_use.beat_interval;
             engine.flush_deadline = in_use.flush_deadline;
+            if (in_use.poll_spare > in_use.poll_idle) {
+                engine.poll_idle = in_use.poll_idle;
+            }
             engine.poll_spare = in_use.poll_spare;
         }
     }

@@ -17,6 +17,10 @@ using std::chrono::nanoseconds;
 constexpr nanoseconds peer_timeout_max = std::chrono::seconds(60);
 constexpr nanoseconds beat_min = std::chrono::milliseconds(5);
 constexpr nanoseconds poll_work_default = std::chrono::milliseconds(2);
+// With a budget, only a cluster that has fallen silent is polled this slowly.
+constexpr nanoseconds poll_silent_default = std::chrono::milliseconds(20);
+// More than a flood needs, so by default only the polls that find nothing are limited.
+constexpr std::int64_t max_iops_default = 20'000;
 
 nanoseconds from_ms(double value_ms) {
     return nanoseconds(static_cast<std::int64_t>(value_ms * 1e6));
@@ -50,6 +54,23 @@ io_backend read_io(daemon::toml_section& section) {
     section.fail("io", "must be \"auto\", \"uring\" or \"posix\"");
 }
 
+bool is_hot_given(const daemon::toml_section& section) {
+    return section.has("poll_hot_us") || section.has("hot_time_ms");
+}
+
+// Explicit keys win: hot polling by hand needs no budget, and given intervals are not stretched.
+void read_budget(daemon::toml_section& section, node_options& engine) {
+    engine.max_iops =
+        static_cast<std::uint32_t>(section.integer("max_iops", 50, 1'000'000)
+                                       .value_or(is_hot_given(section) ? 0 : max_iops_default));
+    if (!is_hot_given(section)) {
+        engine.hot_time = {};
+    }
+    if (!section.has("poll_idle_ms") && !section.has("poll_spare_ms")) {
+        engine.poll_slowest = poll_spare_max(engine);
+    }
+}
+
 void read_polling(daemon::toml_section& section, node_options& engine) {
     if (const auto value = section.number("poll_hot_us", 0, 1e6); value) {
         engine.poll_hot = from_ms(*value / 1000);
@@ -64,7 +85,9 @@ void read_polling(daemon::toml_section& section, node_options& engine) {
     take_ms(section, "poll_spare_ms", 0, 1000, engine.poll_spare);
     engine.poll_spare = std::min(engine.poll_spare, poll_spare_max(engine));
     if (engine.poll_spare > engine.poll_idle) {
-        engine.poll_idle = std::clamp(engine.poll_hot, poll_work_default, engine.poll_idle);
+        engine.poll_idle = !is_hot_given(section)
+                               ? std::min(poll_silent_default, engine.poll_spare / 2)
+                               : std::clamp(engine.poll_hot, poll_work_default, engine.poll_idle);
     }
     // With slower polling, this node could miss a peer's beat and consider a live peer silent.
     const auto slowest_poll =
@@ -97,6 +120,7 @@ void read_tuning(daemon::toml_section& section, node_options& engine) {
     take_ms(section, "peer_timeout_ms", to_ms(three_beats), to_ms(peer_timeout_max),
             engine.peer_timeout);
     take_ms(section, "read_deadline_ms", 1, 60000, engine.read_deadline);
+    read_budget(section, engine);
     read_polling(section, engine);
     engine.flush_when_idle = section.boolean("flush_when_idle", engine.flush_when_idle);
     if (const auto value = section.number("flush_deadline_us", 1, to_ms(engine.ttl) * 1000);
@@ -124,10 +148,19 @@ std::string ttl_warning(const std::string& interface, const node_options& engine
 std::string tuning_text(const node_options& engine) {
     auto text = fmt::format(
         "  packets are dropped after {} ms; a beat every {} ms; a node is silent after {} ms "
-        "without one\n  the volume is read every {} ms, but every {} us while packets arrive "
-        "and for {} ms afterwards\n",
+        "without one\n  the volume is read every {} ms, but ",
         to_ms(engine.ttl), to_ms(engine.beat_interval), to_ms(engine.peer_timeout),
-        to_ms(engine.poll_idle), to_ms(engine.poll_hot) * 1000, to_ms(engine.hot_time));
+        to_ms(engine.poll_idle));
+    text +=
+        engine.hot_time.count() == 0
+            ? fmt::format("up to every {} us while packets arrive\n", to_ms(engine.poll_hot) * 1000)
+            : fmt::format("every {} us while packets arrive and for {} ms afterwards\n",
+                          to_ms(engine.poll_hot) * 1000, to_ms(engine.hot_time));
+    if (engine.max_iops != 0) {
+        text += fmt::format(
+            "  at most {} reads and writes a second{}\n", engine.max_iops,
+            engine.poll_slowest.count() == 0 ? "" : "; a slow volume is read less often");
+    }
     if (engine.poll_spare > engine.poll_idle) {
         text += fmt::format("  while the ring carries only pings, the volume is read every {} ms\n",
                             to_ms(engine.poll_spare));

@@ -51,7 +51,8 @@ class flusher_test : public testing::Test {
     void make(const flush_options& settings, log::log_start start = {},
               const proof_limits& limits = no_limits) {
         proof_ = std::make_unique<write_proof>(limits);
-        outgoing_ = std::make_unique<send_queue>(1 << 20, settings.fill_bytes);
+        outgoing_ =
+            std::make_unique<send_queue>(1 << 20, settings.fill_bytes, routed_share(), &classify_);
         flusher_options options;
         options.geometry = ring_.content().geometry;
         options.volume_uuid = ring_.content().volume_uuid;
@@ -64,6 +65,7 @@ class flusher_test : public testing::Test {
         options.watch = &watch_;
         options.keep_inline_ns = 50 * ms;
         options.classify = &classify_;
+        options.io_price_ns = io_price_ns_;
         flusher_ = std::make_unique<flusher>(options, *outgoing_, board_, beats_, counts_, clock_,
                                              *proof_, observer_);
         attach();
@@ -109,11 +111,15 @@ class flusher_test : public testing::Test {
     }
 
     static constexpr format::slot_index slot = 1;
-    // Frames of capital letters are keepalives.
+    // Frames of capital letters are keepalives, and those of tildes are leading.
     const datagram_classifier classify_ = [](std::span<const std::byte> payload) {
+        if (!payload.empty() && payload[0] == std::byte{'~'}) {
+            return datagram_role::leading;
+        }
         const bool is_capital = !payload.empty() && payload[0] < std::byte{'a'};
         return is_capital ? datagram_role::keepalive : datagram_role::other;
     };
+    std::uint64_t io_price_ns_ = 0;
     test::sim_ring ring_;
     test::ring_clock clock_{ring_};
     std::shared_ptr<test::sim_port> port_ = ring_.make_port(1);

@@ -94,6 +94,45 @@ TEST_F(flusher_test, moves_all_inline_frames_if_a_fresh_one_is_work) {
     EXPECT_THAT(letters(ring_.table(slot)->inline_frames), ElementsAre('C'));
 }
 
+TEST_F(flusher_test, writes_a_leading_frame_with_the_next_one_or_soon) {
+    start();
+    more(counter::table_writes);
+    submit(100, '~');
+    run(leading_wait_ns / 2);
+    const int wakes = waker_->wakes;
+    submit(100, '~');
+    EXPECT_EQ(waker_->wakes, wakes);
+    submit(100);
+    EXPECT_EQ(waker_->wakes, wakes + 1);
+    run(5 * ms);
+    EXPECT_EQ(more(counter::table_writes), 1U);
+    submit(100, '~');
+    run(leading_wait_ns + us);
+    EXPECT_EQ(more(counter::table_writes), 1U);
+}
+
+TEST_F(flusher_test, gathers_frames_while_its_budget_is_used_up) {
+    io_price_ns_ = 20 * ms;
+    make({true, 64 * 1024, 1 * ms, 100 * ms});
+    start();
+    for (int frame = 0; frame < 1000; ++frame) {
+        submit(8);
+        run(ms);
+    }
+    EXPECT_NEAR(static_cast<double>(count(counter::table_writes) + count(counter::ring_writes)), 52,
+                2);
+    run(50 * ms);
+    EXPECT_EQ(count(counter::frames_written), 1000U);
+}
+
+TEST_F(flusher_test, beats_though_its_budget_is_used_up) {
+    io_price_ns_ = 10'000 * ms;
+    make({true, 64 * 1024, 1 * ms, 100 * ms});
+    start();
+    run(1000 * ms);
+    EXPECT_GE(count(counter::table_writes), 10U);
+}
+
 TEST_F(flusher_test, writes_a_table_block_between_two_batches) {
     start();
     submit(3000);

@@ -118,15 +118,31 @@ TEST(ring_polling, is_slow_on_a_spare_ring_within_the_limits_of_the_other_timers
         return std::pair(engine.poll_idle / milliseconds(1), engine.poll_spare / milliseconds(1));
     };
     using testing::Pair;
-    EXPECT_THAT(intervals_ms("ttl_ms = 500\n"), Pair(2, 50));
-    EXPECT_THAT(intervals_ms("ttl_ms = 100\n"), Pair(2, 25));
-    EXPECT_THAT(intervals_ms("ttl_ms = 500\npeer_timeout_ms = 320\n"), Pair(2, 40));
+    EXPECT_THAT(intervals_ms("ttl_ms = 500\n"), Pair(20, 50));
+    EXPECT_THAT(intervals_ms("ttl_ms = 100\n"), Pair(12, 25));
+    EXPECT_THAT(intervals_ms("ttl_ms = 500\npeer_timeout_ms = 320\n"), Pair(20, 40));
     EXPECT_THAT(intervals_ms("read_deadline_ms = 90\n"), Pair(10, 0));
-    EXPECT_THAT(intervals_ms("read_deadline_ms = 90\npoll_spare_ms = 50\n"), Pair(2, 30));
+    EXPECT_THAT(intervals_ms("read_deadline_ms = 90\npoll_spare_ms = 50\n"), Pair(15, 30));
     EXPECT_THAT(intervals_ms("poll_spare_ms = 0\n"), Pair(10, 0));
     EXPECT_THAT(intervals_ms("ttl_ms = 500\npoll_hot_us = 5000\n"), Pair(5, 50));
     EXPECT_THAT(intervals_ms("poll_idle_ms = 10\n"), Pair(10, 0));
     EXPECT_THAT(intervals_ms("poll_idle_ms = 10\npoll_spare_ms = 30\n"), Pair(10, 30));
+}
+
+TEST(ring_polling, has_a_budget_that_given_keys_overrule) {
+    const auto budget = [](const std::string& lines) {
+        const auto engine = parse(smallest + lines).rings.at(0).engine;
+        return std::tuple(engine.max_iops, engine.hot_time / milliseconds(1),
+                          engine.poll_slowest / milliseconds(1));
+    };
+    using testing::FieldsAre;
+    EXPECT_THAT(budget(""), FieldsAre(20'000, 0, 125));
+    EXPECT_THAT(budget("max_iops = 300\n"), FieldsAre(300, 0, 125));
+    EXPECT_THAT(budget("poll_idle_ms = 1\n"), FieldsAre(20'000, 0, 0));
+    EXPECT_THAT(budget("poll_spare_ms = 30\n"), FieldsAre(20'000, 0, 0));
+    EXPECT_THAT(budget("poll_hot_us = 30\n"), FieldsAre(0, 2, 125));
+    EXPECT_THAT(budget("hot_time_ms = 5\nmax_iops = 300\n"), FieldsAre(300, 5, 125));
+    EXPECT_THROW(budget("max_iops = 49\n"), setup_error);
 }
 
 TEST(ring_polling, is_slower_above_16_nodes) {
