@@ -54,6 +54,7 @@ void flusher::follow(std::uint64_t incarnation) noexcept {
 void flusher::join(std::uint64_t incarnation) noexcept {
     incarnation_ = incarnation;
     log_ = log::send_log(options_.geometry, options_.batch_bytes, options_.start);
+    skippable_ = {};
     next_sequence_ = options_.start.sequence;
     inline_bytes_ = 0;
     inline_count_ = 0;
@@ -208,6 +209,8 @@ void flusher::on_incarnation_ended() noexcept {
 
 void flusher::on_ring_written(std::uint64_t now_ns) noexcept {
     log_.commit(placed_, batch_length_bytes_, batch_first_sequence_, batch_frames_);
+    skippable_.on_batch(batch_.span().subspan(format::batch_header_bytes), batch_first_sequence_,
+                        batch_frames_, options_.classify);
     const auto inlined = std::span(inline_area_).first(inline_bytes_);
     std::shift_left(inlined.begin(), inlined.end(), static_cast<std::ptrdiff_t>(moved_.bytes));
     inline_bytes_ -= moved_.bytes;
@@ -382,6 +385,7 @@ void flusher::write_table(std::uint64_t now_ns) noexcept {
     header.head = log_.head();
     header.head_sequence = next_sequence_ - inline_count_;
     header.statement = options_.statement;
+    header.skippable = skippable_.before(header.head_sequence);
     format::encode_table(table_.span(), options_.geometry, options_.volume_uuid, header, acks_,
                          std::span(inline_area_).first(inline_bytes_), inline_count_,
                          fill_extension(), slot_);

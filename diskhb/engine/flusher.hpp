@@ -37,6 +37,7 @@
 #include "log/clock_watch.hpp"
 #include "log/counters.hpp"
 #include "log/send_log.hpp"
+#include "log/skip_tally.hpp"
 #include "log/work.hpp"
 
 namespace diskhb::engine {
@@ -191,6 +192,7 @@ class flusher {
     volume_loss loss_;
 
     log::send_log log_;
+    log::skip_tally skippable_;
     std::uint64_t next_sequence_;  // number of the next frame to take from the send queue
     std::uint64_t beat_ = 0;
     std::uint64_t last_write_ns_ = 0;

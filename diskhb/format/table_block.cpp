@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "format/table_block.hpp"
 
+#include <algorithm>
+
 #include "base/bytes.hpp"
 #include "format/extension.hpp"
 
@@ -21,6 +23,8 @@ constexpr std::size_t inline_count_at = 148;
 constexpr std::size_t statement_at = 152;
 constexpr std::size_t extension_bytes_at = 184;
 constexpr std::size_t reserved_at = 188;
+constexpr std::size_t skippable_at = 192;
+static_assert(skippable_at + sizeof(skippable_frames) == table_fixed_bytes);
 static_assert(statement_at + node_statement_bytes == extension_bytes_at);
 constexpr std::size_t acks_at = table_fixed_bytes;
 // Guaranteed space for inline frames, enough for a few small ones.
@@ -61,6 +65,8 @@ void load_header(table_header& header, std::span<const std::byte> block,
     header.head = load<std::uint64_t>(block, head_at);
     header.head_sequence = load<std::uint64_t>(block, head_sequence_at);
     header.statement = load_statement(block, statement_at);
+    std::ranges::copy(block.subspan(skippable_at, header.skippable.size()),
+                      std::as_writable_bytes(std::span(header.skippable)).begin());
 }
 
 // Locates and checks the extension and the inline frames; returns false if they do not fit or are
@@ -114,7 +120,8 @@ void encode_table(std::span<std::byte> block, const geometry& geometry, const uu
     store(block, inline_count_at, inline_count);
     store_statement(block, statement_at, header.statement);
     store(block, extension_bytes_at, static_cast<std::uint32_t>(extension.size()));
-    store_zeros(block, reserved_at, acks_at - reserved_at);
+    store_zeros(block, reserved_at, skippable_at - reserved_at);
+    store_bytes(block, skippable_at, std::as_bytes(std::span(header.skippable)));
     std::size_t offset = acks_at;
     for (const acknowledgement& ack : acks) {
         store(block, offset, ack.incarnation);

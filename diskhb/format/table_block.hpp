@@ -4,6 +4,7 @@
 // thread-safe.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -31,12 +32,15 @@ inline constexpr std::size_t acknowledgement_bytes = 32;
 // Offsets in the block: 96 node_id u32, 100 state u16, 102 ack count u16, 104 clock_ns u64, 112
 // tail u64, 120 tail_sequence u64, 128 head u64, 136 head_sequence u64, 144 inline bytes u32, 148
 // inline count u32, 152 node statement (node_statement.hpp), 184 extension bytes u32, 188 reserved
-// (68 bytes), 256 acknowledgements (one per slot), then the extension (records, see extension.hpp),
-// the inline frames, and zeros.
+// (4 bytes), 192 skippable (64 x u8), 256 acknowledgements (one per slot), then the extension
+// (records, see extension.hpp), the inline frames, and zeros.
 inline constexpr std::size_t table_fixed_bytes = 256;
 // Maximum extension size when writing a table block. Readers accept any extension that fits in the
 // block.
 inline constexpr std::size_t table_extension_bytes_max = 256;
+
+// At index slot % 64: that node needs none of this many frames before head_sequence.
+using skippable_frames = std::array<std::uint8_t, 64>;
 
 struct table_header {
     std::uint32_t node_id = 0;  // Corosync node id, not 0; the block's offset determines the slot
@@ -51,6 +55,7 @@ struct table_header {
     std::uint64_t head = 0;
     std::uint64_t head_sequence = 0;
     node_statement statement{};
+    skippable_frames skippable{};
     bool operator==(const table_header&) const = default;
 };
 

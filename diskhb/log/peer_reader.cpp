@@ -170,8 +170,13 @@ peer_reader::news peer_reader::accept_beat(const format::table_view& seen,
     note_ = note_in(seen);
     view_ = seen;
     view_is_current_ = true;
+    if (view_.head_sequence - next_sequence_ <=
+        view_.skippable[options_.own_slot % view_.skippable.size()]) {
+        next_sequence_ = view_.head_sequence;
+    }
     skip_to_tail_if_lapped();
-    if (!before(next_sequence_, view_.head_sequence)) {  // we read the log's frames while inline
+    // We have read the log's frames while they were inline, or need none of them.
+    if (!before(next_sequence_, view_.head_sequence)) {
         position_ = view_.head;
         damaged_since_ns_.reset();
     }

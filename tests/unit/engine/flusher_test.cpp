@@ -94,6 +94,14 @@ TEST_F(flusher_test, moves_all_inline_frames_if_a_fresh_one_is_work) {
     EXPECT_THAT(letters(ring_.table(slot)->inline_frames), ElementsAre('C'));
 }
 
+TEST_F(flusher_test, tells_the_readers_which_keepalives_they_may_skip) {
+    start();
+    submit(5000, 'A');
+    run(5 * ms);
+    EXPECT_EQ(ring_.table(slot)->skippable[0], 0);
+    EXPECT_EQ(ring_.table(slot)->skippable[2], 1);
+}
+
 TEST_F(flusher_test, writes_a_leading_frame_with_the_next_one_or_soon) {
     start();
     more(counter::table_writes);

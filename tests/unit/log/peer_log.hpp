@@ -43,6 +43,7 @@ class peer_log {
     format::frame_kind kind = format::frame_kind::datagram;
     std::vector<std::byte> extension;  // extension of the table blocks
     format::node_statement statement;
+    format::skippable_frames skippable{};
     // The acknowledgement in the table blocks, and the slot of the node that it is for.
     format::acknowledgement acknowledged;
     format::slot_index acknowledged_slot = 0;
@@ -90,6 +91,7 @@ class peer_log {
         header.head = log_.head();
         header.head_sequence = next_sequence_;
         header.statement = statement;
+        header.skippable = skippable;
         std::vector<format::acknowledgement> acks(volume_.geometry.slots);
         acks[acknowledged_slot] = acknowledged;
         format::encode_table(table_, volume_.geometry, volume_.volume_uuid, header, acks,

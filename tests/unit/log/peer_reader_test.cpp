@@ -141,6 +141,25 @@ TEST_F(peer_reader_test, notices_work_also_if_it_is_for_another_node) {
     EXPECT_FALSE(reader_.take_work());
 }
 
+TEST_F(peer_reader_test, skips_the_log_only_if_it_needs_none_of_its_new_frames) {
+    meet();
+    log_.write_batch({"ours"});
+    log_.destination = 3;
+    log_.write_batch({"ping"});
+    log_.skippable = {1, 2, 2, 0};
+    read(log_, log_.publish());
+    EXPECT_THAT(taken(), ElementsAre("ours"));
+    log_.write_batch({"ping"});
+    log_.skippable = {2, 3, 3, 0};
+    log_.destination = 0;
+    const auto block = log_.publish({"inline"});
+    show(block);
+    EXPECT_FALSE(reader_.wanted(65536));
+    log_.feed(reader_, now_ns_, sink_);
+    EXPECT_THAT(taken(), ElementsAre("inline"));
+    EXPECT_EQ(reader_.frames_lost(), 0U);
+}
+
 TEST_F(peer_reader_test, follows_a_new_incarnation_from_its_second_block_on) {
     meet();
     auto reborn = life(200);
