@@ -15,6 +15,11 @@ const char* name_of(network_fault fault) noexcept {
 
 bool network_verdict::is_lost() const noexcept { return missed >= network_judge::lost_after; }
 
+bool network_verdict::has_fallen_silent() const noexcept {
+    return is_proven && missed >= network_judge::silent_after &&
+           missed < network_judge::silent_until;
+}
+
 std::string fault_text(const network_verdict& verdict) {
     switch (verdict.fault) {
         case network_fault::loss:

@@ -29,6 +29,7 @@ struct network_verdict {
     double figure = 0;
 
     bool is_lost() const noexcept;
+    bool has_fallen_silent() const noexcept;  // too recently for knet to have noticed
 };
 // The fault and its figure, e.g. "loses 12 % of the probes".
 std::string fault_text(const network_verdict& verdict);
@@ -45,6 +46,10 @@ class network_judge {
     static constexpr std::chrono::milliseconds probe_interval{100};
     // All other times are numbers of probe intervals.
     static constexpr unsigned lost_after = 7;
+    // The last probe is still on its way, so a silence begins with two that got no reply. It is
+    // left to knet when that has had time to notice it: a firewall may drop only the probes.
+    static constexpr unsigned silent_after = 3;
+    static constexpr unsigned silent_until = 15;
     static constexpr unsigned loss_window = 200;
     // A gap in the replies counts as one or two losses, so that two short outages are no fault.
     static constexpr unsigned losses_most = 7;

@@ -204,11 +204,16 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     const path_entry* const back = entry_of(peer, at.rules.node_id);
     const link_set faulty =
         back == nullptr ? 0 : (entry.faulty | back->faulty) & at.rules.avoidable;
-    choice.avoided = entry.may_avoid && back != nullptr && back->may_avoid ? faulty : 0;
+    const bool may_both_avoid = entry.may_avoid && back != nullptr && back->may_avoid;
+    choice.avoided = may_both_avoid ? faulty : 0;
+    // Both ends must hear nothing: to one of them, a stalled process looks the same.
+    const link_set silent = peer.silent & at.rules.avoidable;
+    entry.has_fallen_silent = silent != 0;
+    choice.cut = may_both_avoid && back->has_fallen_silent ? silent : 0;
     // The other node may begin before we do.
-    if (entry.may_avoid && faulty != 0) {
+    if (entry.may_avoid && (faulty | choice.cut) != 0) {
         state.avoided_at = at.now;
-        state.last_avoided = faulty;
+        state.last_avoided = faulty | choice.cut;
     }
 }
 

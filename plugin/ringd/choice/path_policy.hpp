@@ -20,10 +20,11 @@ struct peer_sight {
     std::optional<std::chrono::nanoseconds> silent_for;
     std::optional<path_view> view;  // from that beat
     bool is_ring_sound = false;     // knet's link over the ring is up, and the ring is quick
-    // Of the network links: up for knet; answering probes; judged faulty.
+    // Of the network links: up for knet; answering probes; judged faulty; just fallen silent.
     link_set up = 0;
     link_set answering = 0;
     link_set faulty = 0;
+    link_set silent = 0;
 };
 
 struct path_input {
@@ -43,6 +44,8 @@ struct peer_choice {
     std::chrono::nanoseconds stall{0};
     std::chrono::nanoseconds steady_needed{0};
     link_set avoided = 0;
+    link_set cut =
+        0;  // seem dead: blocked for a moment, so that knet need not wait for its timeout
 };
 
 struct path_decision {

@@ -18,6 +18,7 @@ constexpr std::size_t entry_bytes = 4;
 constexpr unsigned ring_shift = 1;
 constexpr unsigned stand_back_shift = 3;
 constexpr unsigned may_avoid_shift = 5;
+constexpr unsigned silent_shift = 6;
 
 }  // namespace
 
@@ -44,7 +45,8 @@ node_note encode(const path_view& view) {
         const unsigned flags = (each.has_network ? 1U : 0U) |
                                static_cast<unsigned>(each.ring) << ring_shift |
                                static_cast<unsigned>(each.stands_back) << stand_back_shift |
-                               (each.may_avoid ? 1U : 0U) << may_avoid_shift;
+                               (each.may_avoid ? 1U : 0U) << may_avoid_shift |
+                               (each.has_fallen_silent ? 1U : 0U) << silent_shift;
         store(bytes, at, static_cast<std::uint16_t>(each.node_id));
         store(bytes, at + 2, static_cast<std::uint8_t>(flags));
         store(bytes, at + 3, each.faulty);
@@ -71,7 +73,8 @@ std::optional<path_view> parse_path_view(std::span<const std::byte> bytes) {
         view.entries.push_back(
             {load<std::uint16_t>(bytes, at), (flags & 1U) != 0, static_cast<ring_offer>(ring),
              static_cast<stand_back>(flags >> stand_back_shift & 3U),
-             (flags >> may_avoid_shift & 1U) != 0, load<std::uint8_t>(bytes, at + 3)});
+             (flags >> may_avoid_shift & 1U) != 0, load<std::uint8_t>(bytes, at + 3),
+             (flags >> silent_shift & 1U) != 0});
     }
     return view;
 }

@@ -29,6 +29,7 @@ struct path_entry {
     stand_back stands_back = stand_back::no;  // by the writer's own decision
     bool may_avoid = false;                   // the ring could replace a faulty network
     link_set faulty = 0;
+    bool has_fallen_silent = false;  // one of the network links
     bool operator==(const path_entry&) const = default;
 };
 

@@ -170,6 +170,7 @@ peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::ans
         if (found.path.node_id == node_id && found.path.link) {
             const link_set bit = bit_of(*found.path.link);
             sight.answering |= found.verdict.is_lost() ? link_set{0} : bit;
+            sight.silent |= found.verdict.has_fallen_silent() ? bit : link_set{0};
             sight.faulty |= found.verdict.fault == network_fault::none ? link_set{0} : bit;
         }
     }
@@ -196,7 +197,7 @@ void path_service::apply(const path_decision& decision, const link_monitor::answ
         const auto choice = decision.peers.find(found.path.node_id);
         const unsigned link = found.path.link.value_or(0);
         if (found.path.link && choice != decision.peers.end() &&
-            (choice->second.avoided & bit_of(link)) != 0) {
+            ((choice->second.avoided | choice->second.cut) & bit_of(link)) != 0) {
             const unsigned steps = steps_before[address];
             blocked_steps_[address] = steps + 1;
             const bool is_up = (links_up(answer, found.path.node_id) & bit_of(link)) != 0;

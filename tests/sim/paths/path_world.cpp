@@ -81,6 +81,7 @@ void path_world::step(unsigned id) {
         sight.is_ring_sound = is_ring_sound && sight.silent_for && *sight.silent_for < 4s;
         sight.answering = network.has(id, other) ? 1 : 0;
         sight.up = network.has(id, other) && !avoids(id, other) ? 1 : 0;
+        sight.silent = silent.contains({id, other}) ? 1 : 0;
         sight.faulty = faulty.contains({id, other}) ? 1 : 0;
     }
     const ringd::path_decision& decision = own.policy.step(own.rules, input, now_);

@@ -61,6 +61,7 @@ class path_world {
     graph network;
     graph ring;
     std::set<ringd::node_pair> faulty;  // the first node finds the network to the second faulty
+    std::set<ringd::node_pair> silent;  // likewise, for a network that has just fallen silent
     std::set<unsigned> old;             // nodes that have no policy
     std::set<unsigned> with_vote;       // of the quorum device
     ringd::vote_count votes;

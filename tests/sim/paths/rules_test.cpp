@@ -248,6 +248,30 @@ TEST_F(three_nodes, avoid_no_network_without_the_key_or_a_sound_ring) {
     EXPECT_FALSE(world_.avoids(1, 3));
 }
 
+TEST_F(three_nodes, take_a_network_for_cut_only_if_both_ends_hear_nothing) {
+    world_.silent = {{1, 2}};
+    world_.run(1s);
+    EXPECT_EQ(world_.choice(1, 2).cut, 0);
+    EXPECT_EQ(world_.choice(2, 1).cut, 0);
+    world_.silent.insert({2, 1});
+    world_.run(200ms);
+    EXPECT_EQ(world_.choice(1, 2).cut, 1);
+    EXPECT_EQ(world_.choice(2, 1).cut, 1);
+    world_.silent.clear();
+    world_.run(100ms);
+    EXPECT_EQ(world_.choice(1, 2).cut, 0);
+}
+
+TEST_F(three_nodes, leave_a_cut_to_knet_without_the_key_or_a_sound_ring) {
+    world_.silent = {{1, 2}, {2, 1}, {1, 3}, {3, 1}};
+    world_.rules(2).avoidable = 0;
+    world_.run(200ms);
+    EXPECT_EQ(world_.choice(1, 2).cut | world_.choice(2, 1).cut, 0);
+    world_.is_ring_sound = false;
+    world_.run(100ms);
+    EXPECT_EQ(world_.choice(1, 3).cut, 0);
+}
+
 TEST_F(three_nodes, return_to_a_faulty_network_when_the_ring_falters) {
     world_.faulty = {{1, 2}};
     world_.run(1s);
@@ -317,9 +341,9 @@ TEST_F(three_nodes, let_no_node_leave_that_a_quorum_needs) {
 
 TEST(path_view, has_the_documented_bytes_and_refuses_others) {
     const ringd::path_view view{
-        true, {{0x0102, true, ringd::ring_offer::no, stand_back::time_limit, true, 0x81}}};
+        true, {{0x0102, true, ringd::ring_offer::no, stand_back::time_limit, true, 0x81, true}}};
     const node_note note = encode(view);
-    const std::array<std::uint8_t, 8> expected{'v', '1', 1, 1, 0x02, 0x01, 0x3d, 0x81};
+    const std::array<std::uint8_t, 8> expected{'v', '1', 1, 1, 0x02, 0x01, 0x7d, 0x81};
     EXPECT_TRUE(std::ranges::equal(note.bytes(), std::as_bytes(std::span(expected))));
     EXPECT_EQ(ringd::parse_path_view(note.bytes()), view);
     for (std::size_t size = 0; size < expected.size(); ++size) {
