@@ -309,6 +309,15 @@ struct timer_diagnostic_output {
 };
 BOOST_DESCRIBE_STRUCT(timer_diagnostic_output, (), (severity, key, value, problem, fix))
 
+// Reads and writes a second, of all nodes together.
+struct measured_iops {
+    std::uint32_t spare = 0;    // needed at all times
+    std::uint32_t on_ring = 0;  // used while the ring carries a busy cluster
+    std::uint32_t given = 0;    // by the volume, with one request at a time
+    std::string supply;         // "too_few", "slow_on_ring" or "enough"
+};
+BOOST_DESCRIBE_STRUCT(measured_iops, (), (spare, on_ring, given, supply))
+
 struct measure_output : volume_output {
     std::string cluster_name;
     unsigned nodes = 0;
@@ -320,9 +329,10 @@ struct measure_output : volume_output {
     suggested_timers timers;
     nullable<std::string> corosync_conf;  // path of the checked file; null: no file was checked
     std::vector<timer_diagnostic_output> warnings;
+    measured_iops iops;
 };
 BOOST_DESCRIBE_STRUCT(measure_output, (volume_output),
                       (cluster_name, nodes, read_us, write_us, write_assumed, copies, one_way_us,
-                       timers, corosync_conf, warnings))
+                       timers, corosync_conf, warnings, iops))
 
 }  // namespace diskhb::control

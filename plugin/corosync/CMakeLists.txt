@@ -2,7 +2,7 @@
 # Parses corosync.conf and derives values from it. Does not connect to Corosync.
 add_library(diskhb_corosync_conf STATIC
     conf/conf_text.cpp conf/corosync_conf.cpp conf/link_roles.cpp conf/local_node.cpp
-    conf/timer_advice.cpp)
+    conf/iops_advice.cpp conf/timer_advice.cpp)
 target_link_libraries(diskhb_corosync_conf PUBLIC diskhb_net)
 
 # Clients of a running Corosync: wrappers around its libraries, based on Boost.Asio.

@@ -55,7 +55,7 @@ set(single_threaded
     watch/interconnect_test.cpp watch/stream_record_test.cpp
     cli/cluster/maintenance_check_test.cpp cli/cluster/dlm_check_test.cpp
     ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp daemon/firewall_test.cpp
-    engine/poll_budget_test.cpp log/skip_tally_test.cpp
+    engine/poll_budget_test.cpp corosync/conf/iops_advice_test.cpp log/skip_tally_test.cpp
     device/volume_upgrade_test.cpp)
 foreach(source ${single_threaded})
     file(STRINGS ${source} starts_thread REGEX "std::j?thread|std::async|boost/asio")
@@ -93,7 +93,7 @@ list(SORT single_threaded COMPARE FILE_BASENAME)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
-    engine/poll_budget_test.cpp log/skip_tally_test.cpp
+    corosync/conf/iops_advice_test.cpp engine/poll_budget_test.cpp log/skip_tally_test.cpp
     base/cpu_budget_test.cpp base/realtime_thread_test.cpp base/unslewed_time_test.cpp
     cli/cluster/page_test.cpp device/volume_upgrade_test.cpp
     cli/cluster/removal_plan_test.cpp cli/cluster/setup_quorum_test.cpp

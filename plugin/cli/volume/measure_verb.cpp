@@ -22,6 +22,7 @@
 #include "plugin/cli/volume/measure_page.hpp"
 #include "plugin/cli/volume/volume_meter.hpp"
 #include "plugin/control/volume_output.hpp"
+#include "plugin/corosync/conf/iops_advice.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 
 namespace diskhb::cli {
@@ -48,6 +49,8 @@ struct diagnostics {
     unsigned nodes = 0;
     corosync::ring_times ring;
     corosync::timers advised;
+    corosync::iops_needs iops;
+    std::uint32_t iops_given = 0;
     std::string conf_path;  // empty: no file was checked
     std::vector<timer_diagnostic> warnings;
 };
@@ -132,6 +135,8 @@ diagnostics gather(const measure_command& command) {
         ring.one_way_us_max = std::max(ring.one_way_us_max, found.copies->us_max);
     }
     found.advised = corosync::advise_timers(found.ring, found.nodes);
+    found.iops = corosync::iops_needed(found.nodes, conf && corosync::has_quorum_disk(*conf));
+    found.iops_given = corosync::iops_given(read.p50_us, factor * write.p50_us);
     if (conf) {
         found.conf_path = conf->path;
         found.warnings = corosync::check_timers(*conf, command.link, found.ring, found.advised,
@@ -170,6 +175,8 @@ control::measure_output output_of(const measure_command& command, const diagnost
     }
     output.one_way_us = {found.ring.one_way_us_p999, found.ring.one_way_us_max};
     output.timers = output_of(found.advised);
+    output.iops = {found.iops.spare, found.iops.on_ring, found.iops_given,
+                   name_of(corosync::judge_iops(found.iops, found.iops_given))};
     if (!found.conf_path.empty()) {
         output.corosync_conf = printable(found.conf_path);
     }
@@ -255,6 +262,7 @@ int measure_and_print(const measure_command& command, measure_record& record) {
     fmt::print("volume {}, cluster {}\n\n", printable(command.path),
                in_colour(colour::bold, printable(found.volume.volume.cluster_name)));
     print_times(found);
+    fmt::print("\n{}\n", corosync::iops_text(found.iops, found.iops_given));
     print_timers(command, found);
     print_warnings(command, found);
     return exit_ok;
