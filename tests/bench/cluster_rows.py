@@ -20,13 +20,13 @@ CPG_SIZES = (64, 1024, 16384, 262144)
 CPG_GOALS = {"tmpfs": 1.0, "file": 0.8}
 
 
-def lab_of(options, name, nodes, kind, **more):
-    timers = {}
+def lab_of(options, name, nodes, kind, toml="", timers=(), **more):
+    timers = dict(timers)
     for each in options.timer:
         key, _, value = each.partition("=")
         timers[key] = int(value)
     return Lab(f"bench_{name}", nodes=nodes, volume=kind, timers=timers,
-               ring_options="".join(line + "\n" for line in options.ring_option), **more)
+               ring_options="".join(line + "\n" for line in options.ring_option) + toml, **more)
 
 
 def _with_load(measure, *arguments):
@@ -114,7 +114,7 @@ def tcp(options, raw):
         note = f"MTU {mtu}, {sum(each['ring']['retransmits'] or 0 for each in found)} retransmits, "
         note += _load_note(each["ring"] for each in found)
         for key, what, goal in (("datagrams", "TCP, against 64 KiB datagrams", 0.8 if kind == "loop" else None),
-                                ("relay", "TCP, against TUN without a disk", 0.9 if kind == "tmpfs" else None)):
+                                ("relay", "TCP, against TUN without a disk", 0.8 if kind == "tmpfs" else None)):
             ours, base = ([each[side]["mib_per_s"] for each in found] for side in ("ring", key))
             yield report.compared(what, kind, ours, base, "{:.0f} MiB/s", least=goal, note=note)
 

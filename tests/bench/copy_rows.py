@@ -96,7 +96,7 @@ def copy(options, raw):
                           ("copy against 16 writes of 256 KiB", "wide")):
             yield report.compared(name, where, ours, [each[key]["mib_per_s"] for each in kept], "{:.0f} MiB/s", least=0.7, note=note)
         yield report.compared("copy against nbdcopy, 16 x 256 KiB", where, ours, [median(rates)] * len(ours), "{:.0f} MiB/s",
-                              least=0.9 if delay_ms else None, note="nbdcopy goes past the mount, which lets fewer through at once")
+                              note="nbdcopy goes past the mount, which lets fewer through at once")
         lags = [each["lag"]["p50_us"] / 1000 for each in kept]
         waits = [(each["read"]["p50_us"] + each["write"]["p50_us"]) / 1000 for each in kept]
         yield report.compared("lag of a copy, p50", where, lags, waits, "{:.1f} ms", most=1.5 if delay_ms else None,

@@ -10,7 +10,7 @@ import report
 
 VOLUME_BYTES = 128 << 20
 KINDS = ("tmpfs", "file", "loop")
-THROUGHPUT_GOALS = {"tmpfs": 0.5, "file": 0.6, "loop": 0.9}
+THROUGHPUT_GOALS = {"tmpfs": 0.5, "file": 0.7, "loop": 0.9}
 TMPFS_ALLOWANCE_US = 60  # on tmpfs, waking two threads takes longer than the I/O
 NAIVE_HZ = (10, 100, 1000)
 

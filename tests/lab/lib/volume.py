@@ -5,6 +5,7 @@ fail.
 The remote disk (nbd) needs no kernel module. One nbdkit serves the image, like a storage array.
 Each node accesses it through its own nbdkit, whose filters can make requests fail or wait. nbdfuse
 shows the disk as a file (nbdkit-error-filter(1), nbdkit-pause-filter(1), nbdfuse(1)).
+The slow disk (slow) is such a disk that serves 120 requests a second, one at a time.
 """
 import os
 import socket
@@ -12,7 +13,8 @@ import subprocess
 
 from sandbox import Holder, LabError, wait_until
 
-KINDS = ("file", "tmpfs", "loop", "loop4k", "nbd")
+KINDS = ("file", "tmpfs", "loop", "loop4k", "nbd", "slow")
+REMOTE = ("nbd", "slow")
 FAULTS = ("eio", "read-only", "hang", "heal")
 
 
@@ -37,16 +39,19 @@ class Volume:
             self._attach_loop()
         elif self.kind == "nbd":
             self._serve(self._socket("array"), "file", self.image)
+        elif self.kind == "slow":
+            self._serve(self._socket("array"), "--filter=noparallel", "--filter=delay", "file", self.image,
+                        "serialize=all-requests", "delay-read=8ms", "delay-write=8ms")
 
     def path(self, node):
         """The volume's path in a node."""
-        if self.kind != "nbd":
+        if self.kind not in REMOTE:
             return self.device
         return os.path.join(node.dir, "mount-" + self.name, "volume")
 
     def attach(self, node):
         """Gives a node its own path to a remote volume."""
-        if self.kind != "nbd":
+        if self.kind not in REMOTE:
             return
         self._serve(
             self._socket(node.name), "--filter=pause", "--filter=error", "nbd",
@@ -67,7 +72,7 @@ class Volume:
     def fault(self, node, fault):
         """Makes a node's requests fail (eio), its writes fail (read-only), or its requests wait
         (hang); or ends these faults (heal)."""
-        if self.kind != "nbd":
+        if self.kind not in REMOTE:
             raise LabError(f"a volume of kind {self.kind} has no faults; use --volume nbd")
         if fault not in FAULTS:
             raise LabError(f"the fault '{fault}' is not known; there are: {', '.join(FAULTS)}")
