@@ -154,7 +154,7 @@ TEST(ring_polling, is_slower_above_16_nodes) {
                                 "ring1_addr: 10.9.1.{0}\nring2_addr: fd00::{0}\n}}\n",
                                 id));
     }
-    EXPECT_EQ(parse(smallest, conf).rings.at(0).engine.poll_spare, milliseconds(100));
+    EXPECT_EQ(parse(smallest, conf).rings.at(0).engine.poll_spare, milliseconds(125));
 }
 
 TEST(ring_polling, warns_of_a_ttl_below_a_beat_and_three_polls) {
