@@ -85,6 +85,7 @@ daemon_config with_derived_times_of(const daemon_config& running, daemon_config 
                 engine.poll_idle = in_use.poll_idle;
             }
             engine.poll_spare = in_use.poll_spare;
+            engine.poll_slowest = in_use.poll_slowest;
         }
     }
     return fresh;
