@@ -34,7 +34,8 @@ def guest(lab, report):
     check_at_most(report, "idle: reads/s", idle, 100)
     busy = rates_of_stream(lab, report, rate=100)
     check_at_most(report, "100 messages/s each: reads/s", busy["reads"], 2000)
-    check_at_most(report, "100 messages/s each: bytes written per byte sent", busy["bytes_written"] / (100 * 1024), 35)
+    # A message shares its table block with the token.
+    check_at_most(report, "100 messages/s each: table blocks/s", busy["table_writes"], busy["tokens"] + 100)
     check_at_most(report, "flood: polls/s that find nothing", rates_of_stream(lab, report, flood=True)["empty_polls"], 2000)
 
     report.step(f"max_iops = {MAX_IOPS}")
