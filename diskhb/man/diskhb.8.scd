@@ -293,6 +293,9 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	that is unsafe with such a ring, or that tolerates shorter outages than it could, with a better value. The formulas and
 	their reasons are in _timers.md_ of the documentation.
 
+	It says how many IOPS all nodes need with the default settings, spare and on the ring, and compares them with what
+	the volume gave with one request at a time. It does not see a limit of more than 1500 IOPS, nor one that burst credits hide.
+
 	It is safe on a volume that a cluster uses: it reads the node table, as every node does, and writes to a block that
 	belongs to no node, each at most 500 times a second, so its throughput is not the volume's capacity. The exit code is 0 regardless of findings in corosync.conf. Measure
 	under the expected storage load, and on the slowest node.

@@ -181,6 +181,12 @@ volume, and the matching timers of Corosync. The keys for polling, beats and que
 	If you raise *beat_interval_ms* or *poll_idle_ms*, keep this value above one beat plus three polls; otherwise a healthy
 	ring can drop packets, and diskhbd warns.
 
+*max_iops* = _50..1000000_
+	Reads and writes a second of this node on each volume of the ring, without those of the quorum disk. At the limit,
+	packets gather and wait. Beats, a poll every 125 ms and the reads of what it finds are never left out, even above the limit.
+	Whatever the value, at most 1333 polls a second find nothing, and a slow volume is polled less often.
+	*diskhb measure* says what a cluster needs. Default: 20000, or no limits at all if *poll_hot_us* or *hot_time_ms* is set.
+
 Times in *\_ms* may have decimals.
 
 # [paths]
@@ -318,28 +324,29 @@ a healthy ring drop packets, or cost a node its vote. After a change, run the da
 	*beat_interval_ms* is set and that is more.
 
 *poll_idle_ms* = _0.1..1000_ (expert)
-	Interval between two reads of the volume when there is no hot polling, unless the ring is spare; at most an eighth of
-	*peer_timeout_ms*. Default: 2 if *poll_spare_ms* is above 10, otherwise 10.
+	Longest interval between two reads of the volume, unless the ring is spare; at most an eighth of *peer_timeout_ms*.
+	Default: 10 unless *poll_spare_ms* is above 10; then half of that, at most 20, or 2 with hot polling. If this key or
+	*poll_spare_ms* is set, neither *max_iops* nor a slow volume makes an interval longer than they say.
 
 *poll_spare_ms* = _0..1000_ (expert)
 	Interval between two reads while the ring is spare: nothing but knet's pings has passed for 2 s. The first other packet
 	waits for at most this time. diskhbd lowers the value to a quarter of *ttl_ms*, an eighth of *peer_timeout_ms* and a third of
 	*read_deadline_ms*; *diskhbd --check* shows the result for the next start.
 	A value that is not greater than *poll_idle_ms* has no effect.
-	Default: 50, or 100 if the cluster has more than 16 nodes when diskhbd starts. The default is 0 if *poll_idle_ms* or
+	Default: 50, or 125 if the cluster has more than 16 nodes when diskhbd starts. The default is 0 if *poll_idle_ms* or
 	*read_deadline_ms* is set, or if the ring has receive volumes.
 
 *poll_hot_us* = _0..1000000_ (expert)
-	Minimum interval between two reads during hot polling, which follows a packet. A slower volume is read without a
-	pause; with 0 any volume is. Not greater than *poll_idle_ms*. Default: 30.
+	Minimum interval between two reads. This key or *hot_time_ms* turns hot polling on: every packet, Corosync's token
+	included, is then followed by reads at this interval. Not greater than *poll_idle_ms*. Default: 30.
 
 *hot_time_ms* = _0..1000_ (expert)
-	How long after the last packet *poll_hot_us* remains in use. Default: 2. With spare polling and a *poll_idle_ms* of at most 2, as by
-	default, some packets do not cause hot polling: Corosync's while it has few messages to send, and traffic of less than
-	32 MB/s that gets no answers.
+	How long after the last packet *poll_hot_us* remains in use. Default: 2 if *poll_hot_us* is set. Without both keys, the
+	interval follows the gaps between the packets.
 
 *flush_when_idle* = true | false (expert)
 	Whether a packet is written at once if no write is in progress; further packets are collected meanwhile.
+	A message of Corosync waits up to 0.5 ms for the token that follows it.
 	Default: true. With false, packets are always collected until *fill_bytes* or *flush_deadline_us*.
 
 *fill_bytes* = _4096..1048576_ (expert)

@@ -103,7 +103,8 @@ splits as it would without diskhb.
 With *avoid_faulty_network* in diskhb.toml(5), diskhbd probes the other nodes on each network link every 100 ms, on UDP
 port 5404. It *avoids* a faulty link: the nftables table _inet diskhb_avoid_ stops knet's packets to that address and
 port, so that knet takes the link down. diskhbd runs nft(8) to create the table when it is first needed. Its entries
-expire within a second unless diskhbd renews them; the empty table remains.
+expire within a second unless diskhbd renews them; the empty table remains. A link is also stopped for a moment when
+both of its ends get no reply for 0.3 s, so that knet need not wait for its timeout.
 
 # ROUTES
 

@@ -68,7 +68,7 @@ def system_calls(options, raw):
             raw[kind] = cost.system_calls(lab.nodes, lambda send=send: send(packets, PACKETS_PER_S, 256))
         for calls, role in zip(raw[kind], ("sender", "receiver")):
             yield count_row(f"system calls a packet, {role}", kind, calls.total() / packets, "", None,
-                             ", ".join(f"{name} {count / packets:.1f}" for name, count in calls.most_common(4)))
+                            ", ".join(f"{name} {count / packets:.1f}" for name, count in calls.most_common(4)))
 
 
 def ping(options, raw):
@@ -91,21 +91,21 @@ def ping(options, raw):
 def _idle_rows(count, idle):
     what = f"{count} nodes, spare: "
     yield count_row(what + "reads of a node", "file", idle["reads"], "/s", 20,
-                     f"table {idle['table_reads']:.1f}, logs {idle['ring_reads']:.1f}, superblock {idle['identity_reads']:.1f}")
+                    f"table {idle['table_reads']:.1f}, logs {idle['ring_reads']:.1f}, superblock {idle['identity_reads']:.1f}")
     yield count_row(what + "processor time", "file", 100 * idle["cpu"], " %", 0.3)
     yield count_row(what + "read by all", "file", count * idle["bytes_read"] / 1e6, " MB/s", 45,
-                     f"{count * idle['reads']:.0f} reads and {count * idle['writes']:.0f} writes a second")
+                    f"{count * idle['reads']:.0f} reads and {count * idle['writes']:.0f} writes a second")
 
 
 def _loaded_rows(what, count, loaded, most, size=MESSAGE_BYTES):
     rates, total, sent = loaded["cost"], loaded["total"], loaded["sent"]
     yield count_row(f"{count} nodes, {what}: written/sent", "file", total["bytes_written"] / (sent * size), " x", most,
-                     f"a node sent {sent / count / loaded['seconds']:.0f} messages/s and {rates['tokens']:.0f} tokens/s, "
-                     f"with {rates['reads']:.0f} reads/s, {rates['writes']:.0f} writes/s and {rates['cpu']:.0%} of a processor; "
-                     f"p50 {loaded['latency_us_p50'] / 1000:.1f} ms; {loaded['membership_changes']} membership changes")
+                    f"a node sent {sent / count / loaded['seconds']:.0f} messages/s and {rates['tokens']:.0f} tokens/s, "
+                    f"with {rates['reads']:.0f} reads/s, {rates['writes']:.0f} writes/s and {rates['cpu']:.0%} of a processor; "
+                    f"p50 {loaded['latency_us_p50'] / 1000:.1f} ms; {loaded['membership_changes']} membership changes")
     yield count_row("  of that, table blocks", "file", total["table_writes"] * BLOCK_BYTES / (sent * size), " x", None,
-                     f"for each message: {total['tokens'] / sent:.2f} tokens, {total['table_writes'] / sent:.2f} table blocks, "
-                     f"{total['ring_writes'] / sent:.2f} batches; knet sent {total['bytes_submitted'] / (sent * size):.1f} x")
+                    f"for each message: {total['tokens'] / sent:.2f} tokens, {total['table_writes'] / sent:.2f} table blocks, "
+                    f"{total['ring_writes'] / sent:.2f} batches; knet sent {total['bytes_submitted'] / (sent * size):.1f} x")
 
 
 def nodes(options, raw):
