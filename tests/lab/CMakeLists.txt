@@ -117,6 +117,7 @@ add_lab_test(spare_8_nodes 600 ring/test_spare.py 8 encrypted)
 add_lab_test(format_1 200 ring/test_format_1.py)
 add_lab_test(without_uring 200 ring/test_without_uring.py)
 add_lab_test(cost 200 ring/test_cost.py)
+add_lab_test(guest 300 ring/test_guest.py)
 add_lab_test(one_copy 300 ring/test_one_copy.py 4)
 add_lab_test(ipv6_one_copy 300 --ipv6 ring/test_one_copy.py 4)
 add_lab_test(ipv6_spare 400 --ipv6 ring/test_spare.py 3 encrypted)
@@ -255,7 +256,7 @@ foreach(shell pcs crm)
 endforeach()
 
 # Tests of the set-up, the status and the check of a whole cluster.
-foreach(kind pcs crm plain proxmox cloud ipv6 no_ssh)
+foreach(kind pcs crm plain proxmox cloud ipv6 no_ssh at_once)
     add_lab_test(setup_${kind} 900 setup/test_one_command.py ${kind})
 endforeach()
 add_lab_test(setup_status 900 setup/test_status.py)
@@ -269,7 +270,8 @@ foreach(victim n1 n2 setup)
     endforeach()
 endforeach()
 side_by_side(WAITS setup_refusals setup_interrupted)
-side_by_side(STREAMS setup_plain setup_proxmox setup_cloud setup_ipv6 setup_no_ssh setup_status)
+side_by_side(STREAMS setup_plain setup_proxmox setup_cloud setup_ipv6 setup_no_ssh setup_at_once
+    setup_status)
 side_by_side(PACEMAKER setup_pcs setup_crm)
 
 # Tests of channels, which carry messages between applications.
@@ -326,7 +328,7 @@ set(quick
     # Always one.
     quorum_survivors_2 quorum_survivors_3 ${half_broken} quorum_change_refusals
     # Never worse off than without diskhb.
-    ${fault_rows} setup_refusals setup_interrupted
+    ${fault_rows} setup_refusals setup_interrupted guest
     # No message lost, doubled, reordered or damaged.
     cuts_3_nodes node_death channel
     # No write outside a node's own blocks.

@@ -56,7 +56,8 @@ set(single_threaded
     watch/interconnect_test.cpp watch/stream_record_test.cpp
     health/maintenance_check_test.cpp health/dlm_check_test.cpp
     ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp host/firewall_test.cpp
-    engine/hot_policy_test.cpp device/volume_upgrade_test.cpp)
+    engine/poll_budget_test.cpp corosync/conf/iops_advice_test.cpp log/skip_tally_test.cpp
+    device/volume_upgrade_test.cpp)
 foreach(source ${single_threaded})
     file(STRINGS ${source} starts_thread REGEX "std::j?thread|std::async|boost/asio")
     if(starts_thread)
@@ -94,6 +95,7 @@ add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 each_by_itself(
     config/route_config_test.cpp
+    corosync/conf/iops_advice_test.cpp engine/poll_budget_test.cpp log/skip_tally_test.cpp
     base/cpu_budget_test.cpp base/realtime_thread_test.cpp base/unslewed_time_test.cpp
     drill/page_test.cpp device/volume_upgrade_test.cpp
     setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp

@@ -18,6 +18,7 @@
 #include "plugin/cli/volume/measure_page.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/control/volume_output.hpp"
+#include "plugin/corosync/conf/iops_advice.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/json_output.hpp"
@@ -46,6 +47,8 @@ struct diagnostics {
     unsigned nodes = 0;
     corosync::ring_times ring;
     corosync::timers advised;
+    corosync::iops_needs iops;
+    std::uint32_t iops_given = 0;
     std::string conf_path;  // empty: no file was checked
     std::vector<finding> warnings;
 };
@@ -142,6 +145,8 @@ diagnostics gather(const measure_command& command) {
         ring.one_way_us_max = std::max(ring.one_way_us_max, found.copies->us_max);
     }
     found.advised = corosync::advise_timers(found.ring, found.nodes);
+    found.iops = corosync::iops_needed(found.nodes, conf && corosync::has_quorum_disk(*conf));
+    found.iops_given = corosync::iops_given(read.p50_us, factor * write.p50_us);
     if (conf) {
         found.conf_path = conf->path;
         found.warnings = corosync::check_timers(*conf, command.link, found.ring, found.advised,
@@ -180,6 +185,8 @@ control::measure_output output_of(const measure_command& command, const diagnost
     }
     output.one_way_us = {found.ring.one_way_us_p999, found.ring.one_way_us_max};
     output.timers = output_of(found.advised);
+    output.iops = {found.iops.spare, found.iops.on_ring, found.iops_given,
+                   name_of(corosync::judge_iops(found.iops, found.iops_given))};
     if (!found.conf_path.empty()) {
         output.corosync_conf = printable(found.conf_path);
     }
@@ -269,6 +276,7 @@ int measure_and_print(const measure_command& command, measure_record& record) {
                    ? "not formatted: only read, and thin storage may be faster now than later"
                    : "cluster " + in_colour(colour::bold, printable(cluster)));
     print_times(found);
+    fmt::print("\n{}\n", corosync::iops_text(found.iops, found.iops_given));
     print_timers(command, found);
     print_warnings(command, found);
     return exit_ok;
