@@ -136,6 +136,9 @@ std::string refusal_of_corosync(const std::string& conf_text) {
     if (done.exit_code.value_or(not_run) >= not_run) {
         throw setup_error(exit_failed, "corosync -t: " + done.problem);
     }
+    if (geteuid() != 0 && done.errors.find("Permission denied") != std::string::npos) {
+        throw setup_error(exit_permission, "only root can have Corosync test its configuration");
+    }
     // The reason is in a line such as "parse error in config: ..." or "parser error: FILE:28: ...".
     const auto at = done.errors.find("parse");
     const auto reason = at == std::string::npos

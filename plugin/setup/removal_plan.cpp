@@ -87,7 +87,8 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
     std::ranges::move(network_cleanup(input, input.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
-    actions.push_back({{"mv", input.config.path, input.config.path + ".removed"}});
+    actions.push_back(
+        {{"mv", input.config.path, input.config.path + ".removed"}, !input.config.text});
     return actions;
 }
 
@@ -102,6 +103,7 @@ setup_plan plan_removal(const plan_facts& input) {
     const auto wanted = conf_without_diskhb(input);
     const auto planned = settle_conf(input, wanted, plan);
     const bool has_config = input.config.text.has_value();
+    const bool is_installed = has_config || !input.active_units.empty();
     const bool writes = plan.new_conf != input.conf_text;
     const bool reloads =
         input.agreed ||
@@ -130,8 +132,8 @@ setup_plan plan_removal(const plan_facts& input) {
         {"write " + input.conf.path + " without diskhb", write, guard},
         reload,
         {"stop the daemons, and put " + input.config.path + " aside",
-         has_config ? clean_node(input) : std::vector<setup_action>(),
-         has_config ? precondition::released : precondition::none}};
+         is_installed ? clean_node(input) : std::vector<setup_action>(),
+         is_installed ? precondition::released : precondition::none}};
 
     if (wanted != input.conf_text && !input.record && !input.wish.keep_timers && !input.agreed) {
         const auto text = input.conf.path + ": this node has no record of the former values";

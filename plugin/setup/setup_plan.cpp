@@ -268,8 +268,8 @@ class planner {
             fmt::format("pcs needs a substitute for the service corosync-qdevice: {}run apt-get "
                         "install diskhb-qdevice-shim on every node",
                         input_.qdevice == qdevice_unit::real ? "remove the real one, and " : ""));
-        add(input_.is_in_maintenance && plan_.changes_anything(), exit_unsafe,
-            "this node is in maintenance; run diskhb maintenance off first");
+        add(input_.is_in_maintenance || !input_.cluster.in_maintenance.empty(), exit_unsafe,
+            "a node is in maintenance; run diskhb maintenance off --all first");
         const auto missing = must_reload_ ? missing_members(input_.cluster) : "";
         add(!missing.empty(), exit_unsafe, missing);
     }

@@ -231,7 +231,8 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
                                  nodes - output.waiting_for.size(), nodes,
                                  fmt::join(output.waiting_for, ", "))},
                     "");
-        fmt::print("diskhb {} --apply\n", daemon::command_line(arguments_of(next)));
+        fmt::print("diskhb {}{} --apply\n", daemon::command_line(arguments_of(next)),
+                   command.local ? " --local" : "");
     } else if (command.remove) {
         const bool is_alone = !output.needs_all && !command.all;
         fmt::print("{}: {}\n", in_colour(colour::good, "done"),

@@ -128,11 +128,11 @@ std::optional<session_failure> vote_session::check_settings() {
     }
     // A device that Corosync does not count yet may register. So it votes from the moment of the
     // reload that adds it, and the cluster never expects votes that nobody casts. A node that joins
-    // before that reload has the device's settings, but takes its 0 votes from the members.
+    // before that reload has the device's settings, and either side may take the other's votes.
     device_options expected = options_.expected;
     expected.votes = found->votes == 0 ? 0 : expected.votes;
     const std::string differs = difference(*found, expected);
-    if (differs.empty() || (found->model.empty() && found->votes == 0)) {
+    if (differs.empty() || (found->model.empty() && found->votes == expected.votes)) {
         return std::nullopt;
     }
     return session_failure{

@@ -69,6 +69,13 @@ TEST_F(removal_test, deletes_the_table_of_avoided_links_where_nft_is_installed) 
     EXPECT_THAT(actions_of(plan_removal(input)), HasSubstr("delete table inet diskhb_avoid"));
 }
 
+TEST_F(removal_test, stops_the_daemons_of_a_node_that_has_lost_its_file) {
+    input.config = {};
+    EXPECT_THAT(actions_of(plan_removal(input)), HasSubstr("disable --now diskhb-quorumd"));
+    input.active_units.clear();
+    EXPECT_FALSE(plan_removal(input).changes_anything());
+}
+
 TEST_F(removal_test, names_the_constraint_to_delete) {
     input.cib = R"(<configuration><clone id="c"><primitive id="r" provider="diskhb"/></clone>
         <rsc_location id="location-web-ip" rsc="web-ip"><rule id="rule">

@@ -53,6 +53,12 @@ TEST(setup_plan, is_refused_while_a_node_is_no_member) {
     EXPECT_THAT(refusal_of(input), HasSubstr("10 it is not known whether all nodes are members"));
 }
 
+TEST(setup_plan, is_refused_at_once_while_any_node_is_in_maintenance) {
+    auto input = after(plain_cluster(3), plan_setup(plain_cluster(3)));
+    input.cluster.in_maintenance = {3};
+    EXPECT_THAT(refusal_of(input), HasSubstr("10 a node is in maintenance"));
+}
+
 TEST(setup_plan, lets_a_shell_copy_a_link_but_never_the_device) {
     auto input = plain_cluster(3);
     input.has_pacemaker = true;
