@@ -7,8 +7,10 @@ add_library(diskhb STATIC
     format/batch.cpp format/datagram_set.cpp format/envelope.cpp format/error.cpp
     format/extension.cpp format/features.cpp format/format_1.cpp
     format/frame.cpp format/geometry.cpp format/node_statement.cpp format/quorum_block.cpp
+    format/seal_key.cpp format/sealer.cpp
     format/slot_map.cpp format/superblock.cpp format/table_block.cpp
-    device/io_error.cpp device/path_device.cpp device/posix_queue.cpp device/process_queue.cpp
+    device/io_error.cpp device/key_file.cpp
+    device/path_device.cpp device/posix_queue.cpp device/process_queue.cpp
     device/same_place.cpp
     device/uring_queue.cpp device/volume.cpp device/volume_error.cpp device/volume_format.cpp
     log/counters.cpp log/liveness.cpp log/peer_reader.cpp log/send_log.cpp log/work.cpp
@@ -26,7 +28,7 @@ compile_by_folder(diskhb)
 use_headers(diskhb_library_headers diskhb)
 # These have the same names for the offsets of their fields.
 each_by_itself(format/extension.cpp format/frame.cpp format/quorum_block.cpp format/superblock.cpp
-    format/table_block.cpp)
+    format/table_block.cpp format/sealer.cpp)
 each_by_itself(format/features.cpp)  # tests/lab replaces its object file
 target_include_directories(diskhb
     PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>

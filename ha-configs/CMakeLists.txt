@@ -149,7 +149,7 @@ set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_DEV_PACKAGE_SHLIBDEPS OFF)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
-    "libboost-dev (>= 1.81) | libboost1.81-dev, liburing-dev, libisal-dev, libblkid-dev, libfmt-dev, pkgconf")
+    "libboost-dev (>= 1.81) | libboost1.81-dev, liburing-dev, libisal-dev, libblkid-dev, libssl-dev, libfmt-dev, pkgconf")
 set(CPACK_COMPONENT_DEV_DESCRIPTION "Messages between nodes over a shared disk: headers and library
 For programs that send datagrams or messages over a shared block volume.")
 

@@ -126,6 +126,8 @@ struct ring_status {
     named_counts counters;          // counters of the ring; names from counter_name()
     named_counts packets;           // counters of the interface; names from tunnel_counter_name()
     std::optional<std::string> io;  // in use: "uring" or "posix"; missing until the node has joined
+    // Of the key that seals the volume, 0 without a seal; missing until the volume has been found.
+    std::optional<std::uint32_t> seal_key_id;
     // The members below are missing if neither a route nor `peers` uses the ring.
     std::optional<std::string> route_interface;
     std::optional<named_counts> routed;  // names from route_counter_name()
@@ -136,7 +138,7 @@ BOOST_DESCRIBE_STRUCT(ring_status, (),
                        ttl_ms, write_latency_us_p50, write_latency_us_p99, read_latency_us_p50,
                        read_latency_us_p99, io_pending_ms, program_version, features,
                        features_in_use, features_waiting, read_deadline_ms, receive, copy, peers,
-                       counters, packets, io, route_interface, routed))
+                       counters, packets, io, seal_key_id, route_interface, routed))
 
 struct carried_node {
     std::uint32_t node = 0;

@@ -42,6 +42,7 @@ copier_options setup_of(const format::superblock& volume, format::slot_index slo
     copier_options setup;
     setup.geometry = volume.geometry;
     setup.volume_uuid = volume.volume_uuid;
+    setup.key = volume.key;
     setup.slot = slot;
     setup.node_id = options.node_id;
     setup.piece_bytes = piece_bytes_for(volume.geometry, options.rate_bytes_per_s);
@@ -216,7 +217,7 @@ bool copy_job::implementation::open(device_side& side) {
 
 bool copy_job::implementation::open_source() {
     auto opened = copy::open_source(options_.source, options_.cluster_name, options_.backend,
-                                    options_.node_id);
+                                    options_.node_id, options_.key);
     if (!opened.device) {
         fail_open(source_, {opened.error, opened.io_errno}, opened.is_refused);
         return false;

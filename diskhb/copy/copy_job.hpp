@@ -11,6 +11,7 @@
 
 #include "copy/slot_copier.hpp"
 #include "device/block_device.hpp"
+#include "diskhb/volume_key.hpp"
 
 namespace diskhb::copy {
 
@@ -21,6 +22,7 @@ struct copy_job_options {
     std::uint32_t node_id = 0;
     std::uint64_t rate_bytes_per_s = 0;  // 0: no limit
     device::backend backend = device::backend::automatic;
+    volume_key key{};  // to find the end of the log; the blocks are copied as they are
 };
 
 enum class copy_job_state {

@@ -8,10 +8,10 @@
 namespace diskhb::copy {
 
 opened_source open_source(const std::string& path, const std::string& cluster_name,
-                          device::backend how, std::uint32_t node_id) {
+                          device::backend how, std::uint32_t node_id, const volume_key& key) {
     device::path_source from(path, device::path_source::access::read_only, how);
     auto opened = device::open_volume(from, cluster_name, engine::superblock_timeout,
-                                      device::volume_use::reading);
+                                      device::volume_use::reading, key);
     const auto slots =
         opened ? device::read_slots(*opened->device, opened->superblock, format::block_kind::table,
                                     engine::superblock_timeout)

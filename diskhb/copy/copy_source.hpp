@@ -19,6 +19,6 @@ struct opened_source {
 };
 
 opened_source open_source(const std::string& path, const std::string& cluster_name,
-                          device::backend how, std::uint32_t node_id);
+                          device::backend how, std::uint32_t node_id, const volume_key& key = {});
 
 }  // namespace diskhb::copy

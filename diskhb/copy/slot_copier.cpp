@@ -166,8 +166,8 @@ bool slot_copier::may_write(std::uint64_t bytes, std::uint64_t now_ns,
 
 void slot_copier::on_source_table(std::uint64_t now_ns) {
     ++counts_.table_reads;
-    const auto seen = format::decode_table(read_.bytes->span(), options_.geometry,
-                                           options_.volume_uuid, options_.slot);
+    const auto seen =
+        format::decode_table(read_.bytes->span(), options_.geometry, sealer_, options_.slot);
     if (!seen || !log::can_follow(latest_.header, *seen)) {
         on_rejected(seen ? errc::malformed : seen.error(), now_ns);
         return;

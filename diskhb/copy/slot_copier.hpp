@@ -41,6 +41,7 @@ struct copier_options {
     std::uint64_t rate_bytes_per_s = 0;         // for writes to the target; 0: no limit
     engine::poll_options poll{200'000, 100'000'000, 5'000'000};
     proof_limits proof;
+    std::shared_ptr<const format::seal_key> key{};  // null: the volume is unsealed
 };
 
 // Counted since construction; restart() does not reset them.
@@ -178,6 +179,7 @@ class slot_copier {
               std::span<std::byte> buffer, std::uint64_t tag, std::vector<copy_action>& actions);
 
     copier_options options_;
+    format::sealer sealer_{options_.volume_uuid, options_.key};
     copier_counters counts_;
     copy_pieces pieces_;
     rate_limit rate_;

@@ -30,8 +30,8 @@ void slot_copier::prove(const format::table_view& seen) {
         return;
     }
     has_probe_ = false;
-    const auto found = format::decode_table(probe_.bytes->span(), options_.geometry,
-                                            options_.volume_uuid, options_.slot);
+    const auto found =
+        format::decode_table(probe_.bytes->span(), options_.geometry, sealer_, options_.slot);
     if (found) {
         const block_stamp stamp{found->incarnation, found->sequence};
         const bool is_other_incarnation =

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "device/volume.hpp"
+#include "device/key_file.hpp"
 
 #include <algorithm>
 #include <array>
@@ -223,6 +224,16 @@ result<opened_volume> open_volume(device_source& source, const std::string& clus
         std::move(*device), std::move(*found), {first_block.begin(), first_block.end()}};
 }
 
+result<opened_volume> open_volume(device_source& source, const std::string& cluster_name,
+                                  std::chrono::nanoseconds timeout, volume_use use,
+                                  const volume_key& key) {
+    auto opened = open_volume(source, cluster_name, timeout, use);
+    if (const auto error = opened ? unlock(opened->superblock, key) : opened.error()) {
+        return error;
+    }
+    return opened;
+}
+
 result<format::slot_map> read_slots(block_device& device, const format::superblock& volume,
                                     format::block_kind kind, std::chrono::nanoseconds timeout) {
     const format::geometry& geometry = volume.geometry;
@@ -233,7 +244,7 @@ result<format::slot_map> read_slots(block_device& device, const format::superblo
         return table.error();
     }
     format::slot_map slots(geometry.slots);
-    slots.note_table((*table)->span(), kind, geometry, volume.volume_uuid);
+    slots.note_table((*table)->span(), kind, geometry, format::sealer(volume));
     return slots;
 }
 

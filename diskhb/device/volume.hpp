@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "device/block_device.hpp"
+#include "diskhb/volume_key.hpp"
 #include "format/slot_map.hpp"
 #include "format/superblock.hpp"
 
@@ -85,6 +86,12 @@ boost::system::error_code check_superblock(const format::superblock& found,
 result<opened_volume> open_volume(device_source& source, const std::string& cluster_name,
                                   std::chrono::nanoseconds timeout,
                                   volume_use use = volume_use::writing);
+
+// The same, and gives a sealed volume its key, without which only the superblock and the owners of
+// the slots can be read. Further errors: those of unlock() in key_file.hpp.
+result<opened_volume> open_volume(device_source& source, const std::string& cluster_name,
+                                  std::chrono::nanoseconds timeout, volume_use use,
+                                  const volume_key& key);
 
 // Reads the owners of the slots from the node table or the quorum table (`kind`). Errors: those of
 // the device, and timed_out as for open_volume().

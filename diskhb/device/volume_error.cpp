@@ -56,6 +56,17 @@ setup_error volume_error(const std::string& path, const boost::system::error_cod
         return {exit_format, fmt::format("{}: {}", path, error.message())};
     }
     switch (static_cast<errc>(error.value())) {
+        case errc::key_missing:
+        case errc::key_denied:
+        case errc::key_invalid:
+        case errc::key_wrong:
+            return {exit_permission, fmt::format("{}: {}", path, error.message())};
+        case errc::forged:
+            return {exit_format, fmt::format("{}: its superblock was changed without the key; find "
+                                             "out who can write to it, then format it again",
+                                             path)};
+        case errc::not_sealed:
+        case errc::unknown_seal:
         case errc::format_1:
             return {exit_format, fmt::format("{}: {}", path, error.message())};
         case errc::timed_out:

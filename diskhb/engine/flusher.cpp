@@ -189,8 +189,8 @@ std::optional<volume_loss> flusher::check_identity() noexcept {
     const auto& geometry = options_.geometry;
     const auto read = std::as_const(superblock_).span();
     if (reads_own_block_) {
-        if (auto loss = check_own_block(read.last(geometry.block_bytes), geometry,
-                                        options_.volume_uuid, options_.node_id, slot_)) {
+        if (auto loss = check_own_block(read.last(geometry.block_bytes), geometry, sealer_,
+                                        options_.node_id, slot_)) {
             return loss;
         }
     }
@@ -209,8 +209,7 @@ void flusher::on_incarnation_ended() noexcept {
 
 void flusher::on_ring_written(std::uint64_t now_ns) noexcept {
     log_.commit(placed_, batch_length_bytes_, batch_first_sequence_, batch_frames_);
-    skippable_.on_batch(batch_.span().subspan(format::batch_header_bytes), batch_first_sequence_,
-                        batch_frames_, options_.classify);
+    skippable_ = skippable_after_batch_;
     const auto inlined = std::span(inline_area_).first(inline_bytes_);
     std::shift_left(inlined.begin(), inlined.end(), static_cast<std::ptrdiff_t>(moved_.bytes));
     inline_bytes_ -= moved_.bytes;
@@ -308,7 +307,10 @@ void flusher::flush_batch(std::uint64_t now_ns) noexcept {
     batch_length_bytes_ = format::batch_length_bytes(options_.geometry, bytes);
     placed_ = log_.place(batch_length_bytes_);
     phase_ = phase::ring_write;
-    format::batch_identity identity{options_.volume_uuid, slot_, incarnation_, placed_.position};
+    skippable_after_batch_ = skippable_;  // now, since the seal makes the frames unreadable
+    skippable_after_batch_.on_batch(area, batch_first_sequence_, batch_frames_, options_.classify);
+    format::batch_identity identity{options_.volume_uuid, slot_, incarnation_, placed_.position,
+                                    &sealer_};
     const auto sealed = format::seal_batch(batch_.span(), options_.geometry, identity,
                                            batch_first_sequence_, batch_frames_, bytes);
     if (placed_.padding_bytes != 0) {
@@ -386,7 +388,7 @@ void flusher::write_table(std::uint64_t now_ns) noexcept {
     header.head_sequence = next_sequence_ - inline_count_;
     header.statement = options_.statement;
     header.skippable = skippable_.before(header.head_sequence);
-    format::encode_table(table_.span(), options_.geometry, options_.volume_uuid, header, acks_,
+    format::encode_table(table_.span(), options_.geometry, sealer_, header, acks_,
                          std::span(inline_area_).first(inline_bytes_), inline_count_,
                          fill_extension(), slot_);
     beats_->on_encoded(beat_, now_ns);

@@ -76,6 +76,7 @@ struct flusher_options {
     format::node_statement statement;
     const log::clock_watch* watch = nullptr;        // null: assume that our clock never stops
     const datagram_classifier* classify = nullptr;  // see log::work_of()
+    std::shared_ptr<const format::seal_key> key{};  // null: the volume is unsealed
 };
 
 // Maximum number of blocks written by one flush: a batch, the padding before it, and
@@ -172,6 +173,7 @@ class flusher {
                         std::size_t level_bytes) noexcept;
 
     flusher_options options_;
+    format::sealer sealer_{options_.volume_uuid, options_.key};
     format::slot_index slot_;
     send_queue* outgoing_;
     acknowledgement_board* board_;
@@ -193,7 +195,8 @@ class flusher {
 
     log::send_log log_;
     log::skip_tally skippable_;
-    std::uint64_t next_sequence_;  // number of the next frame to take from the send queue
+    log::skip_tally skippable_after_batch_;  // once the batch in flight is written
+    std::uint64_t next_sequence_;            // number of the next frame to take from the send queue
     std::uint64_t beat_ = 0;
     std::uint64_t last_write_ns_ = 0;
 

@@ -134,7 +134,7 @@ std::unique_ptr<engine::volume_opener> node::implementation::opener_of(
     return std::make_unique<engine::device_opener>(
         source(mode), is_send_volume ? source(device::path_source::access::read_only) : nullptr,
         is_send_volume ? options_.cluster_name : "", engine::superblock_timeout,
-        is_send_volume ? device::volume_use::writing : device::volume_use::reading);
+        is_send_volume ? device::volume_use::writing : device::volume_use::reading, options_.key);
 }
 
 void node::implementation::start() {
@@ -365,6 +365,7 @@ void node::implementation::fill_engine_statistics(diskhb::statistics& now) const
     const auto& reads = found.receiver(0)->read_latency();
     now.slot = found.directory().slot_of(options_.node_id);
     now.cluster_name = found.superblock().cluster_name;
+    now.seal_key_id = found.superblock().is_sealed() ? found.superblock().seal_key_id : 0;
     now.memory_bytes += found.memory_bytes();
     now.is_spare = found.receiver(0)->is_spare();
     now.write_latency_p50 = nanoseconds(writes.percentile_ns(0.5));

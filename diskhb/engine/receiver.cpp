@@ -29,12 +29,12 @@ constexpr std::uint64_t bulk_bytes = 64 << 10;
 }  // namespace
 
 receiver::peer_entry::peer_entry(const receiver_options& options, const slotted_node& node,
-                                 log::counters& counts)
+                                 const format::sealer& sealer, log::counters& counts)
     : slot(node.slot),
-      reader(
-          {options.geometry, options.volume_uuid, options.own.slot, node.slot, options.ttl_ns,
-           options.source, options.peer_timeout_ns, options.beats, node.node_id, options.classify},
-          counts),
+      reader({options.geometry, options.volume_uuid, options.own.slot, node.slot, options.ttl_ns,
+              options.source, options.peer_timeout_ns, options.beats, node.node_id,
+              options.classify, &sealer},
+             counts),
       liveness(options.peer_timeout_ns),
       deadline(options.read_deadline_ns) {
     published.node_id = node.node_id;
@@ -272,18 +272,29 @@ void receiver::forget_before(std::uint64_t floor_ns) noexcept {
     }
 }
 
+// Whether a block in our slot was written after we joined, and so is no replay.
+bool receiver::is_of_twin(std::span<const std::byte> block) const noexcept {
+    const auto content = format::decode_table(block, options_.geometry, sealer_, own_slot_);
+    return content && std::ranges::any_of(peers_, [&](const peer_entry& each) {
+               return each.reader.is_fresh(format::acknowledgement_of(*content, each.slot));
+           });
+}
+
 void receiver::on_own_block(std::uint64_t now_ns) noexcept {
     const auto block = block_of(own_slot_);
     const auto stamp = format::peek_stamp(block);
     const std::uint64_t incarnation = incarnation_.load(std::memory_order_relaxed);
     if (incarnation != 0) {
-        watch_.after_join(stamp, incarnation);
+        if (!sealer_.is_sealed() || (stamp.incarnation != incarnation && is_of_twin(block))) {
+            watch_.after_join(stamp, incarnation);
+        }
         return;
     }
-    const auto content =
-        format::decode_table(block, options_.geometry, options_.volume_uuid, own_slot_);
-    const bool vacant = content ? content->state == format::node_state::stopped
-                                : content.error() == errc::empty_block;
+    const auto content = format::decode_table(block, options_.geometry, sealer_, own_slot_);
+    // On a sealed volume, a farewell may be a replay.
+    const bool vacant = content
+                            ? content->state == format::node_state::stopped && !sealer_.is_sealed()
+                            : content.error() == errc::empty_block;
     watch_.before_join(stamp, vacant, now_ns);
 }
 

@@ -61,6 +61,7 @@ struct receiver_options {
     // superblock, and so confirms or revokes the permission to write (write_proof.hpp).
     write_proof* proof = nullptr;
     const datagram_classifier* classify = nullptr;  // see log::work_of()
+    std::shared_ptr<const format::seal_key> key{};  // null: the volume is unsealed
 };
 
 // Receives notifications from a receiver, on the receiver's thread. With multiple volumes, multiple
@@ -158,7 +159,7 @@ class receiver {
   private:
     struct peer_entry {
         peer_entry(const receiver_options& options, const slotted_node& node,
-                   log::counters& counts);
+                   const format::sealer& sealer, log::counters& counts);
 
         format::slot_index slot;
         log::peer_reader reader;
@@ -185,6 +186,7 @@ class receiver {
     void read_table(std::uint64_t now_ns) noexcept;
     void on_table(std::uint64_t now_ns) noexcept;
     std::optional<volume_loss> check_slots() noexcept;
+    bool is_of_twin(std::span<const std::byte> block) const noexcept;
     void on_own_block(std::uint64_t now_ns) noexcept;
     void on_peer_block(peer_entry& peer, std::uint64_t now_ns) noexcept;
     bool start_ring_reads(std::uint64_t now_ns) noexcept;
@@ -210,6 +212,7 @@ class receiver {
                 std::uint64_t now_ns) noexcept;
 
     receiver_options options_;
+    format::sealer sealer_{options_.volume_uuid, options_.key};
     format::slot_index own_slot_;
     format::slot_index first_slot_;  // first slot covered by each table read
     format::slot_index last_slot_;   // last slot covered by each table read

@@ -34,7 +34,7 @@ void receiver::take_new_peers() {
         });
         for (const slotted_node& node : added) {
             DISKHB_ASSERT(node.slot < options_.geometry.slots && node.slot != own_slot_);
-            peers_.emplace_back(options_, node, *counts_);
+            peers_.emplace_back(options_, node, sealer_, *counts_);
             peers_.back().reader.forget_before(heeded_floor_ns_);
         }
     }
@@ -63,8 +63,7 @@ std::optional<volume_loss> receiver::check_slots() noexcept {
     const auto& geometry = options_.geometry;
     const auto own = block_of(own_slot_);
     if (format::peek_stamp(own).incarnation != incarnation_.load(std::memory_order_relaxed)) {
-        if (auto loss = check_own_block(own, geometry, options_.volume_uuid, options_.own.node_id,
-                                        own_slot_)) {
+        if (auto loss = check_own_block(own, geometry, sealer_, options_.own.node_id, own_slot_)) {
             options_.proof->revoke();
             return loss;
         }
@@ -72,7 +71,7 @@ std::optional<volume_loss> receiver::check_slots() noexcept {
     if (is_scan_) {
         const format::slot_map before = slots_;
         slots_.note_table(table_.span().subspan(geometry.table_offset(), geometry.table_bytes()),
-                          format::block_kind::table, geometry, options_.volume_uuid);
+                          format::block_kind::table, geometry, sealer_);
         if (slots_ != before) {
             observer_->on_slots(slots_);
         }

@@ -91,6 +91,7 @@ flusher_options flusher_of(const ring_resources& context, const format::superblo
     flusher_options setup;
     setup.geometry = superblock.geometry;
     setup.volume_uuid = superblock.volume_uuid;
+    setup.key = superblock.key;
     setup.node_id = options.node_id;
     setup.slot = slot;
     setup.batch_bytes = batch_bytes(options, superblock.geometry);
@@ -116,6 +117,7 @@ receiver_options receiver_of(const ring_resources& context, const format::superb
     receiver_options setup;
     setup.geometry = superblock.geometry;
     setup.volume_uuid = superblock.volume_uuid;
+    setup.key = superblock.key;
     setup.own = {options.node_id, slot};
     setup.read_bytes = log::longest_batch_bytes(superblock.geometry);
     setup.ttl_ns = ns(options.ttl);

@@ -46,10 +46,9 @@ std::string describe_loss(const std::string& path, const volume_loss& loss) {
 
 std::optional<volume_loss> check_own_block(std::span<const std::byte> block,
                                            const format::geometry& geometry,
-                                           const format::uuid& volume_uuid, std::uint32_t node_id,
+                                           const format::sealer& volume, std::uint32_t node_id,
                                            format::slot_index slot) {
-    const auto owner =
-        format::owner_in(block, format::block_kind::table, geometry, volume_uuid, slot);
+    const auto owner = format::owner_in(block, format::block_kind::table, geometry, volume, slot);
     if (!owner.is_proven() || owner.node_id == node_id) {
         return std::nullopt;
     }

@@ -30,7 +30,7 @@ std::string describe_loss(const std::string& path, const volume_loss& loss);
 // Returns a loss if `block`, the table block in our slot, belongs to another node.
 std::optional<volume_loss> check_own_block(std::span<const std::byte> block,
                                            const format::geometry& geometry,
-                                           const format::uuid& volume_uuid, std::uint32_t node_id,
+                                           const format::sealer& volume, std::uint32_t node_id,
                                            format::slot_index slot);
 
 }  // namespace diskhb::engine

@@ -5,14 +5,17 @@ namespace diskhb::engine {
 
 result<opened_queue> device_opener::open(unsigned depth) {
     if (probe_) {
-        if (const auto seen = device::open_volume(*probe_, cluster_name_, timeout_, use_); !seen) {
+        if (const auto seen = device::open_volume(*probe_, cluster_name_, timeout_, use_, key_);
+            !seen) {
             return seen.error();
         }
     }
-    auto opened = device::open_volume(*source_, cluster_name_, timeout_, use_);
+    auto opened = device::open_volume(*source_, cluster_name_, timeout_, use_, key_);
     if (!opened) {
         return opened.error();
     }
+    // Once sealed, always sealed.
+    key_.allows_unsealed = key_.allows_unsealed && !opened->superblock.is_sealed();
     const auto slots = device::read_slots(*opened->device, opened->superblock,
                                           format::block_kind::table, timeout_);
     if (!slots) {

@@ -29,8 +29,8 @@ class volume_opener {
     virtual std::string name() const = 0;  // the path, for messages
 };
 
-// Opens a real device; `cluster_name` and `use` are as for device::open_volume. The sources are
-// used only on the thread that calls open().
+// Opens a real device; `cluster_name`, `use` and `key` are as for device::open_volume. The sources
+// are used only on the thread that calls open().
 //
 // `probe`, unless null, is the same device for reading only, and must show the volume first. Each
 // close after an open for writing makes udev examine the device (`watch` in 60-block.rules), which
@@ -39,12 +39,13 @@ class device_opener final : public volume_opener {
   public:
     device_opener(std::unique_ptr<device::device_source> source,
                   std::unique_ptr<device::device_source> probe, std::string cluster_name,
-                  std::chrono::nanoseconds timeout, device::volume_use use)
+                  std::chrono::nanoseconds timeout, device::volume_use use, volume_key key = {})
         : source_(std::move(source)),
           probe_(std::move(probe)),
           cluster_name_(std::move(cluster_name)),
           timeout_(timeout),
-          use_(use) {}
+          use_(use),
+          key_(std::move(key)) {}
     result<opened_queue> open(unsigned depth) override;
     std::string name() const override { return source_->name(); }
 
@@ -54,6 +55,7 @@ class device_opener final : public volume_opener {
     std::string cluster_name_;
     std::chrono::nanoseconds timeout_;
     device::volume_use use_;
+    volume_key key_;
 };
 
 }  // namespace diskhb::engine

@@ -46,7 +46,11 @@ std::span<const std::byte> finish(std::span<std::byte> buffer, const geometry& g
     fields.incarnation = identity.incarnation;
     fields.sequence = first_sequence;
     fields.place = identity.position;
-    seal(block, fields);
+    if (identity.seal == nullptr) {
+        seal(block, fields);
+    } else {
+        identity.seal->close(block, fields);
+    }
     return block;
 }
 
@@ -122,6 +126,11 @@ result<batch_view> decode_batch(std::span<const std::byte> bytes, const geometry
     if (const auto error = check_place(*fields, geometry, expected)) {
         return error;
     }
+    const auto opened = expected.seal == nullptr ? bytes : expected.seal->open(bytes, *fields);
+    if (!opened) {
+        return opened.error();
+    }
+    bytes = *opened;
     if (fields->length_bytes < batch_header_bytes) {
         return errc::malformed;
     }

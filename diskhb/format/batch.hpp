@@ -8,6 +8,7 @@
 
 #include "format/envelope.hpp"
 #include "format/frame.hpp"
+#include "format/sealer.hpp"
 
 namespace diskhb::format {
 
@@ -23,6 +24,7 @@ struct batch_identity {
     slot_index slot = 0;
     std::uint64_t incarnation = 0;
     std::uint64_t position = 0;  // where the batch starts in the log; a multiple of the block size
+    const sealer* seal = nullptr;  // null: the volume is unsealed
 };
 
 struct batch_view {
@@ -54,8 +56,8 @@ std::span<const std::byte> seal_padding(std::span<std::byte> buffer, const geome
 
 // Decodes and checks the batch at the start of `bytes`. Errors: those of unseal() (truncated if the
 // batch is longer than `bytes`); foreign; misplaced (another slot or offset); stale (another
-// incarnation, or an earlier lap); lapped (a later lap); malformed (inconsistent fields). Positions
-// are compared modulo 2^64.
+// incarnation, or an earlier lap); lapped (a later lap); those of sealer::open(); malformed
+// (inconsistent fields). Positions are compared modulo 2^64.
 result<batch_view> decode_batch(std::span<const std::byte> bytes, const geometry& geometry,
                                 const batch_identity& expected) noexcept;
 

@@ -18,14 +18,8 @@ constexpr std::size_t length_at = 12;
 constexpr std::size_t cluster_at = 16;
 constexpr std::size_t incarnation_at = 32;
 constexpr std::size_t sequence_at = 40;
-constexpr std::size_t place_at = 48;
-constexpr std::size_t key_id_at = 56;
-constexpr std::size_t checksum_at = 64;
 constexpr std::size_t checksum_bytes = 4;
-constexpr std::size_t nonce_at = 68;
-constexpr std::size_t tag_at = 80;
-constexpr std::size_t tag_bytes = 16;
-static_assert(checksum_at + checksum_bytes == nonce_at && tag_at + tag_bytes == envelope_bytes);
+static_assert(checksum_at + checksum_bytes == nonce_at);
 
 // The checksum field itself is treated as zeros.
 std::uint32_t checksum(std::span<const std::byte> block) noexcept {
@@ -55,6 +49,11 @@ const char* magic_of(block_kind kind) noexcept {
 }  // namespace
 
 void seal(std::span<std::byte> block, const envelope& fields) noexcept {
+    write_envelope(block, fields);
+    write_checksum(block);
+}
+
+void write_envelope(std::span<std::byte> block, const envelope& fields) noexcept {
     DISKHB_ASSERT(block.size() >= envelope_bytes && block.size() == fields.length_bytes);
     std::memcpy(block.data() + magic_at, magic_of(fields.kind), magic_bytes);
     store(block, version_at, format_version);
@@ -65,6 +64,9 @@ void seal(std::span<std::byte> block, const envelope& fields) noexcept {
     store(block, sequence_at, fields.sequence);
     store(block, place_at, fields.place);
     store_zeros(block, key_id_at, envelope_bytes - key_id_at);
+}
+
+void write_checksum(std::span<std::byte> block) noexcept {
     store(block, checksum_at, checksum(block));
 }
 

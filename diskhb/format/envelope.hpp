@@ -22,13 +22,17 @@ enum class block_kind : std::uint8_t { superblock = 1, table = 2, quorum = 3, ba
 //   0 magic "DISKHB" + kind as two characters ("SB" "NT" "QT" "BA")   8
 //   8 format version u16    10 slot u16    12 length u32 (all bytes the checksum covers)
 //  16 volume_uuid 16        32 incarnation u64    40 sequence u64    48 place u64
-//  56 key id u32            60 reserved u32       64 CRC32C u32
+//  56 key id u32            60 node id u32        64 CRC32C u32
 //  68 nonce 12              80 tag 16
 // The checksum covers all `length` bytes, with the checksum field itself treated as zeros. Key id,
-// nonce and tag are used only on sealed volumes (superblock::seal_kind). The tag is computed before
-// the checksum, with both fields treated as zeros. A reader without the key can thus still detect
-// torn blocks, and a reader with the key can tell forged blocks from torn ones. This program writes
-// the three fields as zeros and ignores them when reading.
+// node id, nonce and tag are used only on sealed volumes (sealer.hpp), and are zeros otherwise.
+inline constexpr std::size_t place_at = 48;
+inline constexpr std::size_t key_id_at = 56;
+inline constexpr std::size_t sealed_node_id_at = 60;
+inline constexpr std::size_t checksum_at = 64;
+inline constexpr std::size_t nonce_at = 68;
+inline constexpr std::size_t tag_at = 80;
+
 struct envelope {
     block_kind kind = block_kind::superblock;
     slot_index slot = 0;             // owner of the block; 0 in the superblock
@@ -43,6 +47,9 @@ struct envelope {
 // Writes the envelope, with the checksum of the entire span. REQUIRES: block.size() ==
 // fields.length_bytes, and all data after the envelope is already in place.
 void seal(std::span<std::byte> block, const envelope& fields) noexcept;
+// The two halves of seal(). The first leaves zeros in the checksum and in the fields of the seal.
+void write_envelope(std::span<std::byte> block, const envelope& fields) noexcept;
+void write_checksum(std::span<std::byte> block) noexcept;
 
 // Checks in this order: size (truncated), all-zero header (empty_block), magic and kind
 // (bad_magic), version (other_version), length (malformed if below envelope_bytes, truncated if

@@ -81,6 +81,32 @@ description describe(errc code) noexcept {
                     "volume."};
         case errc::format_1:
             return {"format_1", format_1_sentence};
+        case errc::forged:
+            return {"forged", "The block is intact, but was not written with the volume's key."};
+        case errc::key_missing:
+            return {"key_missing",
+                    "The volume is sealed, but the key file is missing; copy /etc/diskhb/key from "
+                    "another node."};
+        case errc::key_denied:
+            return {"key_denied",
+                    "The volume is sealed, but the key file cannot be read; /etc/diskhb/key needs "
+                    "the group diskhb and mode 640, and commands need root."};
+        case errc::key_invalid:
+            return {"key_invalid",
+                    "A key file must have 32 to 65536 bytes; copy /etc/diskhb/key from another "
+                    "node, or make a new one with openssl rand -hex 32."};
+        case errc::key_wrong:
+            return {"key_wrong",
+                    "The volume is sealed with a key that is not in the key file; copy "
+                    "/etc/diskhb/key from the node that has formatted the volume."};
+        case errc::not_sealed:
+            return {"not_sealed",
+                    "The volume is not sealed, but a seal is required; find out who has formatted "
+                    "it, then use diskhb format --seal."};
+        case errc::unknown_seal:
+            return {"unknown_seal",
+                    "The volume has a kind of seal that this program does not know; upgrade "
+                    "diskhb."};
         case errc::unknown_incompatible_feature:
         case errc::unknown_read_only_feature:
             break;

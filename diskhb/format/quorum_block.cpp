@@ -255,7 +255,7 @@ slot_set slot_set::within(std::uint16_t slots) const noexcept {
     return kept;
 }
 
-void encode_quorum(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
+void encode_quorum(std::span<std::byte> block, const geometry& geometry, const sealer& volume,
                    const quorum_block& content, std::span<const std::byte> more,
                    std::optional<slot_index> place) noexcept {
     const slot_index slot = place.value_or(default_slot(content.node_id));
@@ -288,23 +288,28 @@ void encode_quorum(std::span<std::byte> block, const geometry& geometry, const u
     fields.kind = block_kind::quorum;
     fields.slot = slot;
     fields.length_bytes = geometry.block_bytes;
-    fields.volume_uuid = volume_uuid;
+    fields.volume_uuid = volume.volume_uuid();
     fields.incarnation = content.incarnation;
     fields.sequence = content.sequence;
     fields.place = geometry.quorum_offset(slot);
-    seal(block, fields);
+    volume.close(block, fields, content.node_id);
 }
 
 result<quorum_block> decode_quorum(std::span<const std::byte> block, const geometry& geometry,
-                                   const uuid& volume_uuid, slot_index slot) noexcept {
+                                   const sealer& volume, slot_index slot) noexcept {
     const auto fields = unseal(block, block_kind::quorum);
     if (!fields) {
         return fields.error();
     }
     if (const auto error =
-            check_identity(*fields, volume_uuid, slot, geometry.quorum_offset(slot))) {
+            check_identity(*fields, volume.volume_uuid(), slot, geometry.quorum_offset(slot))) {
         return error;
     }
+    const auto opened = volume.open(block, *fields);
+    if (!opened) {
+        return opened.error();
+    }
+    block = *opened;
     if (fields->length_bytes != geometry.block_bytes || !enumerations_are_known(block) ||
         load<std::uint16_t>(block, echo_count_at) != geometry.slots) {
         return errc::malformed;

@@ -12,6 +12,7 @@
 
 #include "format/envelope.hpp"
 #include "format/node_statement.hpp"
+#include "format/sealer.hpp"
 
 namespace diskhb::format {
 
@@ -174,7 +175,7 @@ inline constexpr std::size_t quorum_extension_bytes_max = 1024;
 // Encodes the block for `place` (default: the node's default slot), with its envelope and checksum.
 // REQUIRES: decode_quorum would accept the fields, except that numbers may be out of range; `more`
 // contains complete records to add to the extension, at most quorum_extension_bytes_max.
-void encode_quorum(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
+void encode_quorum(std::span<std::byte> block, const geometry& geometry, const sealer& volume,
                    const quorum_block& content, std::span<const std::byte> more = {},
                    std::optional<slot_index> place = {}) noexcept;
 
@@ -186,6 +187,6 @@ void encode_quorum(std::span<std::byte> block, const geometry& geometry, const u
 // the joined and the accepted ballot must equal the epoch). The extension and its records must be
 // valid.
 result<quorum_block> decode_quorum(std::span<const std::byte> block, const geometry& geometry,
-                                   const uuid& volume_uuid, slot_index slot) noexcept;
+                                   const sealer& volume, slot_index slot) noexcept;
 
 }  // namespace diskhb::format

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "base/bytes.hpp"
 #include "format/quorum_block.hpp"
 #include "format/table_block.hpp"
 
@@ -13,34 +12,37 @@ namespace diskhb::format {
 namespace {
 
 template <class Block>
-slot_owner owner_of(const result<Block>& decoded, std::span<const std::byte> block) noexcept {
-    if (decoded) {
-        const bool is_reserved = decoded->incarnation == reservation_incarnation;
-        return {decoded->node_id, is_reserved ? slot_content::reserved : slot_content::written};
+slot_owner owner_of(const result<Block>& decoded, std::span<const std::byte> block,
+                    const sealer& volume) noexcept {
+    // A program without the key only shows the owners.
+    if (decoded || decoded.error() == errc::key_missing) {
+        const bool is_reserved = peek_stamp(block).incarnation == reservation_incarnation;
+        return {volume.peek_node_id(block),
+                is_reserved ? slot_content::reserved : slot_content::written};
     }
     if (decoded.error() == errc::empty_block) {
         return {};
     }
-    // A power failure can tear a node's last block. The node id follows the envelope in both
-    // tables, so it is the same in the old and the new half.
+    // A power failure can tear a node's last block. The node id is in its first sector,
+    // and the same in the old and the new half.
     const bool has_id = decoded.error() == errc::torn;
-    return {has_id ? load<std::uint32_t>(block, envelope_bytes) : 0, slot_content::damaged};
+    return {has_id ? volume.peek_node_id(block) : 0, slot_content::damaged};
 }
 
 }  // namespace
 
 slot_owner owner_in(std::span<const std::byte> block, block_kind kind, const geometry& geometry,
-                    const uuid& volume_uuid, slot_index slot) noexcept {
+                    const sealer& volume, slot_index slot) noexcept {
     return kind == block_kind::table
-               ? owner_of(decode_table(block, geometry, volume_uuid, slot), block)
-               : owner_of(decode_quorum(block, geometry, volume_uuid, slot), block);
+               ? owner_of(decode_table(block, geometry, volume, slot), block, volume)
+               : owner_of(decode_quorum(block, geometry, volume, slot), block, volume);
 }
 
 void encode_reservation(std::span<std::byte> block, block_kind kind, const geometry& geometry,
-                        const uuid& volume_uuid, slot_index slot, std::uint32_t node_id) noexcept {
+                        const sealer& volume, slot_index slot, std::uint32_t node_id) noexcept {
     if (kind == block_kind::table) {
         const std::array<acknowledgement, slots_max> acks{};
-        encode_table(block, geometry, volume_uuid,
+        encode_table(block, geometry, volume,
                      {node_id, node_state::stopped, reservation_incarnation, 1},
                      std::span(acks).first(geometry.slots), {}, 0, {}, slot);
         return;
@@ -50,7 +52,7 @@ void encode_reservation(std::span<std::byte> block, block_kind kind, const geome
     content.state = quorum_state::stopped;
     content.incarnation = reservation_incarnation;
     content.sequence = 1;
-    encode_quorum(block, geometry, volume_uuid, content, {}, slot);
+    encode_quorum(block, geometry, volume, content, {}, slot);
 }
 
 void slot_map::note(slot_index slot, const slot_owner& owner) noexcept {
@@ -60,11 +62,11 @@ void slot_map::note(slot_index slot, const slot_owner& owner) noexcept {
 }
 
 void slot_map::note_table(std::span<const std::byte> table, block_kind kind,
-                          const geometry& geometry, const uuid& volume_uuid) noexcept {
+                          const geometry& geometry, const sealer& volume) noexcept {
     for (slot_index slot = 0; slot < geometry.slots; ++slot) {
         const auto block =
             table.subspan(std::size_t{slot} * geometry.block_bytes, geometry.block_bytes);
-        note(slot, owner_in(block, kind, geometry, volume_uuid, slot));
+        note(slot, owner_in(block, kind, geometry, volume, slot));
     }
 }
 

@@ -10,6 +10,7 @@
 
 #include "format/envelope.hpp"
 #include "format/geometry.hpp"
+#include "format/sealer.hpp"
 
 namespace diskhb::format {
 
@@ -37,11 +38,11 @@ struct slot_owner {
 
 // The owner according to a block of the node table or the quorum table (`kind`).
 slot_owner owner_in(std::span<const std::byte> block, block_kind kind, const geometry& geometry,
-                    const uuid& volume_uuid, slot_index slot) noexcept;
+                    const sealer& volume, slot_index slot) noexcept;
 
 // Encodes a reservation for the node table or the quorum table (`kind`). REQUIRES: node_id != 0.
 void encode_reservation(std::span<std::byte> block, block_kind kind, const geometry& geometry,
-                        const uuid& volume_uuid, slot_index slot, std::uint32_t node_id) noexcept;
+                        const sealer& volume, slot_index slot, std::uint32_t node_id) noexcept;
 
 class slot_map {
   public:
@@ -54,7 +55,7 @@ class slot_map {
     void note(slot_index slot, const slot_owner& owner) noexcept;
     // Calls note() for each block of a table. REQUIRES: table.size() == geometry.table_bytes().
     void note_table(std::span<const std::byte> table, block_kind kind, const geometry& geometry,
-                    const uuid& volume_uuid) noexcept;
+                    const sealer& volume) noexcept;
     // Takes the owners for which `other`, the map of the volume's other table, has better evidence.
     void merge(const slot_map& other) noexcept;
 

@@ -6,6 +6,8 @@
 
 #include "base/bytes.hpp"
 #include "format/extension.hpp"
+#include "format/seal_key.hpp"
+#include "format/sealer.hpp"
 
 namespace diskhb::format {
 
@@ -58,6 +60,21 @@ bool printable(const std::string& text) noexcept {
     return std::all_of(text.begin(), text.end(), [](char c) { return c >= 0x20 && c <= 0x7e; });
 }
 
+envelope envelope_of(const superblock& content, std::uint64_t offset) noexcept {
+    envelope fields;
+    fields.kind = block_kind::superblock;
+    fields.length_bytes = content.geometry.block_bytes;
+    fields.volume_uuid = content.volume_uuid;
+    fields.place = offset;
+    return fields;
+}
+
+// The seal of a superblock is that for offset 0, also in its copy.
+void move_to(std::span<std::byte> block, std::uint64_t offset) noexcept {
+    store(block, place_at, offset);
+    write_checksum(block);
+}
+
 }  // namespace
 
 void encode_superblock(std::span<std::byte> block, const superblock& content,
@@ -66,6 +83,11 @@ void encode_superblock(std::span<std::byte> block, const superblock& content,
     DISKHB_ASSERT(block.size() == geometry.block_bytes);
     DISKHB_ASSERT(!content.cluster_name.empty() &&
                   content.cluster_name.size() <= cluster_name_bytes_max);
+    if (!content.sealed_block.empty()) {
+        store_bytes(block, 0, content.sealed_block);
+        move_to(block, offset);
+        return;
+    }
     store_zeros(block, 0, block.size());
     store(block, block_bytes_at, geometry.block_bytes);
     store(block, slots_at, geometry.slots);
@@ -80,13 +102,38 @@ void encode_superblock(std::span<std::byte> block, const superblock& content,
     store(block, seal_kind_at, content.seal_kind);
     store(block, seal_key_id_at, content.seal_key_id);
     store_bytes(block, name_at, std::as_bytes(std::span(content.cluster_name)));
+    seal(block, envelope_of(content, offset));
+}
 
-    envelope fields;
-    fields.kind = block_kind::superblock;
-    fields.length_bytes = geometry.block_bytes;
-    fields.volume_uuid = content.volume_uuid;
-    fields.place = offset;
-    seal(block, fields);
+void seal_superblock(superblock& content, std::shared_ptr<const seal_key> key) {
+    content.incompatible_features |= sealed_feature;
+    content.seal_kind = aes_gcm_seal;
+    content.seal_key_id = key->id();
+    content.key = {std::move(key)};
+    content.sealed_block.clear();
+    std::vector<std::byte> block(content.geometry.block_bytes);
+    encode_superblock(block, content, 0);
+    sealer(content).close(block, envelope_of(content, 0));
+    content.sealed_block = std::move(block);
+}
+
+boost::system::error_code unlock_superblock(superblock& content,
+                                            std::span<const std::shared_ptr<const seal_key>> keys) {
+    if (content.seal_kind != aes_gcm_seal) {
+        return errc::unknown_seal;
+    }
+    errc error = errc::key_wrong;
+    for (const auto& key : keys) {
+        if (key->id() != content.seal_key_id) {
+            continue;
+        }
+        if (sealer(content.volume_uuid, key).open(content.sealed_block, envelope_of(content, 0))) {
+            content.key = {key};
+            return {};
+        }
+        error = errc::forged;
+    }
+    return error;
 }
 
 result<superblock> decode_superblock(std::span<const std::byte> block, std::uint64_t offset) {
@@ -111,8 +158,7 @@ result<superblock> decode_superblock(std::span<const std::byte> block, std::uint
         return unknown_feature(errc::unknown_incompatible_feature, unknown);
     }
     load_plain_fields(found, block);
-    // A seal kind other than 0 is valid only if the sealed feature is set.
-    if (found.seal_kind != 0 && (found.incompatible_features & sealed_feature) == 0) {
+    if (found.is_sealed() != ((found.incompatible_features & sealed_feature) != 0)) {
         return errc::malformed;
     }
     if (!load_extension(found, block.first(fields->length_bytes))) {
@@ -140,6 +186,10 @@ result<superblock> decode_superblock(std::span<const std::byte> block, std::uint
     found.cluster_name.assign(reinterpret_cast<const char*>(name.data()), name.size());
     if (!printable(found.cluster_name)) {
         return errc::malformed;
+    }
+    if (found.is_sealed()) {
+        found.sealed_block.assign(block.begin(), block.begin() + fields->length_bytes);
+        move_to(found.sealed_block, 0);
     }
     return found;
 }

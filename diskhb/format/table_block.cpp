@@ -98,7 +98,7 @@ std::size_t inline_capacity_bytes(const geometry& geometry) noexcept {
     return geometry.block_bytes - extension_at(geometry) - table_extension_bytes_max;
 }
 
-void encode_table(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
+void encode_table(std::span<std::byte> block, const geometry& geometry, const sealer& volume,
                   const table_header& header, std::span<const acknowledgement> acks,
                   std::span<const std::byte> inline_frames, std::uint32_t inline_count,
                   std::span<const std::byte> extension, std::optional<slot_index> place) noexcept {
@@ -140,23 +140,28 @@ void encode_table(std::span<std::byte> block, const geometry& geometry, const uu
     fields.kind = block_kind::table;
     fields.slot = slot;
     fields.length_bytes = geometry.block_bytes;
-    fields.volume_uuid = volume_uuid;
+    fields.volume_uuid = volume.volume_uuid();
     fields.incarnation = header.incarnation;
     fields.sequence = header.sequence;
     fields.place = geometry.table_offset(fields.slot);
-    seal(block, fields);
+    volume.close(block, fields, header.node_id);
 }
 
 result<table_view> decode_table(std::span<const std::byte> block, const geometry& geometry,
-                                const uuid& volume_uuid, slot_index slot) noexcept {
+                                const sealer& volume, slot_index slot) noexcept {
     const auto fields = unseal(block, block_kind::table);
     if (!fields) {
         return fields.error();
     }
     if (const auto error =
-            check_identity(*fields, volume_uuid, slot, geometry.table_offset(slot))) {
+            check_identity(*fields, volume.volume_uuid(), slot, geometry.table_offset(slot))) {
         return error;
     }
+    const auto opened = volume.open(block, *fields);
+    if (!opened) {
+        return opened.error();
+    }
+    block = *opened;
     if (fields->length_bytes != geometry.block_bytes || fields->incarnation == 0) {
         return errc::malformed;
     }

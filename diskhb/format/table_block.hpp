@@ -12,6 +12,7 @@
 #include "format/envelope.hpp"
 #include "format/frame.hpp"
 #include "format/node_statement.hpp"
+#include "format/sealer.hpp"
 
 namespace diskhb::format {
 
@@ -74,7 +75,7 @@ std::size_t inline_capacity_bytes(const geometry& geometry) noexcept;
 // REQUIRES: acks.size() == slots; inline_frames contains inline_count complete frames and fits in
 // inline_capacity_bytes(); the extension contains complete records, at most
 // table_extension_bytes_max.
-void encode_table(std::span<std::byte> block, const geometry& geometry, const uuid& volume_uuid,
+void encode_table(std::span<std::byte> block, const geometry& geometry, const sealer& volume,
                   const table_header& header, std::span<const acknowledgement> acks,
                   std::span<const std::byte> inline_frames, std::uint32_t inline_count,
                   std::span<const std::byte> extension = {},
@@ -84,9 +85,10 @@ void encode_table(std::span<std::byte> block, const geometry& geometry, const uu
 // Malformed unless state and ack count are valid, node_id and incarnation are not 0, head - tail <=
 // log_bytes, head and tail are multiples of the block size, tail_sequence is not after
 // head_sequence, and the contents of the extension and the inline area are valid. Positions and
-// sequences are compared modulo 2^64. The spans point into `block`.
+// sequences are compared modulo 2^64. The spans point into `block`, or, if the volume is sealed,
+// into `volume` (sealer::open).
 result<table_view> decode_table(std::span<const std::byte> block, const geometry& geometry,
-                                const uuid& volume_uuid, slot_index slot) noexcept;
+                                const sealer& volume, slot_index slot) noexcept;
 
 // REQUIRES: slot is less than the number of slots on the volume that the view was read from.
 acknowledgement acknowledgement_of(const table_view& view, slot_index slot) noexcept;

@@ -72,6 +72,12 @@ class beat_log {
         return incarnation != 0 && incarnation == incarnation_ && beat > latest_;
     }
 
+    // Whether this is our present incarnation. Thread-safe.
+    bool is_present(std::uint64_t incarnation) const noexcept {
+        const std::lock_guard guard(lock_);
+        return incarnation != 0 && incarnation == incarnation_;
+    }
+
     std::size_t memory_bytes() const noexcept { return sizeof(entries); }
 
   private:

@@ -19,7 +19,7 @@ class counters {
     std::uint64_t get(counter which) const noexcept {
         return values_[static_cast<std::size_t>(which)].load(std::memory_order_relaxed);
     }
-    // Counts a block that failed its checks. REQUIRES: kind is one of empty_block .. lapped.
+    // Counts a block that failed its checks. REQUIRES: kind is one of empty_block .. forged.
     void add_rejected(errc kind) noexcept;
 
   private:

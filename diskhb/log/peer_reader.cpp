@@ -40,8 +40,7 @@ peer_reader::news peer_reader::on_table(std::span<const std::byte> block,
         }
         return news::none;
     }
-    auto seen =
-        format::decode_table(block, options_.geometry, options_.volume_uuid, options_.peer_slot);
+    auto seen = decode(block);
     if (seen && options_.peer_id != 0 && seen->node_id != options_.peer_id) {
         seen = errc::misplaced;
     } else if (seen && seen->incarnation == format::reservation_incarnation) {
@@ -59,6 +58,13 @@ peer_reader::news peer_reader::on_table(std::span<const std::byte> block,
     }
     counts_->add(counter::skipped_unknown_records, seen->unknown_records);
     return accept(*seen, when);
+}
+
+result<format::table_view> peer_reader::decode(std::span<const std::byte> block) const noexcept {
+    const format::sealer unsealed(options_.volume_uuid);
+    return format::decode_table(block, options_.geometry,
+                                options_.sealer != nullptr ? *options_.sealer : unsealed,
+                                options_.peer_slot);
 }
 
 // Whether the block was already processed: it is the last accepted block, or the first block of an
@@ -94,7 +100,8 @@ peer_reader::news peer_reader::accept(const format::table_view& seen,
         clock_stood_still_ = true;
         age_.forget_before(when.done_ns);
     }
-    return is_former(seen.incarnation) ? stale() : accept_newcomer(seen, when);
+    // Replays can make an incarnation seem to have ended. It must be able to come back.
+    return is_former(seen.incarnation) && !is_sealed() ? stale() : accept_newcomer(seen, when);
 }
 
 // Lower bound on the time when we encoded the beat echoed by this block; 0 if the beat is not from
@@ -108,8 +115,33 @@ std::uint64_t peer_reader::echoed_ns(const format::table_view& seen) const noexc
 }
 
 bool peer_reader::is_proven_newer(const format::table_view& seen) const noexcept {
-    return options_.source == block_source::copy && view_.incarnation != 0 &&
-           echoed_ns(seen) > accepted_ns_;
+    return needs_proof() && view_.incarnation != 0 && echoed_ns(seen) > accepted_ns_;
+}
+
+// Whether the incarnation that we follow has shown that it has read our present one.
+bool peer_reader::is_proven() const noexcept {
+    return options_.beats != nullptr && options_.beats->is_present(fresh_.our_incarnation);
+}
+
+// Whether its blocks are no recording that is played late. On a copy, the age bound tells that.
+bool peer_reader::is_recent(std::uint64_t now_ns) const noexcept {
+    return is_proven() && (options_.source == block_source::copy ||
+                           now_ns <= fresh_.echoed_ns + options_.ttl_ns + 2 * options_.silence_ns);
+}
+
+bool peer_reader::is_fresh(const format::acknowledgement& of_peer) const noexcept {
+    return is_proven() && of_peer.incarnation == view_.incarnation &&
+           !before(of_peer.beat, fresh_.first_beat);
+}
+
+// Takes the acknowledgement and the note of a block that has been accepted.
+void peer_reader::take_echo(const format::table_view& seen, std::uint64_t now_ns) noexcept {
+    ack_ = format::acknowledgement_of(seen, options_.own_slot);
+    if (const std::uint64_t at_ns = is_sealed() ? echoed_ns(seen) : 0; at_ns > order_floor_ns_) {
+        const bool is_first = fresh_.our_incarnation != ack_.incarnation;
+        fresh_ = {ack_.incarnation, is_first ? seen.sequence : fresh_.first_beat, at_ns};
+    }
+    note_ = !is_sealed() || is_recent(now_ns) ? note_in(seen) : node_note();
 }
 
 peer_reader::newcomer peer_reader::newcomer_of(const format::table_view& seen,
@@ -122,8 +154,7 @@ peer_reader::newcomer peer_reader::newcomer_of(const format::table_view& seen,
 // block.
 void peer_reader::follow(const newcomer& first, const format::table_view& seen) noexcept {
     start_behind(first);
-    note_ = note_in(seen);
-    ack_ = format::acknowledgement_of(seen, options_.own_slot);
+    take_echo(seen, first.seen_ns);
 }
 
 peer_reader::news peer_reader::accept_newcomer(const format::table_view& seen,
@@ -140,8 +171,7 @@ peer_reader::news peer_reader::accept_newcomer(const format::table_view& seen,
     if (!before(newcomer_.header.sequence, seen.sequence)) {
         return stale();
     }
-    if (options_.source == block_source::copy &&
-        when.done_ns - accepted_ns_ < options_.silence_ns) {
+    if (needs_proof() && when.done_ns - accepted_ns_ < options_.silence_ns) {
         return stale();  // not proven to be newer than the current incarnation
     }
     start_behind(newcomer_);
@@ -160,14 +190,15 @@ peer_reader::news peer_reader::accept_beat(const format::table_view& seen,
         counts_->add_rejected(errc::malformed);
         return news::rejected;
     }
-    ack_ = format::acknowledgement_of(seen, options_.own_slot);
+    take_echo(seen, when.done_ns);
     clock_stood_still_ =
         age_.advance(seen.clock_ns, last_issued_ns_, when.done_ns) || clock_stood_still_;
     age_.on_echo(echoed_ns(seen));
-    met_ns_ = met_ns_.value_or(seen.clock_ns);
+    if (!is_sealed() || is_proven()) {
+        met_ns_ = met_ns_.value_or(seen.clock_ns);
+    }
     accepted_ns_ = when.done_ns;
     last_issued_ns_ = when.issued_ns;
-    note_ = note_in(seen);
     view_ = seen;
     view_is_current_ = true;
     if (view_.head_sequence - next_sequence_ <=
@@ -186,8 +217,7 @@ peer_reader::news peer_reader::accept_beat(const format::table_view& seen,
 // Decodes an already accepted block once more: its inline frames could not be delivered earlier,
 // because batches before them had not been read yet.
 void peer_reader::look_again_at_inline(std::span<const std::byte> block) noexcept {
-    const auto seen =
-        format::decode_table(block, options_.geometry, options_.volume_uuid, options_.peer_slot);
+    const auto seen = decode(block);
     if (!seen) {
         counts_->add_rejected(kind_of(seen.error()));
     } else if (seen->sequence == view_.sequence && seen->incarnation == view_.incarnation) {
@@ -212,6 +242,7 @@ void peer_reader::start_behind(const newcomer& first) noexcept {
     next_sequence_ = first.next_sequence;
     damaged_since_ns_.reset();
     met_ns_.reset();
+    fresh_ = {};
     newcomer_ = {};
 }
 
@@ -263,7 +294,7 @@ bool peer_reader::is_announced(const format::batch_view& batch) const noexcept {
 bool peer_reader::take_batch(std::span<const std::byte> bytes, std::uint64_t now_ns,
                              frame_sink& sink, std::size_t& used) noexcept {
     const format::batch_identity expected{options_.volume_uuid, options_.peer_slot,
-                                          view_.incarnation, position_};
+                                          view_.incarnation, position_, options_.sealer};
     const auto batch = format::decode_batch(bytes, options_.geometry, expected);
     if (!batch) {
         const errc kind = kind_of(batch.error());
@@ -342,7 +373,8 @@ void peer_reader::take_frames(std::span<const std::byte> area, std::uint64_t fir
         ++frames_read_;
         // Every start of either node loses such frames, as it loses those of the first block. They
         // have not expired, and must not raise an alarm.
-        if (met_ns_ && *met_ns_ - found->submitted_ns <= options_.ttl_ns) {
+        if ((is_sealed() && !is_proven()) ||
+            (met_ns_ && *met_ns_ - found->submitted_ns <= options_.ttl_ns)) {
             continue;
         }
         if (!is_deliverable(*found, now_ns)) {
@@ -363,7 +395,8 @@ bool peer_reader::is_member(std::span<const std::byte> payload) noexcept {
 }
 
 bool peer_reader::is_deliverable(const format::frame& one, std::uint64_t now_ns) const noexcept {
-    if (age_.of(one.submitted_ns, now_ns) > options_.ttl_ns) {
+    if (age_.of(one.submitted_ns, now_ns) > options_.ttl_ns ||
+        (is_sealed() && !is_recent(now_ns))) {
         return false;
     }
     return options_.source == block_source::shared_volume ||

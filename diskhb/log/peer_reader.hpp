@@ -14,7 +14,8 @@
 // last block of the current incarnation: that block was encoded later, so its incarnation is newer,
 // even if the reader had already switched away from it. Without that proof, the reader switches
 // only when the current incarnation is silent, and delivers no frames from the other incarnation
-// until the proof arrives.
+// until the proof arrives. The same holds on a sealed volume, where any block may be a replay;
+// there, frames and notes also need a recent echo (doc/design/format.md, "Replays").
 #pragma once
 
 #include <array>
@@ -54,6 +55,7 @@ struct reader_options {
     const beat_log* beats = nullptr;  // when our own blocks were encoded; null: ignore echoes
     std::uint32_t peer_id = 0;        // blocks with another node id are rejected; 0: any id
     const datagram_classifier* classify = nullptr;  // see work_of()
+    const format::sealer* sealer = nullptr;  // shared by the readers of a thread; null: unsealed
 };
 
 // When a read was issued and when its completion was seen, by our clock.
@@ -100,6 +102,8 @@ class peer_reader {
     const format::acknowledgement& acknowledgement_of_us() const noexcept { return ack_; }
     // What the peer reports about itself in its last block.
     const format::node_statement& statement() const noexcept { return view_.statement; }
+    // Whether a block that has this acknowledgement of the peer was written after we joined.
+    bool is_fresh(const format::acknowledgement& of_peer) const noexcept;
     const node_note& note() const noexcept { return note_; }
     std::uint64_t frames_read() const noexcept { return frames_read_; }
     // The work that has been read since the last call, whatever its destination.
@@ -124,6 +128,23 @@ class peer_reader {
         std::uint64_t echoed_ns = 0;  // when we encoded the beat that `header` echoes; 0: none
     };
 
+    // Sealed volumes only: the first and the newest echo of our present incarnation.
+    struct freshness {
+        std::uint64_t our_incarnation = 0;
+        std::uint64_t first_beat = 0;  // the peer's
+        std::uint64_t echoed_ns = 0;
+    };
+
+    bool is_sealed() const noexcept {
+        return options_.sealer != nullptr && options_.sealer->is_sealed();
+    }
+    bool needs_proof() const noexcept {
+        return options_.source == block_source::copy || is_sealed();
+    }
+    bool is_proven() const noexcept;
+    bool is_recent(std::uint64_t now_ns) const noexcept;
+    void take_echo(const format::table_view& seen, std::uint64_t now_ns) noexcept;
+    result<format::table_view> decode(std::span<const std::byte> block) const noexcept;
     news accept(const format::table_view& seen, const read_times& when) noexcept;
     news accept_newcomer(const format::table_view& seen, const read_times& when) noexcept;
     news accept_beat(const format::table_view& seen, const read_times& when) noexcept;
@@ -157,12 +178,13 @@ class peer_reader {
     age_bound age_;
     std::uint64_t last_issued_ns_ = 0;  // when the last read that found no newer block was issued
     std::uint64_t accepted_ns_ = 0;     // when the last block was accepted
-    std::uint64_t order_floor_ns_ = 0;  // on a replica: when the previous incarnation was last seen
+    std::uint64_t order_floor_ns_ = 0;  // when the previous incarnation was last seen
     std::uint64_t position_ = 0;        // position of the next batch to read
     std::uint64_t next_sequence_ = 0;   // sequence number of the next frame to deliver
     std::optional<std::uint64_t> damaged_since_ns_;
     // The peer's clock in the second block that we read of its incarnation; unset before that.
     std::optional<std::uint64_t> met_ns_;
+    freshness fresh_;
     newcomer newcomer_;
     std::array<std::uint64_t, 8> former_{};  // incarnations that have ended
     std::size_t former_next_ = 0;

@@ -104,13 +104,13 @@ toml::table parse_toml(std::string_view text, const std::string& path) {
                                       error.source().begin.column, syntax_error_text(text, error)));
     }
     const std::vector<std::string> known = {"corosync", "control", "process", "ring",
-                                            "route",    "quorum",  "paths"};
+                                            "route",    "quorum",  "paths",   "seal"};
     for (const auto& [key, node] : root) {
         if (std::ranges::count(known, key.str()) == 0) {
             top_of(root, path)
                 .fail(key,
                       "is not a valid table; valid tables are [corosync], [control], [process], "
-                      "[paths], [[ring]], [[route]] and [quorum]" +
+                      "[paths], [seal], [[ring]], [[route]] and [quorum]" +
                           suggestion(key, known));
         }
     }
@@ -122,6 +122,17 @@ std::string corosync_path_in(const toml::table& root, const std::string& path) {
     auto conf_path = section.text("conf").value_or("/etc/corosync/corosync.conf");
     section.refuse_unknown_keys();
     return conf_path;
+}
+
+std::string key_file_of(const std::string& path) {
+    return std::filesystem::path(path).replace_filename("key").string();
+}
+
+volume_key key_in(const toml::table& root, const std::string& path) {
+    auto section = top_of(root, path).section("seal");
+    const bool is_required = section.boolean("required", false);
+    section.refuse_unknown_keys();
+    return {key_file_of(path), "", !is_required};
 }
 
 corosync::corosync_conf read_cluster(const toml::table& root, const std::string& path,

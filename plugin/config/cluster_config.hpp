@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "diskhb/volume_key.hpp"
 #include "plugin/config/toml_section.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 
@@ -62,6 +63,10 @@ void refuse_deep_keys(std::string_view text, const std::string& path);
 toml::table parse_toml(std::string_view text, const std::string& path);
 
 std::string corosync_path_in(const toml::table& root, const std::string& path);
+
+// The key file is beside diskhb.toml, which is at `path`.
+std::string key_file_of(const std::string& path);
+volume_key key_in(const toml::table& root, const std::string& path);
 
 // Reads the corosync.conf specified in [corosync]. Throws if it has no cluster name or no nodelist:
 // volumes are identified by the cluster name, and slots are assigned by node id.

@@ -73,6 +73,7 @@ host_config parse_host_config(const std::string& text, const std::string& path) 
     config.text = text;
     config.root = daemon::parse_toml(text, path);
     config.corosync_conf = daemon::corosync_path_in(config.root, path);
+    config.key = daemon::key_in(config.root, path);
     config.rings = ring_volumes_in(config.root);
     auto top = daemon::top_of(config.root, path);
     for (auto ring = config.rings.begin(); auto& section : top.sections("ring", "[[ring]]")) {
@@ -99,6 +100,7 @@ host_config read_host_config_if_any(const std::string& path) {
     }
     host_config none;
     none.path = path;
+    none.key.file = daemon::key_file_of(path);
     return none;
 }
 

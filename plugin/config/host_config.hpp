@@ -32,6 +32,7 @@ struct host_config {
     toml::table root;
     std::string corosync_conf = corosync_path_default;
     std::vector<configured_ring> rings;  // in file order
+    volume_key key{key_file_default, "", true};
     bool has_quorum = false;
     std::vector<std::string> quorum_volumes;  // those that [quorum] names, also the new ones
 

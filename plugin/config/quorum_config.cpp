@@ -269,6 +269,7 @@ quorum_config config_in(const toml::table& root, const std::string& path, const 
     config.corosync_conf_path = conf.path;
     config.control_socket = daemon::read_socket(section, quorum_socket_default);
     config.cluster_name = conf.totem.cluster_name;
+    config.key = daemon::key_in(root, path);
     config.node_id = local.node_id;
     config.node_name = local.name;
     config.nodes = nodes_in(conf);

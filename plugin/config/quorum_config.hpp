@@ -79,6 +79,7 @@ struct quorum_config {
     timings times;  // returned by complete(), but not checked yet
     device_config device;
     heuristics_config heuristics;
+    volume_key key{};
 };
 
 // `sbd_watchdog` returns SBD's watchdog timeout; nullopt if there is none, or it is not known.

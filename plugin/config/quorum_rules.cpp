@@ -110,7 +110,7 @@ std::string describe(const quorum_config& config) {
     for (const auto& line : explain(config.times)) {
         text += line + "\n";
     }
-    return text;
+    return text + (config.key.requires_seal() ? "all volumes must be sealed\n" : "");
 }
 
 }  // namespace diskhb::quorumd

@@ -322,6 +322,7 @@ daemon_config build(const toml::table& root, const std::string& path,
     config.nodes = conf.nodes;
     for (auto& section : rings) {
         auto ring = read_ring(section, conf, local, host);
+        ring.engine.key = daemon::key_in(root, path);
         refuse_twins(section, config.rings, ring);
         config.rings.push_back(std::move(ring));
     }
@@ -440,6 +441,9 @@ std::string describe(const daemon_config& config) {
                                 peer.node_id, peer.name.empty() ? "-" : peer.name,
                                 net::to_string(peer.address));
         }
+    }
+    if (!config.rings.empty() && config.rings.front().engine.key.requires_seal()) {
+        text += "all volumes must be sealed\n";
     }
     for (const auto& route : config.routes) {
         text += describe(route, config.node_id);

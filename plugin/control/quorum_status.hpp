@@ -69,8 +69,8 @@ struct quorum_volume {
     std::uint64_t writes = 0;
     std::uint64_t reads = 0;
     std::uint64_t times_lost = 0;
-    // Intact blocks that belong to another volume, slot or format version, or have a field out of
-    // range.
+    // Intact blocks that belong to another volume, slot or format version, have no valid seal, or
+    // have a field out of range.
     std::uint64_t blocks_rejected = 0;
 };
 BOOST_DESCRIBE_STRUCT(quorum_volume, (),

@@ -33,6 +33,7 @@ copy::copy_job_options options_of(const ringd::daemon_config& config,
     options.source = ring.roles.send_volume;
     options.target = ring.roles.copy.target;
     options.cluster_name = config.cluster_name;
+    options.key = ring.engine.key;
     options.node_id = config.node_id;
     options.rate_bytes_per_s = ring.roles.copy.rate_bytes_per_s;
     options.backend = engine::backend_of(ring.engine.backend);

@@ -16,7 +16,8 @@ namespace {
 std::string check_target(const ringd::daemon_config& config, const ringd::ring_config& ring) {
     const auto& source_path = ring.roles.send_volume;
     device::path_source source(source_path, device::path_source::access::read_only);
-    const auto opened = device::open_volume(source, config.cluster_name, device::volume_timeout);
+    const auto opened = device::open_volume(source, config.cluster_name, device::volume_timeout,
+                                            device::volume_use::writing, ring.engine.key);
     if (opened.has_error() && opened.error() == errc::wrong_cluster) {
         throw setup_error(exit_cluster, fmt::format("{}: is not a volume of cluster '{}'",
                                                     source_path, config.cluster_name));

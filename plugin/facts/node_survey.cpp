@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/content_of.hpp"
+#include "device/key_file.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/drill/cut_guard.hpp"
@@ -171,6 +172,42 @@ void look_at_files(const host_config& config, bool is_watch, setup_check_facts& 
     }
 }
 
+// A daemon that runs has its key, but needs the file again when it starts or reopens a volume.
+void look_at_key(const volume_key& key, setup_check_facts& input) {
+    const auto add = [&](finding::severity how_bad, const std::string& text) {
+        input.of_host.push_back({how_bad, text, "", "storage"});
+    };
+    const auto rings = input.status ? input.status->rings : std::vector<control::ring_status>();
+    std::size_t sealed = 0;
+    for (const auto& ring : rings) {
+        if (ring.seal_key_id.value_or(0) == 0) {
+            continue;
+        }
+        ++sealed;
+        const auto keys = device::read_keys(key);
+        const auto fits = [&](const auto& each) { return each->id() == ring.seal_key_id; };
+        if (!keys || std::ranges::none_of(*keys, fits)) {
+            const auto error = keys ? errc::key_wrong : keys.error();
+            add(error == errc::key_denied ? finding::severity::unknown : finding::severity::error,
+                fmt::format("{}: {}", ring.volume, error.message()));
+        }
+    }
+    std::error_code missing;
+    const auto mode = fs::status(key.file, missing).permissions();
+    if (!missing && (mode & fs::perms::others_all) != fs::perms::none) {
+        add(finding::severity::advice, key.file + ": every user may read it; run chmod 640 on it");
+    }
+    if (auto why = daemon::why_closed_to_service(key.file, daemon::volume_access::read);
+        sealed != 0 && !why.empty()) {
+        add(finding::severity::error, why + ", and its mode to 640");
+    }
+    if (sealed != 0 && sealed == rings.size() && key.allows_unsealed) {
+        add(finding::severity::advice,
+            "a daemon that starts would accept an unsealed volume in place of a sealed one; when "
+            "all are sealed, add [seal] with required = true to diskhb.toml");
+    }
+}
+
 // What the sandbox of diskhb-watch hides: the volumes and Pacemaker's configuration.
 void look_as_root(const host_config& config, setup_check_facts& input) {
     input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
@@ -230,6 +267,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     input.links = answers.links;
     input.cluster = answers.cluster;
     look_at_files(config, is_watch, input);
+    look_at_key(config.key, input);
     if (!is_watch) {
         look_as_root(config, input);
     }

@@ -22,11 +22,13 @@ sbd_device_facts read_sbd_device(const std::string& path) {
     }
 }
 
-quorum_volume_facts read_quorum_volume(const std::string& path, const std::string& cluster_name) {
+quorum_volume_facts read_quorum_volume(const std::string& path,
+                                       const quorumd::quorum_config& config) {
     quorum_volume_facts facts;
     facts.path = path;
     try {
-        const auto volume = open_for_reading(path, cluster_name);
+        const auto volume =
+            open_with_key(path, config.key, device::volume_use::reading, config.cluster_name);
         facts.content = volume.superblock;
         facts.slots = read_quorum_table(path, volume);
         facts.owners = facts.slots.front().slots;
@@ -64,7 +66,7 @@ quorum_check_facts survey_quorum(const host_config& config) {
         std::ranges::copy(ring.written, std::back_inserter(input.ring_volumes));
     }
     for (const auto& path : input.config.volumes) {
-        input.volumes.push_back(read_quorum_volume(path, input.config.cluster_name));
+        input.volumes.push_back(read_quorum_volume(path, input.config));
     }
     input.sbd_devices = read_sbd_devices();
     return input;

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/health/seal_check.hpp"
 #include "plugin/health/verdict.hpp"
 #include "plugin/text/path_text.hpp"
 
@@ -118,6 +119,7 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
     }
     picture.views[own] = view_of(daemon, links, ring_links);
     picture.notes[own] = note_of(daemon);
+    picture.unsealed = daemon.status ? unsealed_rings(*daemon.status) : std::vector<finding>();
     picture.in_maintenance = links.in_maintenance;
     if (daemon::is_maintenance_reply(daemon.problem) && !links.is_in_maintenance(own)) {
         picture.in_maintenance.push_back(own);

@@ -25,6 +25,7 @@ struct cluster_picture {
     std::optional<finding> silence;  // why Corosync has not answered, or diskhbd was not asked
     std::vector<std::uint32_t> in_maintenance;
     std::vector<std::uint32_t> unseen;  // this node cannot read the volume that they write to
+    std::vector<finding> unsealed;      // of this node's volumes
     bool wants_vote = false;            // corosync.conf has our quorum device
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }

@@ -55,6 +55,7 @@ class cluster_judge {
                             ? fmt::format("cluster {} keeps running if its network fails",
                                           printable(picture_.cluster_name))
                             : state_.findings.front().line();
+        state_.unsealed = picture_.unsealed;
         return std::move(state_);
     }
 
@@ -341,6 +342,10 @@ std::string to_text(const cluster_state& state, std::uint32_t local_node_id) {
     constexpr std::size_t findings_shown = 4;  // so that five nodes fit 24 lines
     for (std::size_t index = 1; index < std::min(state.findings.size(), findings_shown); ++index) {
         text += "also: " + state.findings[index].line() + "\n";
+    }
+    if (!state.unsealed.empty()) {
+        const auto worst = std::ranges::min(state.unsealed, {}, &finding::how_bad);
+        text += fmt::format("{}: {}\n", name_of(worst.how_bad), printable(worst.text));
     }
     return text + (state.findings.size() > findings_shown ? "diskhb check lists more\n" : "");
 }

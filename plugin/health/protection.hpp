@@ -15,6 +15,7 @@ struct cluster_state {
     std::string reason;             // for `level`, with what to do
     std::vector<finding> findings;  // the one that gives the reason comes first
     std::vector<control::node_row> rows;
+    std::vector<finding> unsealed{};  // does not change the level
 };
 
 cluster_state judge_cluster(const cluster_picture& picture);

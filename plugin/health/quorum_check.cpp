@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "plugin/health/seal_check.hpp"
 #include "plugin/quorumd/lease/volume_agreement.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/volume/volume_text.hpp"
@@ -161,6 +162,10 @@ class checker {
             add(severity::note, fmt::format("{}: also carries a ring: a node that loses this "
                                             "volume loses both the ring and the quorum device",
                                             volume.path));
+        }
+        if (!volume.content.is_sealed()) {
+            const auto found = unsealed(volume.path, "forge votes", severity::note);
+            add(found.how_bad, found.line());
         }
         if (!volume.device.refusal.empty()) {
             add(severity::error, fmt::format("{}: {}", volume.path, volume.device.refusal));

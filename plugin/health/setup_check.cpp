@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <set>
 
+#include "plugin/corosync/conf/iops_advice.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 #include "plugin/drill/drill_check.hpp"
 #include "plugin/health/protection.hpp"
+#include "plugin/health/seal_check.hpp"
 
 namespace diskhb::cli {
 
@@ -37,6 +39,8 @@ class setup_checker {
         found_.turn_to("storage");
         check_volumes();
         check_unseen_volumes();
+        found_.add(input_.status ? unsealed_rings(*input_.status) : std::vector<finding>());
+        check_iops();
         for (const auto& volume : input_.paths) {
             check_paths(volume);
             check_loop_device(volume);
@@ -69,7 +73,8 @@ class setup_checker {
                                              "passive; change it while the cluster is stopped",
                                              path, totem.link_mode));
         }
-        if (!totem.encrypted()) {
+        const auto is_sealed = [](const auto& ring) { return ring.seal_key_id.value_or(0) != 0; };
+        if (!totem.encrypted() && (rings().empty() || !std::ranges::all_of(rings(), is_sealed))) {
             add(severity::advice,
                 fmt::format("{}: crypto_cipher and crypto_hash are none: any host that can write "
                             "to the volume can impersonate any node; set aes256 and sha256 while "
@@ -167,6 +172,21 @@ class setup_checker {
         }
         for (const auto& volume : input_.closed) {
             add(severity::error, volume);
+        }
+    }
+
+    void check_iops() {
+        const auto needs = corosync::iops_needed(
+            static_cast<unsigned>(std::max<std::size_t>(input_.conf.nodes.size(), 2)),
+            input_.conf.has_our_device());
+        for (const auto& ring : rings()) {
+            if (ring.read_latency_us_p50 == 0 || ring.write_latency_us_p50 == 0) {
+                continue;
+            }
+            const auto given =
+                corosync::iops_given(ring.read_latency_us_p50, ring.write_latency_us_p50);
+            add(given < needs.spare ? severity::advice : severity::note,
+                fmt::format("{}: {}", ring.volume, corosync::iops_text(needs, given, ' ')));
         }
     }
 

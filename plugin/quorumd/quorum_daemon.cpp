@@ -668,6 +668,12 @@ void quorum_daemon::watch_volume(std::size_t index, bool is_suspected) {
         log_.info("{}: is responding again", shown.path);
     }
     view.hangs = hangs;
+    if (shown.blocks_rejected != 0 && !std::exchange(view.has_rejected, true)) {
+        log_.warn(
+            "{}: has a forged or foreign block, which is ignored; find out who else writes to it. "
+            "diskhb quorum status counts further ones",
+            shown.path);
+    }
     if (view.state == shown.state && view.error == shown.error) {
         return;
     }

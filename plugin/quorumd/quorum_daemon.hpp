@@ -143,6 +143,7 @@ class quorum_daemon {
         std::string state = "opening";
         std::string error;
         bool hangs = false;
+        bool has_rejected = false;
     };
     std::vector<volume_view> views_;  // the state last logged for each volume
 };

@@ -38,6 +38,7 @@ disk_options disk_options_for(const quorum_config& config, const std::string& pa
     options.index = index;
     options.path = path;
     options.cluster_name = config.cluster_name;
+    options.key = config.key;
     options.node_id = config.node_id;
     options.incarnation = incarnation;
     options.poll_interval = config.times.interval / 2;

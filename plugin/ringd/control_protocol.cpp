@@ -103,6 +103,7 @@ control::ring_status status_of(const ring_snapshot& ring) {
     status.incarnation = incarnation_text(engine.incarnation);
     status.memory_bytes = engine.memory_bytes;
     status.realtime = engine.is_realtime;
+    status.seal_key_id = engine.seal_key_id;
     if (engine.backend != io_backend::automatic) {
         status.io = engine.backend == io_backend::uring ? "uring" : "posix";
     }

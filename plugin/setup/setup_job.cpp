@@ -8,6 +8,7 @@
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/health/protection.hpp"
 #include "plugin/host/file.hpp"
+#include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/setup/setup_survey.hpp"
@@ -27,9 +28,13 @@ constexpr std::size_t networks_max = 4000;  // that fit one message
 
 void perform(const std::vector<setup_action>& actions) {
     for (const auto& action : actions) {
-        if (!action.file.empty()) {
+        if (!action.authkey.empty()) {
+            make_key_file(action.file, action.authkey);
+        } else if (!action.file.empty()) {
             make_folder(std::filesystem::path(action.file).parent_path());
             replace_file(action.file, action.content);
+        }
+        if (action.command.empty()) {
             continue;
         }
         const auto done = daemon::run_one({action.command, "", true}, command_timeout);
@@ -163,7 +168,8 @@ class setup_job {
             }
         }
         record(
-            "format " + input_.wish.volume, step([&](team_message& own) {
+            (input_.is_sealed ? "format and seal " : "format ") + input_.wish.volume,
+            step([&](team_message& own) {
                 own.has_acted = plan_.format && own_id_ == leader_;
                 perform(own.has_acted ? std::vector{*plan_.format} : std::vector<setup_action>());
             }));

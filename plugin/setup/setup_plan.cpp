@@ -34,10 +34,11 @@ std::string new_config(const plan_facts& input, unsigned link) {
     const bool probes = avoids || !wish.without_peers;
     return fmt::format(
         "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
-        "interface = {}\nlink = {}\nvolume = {}\n{}{}{}{}",
+        "interface = {}\nlink = {}\nvolume = {}\n{}{}{}{}{}",
         toml_string(wish.interface), link, toml_string(wish.volume),
         wish.without_peers ? "" : "peers = true\n",
         !probes || port == usual_port ? "" : fmt::format("peer_port = {}\n", port),
+        input.is_sealed ? "\n[seal]\nrequired = true\n" : "",
         avoids ? "\n[paths]\navoid_faulty_network = true\n" : "",
         input.conf.path == corosync_path_default
             ? ""
@@ -165,11 +166,21 @@ class planner {
                              input_.conf.totem.cluster_name, "--slots",
                              std::to_string(input_.slots)}};
         }
-        auto& config = add_step("write " + path);
+        const auto& key_file = input_.config.key.file;
+        if (plan_.format && input_.is_sealed) {
+            plan_.format->command.push_back("--key=" + key_file);
+            plan_.format->file = input_.authkey.empty() ? "" : key_file;
+            plan_.format->authkey = input_.authkey;
+        }
+        auto& config =
+            add_step("write " + path + (input_.is_sealed ? ", and the key beside it" : ""));
         if (plan_.new_config != input_.config.text) {
             config.actions = {{{}, false, path, plan_.new_config}};
             plan_.undo = {input_.config.text ? setup_action{{}, false, path, *input_.config.text}
                                              : setup_action{{"rm", "-f", path}}};
+        }
+        if (!input_.authkey.empty()) {
+            config.actions.push_back({{}, false, key_file, "", input_.authkey});
         }
         auto& slots = add_step("give each node a slot on the volume");
         slots.is_for_one = true;
@@ -310,7 +321,7 @@ class planner {
         plan_.price.push_back(
             fmt::format("Each node reads the volume {} times a second, and writes it {} times.",
                         1000 / corosync::spare_poll_ms(nodes) + 2 * of_quorum, beats + of_quorum));
-        if (has_peers) {
+        if (has_peers && !input_.is_sealed) {
             plan_.price.emplace_back(
                 "If the network fails, all traffic between the nodes crosses it unencrypted.");
         }

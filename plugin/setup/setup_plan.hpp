@@ -72,6 +72,8 @@ struct plan_facts {
     std::string volume_problem;  // why this node cannot write to it
     std::uint16_t slots = 0;     // to format the volume with
     bool lacks_slots = false;    // a node needs `diskhb slot add`
+    bool is_sealed = false;      // the volume is, or will be
+    std::string authkey;         // to make the key file from; empty if that is not needed
     std::optional<corosync::ring_times> measured;
 
     // The new corosync.conf, once the nodes have agreed on it.
@@ -84,6 +86,7 @@ struct setup_action {
     bool may_fail = false;
     std::string file{};
     std::string content{};
+    std::string authkey{};  // `file` is a key file that is made from this, before any command
 };
 
 // What a node waits for before a step.

@@ -5,11 +5,13 @@
 
 #include <filesystem>
 
+#include "device/key_file.hpp"
 #include "diskhb/node_options.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
 #include "plugin/facts/quorum_survey.hpp"
+#include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/setup_slots.hpp"
@@ -120,7 +122,7 @@ void survey_volume(plan_facts& input) {
     const auto& volume = input.wish.volume;
     const auto& name = input.conf.totem.cluster_name;
     device::path_source source(volume, device::path_source::access::read_only);
-    const auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
+    auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
     input.volume_uuid = opened ? format::to_string(opened->superblock.volume_uuid) : "";
     if (!opened) {
         // Any other error means that the device is not formatted yet, or that `format` refuses it.
@@ -139,6 +141,16 @@ void survey_volume(plan_facts& input) {
         : !read_only.empty()
             ? fmt::format("{}: read-only ({}), but every node must write to it", volume, read_only)
             : "";
+    const auto& key = input.config.key;
+    const auto key_path = key_source(key.file, authkey_of(input.conf));
+    input.is_sealed = opened ? opened->superblock.is_sealed() : !key_path.empty();
+    input.authkey = input.is_sealed && key_path != key.file ? key_path : "";
+    const auto locked =
+        opened ? device::unlock(opened->superblock, {key_path, "", key.allows_unsealed})
+               : boost::system::error_code();
+    if (locked) {
+        input.volume_problem = volume_error(volume, locked).what();
+    }
     input.lacks_slots = false;
     look_at_slots(input);
 }

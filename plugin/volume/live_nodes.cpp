@@ -51,14 +51,13 @@ sight look(volume_io& reader, const format::superblock& volume) {
         return tables.subspan(table * geometry.table_bytes() + slot * geometry.block_bytes,
                               geometry.block_bytes);
     };
+    const format::sealer sealer(volume);
     sight seen;
     for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
-        if (const auto block =
-                format::decode_table(block_of(0, slot), geometry, volume.volume_uuid, slot)) {
+        if (const auto block = format::decode_table(block_of(0, slot), geometry, sealer, slot)) {
             seen.note(*block, block->state == format::node_state::stopped, 0);
         }
-        if (const auto block =
-                format::decode_quorum(block_of(1, slot), geometry, volume.volume_uuid, slot)) {
+        if (const auto block = format::decode_quorum(block_of(1, slot), geometry, sealer, slot)) {
             seen.note(*block, block->state == format::quorum_state::stopped, block->linger_ms);
         }
     }

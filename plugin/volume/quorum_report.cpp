@@ -46,7 +46,8 @@ std::string grant_line(const control::dumped_grant& grant, const format::quorum_
 
 quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
                                       const format::superblock& volume, format::slot_index slot) {
-    const auto decoded = format::decode_quorum(block, volume.geometry, volume.volume_uuid, slot);
+    const auto decoded =
+        format::decode_quorum(block, volume.geometry, format::sealer(volume), slot);
     return {slot, decoded.error(), decoded ? *decoded : format::quorum_block()};
 }
 
@@ -56,7 +57,7 @@ std::vector<quorum_slot_report> read_quorum_table(const std::string& path,
     volume_io reader(path, *volume.device, geometry.table_bytes());
     const auto table = reader.read(geometry.quorum_offset(), geometry.table_bytes());
     format::slot_map map(geometry.slots);
-    map.note_table(table, format::block_kind::quorum, geometry, volume.superblock.volume_uuid);
+    map.note_table(table, format::block_kind::quorum, geometry, format::sealer(volume.superblock));
     std::vector<quorum_slot_report> slots;
     for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
         slots.push_back(report_quorum_slot(

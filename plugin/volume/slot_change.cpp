@@ -46,7 +46,7 @@ void write_slots(const slot_volume& volume, const std::vector<slot_write>& write
     for (const slot_write& each : writes) {
         std::vector<std::byte> block(geometry.block_bytes);
         if (each.node_id != 0) {
-            format::encode_reservation(block, each.table, geometry, superblock.volume_uuid,
+            format::encode_reservation(block, each.table, geometry, format::sealer(superblock),
                                        each.slot, each.node_id);
         }
         const bool is_quorum = each.table == format::block_kind::quorum;

@@ -50,7 +50,8 @@ slot_report report_slot(std::span<const std::byte> block,
                         const std::function<std::span<const std::byte>()>& read_log,
                         const format::superblock& volume, format::slot_index slot,
                         const format::slot_map& slots) {
-    const auto table = format::decode_table(block, volume.geometry, volume.volume_uuid, slot);
+    const format::sealer sealer(volume);
+    const auto table = format::decode_table(block, volume.geometry, sealer, slot);
     slot_report report{
         table.error(), {}, {slots.node_of(slot), block_state_text(table.error()), {}}};
     if (!table) {
@@ -85,7 +86,7 @@ slot_report report_slot(std::span<const std::byte> block,
     }
     if (table->head != table->tail) {
         walk_log(read_log(), volume.geometry,
-                 {volume.volume_uuid, slot, table->incarnation, table->tail}, output);
+                 {volume.volume_uuid, slot, table->incarnation, table->tail, &sealer}, output);
     }
     return report;
 }

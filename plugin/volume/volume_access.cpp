@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/volume/volume_access.hpp"
+#include "device/key_file.hpp"
 
 #include <algorithm>
 
@@ -33,8 +34,13 @@ device::opened_volume open_for_reading(const std::string& path, const std::strin
     return open_as(path, cluster_name, device::volume_use::reading);
 }
 
-device::opened_volume open_for_writing(const std::string& path) {
-    return open_as(path, "", device::volume_use::writing);
+device::opened_volume open_with_key(const std::string& path, const volume_key& key,
+                                    device::volume_use use, const std::string& cluster_name) {
+    auto opened = open_as(path, cluster_name, use);
+    if (const auto error = device::unlock(opened.superblock, key)) {
+        throw volume_error(path, error);
+    }
+    return opened;
 }
 
 volume_io::volume_io(std::string path, device::block_device& device, std::size_t bytes_max)

@@ -25,8 +25,13 @@ std::unique_ptr<device::block_device> open_device(const std::string& path,
 device::opened_volume open_for_reading(const std::string& path,
                                        const std::string& cluster_name = "");
 
-// Like open_for_reading(), for a volume of any cluster.
-device::opened_volume open_for_writing(const std::string& path);
+// Like open_for_reading(), which needs no key, but gives a sealed volume its key.
+device::opened_volume open_with_key(const std::string& path, const volume_key& key,
+                                    device::volume_use use = device::volume_use::reading,
+                                    const std::string& cluster_name = "");
+
+// For a command with --key, which takes any volume.
+inline volume_key optional_key(const std::string& file) { return {file, "", true}; }
 
 // Reads and writes a volume, using one queue and one buffer.
 class volume_io {

@@ -75,9 +75,10 @@ std::string statement_lines(const format::node_statement& statement,
 
 std::string no_block_line(std::uint32_t node_id, const boost::system::error_code& error) {
     return fmt::format("node {:<3}  {}\n", node_id,
-                       !error ? "reserved, never seen"
-                       : error == errc::empty_block
-                           ? "never seen"
+                       !error                       ? "reserved, never seen"
+                       : error == errc::empty_block ? "never seen"
+                       : error == errc::key_missing
+                           ? "intact, and sealed"
                            : in_colour(colour::bad, block_state_text(error)));
 }
 

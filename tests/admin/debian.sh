@@ -10,7 +10,7 @@
 
 # Dependencies of our packages, and other packages of a node, so that a test run needs no network.
 beside=(corosync pacemaker pacemaker-cli-utils resource-agents man-db bash-completion iproute2 libxml2-utils
-    liburing2 libisal2 libmnl0 libblkid1 libsystemd0
+    liburing2 libisal2 libmnl0 libblkid1 libssl3 libsystemd0
     libcfg7 libcmap4 libquorum5 libvotequorum8 libcorosync-common4 libqb100 libstdc++6 procps)
 case $suite in
     bookworm) beside+=(libfmt9 libspdlog1.10 libtomlplusplus3) ;;

@@ -67,7 +67,8 @@ namespace diskhb {
     X(message_frames_resent, "message frames resent after a loss")                           \
     X(messages_refused, "messages rejected: the window was full")                            \
     X(echo_requests, "echo requests answered")                                               \
-    X(empty_polls, "reads of the node table that found no data")
+    X(empty_polls, "reads of the node table that found no data")                             \
+    X(rejected_forged, "blocks rejected: without a valid seal")
 
 DISKHB_DEFINE_COUNTERS(counter, DISKHB_COUNTERS)
 

@@ -26,6 +26,7 @@ enum class errc {
     malformed = 8,      // intact, but a field is out of range
     stale = 9,    // intact, but from an earlier incarnation or older than a block already seen
     lapped = 10,  // overwritten by a later lap of the log before it was read
+    forged = 11,  // intact, but without a valid seal on a sealed volume
 
     // Errors returned by the functions of node and channel.
     full = 20,          // the queue for that packet type is full; the frame was dropped and counted
@@ -47,6 +48,14 @@ enum class errc {
     other_measures = 46,   // a receive volume's geometry differs from the send volume's
     format_1 = 47,         // the volume uses format 1, and needs `diskhb format --upgrade`
     slot_reassigned = 48,  // `diskhb slot` has given our slot to another node, or us another one
+
+    // The volume and the key (volume_key.hpp) do not fit.
+    key_missing = 50,   // the volume is sealed, and there is no key
+    key_denied = 51,    // the key file cannot be read
+    key_invalid = 52,   // the key file is too short or too long
+    key_wrong = 53,     // the volume is sealed with another key
+    not_sealed = 54,    // the volume is not sealed, but must be
+    unknown_seal = 55,  // the volume has a kind of seal unknown to this program
 
     // The volume requires a feature unknown to this program. The feature's bit number (0 .. 63) is
     // added to these values, see unknown_feature_bit().

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "diskhb/node_note.hpp"
+#include "diskhb/volume_key.hpp"
 
 namespace diskhb {
 
@@ -112,6 +113,8 @@ struct node_options {
     std::uint32_t max_iops = 0;
     // The budget may stretch poll_idle and poll_spare to this. Limited like poll_spare.
     std::chrono::nanoseconds poll_slowest{0};
+
+    volume_key key{};  // for sealed volumes
 };
 
 // The longest poll_spare that the other options allow.

@@ -103,6 +103,8 @@ struct statistics {
     std::vector<peer_status> peers;                  // sorted by node id
     std::vector<receive_area_status> receive_areas;  // in the order of node_options::receive_from
     io_backend backend = io_backend::automatic;      // in use; automatic until the node has joined
+    // The id of the key that seals the volume, 0 without a seal; unset until it has been found.
+    std::optional<std::uint32_t> seal_key_id;
 
     std::uint64_t operator[](counter which) const noexcept {
         return counters[static_cast<std::size_t>(which)];

@@ -129,8 +129,8 @@ control::setup_output output_of(const plan_facts& input, const setup_plan& plan)
     output.price = plan.price;
     output.notes = plan.notes;
     if (plan.format) {
-        output.steps.push_back("format " + input.wish.volume +
-                               ", which must be empty, and measure it");
+        output.steps.push_back((input.is_sealed ? "format and seal " : "format ") +
+                               input.wish.volume + ", which must be empty, and measure it");
     }
     for (const auto& step : plan.steps) {
         if (!step.actions.empty()) {

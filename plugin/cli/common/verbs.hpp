@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "diskhb/volume_key.hpp"
+
 namespace diskhb::cli {
 
 struct verb {
@@ -41,6 +43,12 @@ std::vector<verb> add_verbs(CLI::App& app);
 // Replaces CLI::PositiveNumber, whose message has 309 digits.
 inline std::string above_zero(const std::string& text) {
     return std::strtod(text.c_str(), nullptr) > 0 ? "" : "must be more than 0, not " + text;
+}
+
+// Adds the option --key to a verb that reads a volume. `file` must outlive the command.
+inline void add_key_option(CLI::App& command, std::string& file) {
+    file = key_file_default;
+    command.add_option("--key", file, "the key file, for a sealed volume")->capture_default_str();
 }
 
 // Adds the option --socket to a verb that queries diskhbd. `socket` must outlive the command.

@@ -29,13 +29,15 @@ struct quorum_command {
     std::string config = daemon::config_path_default;
     std::string socket = quorumd::quorum_socket_default;
     std::vector<std::string> paths;
+    std::string key;
     double timeout_s = 60;
     bool json = false;
 };
 
 // Reads the quorum table of a volume once, and prints it unless the output is JSON.
-control::dumped_quorum_table dump_quorum_table(const std::string& path, bool is_json) {
-    const auto volume = open_for_reading(path);
+control::dumped_quorum_table dump_quorum_table(const std::string& path, const std::string& key,
+                                               bool is_json) {
+    const auto volume = open_with_key(path, optional_key(key));
     control::dumped_quorum_table table{cli::output_of(volume.superblock), {}};
     auto text = fmt::format("volume {} of cluster {}\n", printable(path),
                             in_colour(colour::bold, table.cluster));
@@ -60,7 +62,8 @@ int run_quorum_dump(const quorum_command& command) {
     control::quorum_dump_output output;
     for (const auto& path : command.paths) {
         try {
-            output.volumes.push_back({printable(path), {}, dump_quorum_table(path, command.json)});
+            output.volumes.push_back(
+                {printable(path), {}, dump_quorum_table(path, command.key, command.json)});
         } catch (const setup_error& problem) {
             output.volumes.push_back({printable(path), printable(problem.what()), {}});
             exit_code = exit_code == exit_ok ? problem.exit_code() : exit_code;
@@ -206,6 +209,7 @@ verb add_quorum(CLI::App& app) {
     CLI::App* const dump = command->add_subcommand(
         "dump", "Show the last quorum block of each node on the volumes; needs no daemon");
     dump->add_option("VOLUME", options->paths, "block devices or files")->required();
+    add_key_option(*dump, options->key);
     dump->add_flag("--json", options->json, "print JSON");
     CLI::App* const check =
         command->add_subcommand("check", "Check diskhb.toml, corosync.conf and the volumes");

@@ -40,6 +40,7 @@ struct capture_command {
     std::vector<std::string> nodes;  // ids or names; empty: all
     std::vector<std::uint32_t> here;
     std::string corosync_conf;
+    std::string key;
     bool live = false;
     bool json = false;
     std::uint64_t count = 0;  // 0: unlimited
@@ -61,7 +62,7 @@ class capture {
   public:
     explicit capture(const capture_command& command)
         : command_(command),
-          volume_(open_for_reading(command.path)),
+          volume_(open_with_key(command.path, optional_key(command.key))),
           tables_(command.path, *volume_.device, geometry().table_bytes()),
           rings_(command.path, *volume_.device, geometry().log_bytes) {
         read_names();
@@ -165,7 +166,7 @@ void capture::read_names() {
 void capture::choose_slots() {
     owners_ = format::slot_map(geometry().slots);
     owners_.note_table(read_table(), format::block_kind::table, geometry(),
-                       volume_.superblock.volume_uuid);
+                       format::sealer(volume_.superblock));
     for (const auto& wanted : command_.nodes) {
         slots_.push_back(owners_.slot_of(node_named(wanted, names_)));
         if (slots_.back() == format::no_slot) {
@@ -194,7 +195,7 @@ void capture::read_clocks() {
         const auto table = read_table();
         for (const auto slot : slots_) {
             const auto decoded = format::decode_table(block_of(table, slot), geometry(),
-                                                      volume_.superblock.volume_uuid, slot);
+                                                      format::sealer(volume_.superblock), slot);
             if (!decoded) {
                 continue;
             }
@@ -283,7 +284,7 @@ bool capture::follow_slot(capture_file& file, slot_follower& follower, format::s
     }
     if (follower.incarnation() != before) {
         owners_.note(slot, format::owner_in(block_of(table, slot), format::block_kind::table,
-                                            geometry(), volume_.superblock.volume_uuid, slot));
+                                            geometry(), format::sealer(volume_.superblock), slot));
         live_interfaces_[slot] = open_interface(file, slot, follower.incarnation(), before == 0);
     }
     for (const auto& frame : follower.take()) {
@@ -377,6 +378,7 @@ verb add_capture(CLI::App& app) {
     command->add_option(
         "--corosync-conf", options->corosync_conf,
         fmt::format("file to read the node names from (default: {})", corosync_path_default));
+    add_key_option(*command, options->key);
     command->add_flag("--json", options->json, "print a summary as JSON");
     return {command, [options] { return run_capture(*options); }};
 }

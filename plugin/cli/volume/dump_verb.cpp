@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "device/key_file.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/text.hpp"
@@ -21,6 +22,7 @@ constexpr std::size_t batches_shown = 4;
 struct dump_command {
     std::string path;
     unsigned node = 0;  // 0: all
+    std::string key;
     bool json = false;
 };
 
@@ -31,7 +33,7 @@ std::vector<slot_report> gather(const dump_command& command, const device::opene
     // Read the table once, then the logs that it refers to.
     const auto table = tables.read(geometry.table_offset(), geometry.table_bytes());
     format::slot_map slots(geometry.slots);
-    slots.note_table(table, format::block_kind::table, geometry, volume.superblock.volume_uuid);
+    slots.note_table(table, format::block_kind::table, geometry, format::sealer(volume.superblock));
     if (command.node != 0 && slots.slot_of(command.node) == format::no_slot) {
         throw setup_error(
             exit_usage,
@@ -100,7 +102,9 @@ void print_slot(const slot_report& report, bool all) {
 }
 
 int run_dump(const dump_command& command) {
-    const auto volume = open_for_reading(command.path);
+    auto volume = open_for_reading(command.path);
+    // Without the key, the envelopes still tell which blocks are torn.
+    const auto locked = device::unlock(volume.superblock, optional_key(command.key));
     control::dump_output output{
         {{}, printable(command.path)}, cli::output_of(volume.superblock), {}};
     std::size_t never_seen = 0;
@@ -117,6 +121,9 @@ int run_dump(const dump_command& command) {
         print_output(output);
     }
     fmt::print("{}", unused_slots_line(never_seen));
+    if (locked) {
+        throw volume_error(command.path, locked);
+    }
     return exit_ok;
 }
 
@@ -131,6 +138,7 @@ verb add_dump(CLI::App& app) {
         ->add_option("--node", options->node,
                      "only the node with this id, with all batches in its log")
         ->check(above_zero);
+    add_key_option(*command, options->key);
     command->add_flag("--json", options->json, "print JSON");
     return {command, [options] { return run_dump(*options); }};
 }

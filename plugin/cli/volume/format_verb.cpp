@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <ctime>
+#include <filesystem>
 
 #include "base/content_of.hpp"
 #include "device/io_error.hpp"
@@ -18,6 +19,8 @@
 #include "device/volume_format.hpp"
 #include "format/format_1.hpp"
 #include "plugin/cli/common/verbs.hpp"
+#include "plugin/config/host_config.hpp"
+#include "plugin/host/key_maker.hpp"
 #include "plugin/quorumd/volume/device_identity.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/text.hpp"
@@ -39,6 +42,8 @@ struct format_command {
     std::string copy_of;  // the original volume, if this one will contain a copy
     unsigned slots = 16;
     std::string ring_size;
+    std::string key;  // a key file of the administrator's
+    bool seal = false;
     bool force = false;
     bool upgrade = false;
     bool json = false;
@@ -142,11 +147,26 @@ std::string describe_content(const std::string& object, const std::string& path,
     return content;
 }
 
+// For a volume whose blocks cannot be read: it is sealed, or has another format.
+void refuse_live_unknown_volume(const std::string& path, device::block_device& device,
+                                std::uint64_t tables_end = 0) {
+    say(path, "checking for 11 seconds that no node is using it");
+    if (is_written_to(path, device, tables_end)) {
+        throw setup_error(exit_in_use, fmt::format("{}: in use: a node is writing to it; stop "
+                                                   "diskhbd and diskhb-quorumd on all nodes first",
+                                                   path));
+    }
+}
+
 void refuse_live_volume(const std::string& path, device::block_device& device,
                         const format::superblock& earlier) {
     if (device::check_superblock(earlier, device.size_bytes(), device.block_bytes(), "",
                                  device::volume_use::reading)) {
         return;  // no node can be using such a volume
+    }
+    if (earlier.is_sealed()) {
+        refuse_live_unknown_volume(path, device, earlier.geometry.scratch_offset());
+        return;
     }
     say(path, "checking for a few seconds that no node is using it");
     const auto alive = nodes_alive(path, device, earlier, watch_time);
@@ -156,18 +176,6 @@ void refuse_live_volume(const std::string& path, device::block_device& device,
             fmt::format(
                 "{}: in use by node {} of cluster {}; stop diskhbd and diskhb-quorumd there first",
                 path, fmt::join(alive, ", "), earlier.cluster_name));
-    }
-}
-
-// Like refuse_live_volume(), for a volume format that this program cannot read: a newer one, or the
-// previous one.
-void refuse_live_unknown_volume(const std::string& path, device::block_device& device,
-                                std::uint64_t tables_end = 0) {
-    say(path, "checking for 11 seconds that no node is using it");
-    if (is_written_to(path, device, tables_end)) {
-        throw setup_error(exit_in_use, fmt::format("{}: in use: a node is writing to it; stop "
-                                                   "diskhbd and diskhb-quorumd on all nodes first",
-                                                   path));
     }
 }
 
@@ -287,7 +295,7 @@ void report(const format_command& command, const format::superblock& made) {
                                         command.copy_of, made.cluster_name, layout)
                           : fmt::format("formatted for cluster {} with {}, blocks of {}",
                                         command.cluster, layout, size_text(geometry.block_bytes));
-    fmt::print("{}\n", printable(command.path + ": " + text));
+    fmt::print("{}{}\n", printable(command.path + ": " + text), made.is_sealed() ? "; sealed" : "");
 }
 
 // Whether the device is neither a partition nor a logical volume, and so has no name that tools
@@ -376,13 +384,34 @@ int run_upgrade(const format_command& command) {
     return exit_ok;
 }
 
+// For --seal: this node's key file, or the authkey from which that will be made.
+std::string source_of_key() {
+    std::error_code ignored;
+    const auto authkey = authkey_of(std::filesystem::exists(corosync_path_default, ignored)
+                                        ? corosync::read_corosync_conf(corosync_path_default)
+                                        : corosync::corosync_conf());
+    auto source = key_source(key_file_default, authkey);
+    if (source.empty()) {
+        throw setup_error(exit_config,
+                          fmt::format("--seal: there is neither {} nor an authkey of Corosync; run "
+                                      "corosync-keygen, or name a key of your own with --key",
+                                      key_file_default));
+    }
+    return source;
+}
+
 int run_format(const format_command& command) {
     check_usage(command);
+    const auto source = command.seal && command.key.empty() ? source_of_key() : command.key;
+    const auto key = source.empty() ? nullptr : newest_key(source);
     refuse_unshared(command);
     const claim claimed(command.path);
     const auto object = path_of(claimed);
     const auto device = open_device(object, device::path_source::access::read_write);
-    const auto superblock = choose_superblock(command, claimed, *device);
+    auto superblock = choose_superblock(command, claimed, *device);
+    if (key) {
+        format::seal_superblock(superblock, key);
+    }
     const auto earlier = device::read_superblocks(*device, io_timeout);
     auto content = describe_content(object, command.path, earlier);
     if (content.empty()) {
@@ -395,9 +424,17 @@ int run_format(const format_command& command) {
         refuse_live_unknown_volume(command.path, *device);
     }
     refuse_or_announce(command, content);
+    if (key && command.key.empty()) {
+        make_key_file(key_file_default, source);
+    }
     write(command, claimed,
           [&](const auto& options) { return device::write_volume(*device, superblock, options); });
     report(command, superblock);
+    if (key && !command.json) {
+        say(command.path, fmt::format("each node needs the key in {}, with the group diskhb and "
+                                      "mode 640",
+                                      key_file_default));
+    }
     if (!command.json && is_whole_disk(claimed)) {
         say(command.path,
             "blkid shows nothing on this disk, so it looks unused; a partition labelled diskhb "
@@ -432,12 +469,21 @@ verb add_format(CLI::App& app) {
             ->excludes(cluster)
             ->excludes(slots)
             ->excludes(ring_size);
+    auto* const seal = command
+                           ->add_flag("--seal", options->seal,
+                                      "encrypt and authenticate it with this node's key, which is "
+                                      "made from Corosync's authkey")
+                           ->excludes(copy_of);
+    auto* const key =
+        command->add_option("--key", options->key, "seal it with the key in this file")
+            ->check([](const std::string& file) { return file.empty() ? "name a file" : ""; })
+            ->excludes(copy_of);
     auto* const force =
         command->add_flag("--force", options->force, "overwrite whatever the device holds");
     command
         ->add_flag("--upgrade", options->upgrade,
                    "convert a volume of format 1; it keeps cluster, uuid and layout")
-        ->excludes(cluster, slots, ring_size, copy_of, force);
+        ->excludes(cluster, slots, ring_size, copy_of, force, seal, key);
     command->add_flag("--json", options->json, "print the result as JSON");
     return {command,
             [options] { return options->upgrade ? run_upgrade(*options) : run_format(*options); }};

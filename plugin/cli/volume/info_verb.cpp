@@ -66,9 +66,6 @@ std::string features_text(const format::superblock& content) {
     add("compatible", content.compatible_features);
     add("read-only compatible", content.read_only_features);
     add("incompatible", content.incompatible_features);
-    if (content.seal_kind != 0) {
-        text += fmt::format(", seal {} by key {}", content.seal_kind, content.seal_key_id);
-    }
     if (content.unknown_records != 0) {
         text += fmt::format("{}{} records of types unknown to this version of diskhb",
                             text.empty() ? "" : ", ", content.unknown_records);
@@ -88,6 +85,7 @@ void print_text(const control::info_output& info, const format::superblock& cont
     line("uuid", info.uuid);
     line("formatted", info.formatted_at + " by " + format::version_text(content.program_version));
     line("format", fmt::format("{}, features: {}", info.format_version, features_text(content)));
+    line("seal", content.is_sealed() ? fmt::format("by key {}", content.seal_key_id) : "none");
     line("superblock", state(info.superblock, " (the copy is used)"));
     line("superblock copy", state(info.superblock_copy, ""));
     line("blocks", size_text(info.block_bytes));

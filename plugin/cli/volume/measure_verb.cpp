@@ -145,7 +145,7 @@ diagnostics gather(const measure_command& command) {
         ring.one_way_us_max = std::max(ring.one_way_us_max, found.copies->us_max);
     }
     found.advised = corosync::advise_timers(found.ring, found.nodes);
-    found.iops = corosync::iops_needed(found.nodes, conf && corosync::has_quorum_disk(*conf));
+    found.iops = corosync::iops_needed(found.nodes, conf && conf->has_our_device());
     found.iops_given = corosync::iops_given(read.p50_us, factor * write.p50_us);
     if (conf) {
         found.conf_path = conf->path;

@@ -47,7 +47,7 @@ struct any_batch {
 };
 result<any_batch> batch_of_any_incarnation(std::span<const std::byte> rest, std::uint64_t offset,
                                            const format::superblock& volume,
-                                           format::slot_index slot) {
+                                           const format::sealer& sealer, format::slot_index slot) {
     const auto fields = format::unseal(rest, format::block_kind::batch);
     if (!fields) {
         return fields.error();
@@ -56,7 +56,8 @@ result<any_batch> batch_of_any_incarnation(std::span<const std::byte> rest, std:
         return errc::misplaced;
     }
     const auto batch = format::decode_batch(
-        rest, volume.geometry, {volume.volume_uuid, slot, fields->incarnation, fields->place});
+        rest, volume.geometry,
+        {volume.volume_uuid, slot, fields->incarnation, fields->place, &sealer});
     if (!batch) {
         return batch.error();
     }
@@ -87,7 +88,8 @@ slot_capture capture_slot(std::span<const std::byte> table_block, std::span<cons
                           const format::superblock& volume, format::slot_index slot) {
     slot_capture found;
     std::map<std::uint64_t, frame_map> incarnations;
-    const auto table = format::decode_table(table_block, volume.geometry, volume.volume_uuid, slot);
+    const format::sealer sealer(volume);
+    const auto table = format::decode_table(table_block, volume.geometry, sealer, slot);
     std::optional<std::uint64_t> end_sequence;
     if (table) {
         found.header = *table;
@@ -100,7 +102,8 @@ slot_capture capture_slot(std::span<const std::byte> table_block, std::span<cons
     }
     const auto block_bytes = volume.geometry.block_bytes;
     for (std::uint64_t offset = 0; offset < ring.size();) {
-        const auto batch = batch_of_any_incarnation(ring.subspan(offset), offset, volume, slot);
+        const auto batch =
+            batch_of_any_incarnation(ring.subspan(offset), offset, volume, sealer, slot);
         if (batch) {
             collect(batch->view.frames, batch->view.first_sequence,
                     incarnations[batch->incarnation]);
@@ -135,7 +138,7 @@ slot_capture capture_slot(std::span<const std::byte> table_block, std::span<cons
 }
 
 std::optional<slot_follower::range> slot_follower::on_table(std::span<const std::byte> block) {
-    const auto table = format::decode_table(block, volume_->geometry, volume_->volume_uuid, slot_);
+    const auto table = format::decode_table(block, volume_->geometry, sealer_, slot_);
     if (!table) {
         return std::nullopt;
     }
@@ -178,9 +181,9 @@ std::optional<slot_follower::range> slot_follower::wanted() {
 
 std::optional<slot_follower::range> slot_follower::on_ring(std::span<const std::byte> bytes) {
     while (!bytes.empty()) {
-        const auto batch =
-            format::decode_batch(bytes, volume_->geometry,
-                                 {volume_->volume_uuid, slot_, header_.incarnation, position_});
+        const auto batch = format::decode_batch(
+            bytes, volume_->geometry,
+            {volume_->volume_uuid, slot_, header_.incarnation, position_, &sealer_});
         if (!batch) {
             if (++failures_ < failures_max) {
                 return std::nullopt;

@@ -50,7 +50,7 @@ slot_capture capture_slot(std::span<const std::byte> table_block, std::span<cons
 class slot_follower {
   public:
     slot_follower(const format::superblock& volume, format::slot_index slot)
-        : volume_(&volume), slot_(slot) {}
+        : volume_(&volume), sealer_(volume), slot_(slot) {}
 
     struct range {
         std::uint64_t position = 0;
@@ -75,6 +75,7 @@ class slot_follower {
     void add_area(std::span<const std::byte> area, std::uint64_t first_sequence);
 
     const format::superblock* volume_;
+    format::sealer sealer_;
     format::slot_index slot_;
     format::table_header header_;
     std::vector<std::byte> inline_frames_;

@@ -57,14 +57,15 @@ void add_to_scope(slot_scope& scope, slot_volume volume) {
 }
 
 // A list goes on without a volume that cannot be opened; a change does not.
-void open_scope(slot_scope& scope, const named_volumes& configured, bool writes) {
+void open_scope(slot_scope& scope, const named_volumes& configured, const volume_key& key,
+                bool writes) {
     int exit_code = exit_ok;
     const auto open = [&](const std::string& path, bool is_replica) {
         try {
-            add_to_scope(
-                scope,
-                {path, writes && !is_replica ? open_for_writing(path) : open_for_reading(path),
-                 is_replica});
+            const auto use = is_replica ? device::volume_use::reading : device::volume_use::writing;
+            add_to_scope(scope,
+                         {path, writes ? open_with_key(path, key, use) : open_for_reading(path),
+                          is_replica});
         } catch (const setup_error& problem) {
             exit_code = problem.exit_code();
             scope.problems.emplace_back(problem.what());
@@ -93,7 +94,7 @@ slot_scope scope_of(const slot_command& command, bool writes) {
         throw setup_error(exit_config, command.config + ": names no volume; use --volume");
     }
     slot_scope scope;
-    open_scope(scope, configured, writes);
+    open_scope(scope, configured, config.key, writes);
     if (!std::filesystem::exists(config.corosync_conf)) {
         return scope;
     }

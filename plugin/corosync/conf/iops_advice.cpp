@@ -25,10 +25,6 @@ iops_needs iops_needed(unsigned nodes, bool has_quorum_disk) {
     return {nodes * spare, (nodes * (busy + quorum) + 50) / 100 * 100};
 }
 
-bool has_quorum_disk(const corosync_conf& conf) {
-    return conf.find("quorum.device.model") == "disk";
-}
-
 std::uint32_t iops_given(double read_us, double write_us) {
     return static_cast<std::uint32_t>(1e6 / std::max(1.0, (read_us + write_us) / 2));
 }
@@ -45,14 +41,14 @@ const char* name_of(iops_supply supply) {
     return names.at(static_cast<std::size_t>(supply));
 }
 
-std::string iops_text(const iops_needs& needs, std::uint32_t given) {
+std::string iops_text(const iops_needs& needs, std::uint32_t given, char between) {
     constexpr std::array verdicts{
         "unless it serves several at once, that is too few",
         "unless it serves several at once, messages on the ring are slower", "that is enough"};
     return fmt::format(
         "All nodes together need {} IOPS, and use about {} while the ring carries a busy "
-        "cluster.\nWith one request at a time, the volume gave {}: {}.",
-        needs.spare, needs.on_ring, given,
+        "cluster.{}With one request at a time, the volume gave {}: {}.",
+        needs.spare, needs.on_ring, between, given,
         verdicts.at(static_cast<std::size_t>(judge_iops(needs, given))));
 }
 

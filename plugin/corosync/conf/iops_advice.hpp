@@ -6,8 +6,6 @@
 #include <cstdint>
 #include <string>
 
-#include "plugin/corosync/conf/corosync_conf.hpp"
-
 namespace diskhb::corosync {
 
 // Sums over all nodes.
@@ -18,8 +16,6 @@ struct iops_needs {
 
 // `nodes` must be at least 2.
 iops_needs iops_needed(unsigned nodes, bool has_quorum_disk);
-// Whether this cluster has a quorum disk. It may lie on another volume than the ring.
-bool has_quorum_disk(const corosync_conf& conf);
 
 // What a volume gives with one request at a time, from the usual times of its requests. A volume
 // that serves several at once gives more.
@@ -31,6 +27,6 @@ iops_supply judge_iops(const iops_needs& needs, std::uint32_t given);
 const char* name_of(iops_supply supply);
 
 // Two sentences: what the cluster needs, and whether the volume gave it.
-std::string iops_text(const iops_needs& needs, std::uint32_t given);
+std::string iops_text(const iops_needs& needs, std::uint32_t given, char between = '\n');
 
 }  // namespace diskhb::corosync

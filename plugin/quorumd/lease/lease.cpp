@@ -19,6 +19,19 @@ namespace {
 // older, then a newer block of our previous incarnation.
 constexpr unsigned strange_blocks_max = 3;
 
+// Whether an intact block in our slot may have been written before our first one.
+bool may_be_replay(const sighting& shown, const lease_safety& safety) noexcept {
+    if (!shown.is_sealed || shown.stamp.incarnation == safety.options().incarnation) {
+        return false;
+    }
+    for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
+        if (safety.seen(slot).is_fresh(shown.block->echoes[slot])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 }  // namespace
 
 BOOST_DESCRIBE_ENUM(lease_event, joined_table, ballot_started, ballot_lost, grant_obtained,
@@ -118,7 +131,7 @@ void lease::look_at_own_slot(const volume_was_read& done) {
         return;
     }
     volume.written = 0;
-    if (!is_intact) {
+    if (!is_intact || (phase_ != phase::watching && may_be_replay(shown, *safety_))) {
         return;
     }
     const bool goes_on = shown.stamp.incarnation == volume.other_writer.incarnation &&

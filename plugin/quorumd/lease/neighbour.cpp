@@ -6,7 +6,7 @@
 namespace diskhb::quorumd {
 
 bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issued_ns,
-                     std::uint64_t completed_ns) {
+                     std::uint64_t completed_ns, const std::optional<block_proof>& proof) {
     display& at = displays_[volume];
     // Any change in the slot is a sign of life, even a change to an older block: mistaking a dead
     // node for a live one costs time, but the opposite could let a second partition vote.
@@ -23,20 +23,22 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
         const bool is_full =
             shown.what == sighting::kind::intact && shown.block->brief_take_ms != 0;
         at.full_ring = is_full ? shown.block->ring : membership_id{};
+        at.linger_ms = proof ? shown.block->linger_ms : 0;
         sighted_ns_ = completed_ns;
     }
     if (shown.what != sighting::kind::intact) {
         return false;
     }
-    const bool news = is_news(*shown.block);
+    const bool news = is_news(*shown.block, proof, completed_ns);
     if (news) {
-        newest_ = *shown.block;
+        take(*shown.block, proof, completed_ns);
         written_ns_ = completed_ns;
         newest_base_ns_ = at.intact_ns;
         alive_ns_ = std::max(alive_ns_, at.intact_ns);
         // Whether this block was written after we last saw evidence that the node had restarted. If
         // not, it may be an old block on a volume that we could not read until now.
-        const bool goes_on = at.intact_ns != 0 && at.intact_ns >= other_incarnation_ns_;
+        const bool goes_on = proof ? proof->made_ns > other_incarnation_ns_
+                                   : at.intact_ns != 0 && at.intact_ns >= other_incarnation_ns_;
         if (goes_on || other_incarnation_ == shown.block->incarnation) {
             other_incarnation_ = 0;
         }
@@ -49,15 +51,35 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
 
 // Whether `block` is newer than newest_. A block of another incarnation counts as newer only once
 // the sequence of that incarnation advances: an old copy of a block never advances. An incarnation
-// that was wrongly assumed to have ended is accepted again in the same way.
-bool neighbour::is_news(const format::quorum_block& block) {
+// that was wrongly assumed to have ended is accepted again in the same way. A recording advances
+// too, so where a proof is needed, a proven incarnation yields only to a proof, or after silence.
+bool neighbour::is_news(const format::quorum_block& block, const std::optional<block_proof>& proof,
+                        std::uint64_t now_ns) {
     past_incarnation& its = past_of(block.incarnation);
     const bool goes_on = its.shown != 0 && block.sequence > its.shown;
     its.shown = std::max(its.shown, block.sequence);
     if (!newest_) {
         return true;
     }
-    return newest_->incarnation == block.incarnation ? block.sequence > newest_->sequence : goes_on;
+    if (newest_->incarnation == block.incarnation) {
+        return block.sequence > newest_->sequence;
+    }
+    const bool yields = !proof || proven_from_ == 0 || proof->made_ns > taken_ns_ ||
+                        now_ns >= taken_ns_ + proof->silence_ns;
+    return goes_on && yields;
+}
+
+void neighbour::take(const format::quorum_block& block, const std::optional<block_proof>& proof,
+                     std::uint64_t now_ns) {
+    if (!newest_ || newest_->incarnation != block.incarnation) {
+        floor_ns_ = taken_ns_;
+        proven_from_ = 0;
+    }
+    if (proven_from_ == 0 && (!proof || proof->made_ns > floor_ns_)) {
+        proven_from_ = block.sequence;
+    }
+    newest_ = block;
+    taken_ns_ = now_ns;
 }
 
 neighbour::past_incarnation& neighbour::past_of(std::uint64_t incarnation) {
@@ -93,9 +115,23 @@ void neighbour::hint_at(std::uint64_t incarnation, std::uint64_t now_ns) noexcep
     other_incarnation_ns_ = now_ns;
 }
 
+bool neighbour::has_said_farewell() const noexcept {
+    return proven_from_ != 0 && newest_ && newest_->state == format::quorum_state::stopped;
+}
+
+bool neighbour::is_fresh(const format::quorum_echo& echo) const noexcept {
+    return proven_from_ != 0 && echo.incarnation == heard().incarnation &&
+           echo.sequence >= proven_from_;
+}
+
+// If the node died before it could prove anything, newest_ may be a replay from one volume.
+std::uint32_t neighbour::linger_ms() const noexcept {
+    return std::max(newest_ ? newest_->linger_ms : 0,
+                    std::ranges::max(displays_, {}, &display::linger_ms).linger_ms);
+}
+
 bool neighbour::has_left() const noexcept {
-    const bool said_so = newest_ && newest_->state == format::quorum_state::stopped;
-    return other_incarnation_ == 0 && (said_so || is_empty());
+    return other_incarnation_ == 0 && (has_said_farewell() || is_empty());
 }
 
 bool neighbour::ended_in_full(const membership_id& ring,

@@ -19,13 +19,21 @@
 
 namespace diskhb::quorumd {
 
+// What shows that a block on a sealed volume is no replay (doc/design/format.md, "Replays").
+struct block_proof {
+    std::uint64_t made_ns = 0;  // when we made the block that it acknowledges; 0: none of ours
+    // After this silence of a proven incarnation, we follow another one without a proof. Otherwise
+    // two nodes could wait for each other's acknowledgement for ever.
+    std::uint64_t silence_ns = 0;
+};
+
 class neighbour {
   public:
     // Call after each read of `volume`, with the content of this slot, and the times at which the
     // read was issued and completed. Returns whether the slot contained a block newer than any we
-    // had read from it.
+    // had read from it. Without `proof`, the block needs none.
     bool show(unsigned volume, const sighting& shown, std::uint64_t issued_ns,
-              std::uint64_t completed_ns);
+              std::uint64_t completed_ns, const std::optional<block_proof>& proof = {});
     // Call when the index `volume` is reassigned to another volume.
     void forget_volume(unsigned volume) noexcept { displays_[volume] = {}; }
     // Call when another node reports having read this block from the slot. If the block is newer
@@ -70,7 +78,13 @@ class neighbour {
     // or another node have read a block from another incarnation in this slot, and we have read no
     // later block since.
     bool may_start_again() const noexcept { return other_incarnation_ != 0; }
-    // Whether the node has stopped or was never started: its newest block has the state `stopped`,
+    // Whether the newest block has the state `stopped`, and is known to be no replay.
+    bool has_said_farewell() const noexcept;
+    // Whether a block with this echo of the slot was written after our first block.
+    bool is_fresh(const format::quorum_echo& echo) const noexcept;
+    // The longest linger that the node may have stated last.
+    std::uint32_t linger_ms() const noexcept;
+    // Whether the node has stopped or was never started: it has said farewell,
     // or its slot is empty on every volume. False if another incarnation may have started since.
     bool has_left() const noexcept;
     // Whether the node's last blocks say that `ring` was quorate by its nodes alone, and no block
@@ -92,6 +106,7 @@ class neighbour {
         unsigned repeats = 0;
         std::uint64_t intact_ns = 0;  // issue time of the last read that returned an intact block
         membership_id full_ring;      // the membership in `last`, if it states a brief_take_ms
+        std::uint32_t linger_ms = 0;  // in `last`, if it needs a proof
     };
     struct past_incarnation {
         std::uint64_t incarnation = 0;
@@ -99,12 +114,18 @@ class neighbour {
         std::uint64_t heard = 0;  // the highest sequence that other nodes report having read
     };
 
-    bool is_news(const format::quorum_block& block);
+    bool is_news(const format::quorum_block& block, const std::optional<block_proof>& proof,
+                 std::uint64_t now_ns);
+    void take(const format::quorum_block& block, const std::optional<block_proof>& proof,
+              std::uint64_t now_ns);
     void hint_at(std::uint64_t incarnation, std::uint64_t now_ns) noexcept;
     past_incarnation& past_of(std::uint64_t incarnation);
 
     std::array<display, volumes_max> displays_{};
     std::optional<format::quorum_block> newest_;
+    std::uint64_t taken_ns_ = 0;     // when newest_ was read
+    std::uint64_t floor_ns_ = 0;     // the same for the incarnation that we followed before
+    std::uint64_t proven_from_ = 0;  // the first proven sequence of its incarnation; 0: none
     std::uint64_t written_ns_ = 0;
     std::uint64_t newest_base_ns_ = 0;
     std::uint64_t sighted_ns_ = 0;

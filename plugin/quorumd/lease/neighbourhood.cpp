@@ -30,7 +30,7 @@ std::uint64_t neighbourhood::take_ns(slot_index slot) const noexcept {
         return times.take_ns;
     }
     const std::uint64_t theirs_ns =
-        to_ns(take_min(milliseconds(block->linger_ms), context_.options.times.margin));
+        to_ns(take_min(milliseconds(neighbours_[slot].linger_ms()), context_.options.times.margin));
     const std::uint64_t full_ns = std::max(times.take_ns, theirs_ns);
     const std::uint64_t brief_ns =
         std::max(times.brief_take_ns, to_ns(milliseconds(block->brief_take_ms)));
@@ -60,15 +60,23 @@ std::uint64_t neighbourhood::show(const volume_was_read& done, const block_chain
     const std::uint64_t now_ns = context_.now_ns;
     std::uint64_t missing_ns = 0;
     for (slot_index slot = 0; slot < context_.options.slots; ++slot) {
-        if (!neighbours_[slot].show(done.volume, done.table[slot], done.issued_ns, now_ns)) {
+        const sighting& shown = done.table[slot];
+        std::optional<block_proof> proof;
+        if (shown.is_sealed && shown.stamp.incarnation != context_.options.incarnation) {
+            proof = {chain.made_ns(shown.block->echoes[own]), context_.times.drop_ns};
+        }
+        const bool is_news =
+            neighbours_[slot].show(done.volume, shown, done.issued_ns, now_ns, proof);
+        if (!is_news && !proof) {
             continue;
         }
-        const format::quorum_block& block = *neighbours_[slot].newest();
+        // A block that is not proven still counts as a claim.
+        const format::quorum_block& block = *shown.block;
         highest_number_ = std::max({highest_number_, block.joined.number, block.value.epoch});
         if (block.accepted != format::ballot_number_max) {
             highest_number_ = std::max(highest_number_, block.accepted);
         }
-        if (slot == own) {
+        if (!is_news || slot == own) {
             continue;
         }
         const clock_witness::testimony told{block.incarnation, block.clock_ns,

@@ -8,9 +8,9 @@
 
 namespace diskhb::quorumd {
 
-table_reader::table_reader(const format::geometry& geometry, const format::uuid& volume_uuid)
+table_reader::table_reader(const format::geometry& geometry, const format::sealer& volume)
     : geometry_(geometry),
-      volume_uuid_(volume_uuid),
+      sealer_(volume),
       bytes_(geometry.table_bytes()),
       blocks_(geometry.slots),
       sightings_(geometry.slots),
@@ -33,16 +33,19 @@ std::span<const sighting> table_reader::read(std::span<const std::byte> table) {
 }
 
 sighting table_reader::decode(format::slot_index slot, std::span<const std::byte> block) {
-    auto decoded = format::decode_quorum(block, geometry_, volume_uuid_, slot);
+    auto decoded = format::decode_quorum(block, geometry_, sealer_, slot);
     const bool is_written = decoded && decoded->incarnation != format::reservation_incarnation;
-    slots_.note(slot, is_written
-                          ? format::slot_owner{decoded->node_id, format::slot_content::written}
-                          : format::owner_in(block, format::block_kind::quorum, geometry_,
-                                             volume_uuid_, slot));
+    slots_.note(
+        slot, is_written
+                  ? format::slot_owner{decoded->node_id, format::slot_content::written}
+                  : format::owner_in(block, format::block_kind::quorum, geometry_, sealer_, slot));
     if (is_written) {
         blocks_[slot] = std::move(*decoded);
         const auto& content = blocks_[slot];
-        return {sighting::kind::intact, {content.incarnation, content.sequence}, &content};
+        return {sighting::kind::intact,
+                {content.incarnation, content.sequence},
+                &content,
+                sealer_.is_sealed()};
     }
     if (decoded || decoded.error() == errc::empty_block) {
         return {};

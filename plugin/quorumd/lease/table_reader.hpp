@@ -22,6 +22,7 @@ struct sighting {
     // If intact: incarnation and sequence. If unreadable: a checksum, to detect changes.
     format::block_stamp stamp;
     const format::quorum_block* block = nullptr;  // null unless intact
+    bool is_sealed = false;                       // the block is authentic, but may be a replay
 
     bool same_as(const sighting& other) const noexcept {
         return what == other.what && stamp == other.stamp;
@@ -30,8 +31,9 @@ struct sighting {
 
 class table_reader {
   public:
-    table_reader(const format::geometry& geometry, const format::uuid& volume_uuid);
+    table_reader(const format::geometry& geometry, const format::sealer& volume);
 
+    const format::sealer& sealer() const noexcept { return sealer_; }
     std::size_t table_bytes() const noexcept { return bytes_.size(); }
     // Returns one sighting per slot; the blocks that they point to are valid until the next read. A
     // block is decoded only if its bytes have changed. REQUIRES: table.size() == table_bytes().
@@ -43,7 +45,7 @@ class table_reader {
     sighting decode(format::slot_index slot, std::span<const std::byte> block);
 
     format::geometry geometry_;
-    format::uuid volume_uuid_;
+    format::sealer sealer_;
     std::vector<std::byte> bytes_;  // the table as of the last read
     std::vector<format::quorum_block> blocks_;
     std::vector<sighting> sightings_;

@@ -501,13 +501,13 @@ volume_objection volume_agreement::find_objection(const situation& now) const {
 bool volume_agreement::may_vote_elsewhere(const neighbour& node,
                                           std::uint64_t now_ns) const noexcept {
     const quorum_block* const block = node.newest();
-    if (block == nullptr || block->state == quorum_state::stopped) {
+    if (block == nullptr || node.has_said_farewell()) {
         return false;
     }
     if (begun_ns_) {
         return node.written_ns() >= *begun_ns_;
     }
-    const std::uint64_t linger_ns = std::uint64_t{block->linger_ms} * 1'000'000;
+    const std::uint64_t linger_ns = std::uint64_t{node.linger_ms()} * 1'000'000;
     return now_ns < node.sighted_ns() + std::max(options_.drop_ns, linger_ns);
 }
 

@@ -23,6 +23,7 @@ disk_volume::disk_volume(const disk_options& options, std::unique_ptr<device::de
       identify_(std::move(identify)),
       clock_(std::move(clock)),
       guard_(options, std::move(claims)),
+      key_(options.key),
       table_(format::slots_max) {}
 
 bool disk_volume::perform(volume_request what, const format::quorum_block* block) {
@@ -63,12 +64,14 @@ volume_step disk_volume::open_device() {
     if (!device.refusal.empty()) {
         return guard_.refuse(exit_volume, device.refusal, clock_->now_ns());
     }
-    auto opened = device::open_volume(*source_, "", timeout);
+    auto opened = device::open_volume(*source_, "", timeout, device::volume_use::writing, key_);
     if (!opened) {
         return guard_.io_failed(opened.error(), clock_->now_ns());
     }
     const auto& found = opened->superblock;
-    reader_.emplace(found.geometry, found.volume_uuid);
+    key_.allows_unsealed =
+        key_.allows_unsealed && !found.is_sealed();  // once sealed, always sealed
+    reader_.emplace(found.geometry, format::sealer(found));
     table_bytes_.emplace(found.geometry.table_bytes());
     block_bytes_.emplace(found.geometry.block_bytes);
     device_ = std::move(opened->device);
@@ -101,7 +104,7 @@ void disk_volume::count_rejected(std::span<const sighting> shown) noexcept {
         }
         const auto block = std::as_const(*table_bytes_).span().subspan(slot * block_bytes);
         const auto content = format::decode_quorum(block.first(block_bytes), superblock.geometry,
-                                                   superblock.volume_uuid, slot);
+                                                   reader_->sealer(), slot);
         blocks_rejected_ += content || content.error() != errc::torn ? 1 : 0;
     }
 }
@@ -129,8 +132,8 @@ volume_step disk_volume::write_block(const format::quorum_block& block) {
     // A member may have no slot on this volume.
     content.ring_members = block.ring_members.within(superblock.geometry.slots);
     content.value.members = block.value.members.within(superblock.geometry.slots);
-    format::encode_quorum(block_bytes_->span(), superblock.geometry, superblock.volume_uuid,
-                          content, {}, guard_.slot());
+    format::encode_quorum(block_bytes_->span(), superblock.geometry, reader_->sealer(), content, {},
+                          guard_.slot());
     const auto error = device::transfer(
         *queue_,
         {device::operation::write, superblock.geometry.quorum_offset(guard_.slot()),

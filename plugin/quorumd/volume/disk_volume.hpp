@@ -37,7 +37,7 @@ class disk_volume {
     // The owners of the slots. REQUIRES: is_open().
     const format::slot_map& slots() const noexcept { return reader_->slots(); }
     // Number of blocks read that were neither empty nor torn, but belonged to another volume, slot
-    // or version, or had a field out of range.
+    // or version, had no valid seal, or had a field out of range.
     std::uint64_t blocks_rejected() const noexcept { return blocks_rejected_; }
 
   private:
@@ -53,6 +53,7 @@ class disk_volume {
     std::function<device_report()> identify_;
     std::shared_ptr<const clock> clock_;
     volume_guard guard_;
+    volume_key key_;
 
     std::unique_ptr<device::block_device> device_;
     std::unique_ptr<device::queue> queue_;

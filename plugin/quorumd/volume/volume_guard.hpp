@@ -16,6 +16,7 @@
 #include <span>
 #include <string>
 
+#include "diskhb/volume_key.hpp"
 #include "format/superblock.hpp"
 #include "plugin/quorumd/lease/table_reader.hpp"
 #include "plugin/quorumd/volume/device_identity.hpp"
@@ -31,6 +32,7 @@ struct disk_options {
     std::uint64_t incarnation = 0;  // the incarnation in our blocks
     std::chrono::nanoseconds poll_interval{};
     std::chrono::nanoseconds reopen_interval{};
+    volume_key key{};
 };
 
 // What is wrong with a volume, in one line, and whether it may recover by itself.

@@ -49,7 +49,9 @@ void check_same_slots(const receive_volume& area, const format::slot_map& theirs
 std::optional<checked_volume> look_at(const daemon_config& config, const std::string& path,
                                       access how) {
     device::path_source source(path, how);
-    const auto opened = device::open_volume(source, "", device::volume_timeout);
+    const auto opened =
+        device::open_volume(source, "", device::volume_timeout, device::volume_use::writing,
+                            config.rings.front().engine.key);
     if (opened.has_error() && opened.error() == boost::system::errc::no_such_file_or_directory) {
         return std::nullopt;
     }

@@ -47,6 +47,7 @@ constexpr counter worrying[] = {counter::dropped_full,
                                 counter::rejected_foreign,
                                 counter::rejected_misplaced,
                                 counter::rejected_malformed,
+                                counter::rejected_forged,
                                 counter::read_errors,
                                 counter::write_errors};
 

@@ -185,7 +185,8 @@ TEST_P(node_test, keeps_running_and_names_a_peer_without_a_slot) {
 TEST_P(node_test, carries_datagrams_and_messages_between_any_ids) {
     constexpr std::uint32_t large = 1084779009;
     std::vector<cli::slot_volume> volumes;
-    volumes.push_back({volume_.path(), cli::open_for_writing(volume_.path())});
+    volumes.push_back(
+        {volume_.path(), cli::open_with_key(volume_.path(), {}, device::volume_use::writing)});
     cli::add_slots(volumes, {7, 100, large}, {});
     node one(volume_.path(), options(7, {100, large}));
     node other(volume_.path(), options(large, {7, 100}));

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/host/key_maker.hpp"
+
+#include <fmt/format.h>
+#include <grp.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "device/key_file.hpp"
+#include "plugin/host/file.hpp"
+#include "plugin/host/service_account.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+// A file that this user may not see counts, so that the error names the permission.
+bool is_there(const std::string& path) {
+    return access(path.c_str(), F_OK) == 0 || errno != ENOENT;
+}
+
+}  // namespace
+
+std::string authkey_of(const corosync::corosync_conf& conf) {
+    const auto path = conf.find("totem.keyfile").value_or("/etc/corosync/authkey");
+    return is_there(path) ? path : "";
+}
+
+std::string key_source(const std::string& file, const std::string& authkey) {
+    return is_there(file) ? file : authkey;
+}
+
+format::shared_key newest_key(const std::string& file) {
+    const auto keys = device::read_keys({file});
+    if (keys) {
+        return keys->back();
+    }
+    const char* const why =
+        keys.error() == errc::key_missing  ? "no such file; make a key with openssl rand -hex 32"
+        : keys.error() == errc::key_denied ? "cannot be read; name a file, and run this as root"
+                                           : "a key needs 32 to 65536 bytes; make one with openssl "
+                                             "rand -hex 32";
+    throw setup_error(keys.error() == errc::key_denied ? exit_permission : exit_config,
+                      fmt::format("{}: {}", file, why));
+}
+
+void make_key_file(const std::string& file, const std::string& authkey) {
+    if (is_there(file)) {
+        return;
+    }
+    const auto key = newest_key(authkey);
+    make_folder(std::filesystem::absolute(file).parent_path());
+    replace_file(file, key->line(), 0640);
+    const group* const daemons = getgrnam(daemon::service_account);
+    if (daemons != nullptr && chown(file.c_str(), geteuid(), daemons->gr_gid) != 0) {
+        throw setup_error(exit_permission,
+                          fmt::format("{0}: the daemons cannot read it; run chgrp {1} {0} as root",
+                                      file, daemon::service_account));
+    }
+}
+
+}  // namespace diskhb::cli

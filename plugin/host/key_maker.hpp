@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Makes a node's key file from Corosync's authkey. Thread-safe.
+#pragma once
+
+#include <string>
+
+#include "format/seal_key.hpp"
+#include "plugin/corosync/conf/corosync_conf.hpp"
+
+namespace diskhb::cli {
+
+// The path of Corosync's authkey; empty if there is no such file.
+std::string authkey_of(const corosync::corosync_conf& conf);
+
+// The key that this node has or would get: `file` if it exists, or else `authkey`. The authkey
+// gives the same key as the key file that is made from it.
+std::string key_source(const std::string& file, const std::string& authkey);
+
+// The key for a new volume: the last in the file. Throws setup_error.
+format::shared_key newest_key(const std::string& file);
+
+// Writes `file`, for root and the daemons' group, unless it exists. Throws setup_error.
+void make_key_file(const std::string& file, const std::string& authkey);
+
+}  // namespace diskhb::cli
