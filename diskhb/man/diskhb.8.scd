@@ -367,7 +367,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	has ended nevertheless.
 
 	*--all*
-		On all nodes at once, by *ssh*(1). Names the nodes that ssh does not reach, which does not change the exit code.
+		On all nodes at once, by *ssh*(1). Exits with 1 if ssh does not reach a node.
 
 	*--timeout* _SECONDS_
 		How long *on* waits for each daemon, and *off* for rings and vote. Default: 60.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <iomanip>
 #include <sstream>
 
@@ -246,8 +247,22 @@ const char* name_of(heuristics_config::when mode) noexcept {
     return heuristics_modes[static_cast<std::size_t>(mode)];
 }
 
+bool has_plan(const std::string& conf_path) {
+    std::error_code ignored;
+    return std::filesystem::exists(conf_path + planned_suffix, ignored);
+}
+
 quorum_host real_quorum_host() {
-    return {daemon::real_host(), [] { return watchdog_of(sbd_settings()); }};
+    quorum_host host{daemon::real_host(), [] { return watchdog_of(sbd_settings()); }};
+    host.corosync_conf = [](const std::string& path) {
+        auto conf = corosync::read_corosync_conf(path);
+        if (!conf.has_our_device() && has_plan(path)) {
+            conf = corosync::read_corosync_conf(path + planned_suffix);
+            conf.path = path;
+        }
+        return conf;
+    };
+    return host;
 }
 
 quorum_config parse_quorum_config(std::string_view text, const std::string& path,

@@ -86,6 +86,11 @@ struct quorum_config {
 struct quorum_host : daemon::host_questions {
     std::function<std::optional<milliseconds>()> sbd_watchdog;
 };
+// A reboot puts a node's corosync.conf in force. So from before the first node's file gains or
+// loses the device until the reload, all nodes have the planned file beside it, with this suffix.
+inline constexpr const char* planned_suffix = ".next-diskhb";
+bool has_plan(const std::string& conf_path);
+// Reads the planned corosync.conf, if there is one, while the real one has no device.
 quorum_host real_quorum_host();
 
 quorum_config config_in(const toml::table& root, const std::string& path, const quorum_host& host);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/facts/cluster_survey.hpp"
 
+#include "plugin/config/quorum_config.hpp"
 #include "plugin/watch/service/cluster_status.hpp"
 
 namespace diskhb::cli {
@@ -11,6 +12,7 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
     auto& picture = found.cluster;
     picture.cluster_name = conf.totem.cluster_name;
     picture.wants_vote = conf.has_our_device();
+    picture.is_unfinished = quorumd::has_plan(conf.path);
     for (const auto& node : conf.nodes) {
         picture.names[node.node_id] = node.name;
     }

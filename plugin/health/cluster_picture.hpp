@@ -26,6 +26,7 @@ struct cluster_picture {
     std::vector<std::uint32_t> in_maintenance;
     std::vector<std::uint32_t> unseen;  // this node cannot read the volume that they write to
     std::vector<finding> unsealed;      // of this node's volumes
+    bool is_unfinished = false;         // a set-up or a removal
     bool wants_vote = false;            // corosync.conf has our quorum device
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }

@@ -126,6 +126,10 @@ class cluster_judge {
     }
 
     void judge_corosync() {
+        if (picture_.is_unfinished) {
+            add(protection::none, {error, "a set-up or a removal has not finished",
+                                   "run the same diskhb setup again", "configuration"});
+        }
         if (picture_.silence) {
             add(picture_.silence->how_bad == error ? protection::none : protection::unknown,
                 *picture_.silence);

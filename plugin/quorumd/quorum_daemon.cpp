@@ -477,7 +477,12 @@ void quorum_daemon::handle_ring(const membership_id& ring,
     corosync_.ring = ring;
     corosync_.members = members;
     heuristics_.ring_has_changed();
-    step(ring_has_changed{ring, slots_of(members, lease_.slots()), is_waiting});
+    // A majority whose corosync.conf has no device is quorate without the vote.
+    is_barred_ = 2 * members.size() < config_.nodes.size() && has_plan(config_.corosync_conf_path);
+    if (is_barred_) {
+        log_.warn("no vote for a minority: diskhb setup has not finished; run it again");
+    }
+    step(ring_has_changed{ring, slots_of(members, lease_.slots()), is_waiting, is_barred_});
     if (!know_all(members)) {
         read_nodes();
     }

@@ -127,6 +127,7 @@ class quorum_daemon {
     vote_order last_order_;
     bool is_registered_ = false;  // the vote thread has been started
     bool is_stopping_ = false;
+    bool is_barred_ = false;  // see ring_has_changed
     int exit_code_ = 0;
     bool is_ready_ = false;
     corosync_snapshot corosync_;

@@ -139,7 +139,8 @@ void quorum_daemon::update_slots() {
     }
     step(slots_have_changed{&slots});
     if (corosync_.ring.known() && !is_stopping_) {
-        step(ring_has_changed{corosync_.ring, slots_of(corosync_.members, slots)});
+        step(ring_has_changed{corosync_.ring, slots_of(corosync_.members, slots), false,
+                              is_barred_});
         count_devices();
     }
 }

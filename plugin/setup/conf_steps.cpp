@@ -57,6 +57,15 @@ bool is_master_behind(const plan_facts& input, const corosync::corosync_conf& pl
     return input.master && input.master->values() != planned.values();
 }
 
+std::vector<setup_action> announce_plan(const plan_facts& input, const std::string& text) {
+    const auto planned = input.conf.path + quorumd::planned_suffix;
+    return {{{"cp", "-p", input.conf.path, planned}}, {{}, false, planned, text}};
+}
+
+setup_action retire_plan(const plan_facts& input) {
+    return {{"rm", "-f", input.conf.path + quorumd::planned_suffix}};
+}
+
 setup_step reload_step(const plan_facts& input, precondition needs) {
     std::vector<setup_action> actions;
     if (input.master) {

@@ -18,6 +18,10 @@ std::vector<setup_action> push_actions(const plan_facts& input);
 
 bool is_master_behind(const plan_facts& input, const corosync::corosync_conf& planned);
 
+// Writes the planned corosync.conf beside the real one, and removes it (quorumd::planned_suffix).
+std::vector<setup_action> announce_plan(const plan_facts& input, const std::string& text);
+setup_action retire_plan(const plan_facts& input);
+
 // Writes the master, if there is one, and makes all nodes read their files.
 setup_step reload_step(const plan_facts& input, precondition needs);
 

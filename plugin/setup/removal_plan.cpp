@@ -87,6 +87,7 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
     std::ranges::move(network_cleanup(input, input.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
+    actions.push_back(retire_plan(input));
     actions.push_back(
         {{"mv", input.config.path, input.config.path + ".removed"}, !input.config.text});
     return actions;
@@ -103,12 +104,14 @@ setup_plan plan_removal(const plan_facts& input) {
     const auto wanted = conf_without_diskhb(input);
     const auto planned = settle_conf(input, wanted, plan);
     const bool has_config = input.config.text.has_value();
-    const bool is_installed = has_config || !input.active_units.empty();
+    const bool is_unfinished = !input.planned_text.empty();
+    const bool is_installed = has_config || !input.active_units.empty() || is_unfinished;
     const bool writes = plan.new_conf != input.conf_text;
     const bool reloads =
-        input.agreed ||
+        input.agreed || is_unfinished ||
         (has_config && (writes || !is_released(input) || is_master_behind(input, planned)));
-    const auto push = input.agreed ? std::vector<setup_action>() : push_actions(input);
+    const auto push =
+        input.agreed || is_unfinished ? std::vector<setup_action>() : push_actions(input);
     plan.needs_all = reloads && push.empty();
     plan.rank = {has_config, wanted == input.conf_text, input.wish.keep_timers,
                  input.record.has_value(), version_of(planned)};
@@ -122,6 +125,11 @@ setup_plan plan_removal(const plan_facts& input) {
     if (writes && reloads) {
         plan.undo.front().content = input.conf_text;
     }
+    setup_step announce{"take the vote from any minority", {}, guard};
+    if (reloads && push.empty() && has_own_device(input)) {
+        announce.actions = announce_plan(input, plan.new_conf);
+        plan.undo.push_back(retire_plan(input));
+    }
     // Corosync derives link timers from the token timeout that was in force before a reload.
     auto reload = reload_step(input, guard);
     reload.actions.push_back(reload.actions.back());
@@ -129,6 +137,7 @@ setup_plan plan_removal(const plan_facts& input) {
     plan.steps = {
         {"delete the resource agents",
          has_config || reloads ? delete_agents(input) : std::vector<setup_action>(), guard, true},
+        announce,
         {"write " + input.conf.path + " without diskhb", write, guard},
         reload,
         {"stop the daemons, and put " + input.config.path + " aside",

@@ -270,9 +270,10 @@ class setup_job {
                 return name + " is not heard over the volume";
             }
         }
-        if (!input_.conf.has_our_device()) {
-            return {};
-        }
+        return input_.conf.has_our_device() ? why_not_voting() : "";
+    }
+
+    std::string why_not_voting() const {
         const auto& votes = input_.cluster.votes;
         return votes && votes->voters.size() == names_.size()
                    ? ""
@@ -304,6 +305,9 @@ class setup_job {
             return why_not_protecting();
         }
         survey_running(input_);
+        if (needed == precondition::voting) {
+            return why_not_voting();
+        }
         if (needed == precondition::released) {
             return is_released(input_) ? ""
                                        : "Corosync has not confirmed that ring and quorum device "

@@ -67,6 +67,7 @@ class planner {
         plan_files();
         refuse_what_the_daemons_would();
         add_file_steps();
+        add_vote_step();
         add_start_steps();
         add_agent_step();
         add_obstacles();
@@ -86,6 +87,7 @@ class planner {
   private:
     bool adds_link() const { return !is_used(input_.conf, plan_.link); }
     bool adds_device() const { return with_quorum_ && !input_.conf.has_our_device(); }
+    bool is_unfinished() const { return !input_.planned_text.empty(); }
     bool lacks_device() const {
         return with_quorum_ && input_.cluster.votes && !input_.cluster.votes->has_device;
     }
@@ -131,14 +133,14 @@ class planner {
         conf_ = settle_conf(input_, adds_device() ? with_device(input_, wanted, config_) : wanted,
                             plan_);
         must_reload_ = plan_.new_conf != input_.conf_text || is_master_behind(input_, conf_) ||
-                       lacks_device() ||
+                       lacks_device() || is_unfinished() ||
                        (input_.running_links && !input_.running_links->contains(plan_.link));
         // A link does no harm on a node that is not ready for it. The device does, and so does a
         // second link in the place of one that this node's file has lost.
         const bool is_known =
             adds_link() && input_.running_links && input_.running_links->contains(plan_.link);
         plan_.needs_all = must_reload_ && (push_actions(input_).empty() || adds_device() ||
-                                           lacks_device() || is_known);
+                                           lacks_device() || is_known || is_unfinished());
     }
 
     void refuse_what_the_daemons_would() const {
@@ -200,17 +202,31 @@ class planner {
         }
     }
 
-    // File and daemons are one step, which every node that lives takes: if one node has the device
-    // in its file, it must not find the others without a daemon when it boots.
+    void add_vote_step() {
+        auto& step = add_step("start diskhb-quorumd");
+        if (adds_device()) {
+            plan_.undo.push_back(retire_plan(input_));
+        }
+        if (adds_device() && input_.planned_text != plan_.new_conf) {
+            step.actions = announce_plan(input_, plan_.new_conf);
+            if (input_.active_units.contains("diskhb-quorumd")) {
+                step.actions.push_back({{"systemctl", "restart", "diskhb-quorumd.service"}});
+            }
+        }
+        if (with_quorum_) {
+            start(step, "diskhb-quorumd", adds_device());
+        }
+    }
+
     void add_start_steps() {
         const auto& path = input_.conf.path;
         const bool writes = plan_.new_conf != input_.conf_text;
         const auto push = must_reload_ && !plan_.needs_all && !input_.agreed
                               ? push_actions(input_)
                               : std::vector<setup_action>();
-        auto& step =
-            add_step(fmt::format("{}start diskhbd{}", writes ? "write " + path + ", and " : "",
-                                 with_quorum_ ? " and diskhb-quorumd" : ""));
+        const bool is_joint = plan_.needs_all || input_.agreed;
+        auto& step = add_step((writes ? "write " + path + ", and " : "") + "start diskhbd",
+                              is_joint && with_quorum_ ? precondition::voting : precondition::none);
         if (writes) {
             // The record leads back to the file before the first run.
             const auto before = input_.record ? undone(input_.conf_text, input_.conf,
@@ -231,16 +247,16 @@ class planner {
             std::ranges::move(network_cleanup(input_, {input_.wish.interface}),
                               std::back_inserter(plan_.undo));
         }
-        if (with_quorum_) {
-            start(step, "diskhb-quorumd", adds_device());
-        }
-        auto& reload = plan_.steps.emplace_back(reload_step(
-            input_, plan_.needs_all || input_.agreed ? precondition::ready : precondition::none));
+        auto& reload = plan_.steps.emplace_back(
+            reload_step(input_, is_joint ? precondition::ready : precondition::none));
         reload.actions.resize(must_reload_ || input_.agreed ? reload.actions.size() : 0);
         auto& watch = add_step("start diskhb-watch");
         if (!input_.active_units.contains("diskhb-watch") || must_reload_) {
             watch.actions = {{{"systemctl", "enable", "diskhb-watch.service"}},
                              {{"systemctl", "restart", "diskhb-watch.service"}}};
+        }
+        if (adds_device() || is_unfinished()) {
+            watch.actions.insert(watch.actions.begin(), retire_plan(input_));
         }
     }
 

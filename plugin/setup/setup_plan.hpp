@@ -49,6 +49,7 @@ struct plan_facts {
     std::string conf_text;
     std::optional<corosync::corosync_conf> master;  // of Proxmox VE
     std::optional<conf_record> record;              // from an earlier run on this node
+    std::string planned_text;                       // left by a run that has not finished
     std::optional<corosync::conf_node> node;        // unset if this host is not in the cluster
 
     cluster_picture cluster;
@@ -92,6 +93,7 @@ struct setup_action {
 // What a node waits for before a step.
 enum class precondition {
     none,
+    voting,       // the daemons of all nodes vote, although Corosync may not count them yet
     ready,        // its daemons hear all nodes, and vote
     protecting,   // the running Corosync uses ring and vote on all nodes
     independent,  // the cluster needs neither a ring nor the vote

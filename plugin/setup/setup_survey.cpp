@@ -43,6 +43,9 @@ void survey_files(plan_facts& input) {
         input.record = {daemon::read_text(path + before_suffix),
                         daemon::read_text(path + with_suffix)};
     }
+    if (quorumd::has_plan(path)) {
+        input.planned_text = daemon::read_text(path + quorumd::planned_suffix);
+    }
     if (const auto* const node =
             corosync::find_local_node(input.conf, corosync::read_host_identity())) {
         input.node = *node;

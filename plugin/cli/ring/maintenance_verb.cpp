@@ -249,8 +249,10 @@ maintenance_facts turn_all(const maintenance_command& command, bool is_on) {
         node.is_reached() ? node.throw_if_failed() : missing.push_back(printable(node.name));
     }
     if (!missing.empty()) {
-        fmt::print(stderr, "ssh does not reach {}: run diskhb maintenance {} there\n",
-                   fmt::join(missing, ", "), word);
+        throw setup_error(exit_failed,
+                          fmt::format("maintenance is {1}, except on {0}, which ssh does not "
+                                      "reach; run diskhb maintenance {1} there",
+                                      fmt::join(missing, ", "), word));
     }
     return gather_maintenance(command);
 }

@@ -200,7 +200,7 @@ void lease_safety::judge_volumes() {
         context_.majority = volume_majority(agreement_.in_force());
     }
     const bool may_become_clear = now_ns() < silent_until_ns_ && agreement_.may_wait();
-    if (!agreement_.may_vote() && !may_become_clear) {
+    if (is_barred_ || (!agreement_.may_vote() && !may_become_clear)) {
         vote_.end();
         abandon(lease_event::grant_revoked);
     }
@@ -227,6 +227,7 @@ void lease_safety::change_ring(const ring_has_changed& change) {
         others_.change_ring(before, corosync_.reported_members(), members, corosync_.end_ns());
     }
     corosync_.change_ring(next, members);
+    is_barred_ = change.is_barred;
     if (next == before) {
         // The same membership, but a member may have got its slot since. A grant is for the
         // membership, so it extends to that member.
@@ -368,7 +369,7 @@ bool lease_safety::may_ballot() const noexcept {
     // higher one is left for our ballot.
     const bool has_number = last_number() < format::ballot_number_max - format::slots_max;
     return takes_part_ && state_ == quorum_state::running && ring().known() && is_ready() &&
-           has_number && agreement_.may_vote();
+           has_number && agreement_.may_vote() && !is_barred_;
 }
 
 void lease_safety::start_ballot() {
@@ -457,7 +458,7 @@ bool lease_safety::may_have_vote_outside(const membership_id& ring) const noexce
 }
 
 void lease_safety::extend_vote() {
-    if (!ring().known() || !takes_part_ || !agreement_.may_vote()) {
+    if (!ring().known() || !takes_part_ || !agreement_.may_vote() || is_barred_) {
         return;
     }
     if (grant_.is_in_force() && grant_.value().ring == ring()) {
@@ -477,7 +478,7 @@ void lease_safety::extend_vote() {
 }
 
 void lease_safety::order_vote(bool waits) {
-    const bool may_vote = takes_part_ && ring().known();
+    const bool may_vote = takes_part_ && ring().known() && !is_barred_;
     const bool may_wait =
         now_ns() < silent_until_ns_ || (waits && agreement_.may_wait() && now_ns() < answer_by_ns_);
     vote_state wanted = vote_state::no;

@@ -168,6 +168,7 @@ class lease_safety {
     format::quorum_block block_;
     format::quorum_state state_ = format::quorum_state::starting;
     bool takes_part_ = false;  // true between begin() and stop()
+    bool is_barred_ = false;
     std::uint64_t started_ns_ = 0;
     std::uint64_t quarantine_end_ns_ = 0;
     // Until this time we do not poll votequorum, so that the last poll of the previous incarnation

@@ -89,6 +89,7 @@ struct ring_has_changed {
     // Corosync's sync phase is waiting for our poll. In the first membership: votequorum still has
     // the vote of our previous incarnation.
     bool is_waiting = false;
+    bool is_barred = false;  // this membership must not have the vote
 };
 // Corosync has been in this membership since the daemon started. Reported before the device is
 // registered, because Corosync may be waiting for a ballot that needs this node. The report may

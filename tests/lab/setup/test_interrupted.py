@@ -4,6 +4,8 @@ quorum, as they would without diskhb, and the same command must then finish the 
 
     test_interrupted.py NODES n1|n2|n3|setup [STEP...]   n1 acts for all; the command runs on n2
     test_interrupted.py NODES refusals                   a node is down, or a daemon does not start
+    test_interrupted.py 3 reboot                         only n3 has the new file, and boots without network
+    test_interrupted.py 3 removal                        no file has the device, and two nodes boot
 """
 import re
 import subprocess
@@ -17,8 +19,8 @@ from scenario import run
 
 NODES, VICTIM = int(sys.argv[1]), sys.argv[2]
 # The command before which the set-up stands still, by the step that it has then taken.
-STEPS = {"checked": "corosync -t", "configured": "cp -p", "written": "--now diskhbd", "ring": "--now diskhb-quorumd",
-         "voting": "corosync-cfgtool -R", "reloaded": "systemctl enable diskhb-watch"}
+STEPS = {"checked": "corosync -t", "configured": "cp -p", "planned": "--now diskhb-quorumd", "quorum": "before-diskhb",
+         "written": "--now diskhbd", "voting": "corosync-cfgtool -R", "reloaded": "systemctl enable diskhb-watch"}
 TRAPS = """
 mount -t tmpfs tmpfs /usr/local/sbin
 for name in corosync cp systemctl corosync-cfgtool; do
@@ -62,15 +64,72 @@ def finish(lab, report, before):
         report.check(re.sub("config_version: .*", "", node.log_text(CONF)) == before, f"{node.name}: {node.log_text(CONF)}")
 
 
-def interrupt(lab, report, step):
-    for node in lab.nodes:
+def begin(lab, step, nodes, words=None):
+    """Starts the set-up, and returns when these nodes stand still at the step."""
+    for node in nodes:
         node.run(["sh", "-c", 'rm -f /run/trapped; echo "$0" >/run/trap', STEPS[step]])
-    running = lab.nodes[1].popen(["env", PATH, "diskhb", *command(lab)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    waiting = lab.nodes[:1] if step == "voting" else lab.nodes
+    running = lab.nodes[1].popen(["env", PATH, "diskhb", *(words or command(lab))], stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    waiting = nodes[:1] if step == "voting" else nodes
     wait_until(lambda: all(node.run(["test", "-e", "/run/trapped"], check=False).returncode == 0 for node in waiting), 120, f"the step {step}", 0.3)
+    return running
+
+
+def kill_setup(lab):
+    for node in lab.nodes:
+        lab.kill(node, "diskhb setup|/usr/local/sbin/(cp|systemctl|corosync-cfgtool|corosync -t)")
+
+
+def watch_minority(report, node):
+    for _ in range(35):  # longer than it takes to get the vote
+        report.check_law(not node.is_quorate(), "a node without network is quorate beside the others")
+        time.sleep(1)
+
+
+def reboot(lab, report):
+    """A reboot puts a file in force that no reload has."""
+    *others, last = lab.nodes
+    running = begin(lab, "quorum", others)
+    wait_until(lambda: "model: disk" in last.log_text(CONF) and "diskhbd" in str(lab.processes(last)), 60, "the file on the last node")
+    kill_setup(lab)
+    survive(lab, report, last, "the first death")
+    running.communicate(timeout=150)
+    lab.cut(last.name)
+    lab.boot(last)
+    watch_minority(report, last)
+    lab.heal()
+    wait_until(lambda: all(len(node.members()) == NODES and node.is_quorate() for node in lab.nodes), 90, "all nodes", 0.3)
+    survive(lab, report, last, "the second death")
+    lab.boot(last)
+
+
+def removal(lab, report):
+    """The node that is left still counts the device; the two that boot do not."""
+    *others, last = lab.nodes
+    report.check(diskhb(lab.nodes[1], *command(lab)).returncode == 0, "the set-up has failed")
+    running = begin(lab, "voting", lab.nodes, ["setup", "--remove", "--all", "--apply"])
+    kill_setup(lab)
+    running.communicate(timeout=150)
+    report.check("has not finished" in diskhb(last, "status").stdout, "the status misses the unfinished removal")
+    for node in others:
+        lab.kill(node)
+    lab.cut(last.name)
+    wait_until(lambda: len(last.members()) == 1, 60, "the last node to be alone", 0.3)
+    for node in others:
+        node.run(["rm", "-f", "/run/trap"])
+        lab.boot(node)
+    wait_until(lambda: all(node.is_quorate() for node in others), 60, "quorum without the device", 0.3)
+    watch_minority(report, last)
+    last.run(["rm", "-f", "/run/trap"])
+    lab.heal()
+    wait_until(lambda: all(len(node.members()) == NODES for node in lab.nodes), 90, "all nodes", 0.3)
+    done = diskhb(lab.nodes[1], "setup", "--remove", "--all", "--apply")
+    report.check(done.returncode == 0, f"the removal does not finish: {done.stdout}{done.stderr}")
+
+
+def interrupt(lab, report, step):
+    running = begin(lab, step, lab.nodes)
     if VICTIM == "setup":
-        for node in lab.nodes:
-            lab.kill(node, "diskhb setup|/usr/local/sbin/(cp|systemctl|corosync-cfgtool|corosync -t)")
+        kill_setup(lab)
     victim = lab.nodes[-1] if VICTIM == "setup" else lab.node(VICTIM)
     survive(lab, report, victim, step)
     report.measured("the command says", running.communicate(timeout=150)[0].decode().strip().rpartition("\n")[2])
@@ -115,6 +174,10 @@ def body(lab, report):
         return
     for node in lab.nodes:
         node.run(["sh", "-ec", TRAPS])
+    if VICTIM in ("reboot", "removal"):
+        (reboot if VICTIM == "reboot" else removal)(lab, report)
+        finish(lab, report, before)
+        return
     for step in sys.argv[3:] or STEPS:
         report.step(f"{VICTIM} is killed at the step '{step}'")
         interrupt(lab, report, step)

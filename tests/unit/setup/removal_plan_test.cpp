@@ -76,6 +76,12 @@ TEST_F(removal_test, stops_the_daemons_of_a_node_that_has_lost_its_file) {
     EXPECT_FALSE(plan_removal(input).changes_anything());
 }
 
+TEST_F(removal_test, bars_minorities_before_any_file_loses_the_device) {
+    EXPECT_THAT(actions_of(plan_removal(input)),
+                testing::ContainsRegex("write [^\n]*conf.next-diskhb\nwrite [^\n]*corosync.conf\n"
+                                       "corosync-cfgtool -R\n.*rm -f [^\n]*conf.next-diskhb\n"));
+}
+
 TEST_F(removal_test, names_the_constraint_to_delete) {
     input.cib = R"(<configuration><clone id="c"><primitive id="r" provider="diskhb"/></clone>
         <rsc_location id="location-web-ip" rsc="web-ip"><rule id="rule">

@@ -35,13 +35,38 @@ TEST(setup_plan, reloads_only_when_all_nodes_vote_and_creates_the_agents_last) {
     EXPECT_THAT(
         actions_of(plan),
         ContainsRegex(
-            "diskhb.toml\n.*corosync.conf\n.*diskhbd.service\n.*quorumd.service\n"
+            "diskhb.toml\n.*quorumd.service\n.*corosync.conf\n.*diskhbd.service\n.*"
             "corosync-cfgtool -R\n.*watch.service\ncibadmin .*ring.*\ncibadmin .*quorum.*\n$"));
     const auto reload = std::ranges::find(plan.steps, true, &setup_step::is_commit);
     ASSERT_NE(reload, plan.steps.end());
     EXPECT_EQ(reload->actions.back().command.front(), "corosync-cfgtool");
     EXPECT_EQ(reload->needs, precondition::ready);
     EXPECT_EQ(plan.steps.back().needs, precondition::protecting);
+}
+
+// A reboot puts the file in force, as a reload does.
+TEST(setup_plan, writes_the_device_only_when_all_nodes_vote) {
+    const auto input = plain_cluster(3);
+    const auto plan = plan_setup(input);
+    const auto writes = std::ranges::find_if(plan.steps, [&](const auto& step) {
+        return std::ranges::count(step.actions, input.conf.path, &setup_action::file) != 0;
+    });
+    ASSERT_NE(writes, plan.steps.end());
+    EXPECT_EQ(writes->needs, precondition::voting);
+}
+
+TEST(setup_plan, makes_the_key_before_it_seals_the_volume_and_requires_the_seal) {
+    auto input = plain_cluster(3);
+    input.volume_uuid.clear();
+    EXPECT_THAT(plan_setup(input).new_config, testing::Not(HasSubstr("[seal]")));
+    input.is_sealed = true;
+    input.authkey = "/etc/corosync/authkey";
+    const auto plan = plan_setup(input);
+    ASSERT_TRUE(plan.format);
+    EXPECT_EQ(plan.format->authkey, input.authkey);
+    EXPECT_EQ(plan.format->command.back(), "--key=/etc/diskhb/key");
+    EXPECT_THAT(actions_of(plan), HasSubstr("write /etc/diskhb/key\n"));
+    EXPECT_THAT(plan.new_config, HasSubstr("[seal]\nrequired = true\n"));
 }
 
 TEST(setup_plan, is_refused_while_a_node_is_no_member) {

@@ -112,6 +112,10 @@ class small_cluster {
     }
     std::size_t reads(unsigned index) const { return nodes_[index].reads; }
     std::uint64_t local_ns(unsigned index) const { return now_ns_ - nodes_[index].stood_still_ns; }
+    // Reports the node's membership again, as one that must not have the vote.
+    void bar(unsigned index) {
+        step(index, ring_has_changed{nodes_[index].ring, nodes_[index].members, false, true});
+    }
     void stop(unsigned index) { step(index, stop_was_asked{}); }
 
     // Corosync forms a new membership of these nodes.

@@ -34,6 +34,15 @@ void form_and_vote(small_cluster& cluster, const std::vector<unsigned>& nodes) {
     ASSERT_EQ(cluster.at(0).block().granting, format::grant_state::granted);
 }
 
+TEST(barred_membership, loses_the_vote_until_the_next_membership) {
+    small_cluster cluster(1);
+    form_and_vote(cluster, {0});
+    cluster.bar(0);
+    EXPECT_FALSE(cluster.run_until(2 * cluster.times().take, [&] { return !cluster.says_no(0); }));
+    EXPECT_EQ(cluster.at(0).block().granting, format::grant_state::none);
+    form_and_vote(cluster, {0});
+}
+
 // Three nodes. The parameter is the one that fails; node 0 is the holder.
 class survivors : public testing::TestWithParam<unsigned> {
   protected:
