@@ -12,10 +12,10 @@ class slot_map_test : public testing::TestWithParam<block_kind> {
         return std::span(table_).subspan(slot * 4096U, 4096);
     }
     void reserve(slot_index slot, std::uint32_t node_id) {
-        encode_reservation(block(slot), GetParam(), geometry_, {1}, slot, node_id);
+        encode_reservation(block(slot), GetParam(), geometry_, uuid{1}, slot, node_id);
     }
     slot_map read(slot_map before = slot_map(8)) const {
-        before.note_table(table_, GetParam(), geometry_, {1});
+        before.note_table(table_, GetParam(), geometry_, uuid{1});
         return before;
     }
 
@@ -67,7 +67,7 @@ TEST_P(slot_map_test, moves_no_node_out_of_its_default_slot_for_a_damaged_id) {
 }
 
 TEST_P(slot_map_test, ignores_the_ids_of_another_volume) {
-    encode_reservation(block(7), GetParam(), geometry_, {2}, 7, 100);
+    encode_reservation(block(7), GetParam(), geometry_, uuid{2}, 7, 100);
     EXPECT_EQ(read().slot_of(100), no_slot);
     EXPECT_EQ(read().slot_of(8), 7);
 }

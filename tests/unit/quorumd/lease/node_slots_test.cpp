@@ -43,8 +43,8 @@ TEST(node_slots, a_reservation_is_no_farewell) {
     const auto geometry = format::make_geometry(4096, 2, 256 * 1024, 16 << 20).value();
     std::vector<std::byte> table(geometry.table_bytes());
     format::encode_reservation(std::span(table).first(4096), format::block_kind::quorum, geometry,
-                               {1}, 0, 100);
-    table_reader reader(geometry, {1});
+                               format::uuid{1}, 0, 100);
+    table_reader reader(geometry, format::uuid{1});
     EXPECT_EQ(reader.read(table)[0].what, sighting::kind::empty);
     EXPECT_EQ(reader.slots().slot_of(100), 0);
 }
