@@ -19,6 +19,9 @@ diskhb-copyd copies only new blocks, and writes the table block that announces t
 stored. It can be stopped, killed and started at any time; while it does not run, the other site does not hear
 this node over the ring. A device that is lost or missing is opened when it is available.
 
+The blocks of a sealed volume are copied as they are. diskhb-copyd needs _/etc/diskhb/key_ to find the end of the log; the target's
+storage needs no key.
+
 Format a target once, with *diskhb format TARGET --copy-of SEND_VOLUME*. diskhb-copyd refuses a target that is not a
 replica of the send volume (another uuid or geometry), or that is the send volume itself, and does not write to it.
 While it runs, diskhb-copyd reads the superblock of the target again: before the first
@@ -33,8 +36,8 @@ volume, no further write starts; the target is opened again, and refused until i
 *--check*
 	Checks the configuration and the superblocks of sources and targets, prints what the daemon would do, and
 	exits. Writes nothing. Exit codes: 3 for a target that would be refused, or if there is no ring to replicate; 4 for a
-	source that cannot be read, or a read-only target; 5 for a device that is not a diskhb volume; 6 for a volume of another
-	cluster. A missing device is not an error.
+	source that cannot be read, or a read-only target; 5 for a device that is not a diskhb volume, or lacks a required seal; 6 for a volume of another
+	cluster; 9 for a missing or wrong key. A missing device is not an error.
 
 *--help*, *--version*
 	Print a summary of the options, or the version.
@@ -82,7 +85,7 @@ As diskhbd(8); also 3 if no ring has *copy* = "builtin".
 
 # FILES
 
-_/etc/diskhb/diskhb.toml_, _/etc/corosync/corosync.conf_, _/run/diskhb/diskhb-copyd.sock_
+_/etc/diskhb/diskhb.toml_, _/etc/diskhb/key_, _/etc/corosync/corosync.conf_, _/run/diskhb/diskhb-copyd.sock_
 
 # SEE ALSO
 

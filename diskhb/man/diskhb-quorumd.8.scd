@@ -77,6 +77,12 @@ on all volumes (*diskhb slot list*). *diskhb quorum check* reports all errors at
 At its start and after each reload the daemon compares the active settings of the device with those
 in the file, and ends if they differ. A device that Corosync does not count yet is no difference. So to add the device,
 start the daemons on all nodes, and then run *corosync-cfgtool -R* on one. *corosync-quorumtool* shows the device under the name _disk_.
+Let no node reboot between the change of its file and that reload: it could be quorate by the device, beside a majority that does not
+count the device yet.
+
+*diskhb setup* covers that case with a planned file, _corosync.conf.next-diskhb_. The daemon reads it instead of a corosync.conf that has
+no device, so it runs before any corosync.conf names the device. While the file exists, in a set-up or a removal, a new membership
+with fewer than half of the nodes gets no vote.
 
 _take_ms_ is calculated from _token_ and _consensus_. If *corosync-cfgtool -R* or a new node raises them in a running
 cluster, the daemon uses the longer times at once, and logs this. It uses shorter times only after a restart.
@@ -107,6 +113,7 @@ The daemon casts no vote, and ends with a one-line error and an exit code, if it
   votes that do not fit the mode, or an even number of volumes;
 - a volume of another cluster or without a slot for this node, a device that is not a diskhb volume, a read-only
   device;
+- a sealed volume whose key is missing or wrong, or whose superblock is forged; an unsealed one, if *[seal]* requires a seal;
 - two volumes with the same uuid, one device under two names, a DRBD or md device;
 - a copy of a volume, such as a replica: its blocks show that a node that has not stopped writes to another
   device. (A host identifies a device by its WWID or serial, or a file by its inode number while it runs. If it cannot
@@ -145,7 +152,8 @@ change that started it, and the previous result counts.
 *SIGTERM*, *SIGINT*
 	Withdraws the vote, releases the grant, writes a farewell block to the volumes when Corosync no longer counts the
 	vote, unregisters the device, and ends: at once if all respond, after 13 s at the latest. After a farewell block the
-	other nodes need not wait for this one. While Corosync has lost its token, it drops the vote only in
+	other nodes need not wait for this one; on a sealed volume, that holds only for those that have exchanged blocks with
+	this run of the daemon, and its own next start waits as after a crash. While Corosync has lost its token, it drops the vote only in
 	its next membership.
 
 *SIGHUP*
@@ -206,6 +214,9 @@ but *crm cluster join* and *remove* set _two_node_: remove it again.
 - Applications on a frozen node continue when the node resumes. Only fencing protects against this.
 - A volume that returns old data for longer than _margin_ms_, such as a replicated copy that shows the
   WWID of the original, can give the vote to two partitions. Never put a quorum volume on replicated storage.
+- Whoever can write to a sealed volume can still deny the vote, also from one of three volumes, and hide blocks. If it is the
+  only volume, only fencing protects against this.
+- A node that boots during an interrupted *diskhb setup --remove* has no vote until that is run again.
 - A partition that does not reach a majority of the volumes gets no vote, regardless of its size.
 
 # EXIT STATUS
@@ -223,14 +234,14 @@ but *crm cluster join* and *remove* set _two_node_: remove it again.
 |  4
 :  a volume must not be used, or cannot be opened, and a retry would not help
 |  5
-:  not a diskhb volume, or one of another version
+:  not a diskhb volume, or one of another version; a forged superblock, or no seal where one is required
 |  6
 :  a volume of another cluster
 |  7
 :  the control socket is taken, or another daemon writes to this node's slot
 |  9
 :  no permission for a volume, a file or the control socket: the unit runs as diskhb, to whose group udev assigns
-   the volumes; if you start it manually, run it as root
+   the volumes; if you start it manually, run it as root. Also a key that is missing or wrong
 |  10
 :  its volumes or its mode differ from those of the running nodes: see *WHAT IT REFUSES*
 
@@ -239,8 +250,14 @@ but *crm cluster join* and *remove* set _two_node_: remove it again.
 _/etc/diskhb/diskhb.toml_
 	The configuration, diskhb.toml(5).
 
+_/etc/diskhb/key_
+	The keys of sealed volumes, diskhb.toml(5).
+
 _/etc/corosync/corosync.conf_
 	Nodes, votes, _timeout_ and _sync_timeout_, token and consensus.
+
+_/etc/corosync/corosync.conf.next-diskhb_
+	The planned file of *diskhb setup*: see *COROSYNC.CONF*.
 
 _/etc/default/sbd_, _/etc/sysconfig/sbd_
 	SBD_WATCHDOG_TIMEOUT; read if SBD runs or starts with Corosync.

@@ -14,17 +14,17 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb check* [--local] [--json | --nagios | --ring-idle] [--config _FILE_] [--socket _PATH_]
 
-*diskhb format* _VOLUME_ --cluster _NAME_ [--slots _N_] [--ring-size _SIZE_] [--force] [--json]
+*diskhb format* _VOLUME_ --cluster _NAME_ [--slots _N_] [--ring-size _SIZE_] [--seal | --key _FILE_] [--force] [--json]
 
 *diskhb format* _VOLUME_ --copy-of _ORIGINAL_ [--force] [--json]
 
 *diskhb info* _VOLUME_ [--json]
 
-*diskhb dump* _VOLUME_ [--node _ID_] [--json]
+*diskhb dump* _VOLUME_ [--node _ID_] [--key _FILE_] [--json]
 
 *diskhb slot* list | add [_NODE_]... | remove _NODE_ [--volume _VOLUME_]... [--config _FILE_] [--force] [--json]
 
-*diskhb capture* _VOLUME_ -w _FILE_ [--node _NODE_]... [--live [--duration _SECONDS_]] [-c _N_] [--here _ID_]... [--corosync-conf _FILE_] [--json]
+*diskhb capture* _VOLUME_ -w _FILE_ [--node _NODE_]... [--live [--duration _SECONDS_]] [-c _N_] [--here _ID_]... [--corosync-conf _FILE_] [--key _FILE_] [--json]
 
 *diskhb ping* _NODE_ [-c _N_] [-i _SECONDS_] [-W _SECONDS_] [--ring _INTERFACE_] [--socket _PATH_] [--json]
 
@@ -50,7 +50,7 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 *diskhb quorum status* [--socket _PATH_] [--json | --attributes]
 
-*diskhb quorum dump* _VOLUME_... [--json]
+*diskhb quorum dump* _VOLUME_... [--key _FILE_] [--json]
 
 *diskhb quorum check* [--config _FILE_] [--json]
 
@@ -65,6 +65,9 @@ serve, or serve only, as a quorum disk: *diskhb-quorumd*(8) is a quorum device f
 *format*, *info*, *dump*, *slot*, *capture*, *quorum dump* and *measure* access the volume directly and need no daemon.
 _VOLUME_ is a block device that all nodes share, preferably named by /dev/disk/by-id, or a regular file. All access uses
 O_DIRECT and bypasses the page cache, so a file must be on a file system with direct I/O (ext4, XFS, tmpfs; not ramfs).
+
+The blocks of a _sealed_ volume are encrypted and authenticated; see _security.md_ of the documentation. *dump*, *capture*, *quorum dump*,
+*slot add* and *slot remove* need its key. *info*, *slot list*, *measure* and *format --copy-of* do not.
 
 # VERBS
 
@@ -90,10 +93,20 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		to 1G (at least 512K if the device has blocks of 32 KiB or more). Default: the largest size up to 16M with which
 		all logs fit. Sizes may end in K, M, G or T (or KiB, MiB, GiB, TiB), which are powers of 1024.
 
+	*--seal*
+		Seals the volume with the last key in _/etc/diskhb/key_. If that file is missing, derives it from Corosync's authkey
+		(_totem.keyfile_, or _/etc/corosync/authkey_); without either, exits with 3. Copy the file to every other node, with the
+		group diskhb and mode 640. Without this option or *--key*, the volume is not sealed.
+
+	*--key* _FILE_
+		Seals the volume with the last key in _FILE_, and writes no key file: put that key into _/etc/diskhb/key_ on every node.
+		diskhb.toml(5) describes the file.
+
 	*--copy-of* _ORIGINAL_
 		Formats a volume as a replica of _ORIGINAL_, a send volume, for *diskhb-copyd*(8) or a copy command to write to:
 		it gets the same superblock, including uuid and geometry, and no data. It must be at least as large as
-		_ORIGINAL_, and its blocks must not be larger. Cannot be combined with *--cluster*, *--slots* or *--ring-size*.
+		_ORIGINAL_, and its blocks must not be larger. The replica of a sealed volume is sealed; that needs no key.
+		Cannot be combined with *--cluster*, *--slots*, *--ring-size*, *--seal* or *--key*.
 
 	*--force*
 		Overwrites what the device holds, after reporting what that is. Never overwrites a device that is mounted or in
@@ -109,8 +122,9 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		Prints the new volume as JSON, as *info* does.
 
 *info* _VOLUME_
-	Shows the cluster, uuid and layout of a volume, the state of both superblocks, the size and sector sizes of its
+	Shows the cluster, uuid, layout and seal of a volume, the state of both superblocks, the size and sector sizes of its
 	device, and the nodes that have written to it. If the first superblock is damaged, its copy is used. Also reads format 1.
+	Without the key, it cannot tell forged blocks from authentic ones.
 
 *dump* _VOLUME_
 	Shows the last blocks of each node: its state, incarnation (a random number drawn at each start), beat, the extent of
@@ -120,6 +134,10 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	*--node* _ID_
 		Shows only this node, with all batches in its log.
+
+	*--key* _FILE_
+		The key file for a sealed volume, also for *capture* and *quorum dump*. Default: _/etc/diskhb/key_. Without the key, *dump*
+		still shows which table blocks are intact or torn, and then exits with 9.
 
 *slot list*
 	Shows which node owns which slot on the volumes in diskhb.toml. A slot is _written_ by its node, _reserved_ by
@@ -208,7 +226,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	Shows in one line whether the cluster is _protected_, _degraded_, _not protected_ or _unknown_, with the reason and what to
 	do. Then one row for each node: _network_ and _ring_ (ok, lost, partial, faulty, down), _volume_ (ok, lost, silent,
 	maintenance) and _vote_ (yes, no); _status.md_ of the documentation explains the words. The exit code is 0 if diskhbd
-	answers, whatever the state: scripts use *check*.
+	answers, whatever the state: scripts use *check*. A last line says if the volume of a ring is not sealed; that does not change the state.
 
 	*-v*, *--verbose* also shows the rings of the running *diskhbd*. For each peer it shows whether it is alive, when it was last heard, the
 	lost packets, the time until the peer has read a packet (_lag_, a round trip), and whether it reads this node's log. A
@@ -218,6 +236,8 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	interface is down, or lacks its address or a route. While the network works, a ring carries only pings,
 	and a line says that its volume is read less often; see *poll_spare_ms* in diskhb.toml(5). A terminal that is too
 	narrow for all columns shows only the more important ones. *--json* prints this part alone, with all counters.
+	There, a ring's _seal_key_id_ names the key of its volume: it is 0 without a seal, and missing until the volume is found. The counter
+	_rejected_forged_ counts blocks without a valid seal.
 
 	_paths_ shows whether Corosync reaches each node over _network_, _ring_ or _none_, and why a link is avoided or the ring
 	stands back: see diskhbd(8), "PATHS". With *peers* = true, it also shows each address of the other nodes as
@@ -249,6 +269,10 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	and compares their corosync.conf. Each finding is an _error_, _unknown_ (the check was not possible), _advice_ or _note_,
 	and names a fix. Exits with 0 if the cluster is protected and there is neither error nor unknown, and otherwise with 1.
 	Storage paths, the quorum volumes and Pacemaker's configuration are checked only on this node. Run it as root.
+
+	It reports volumes that are not sealed, a key file that is missing, wrong or has wrong permissions, and sealed rings without
+	*required* in *[seal]*. For each ring, it says how many IOPS the cluster needs, and whether the volume gave them, judged by the
+	median latencies of diskhbd. Too few are _advice_.
 
 	*--local*
 		Does not ask the other nodes.
@@ -520,7 +544,7 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	lists the commands. Exits with 0 if the report is complete, and with 1 if not; it writes the
 	archive in both cases.
 
-	The report omits Corosync's key, comments in the settings, the arguments of heuristics and copy commands, and values of
+	The report omits Corosync's key, the key of the volumes, comments in the settings, the arguments of heuristics and copy commands, and values of
 	names that contain "passw" or "secret". It has no copy of the CIB, but may name fence devices and resources.
 	It cannot recognize other secrets that a program of yours
 	has logged: read it before you share it.
@@ -582,6 +606,9 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 	It runs itself on the other nodes by *ssh*(1). If ssh does not reach a node, it names that node and exits with 0: run the
 	same command there. A process waits for that for up to 12 hours, and nothing changes until the last node has come.
 
+	It seals a new volume if the node has a key file, or Corosync has an authkey. Each node without a key file derives it from the
+	authkey, and a new diskhb.toml gets *required* = true in *[seal]*.
+
 	A new diskhb.toml has *avoid_faulty_network* = true if corosync.conf sets _knet_mtu_. An existing one only gets a missing
 	_[quorum]_. To start a second ring, you restart diskhbd yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
 
@@ -589,11 +616,15 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 		The shared block device, by an absolute path that is the same on all nodes.
 
 	*--apply*
-		Takes the steps. Exits with 10 if corosync.conf must change and a node is not a member, or if this node is in
+		Takes the steps. Exits with 10 if corosync.conf must change and a node is not a member, or if a node is in
 		maintenance. After a failure, fix the cause and run it again; it continues with what is missing. Before it changes
 		corosync.conf, it has Corosync check the new text, and saves the old and the new text with the suffixes
 		_.before-diskhb_ and _.with-diskhb_, for *--remove*. With *--quorum* on nodes that have pcs, install
 		diskhb-qdevice-shim first.
+
+		Before any corosync.conf gains or loses the quorum device, all nodes get the planned text with the suffix _.next-diskhb_. Until the
+		command has finished and deleted that file, no minority gets the vote, and *status* says "a set-up or a removal has not finished".
+		A removal in which *--pcs* or *--crm* copies corosync.conf writes no such file.
 
 	*--local*
 		Does not use ssh.
@@ -642,10 +673,12 @@ O_DIRECT and bypasses the page cache, so a file must be on a file system with di
 
 	corosync.conf returns to its state before *setup*. Values and comments that you have changed since then stay. _two_node_ and
 	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces and
-	the nftables tables are deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes and Pacemaker's alerts are not changed.
+	the nftables tables are deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes, the key file and Pacemaker's alerts are not changed.
+	A node that boots during an interrupted removal has no vote until the removal is run again.
 
 	Exits with 10, also without *--apply*, unless all nodes are members, have quorum without the device, and are known to reach
-	each other over a network. With more than two nodes, this needs diskhb-watch.service on the other nodes. Also exits with 10
+	each other over a network. With more than two nodes, this needs diskhb-watch.service on the other nodes; after a
+	set-up that has not finished, start it yourself. Also exits with 10
 	while a rule or constraint of Pacemaker depends on one of the agents.
 
 	*--keep-timers*
@@ -747,6 +780,10 @@ _foreign_
 	Intact, but of another volume, or from before this one was formatted again.
 _misplaced_
 	Intact, but written for another slot or offset.
+_forged_
+	Intact, but not written with the key of this sealed volume.
+_key_missing_
+	Intact, but sealed, and read without the key.
 _malformed_
 	Intact, but a field is out of range.
 _stale_
@@ -769,7 +806,8 @@ The exit codes are the same for all diskhb programs; scripts may rely on them. O
 |  *4*
 :  The volume cannot be opened, read or written, or is too small.
 |  *5*
-:  Not a diskhb volume, or one of another version, or both superblocks are damaged.
+:  Not a diskhb volume, or one of another version, or both superblocks are damaged. Also a forged superblock, an unknown kind of
+   seal, or no seal where one is required.
 |  *6*
 :  A volume of another cluster.
 |  *7*
@@ -777,7 +815,7 @@ The exit codes are the same for all diskhb programs; scripts may rely on them. O
 |  *8*
 :  diskhbd or diskhb-quorumd does not answer.
 |  *9*
-:  Not permitted, or read-only.
+:  Not permitted, or read-only; or the key of a sealed volume is missing, unreadable or wrong.
 |  *10*
 :  Refused, because it would not be safe: a drill, a set-up, a removal or maintenance now, a change of the quorum volumes, or a *diskhb-quorumd* with other
    volumes than the running nodes.
@@ -789,6 +827,12 @@ _/run/diskhb/diskhbd.sock_
 
 _/run/diskhb/diskhb-quorumd.sock_
 	The control socket of diskhb-quorumd.
+
+_/etc/diskhb/key_
+	The keys of sealed volumes; see *diskhb.toml*(5).
+
+_/etc/corosync/corosync.conf.next-diskhb_
+	The planned corosync.conf of a set-up or a removal that has not finished.
 
 _/etc/diskhb/maintenance_
 	Exists while this node is in maintenance.

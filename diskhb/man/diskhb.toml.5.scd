@@ -11,7 +11,7 @@ _/etc/diskhb/diskhb.toml_
 # DESCRIPTION
 
 A TOML file with one table *[[ring]]* for each ring of diskhbd(8), one table *[quorum]* for
-diskhb-quorumd(8), tables *[[route]]* for other traffic over a ring, and up to four others. It is short, and the
+diskhb-quorumd(8), tables *[[route]]* for other traffic over a ring, and up to five others. It is short, and the
 same on all nodes, or on all nodes of a site: nodes, node ids, ring addresses, UDP ports, timers and votes come from
 corosync.conf(5). Each daemon reads its own tables and ignores those of the others.
 
@@ -84,6 +84,21 @@ diskhb reads corosync.conf as Corosync does: a _node_ without keys is no node, a
 	Each real-time thread of a ring uses at most half of a processor. If the host does not permit real-time
 	scheduling, diskhbd runs without it, and *diskhb check* reports that.
 
+# [seal]
+
+*required* = true | false
+	Whether the daemons refuse volumes that are not sealed. Set it when all volumes are sealed: otherwise a daemon that starts
+	accepts an unsealed volume, which any writer can put in place of a sealed one. Default: false; *diskhb setup* writes true
+	into a new file if the volume is sealed. Version 0.1.0 refuses this table.
+
+The keys of sealed volumes are in the file _key_ beside diskhb.toml, usually _/etc/diskhb/key_, with owner root, group diskhb and
+mode 0640. A daemon reads it whenever it opens a sealed volume. It has 32 to 65536 bytes. Each line is a key of 64 hexadecimal digits, as
+*openssl rand -hex 32* prints it; empty lines and comments after # are ignored. A volume names its key by an id, and a new
+volume gets the last key.
+
+A file with any other content, such as a copy of Corosync's authkey, is one secret, from which one key is derived. Do not append a key to
+such a file: that changes the derived key. See _security.md_ of the documentation.
+
 # [[ring]]
 
 Each ring has a link, a volume and an interface of its own; no two rings may share one.
@@ -104,7 +119,7 @@ Each ring has a link, a volume and an interface of its own; no two rings may sha
 
 *peers* = true | false
 	Whether TCP, UDP and ICMP between the nodes' network addresses use this ring while their network does not work.
-	diskhb does not encrypt them on the volume. Only one ring can have true. Default: false; *diskhb setup* writes true.
+	Only a sealed volume encrypts them. Only one ring can have true. Default: false; *diskhb setup* writes true.
 	See diskhbd(8), "PEERS", and _/usr/share/doc/diskhb/peers.md_.
 
 *peer_addresses* = { _ID_ = ["_ADDRESS_", ...], ... }

@@ -29,6 +29,8 @@ A failure of the ring alone does not affect a cluster whose network works. _choo
   full queues drop packets, and both sides drop packets that are older than *ttl_ms*.
 - A volume that is missing, fails or hangs stops only its ring. diskhbd starts
   without the volume, and the ring starts automatically when the volume is available.
+- On a sealed volume, forged blocks are counted (_rejected_forged_) and ignored, and replays deliver nothing. A daemon that starts
+  waits for *peer_timeout_ms*, also after a clean stop.
 - A packet is accepted only from the ring address of the node that wrote it, and only for this node's
   ring address. diskhbd forwards other packets only for a *[[route]]* or for *peers*, see "ROUTES" and "PEERS".
 
@@ -42,7 +44,8 @@ A failure of the ring alone does not affect a cluster whose network works. _choo
 	do, and exits. The exit codes are those of diskhb(8): 3 for a wrong configuration, a node
 	id without a slot, or a receive volume that is the send volume, a copy of it, or of another geometry;
 	4 for a volume that cannot be read, or a read-only send volume; 5 for a device that is not a diskhb volume or has
-	another format version; 6 for a volume of another cluster; as root also 9 for a volume that the account diskhb,
+	another format version, a forged superblock, or no seal although one is required; 6 for a volume of another cluster; 9 for a
+	missing or wrong key, and as root also for a volume that the account diskhb,
 	under which the service runs, may not open. A missing volume is not an error, unless its path ends with a blank or has
 	an invisible character (3). Last, Corosync tests its file (*corosync -t*): a refusal, as for a missing authkey, is exit
 	code 3. Without root or without Corosync, a warning says that the file was not tested.
@@ -284,6 +287,9 @@ An unusable volume does not end diskhbd: see *diskhb status* and the log.
 
 _/etc/diskhb/diskhb.toml_
 	The configuration, diskhb.toml(5).
+
+_/etc/diskhb/key_
+	The keys of sealed volumes, diskhb.toml(5).
 
 _/etc/corosync/corosync.conf_
 	Nodes, addresses, timers. diskhb.toml(5) states the limits of both files.
