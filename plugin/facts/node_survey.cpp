@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/content_of.hpp"
-#include "device/key_file.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/drill/cut_guard.hpp"
@@ -23,6 +22,7 @@
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/volume/device_facts.hpp"
+#include "plugin/volume/volume_access.hpp"
 
 namespace diskhb::cli {
 
@@ -184,7 +184,7 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
             continue;
         }
         ++sealed;
-        const auto keys = device::read_keys(key);
+        const auto keys = read_keys(key);
         const auto fits = [&](const auto& each) { return each->id() == ring.seal_key_id; };
         if (!keys || std::ranges::none_of(*keys, fits)) {
             const auto error = keys ? errc::key_wrong : keys.error();
@@ -197,9 +197,8 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
     if (!missing && (mode & fs::perms::others_all) != fs::perms::none) {
         add(finding::severity::advice, key.file + ": every user may read it; run chmod 640 on it");
     }
-    if (auto why = daemon::why_closed_to_service(key.file, daemon::volume_access::read);
-        sealed != 0 && !why.empty()) {
-        add(finding::severity::error, why + ", and its mode to 640");
+    if (const auto why = daemon::why_key_is_closed(key.file); !why.empty()) {
+        add(finding::severity::error, why);
     }
     if (sealed != 0 && sealed == rings.size() && key.allows_unsealed) {
         add(finding::severity::advice,

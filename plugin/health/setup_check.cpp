@@ -40,11 +40,11 @@ class setup_checker {
         check_volumes();
         check_unseen_volumes();
         found_.add(input_.status ? unsealed_rings(*input_.status) : std::vector<finding>());
-        check_iops();
         for (const auto& volume : input_.paths) {
             check_paths(volume);
             check_loop_device(volume);
         }
+        check_iops();
         found_.turn_to("ring");
         check_scheduling();
         found_.turn_to("network");
@@ -348,15 +348,17 @@ std::vector<finding> slow_links(const corosync::corosync_conf& conf,
         return {};
     }
     const auto timers = corosync::needed_timers(conf, {});
-    return {
-        {severity::advice,
-         fmt::format(
-             "link {} has a knet_ping_timeout or knet_ping_interval that is too slow for a drill",
-             fmt::join(corosync::network_links(conf, ring_links), " or ")),
-         fmt::format(
-             "set them to {} and {} in corosync.conf{}", timers.network_ping_timeout_ms,
-             timers.network_ping_interval_ms,
-             timers.token_ms == 0 ? "" : fmt::format(", and token to {}", timers.token_ms))}};
+    std::vector<std::string> links;
+    for (const auto link : corosync::network_links(conf, ring_links)) {
+        links.push_back(
+            fmt::format("link {} has knet_ping_timeout {} ms and knet_ping_interval {} ms", link,
+                        conf.links[link].ping_timeout_ms, conf.links[link].ping_interval_ms));
+    }
+    return {{severity::advice, fmt::format("{}: too slow for a drill", fmt::join(links, "; ")),
+             fmt::format(
+                 "set them to {} and {} in corosync.conf{}", timers.network_ping_timeout_ms,
+                 timers.network_ping_interval_ms,
+                 timers.token_ms == 0 ? "" : fmt::format(", and token to {}", timers.token_ms))}};
 }
 
 std::vector<finding> check_setup(const setup_check_facts& input) {

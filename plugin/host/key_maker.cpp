@@ -8,9 +8,9 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "device/key_file.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/service_account.hpp"
+#include "plugin/volume/volume_access.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -32,15 +32,16 @@ std::string key_source(const std::string& file, const std::string& authkey) {
 }
 
 format::shared_key newest_key(const std::string& file) {
-    const auto keys = device::read_keys({file});
+    const auto keys = read_keys({file});
     if (keys) {
         return keys->back();
     }
     const char* const why =
-        keys.error() == errc::key_missing  ? "no such file; make a key with openssl rand -hex 32"
-        : keys.error() == errc::key_denied ? "cannot be read; name a file, and run this as root"
-                                           : "a key needs 32 to 65536 bytes; make one with openssl "
-                                             "rand -hex 32";
+        keys.error() == errc::key_missing ? "no such file; make a key with openssl rand -hex 32"
+        : keys.error() == errc::key_denied
+            ? "cannot be read; name a file, and run this as root"
+            : "is neither a list of keys of 64 hexadecimal digits, nor a secret of 32 to 65536 "
+              "bytes; make a key with openssl rand -hex 32";
     throw setup_error(keys.error() == errc::key_denied ? exit_permission : exit_config,
                       fmt::format("{}: {}", file, why));
 }

@@ -73,4 +73,9 @@ std::string why_closed_to_service(const std::string& path, volume_access how,
         path, account, account, path);
 }
 
+std::string why_key_is_closed(const std::string& path) {
+    const auto why = why_closed_to_service(path, volume_access::read);
+    return why.empty() ? why : why + ", and its mode to 640";
+}
+
 }  // namespace diskhb::daemon

@@ -20,4 +20,7 @@ enum class volume_access { read, write };
 std::string why_closed_to_service(const std::string& path, volume_access how,
                                   const std::string& account = service_account);
 
+// The same for a key file.
+std::string why_key_is_closed(const std::string& path);
+
 }  // namespace diskhb::daemon

@@ -19,6 +19,7 @@
 #include <crm/common/results.h>
 
 #include "plugin/control/pacemaker_status.hpp"
+#include "plugin/host/programs.hpp"
 
 namespace diskhb::pacemaker {
 
@@ -165,10 +166,7 @@ control::cib_status ask_cib() {
 }
 
 constexpr std::size_t fencing_events_max = 32;
-// It must not outlive this program, whose alarm ends it if the fencer hangs. The times are in UTC.
-constexpr const char* history_command =
-    "TZ=UTC0 PATH=$PATH:/usr/sbin exec timeout 8 stonith_admin --history '*' --verbose --timeout 3 "
-    "--output-as xml";
+constexpr std::chrono::seconds history_timeout{8};  // before this program's alarm
 
 // "2026-03-01 12:00:00Z"; some releases add fractions of a second.
 std::optional<std::int64_t> seconds_of(const std::string& text) {
@@ -202,12 +200,17 @@ control::fencing_event event_of(const xmlNode* entry) {
 // The newest events first. Pacemaker 2.1 and 3.0.1 have no function for them in common.
 control::fencing_status ask_fencer() {
     control::fencing_status result;
-    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> output(popen(history_command, "re"),
-                                                                 pclose);
+    const char* const path = secure_getenv("PATH");
+    const auto xml =
+        daemon::run_one({{"env", "TZ=UTC0",
+                          "PATH=" + std::string(path != nullptr ? path : "/usr/bin") + ":/usr/sbin",
+                          "stonith_admin", "--history", "*", "--verbose", "--timeout", "3",
+                          "--output-as", "xml"}},
+                        history_timeout)
+            .output;
     const std::unique_ptr<xmlDoc, void (*)(xmlDoc*)> document(
-        output
-            ? xmlReadFd(fileno(output.get()), nullptr, nullptr, XML_PARSE_NONET | XML_PARSE_NOERROR)
-            : nullptr,
+        xmlReadMemory(xml.data(), static_cast<int>(xml.size()), nullptr, nullptr,
+                      XML_PARSE_NONET | XML_PARSE_NOERROR),
         xmlFreeDoc);
     const xmlNode* const root = document ? xmlDocGetRootElement(document.get()) : nullptr;
     const auto status =

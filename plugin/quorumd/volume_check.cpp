@@ -70,8 +70,10 @@ std::string check_volumes(const quorum_config& config) {
                     options.path + ": " + format::no_slot_text(volume.slots(), node.node_id));
             }
         }
-        const auto closed =
-            daemon::why_closed_to_service(options.path, daemon::volume_access::write);
+        auto closed = daemon::why_closed_to_service(options.path, daemon::volume_access::write);
+        if (closed.empty() && !failure && volume.is_sealed()) {
+            closed = daemon::why_key_is_closed(config.key.file);
+        }
         if (!closed.empty()) {
             throw setup_error(exit_permission, closed);
         }

@@ -5,7 +5,6 @@
 
 #include <filesystem>
 
-#include "device/key_file.hpp"
 #include "diskhb/node_options.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
@@ -146,13 +145,14 @@ void survey_volume(plan_facts& input) {
             : "";
     const auto& key = input.config.key;
     const auto key_path = key_source(key.file, authkey_of(input.conf));
-    input.is_sealed = opened ? opened->superblock.is_sealed() : !key_path.empty();
+    // With a shell, one node adds a further ring for all, and could not give the others a key.
+    const bool is_alone = !input.wish.shell.empty() && input.config.rings.size() > 1;
+    input.is_sealed = opened ? opened->superblock.is_sealed()
+                             : key_path == key.file || (!key_path.empty() && !is_alone);
     input.authkey = input.is_sealed && key_path != key.file ? key_path : "";
-    const auto locked =
-        opened ? device::unlock(opened->superblock, {key_path, "", key.allows_unsealed})
-               : boost::system::error_code();
-    if (locked) {
-        input.volume_problem = volume_error(volume, locked).what();
+    const volume_key own{key_path.empty() ? key.file : key_path, "", key.allows_unsealed};
+    if (const auto locked = opened ? try_key(volume, opened->superblock, own) : std::nullopt) {
+        input.volume_problem = locked->what();
     }
     input.lacks_slots = false;
     look_at_slots(input);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/volume/volume_access.hpp"
-#include "device/key_file.hpp"
 
 #include <algorithm>
 
@@ -37,10 +36,18 @@ device::opened_volume open_for_reading(const std::string& path, const std::strin
 device::opened_volume open_with_key(const std::string& path, const volume_key& key,
                                     device::volume_use use, const std::string& cluster_name) {
     auto opened = open_as(path, cluster_name, use);
-    if (const auto error = device::unlock(opened.superblock, key)) {
-        throw volume_error(path, error);
+    if (const auto problem = try_key(path, opened.superblock, key)) {
+        throw setup_error(*problem);
     }
     return opened;
+}
+
+std::optional<setup_error> try_key(const std::string& path, format::superblock& volume,
+                                   const volume_key& key) {
+    const auto error = device::unlock(volume, key);
+    const bool is_usual = key.file == key_file_default || !volume.is_sealed();
+    return error ? std::optional(volume_error(is_usual ? path : path + ", with " + key.file, error))
+                 : std::nullopt;
 }
 
 volume_io::volume_io(std::string path, device::block_device& device, std::size_t bytes_max)

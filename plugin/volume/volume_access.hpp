@@ -4,9 +4,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "device/block_device.hpp"
+#include "device/key_file.hpp"
 #include "device/volume.hpp"
 #include "device/volume_error.hpp"
 #include "diskhb/error.hpp"
@@ -14,6 +16,7 @@
 namespace diskhb::cli {
 
 inline constexpr auto io_timeout = device::volume_timeout;
+using device::read_keys;
 using device::volume_error;
 
 std::unique_ptr<device::block_device> open_device(const std::string& path,
@@ -29,6 +32,10 @@ device::opened_volume open_for_reading(const std::string& path,
 device::opened_volume open_with_key(const std::string& path, const volume_key& key,
                                     device::volume_use use = device::volume_use::reading,
                                     const std::string& cluster_name = "");
+
+// Gives a sealed volume its key. Returns why not, if that fails.
+std::optional<setup_error> try_key(const std::string& path, format::superblock& volume,
+                                   const volume_key& key);
 
 // For a command with --key, which takes any volume.
 inline volume_key optional_key(const std::string& file) { return {file, "", true}; }

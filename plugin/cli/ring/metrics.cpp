@@ -340,7 +340,7 @@ void add_quorum_volume(const sampler& out, const control::quorum_volume& volume)
     out.total("losses", "Number of times the quorum volume was lost.", volume.times_lost);
     out.total("blocks_rejected",
               "Rejected blocks that are intact, but belong to another volume, slot or version, "
-              "or have a field out of range.",
+              "are forged, or have a field out of range.",
               volume.blocks_rejected);
 }
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "device/key_file.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/text.hpp"
@@ -104,7 +103,7 @@ void print_slot(const slot_report& report, bool all) {
 int run_dump(const dump_command& command) {
     auto volume = open_for_reading(command.path);
     // Without the key, the envelopes still tell which blocks are torn.
-    const auto locked = device::unlock(volume.superblock, optional_key(command.key));
+    const auto locked = try_key(command.path, volume.superblock, optional_key(command.key));
     control::dump_output output{
         {{}, printable(command.path)}, cli::output_of(volume.superblock), {}};
     std::size_t never_seen = 0;
@@ -122,7 +121,7 @@ int run_dump(const dump_command& command) {
     }
     fmt::print("{}", unused_slots_line(never_seen));
     if (locked) {
-        throw volume_error(command.path, locked);
+        throw setup_error(*locked);
     }
     return exit_ok;
 }

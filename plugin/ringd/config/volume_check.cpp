@@ -49,9 +49,9 @@ void check_same_slots(const receive_volume& area, const format::slot_map& theirs
 std::optional<checked_volume> look_at(const daemon_config& config, const std::string& path,
                                       access how) {
     device::path_source source(path, how);
+    const auto& key = config.rings.front().engine.key;
     const auto opened =
-        device::open_volume(source, "", device::volume_timeout, device::volume_use::writing,
-                            config.rings.front().engine.key);
+        device::open_volume(source, "", device::volume_timeout, device::volume_use::writing, key);
     if (opened.has_error() && opened.error() == boost::system::errc::no_such_file_or_directory) {
         return std::nullopt;
     }
@@ -67,8 +67,11 @@ std::optional<checked_volume> look_at(const daemon_config& config, const std::st
     }
     const auto needed =
         how == access::read_write ? daemon::volume_access::write : daemon::volume_access::read;
-    if (const auto why = daemon::why_closed_to_service(path, needed); !why.empty()) {
-        throw setup_error(exit_permission, why);
+    for (const auto& why : {daemon::why_closed_to_service(path, needed),
+                            found.is_sealed() ? daemon::why_key_is_closed(key.file) : ""}) {
+        if (!why.empty()) {
+            throw setup_error(exit_permission, why);
+        }
     }
     const auto slots = device::read_slots(*opened->device, found, format::block_kind::table,
                                           device::volume_timeout);
