@@ -316,8 +316,11 @@ void receiver::on_peer_block(peer_entry& peer, std::uint64_t now_ns) noexcept {
     peer.liveness.step(observed, now_ns);
     if (seen == news::beat || seen == news::farewell || seen == news::first_sight) {
         on_echo(peer, now_ns);
-        observer_->on_peer_block(peer.slot, peer.reader.incarnation(),
-                                 peer.reader.acknowledgement_of_us());
+        // A replay must not restart the numbers of messages: the peer would go on with its own.
+        if (peer.reader.is_trusted()) {
+            observer_->on_peer_block(peer.slot, peer.reader.incarnation(),
+                                     peer.reader.acknowledgement_of_us());
+        }
     }
     if (seen != news::none || peer.liveness.state() != state_before) {
         publish(peer, now_ns);
@@ -443,8 +446,11 @@ void receiver::finish_cycle(std::uint64_t log_bytes, std::uint64_t now_ns) noexc
         poll_.on_work(each.slot, work, log_bytes >= bulk_bytes, now_ns);
         has_data = has_data || log::has_data(work);
         unread = unread || each.reader.wanted(options_.read_bytes).has_value();
-        board_->set(each.slot, {each.reader.incarnation(), each.reader.next_sequence(),
-                                observer_->message_sequence_from(each.slot), each.reader.beat()});
+        // The observer's number is that of the last incarnation that it was told of.
+        const std::uint64_t delivered =
+            each.reader.is_trusted() ? observer_->message_sequence_from(each.slot) : 0;
+        board_->set(each.slot, {each.reader.incarnation(), each.reader.next_sequence(), delivered,
+                                each.reader.beat()});
         owes_answer = owes_answer || each.reader.frames_read() != each.frames_read;
         each.frames_read = each.reader.frames_read();
     }

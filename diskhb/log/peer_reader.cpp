@@ -93,6 +93,11 @@ peer_reader::news peer_reader::accept(const format::table_view& seen,
         follow(newcomer_of(seen, when), seen);
         return seen.state == format::node_state::running ? news::beat : news::farewell;
     }
+    // Before its clock is heeded: a replay may stay in the slot of a dead node for ever.
+    if (is_sealed() && seen.incarnation == newcomer_.header.incarnation &&
+        !before(newcomer_.header.sequence, seen.sequence)) {
+        return stale();
+    }
     // A node's clock keeps running from one incarnation to the next; only a reboot resets it. So a
     // block of another incarnation can also show that our clock has stopped, even if the reader
     // does not switch to that incarnation.
@@ -194,7 +199,7 @@ peer_reader::news peer_reader::accept_beat(const format::table_view& seen,
     clock_stood_still_ =
         age_.advance(seen.clock_ns, last_issued_ns_, when.done_ns) || clock_stood_still_;
     age_.on_echo(echoed_ns(seen));
-    if (!is_sealed() || is_proven()) {
+    if (is_trusted()) {
         met_ns_ = met_ns_.value_or(seen.clock_ns);
     }
     accepted_ns_ = when.done_ns;
@@ -373,8 +378,7 @@ void peer_reader::take_frames(std::span<const std::byte> area, std::uint64_t fir
         ++frames_read_;
         // Every start of either node loses such frames, as it loses those of the first block. They
         // have not expired, and must not raise an alarm.
-        if ((is_sealed() && !is_proven()) ||
-            (met_ns_ && *met_ns_ - found->submitted_ns <= options_.ttl_ns)) {
+        if (!is_trusted() || (met_ns_ && *met_ns_ - found->submitted_ns <= options_.ttl_ns)) {
             continue;
         }
         if (!is_deliverable(*found, now_ns)) {

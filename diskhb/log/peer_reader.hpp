@@ -102,6 +102,8 @@ class peer_reader {
     const format::acknowledgement& acknowledgement_of_us() const noexcept { return ack_; }
     // What the peer reports about itself in its last block.
     const format::node_statement& statement() const noexcept { return view_.statement; }
+    // False on a sealed volume as long as the blocks of incarnation() may be a replay.
+    bool is_trusted() const noexcept { return !is_sealed() || is_proven(); }
     // Whether a block that has this acknowledgement of the peer was written after we joined.
     bool is_fresh(const format::acknowledgement& of_peer) const noexcept;
     const node_note& note() const noexcept { return note_; }
