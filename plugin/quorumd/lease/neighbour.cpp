@@ -23,7 +23,7 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
         const bool is_full =
             shown.what == sighting::kind::intact && shown.block->brief_take_ms != 0;
         at.full_ring = is_full ? shown.block->ring : membership_id{};
-        at.linger_ms = proof ? shown.block->linger_ms : 0;
+        at.linger_ms = proof ? shown.block->linger_ms : at.linger_ms;  // damage must not shorten it
         sighted_ns_ = completed_ns;
     }
     if (shown.what != sighting::kind::intact) {
@@ -72,7 +72,7 @@ bool neighbour::is_news(const format::quorum_block& block, const std::optional<b
 void neighbour::take(const format::quorum_block& block, const std::optional<block_proof>& proof,
                      std::uint64_t now_ns) {
     if (!newest_ || newest_->incarnation != block.incarnation) {
-        floor_ns_ = taken_ns_;
+        floor_ns_ = std::max(floor_ns_, taken_ns_);
         proven_from_ = 0;
     }
     if (proven_from_ == 0 && (!proof || proof->made_ns > floor_ns_)) {
@@ -111,6 +111,10 @@ void neighbour::hear_of(const format::quorum_echo& echo, std::uint64_t now_ns) {
 }
 
 void neighbour::hint_at(std::uint64_t incarnation, std::uint64_t now_ns) noexcept {
+    // A replay can displace the hint at a real incarnation. A proof must then be later than both.
+    if (other_incarnation_ != 0 && other_incarnation_ != incarnation) {
+        floor_ns_ = std::max(floor_ns_, other_incarnation_ns_);
+    }
     other_incarnation_ = incarnation;
     other_incarnation_ns_ = now_ns;
 }

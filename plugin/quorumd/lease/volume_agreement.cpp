@@ -504,11 +504,13 @@ bool volume_agreement::may_vote_elsewhere(const neighbour& node,
     if (block == nullptr || node.has_said_farewell()) {
         return false;
     }
-    if (begun_ns_) {
-        return node.written_ns() >= *begun_ns_;
-    }
     const std::uint64_t linger_ns = std::uint64_t{node.linger_ms()} * 1'000'000;
-    return now_ns < node.sighted_ns() + std::max(options_.drop_ns, linger_ns);
+    const bool lingers = now_ns < node.sighted_ns() + std::max(options_.drop_ns, linger_ns);
+    if (!begun_ns_) {
+        return lingers;
+    }
+    // A replay in the slot of a dead node must not end our vote for ever.
+    return node.written_ns() >= *begun_ns_ && (lingers || node.is_fresh(node.heard()));
 }
 
 // Finds a member that has a quorum device but is not writing to our volumes, and so may be using

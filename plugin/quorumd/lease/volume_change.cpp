@@ -186,7 +186,7 @@ void volume_change::finish_leaving() {
 bool volume_change::is_beyond(slot_index slot, volume_direction towards) const noexcept {
     const neighbour& other = others_[slot];
     const std::uint64_t unchanged_ns = others_.unchanged_ns(slot, leaving_);
-    const bool goes_along = other.newest() != nullptr && !other.may_start_again() &&
+    const bool goes_along = other.is_fresh(other.heard()) && !other.may_start_again() &&
                             agreement_.may_go(other.newest()->volumes, towards);
     const bool is_silent = unchanged_ns >= other.sighted_ns() + others_.take_ns(slot);
     return goes_along || (unchanged_ns != 0 && (other.has_left() || is_silent));
