@@ -93,8 +93,9 @@ description describe(errc code) noexcept {
                     "the group diskhb and mode 640, and commands need root."};
         case errc::key_invalid:
             return {"key_invalid",
-                    "A key file must have 32 to 65536 bytes; copy /etc/diskhb/key from another "
-                    "node, or make a new one with openssl rand -hex 32."};
+                    "A key file must have 32 to 65536 bytes, and a list of keys 64 hexadecimal "
+                    "digits on each line; copy /etc/diskhb/key from another node, or make a new "
+                    "one with openssl rand -hex 32."};
         case errc::key_wrong:
             return {"key_wrong",
                     "The volume is sealed with a key that is not in the key file; copy "

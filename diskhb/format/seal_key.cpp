@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <boost/algorithm/hex.hpp>
+#include <cctype>
 
 #include "base/assert.hpp"
 #include "base/bytes.hpp"
@@ -39,12 +40,17 @@ void hkdf(std::span<const std::byte> secret, std::span<const std::byte> salt,
     DISKHB_ASSERT(is_done);
 }
 
-// Empty unless the content is a list of keys.
-std::vector<shared_key> listed_keys(std::string_view content) {
+// Empty unless the content is a list of keys. A list with a mistyped line, or with nothing but
+// comments, is an error: taken as a secret, it would be another key, or one that can be guessed.
+result<std::vector<shared_key>> listed_keys(std::string_view content) {
     constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
     constexpr std::string_view blanks = " \t\r";
     content.remove_prefix(content.starts_with(byte_order_mark) ? byte_order_mark.size() : 0);
+    const bool is_text = std::ranges::all_of(content, [](char each) {
+        return (each >= ' ' && each <= '~') || std::isspace(static_cast<unsigned char>(each)) != 0;
+    });
     std::vector<shared_key> keys;
+    bool has_other_line = false;
     while (!content.empty()) {
         auto line = content.substr(0, content.find('\n'));
         content.remove_prefix(std::min(content.size(), line.size() + 1));
@@ -56,11 +62,15 @@ std::vector<shared_key> listed_keys(std::string_view content) {
         line.remove_prefix(line.find_first_not_of(blanks));
         if (line.size() != 2 * seal_key_bytes ||
             line.find_first_not_of("0123456789abcdefABCDEF") != std::string_view::npos) {
-            return {};
+            has_other_line = true;
+            continue;
         }
         std::array<std::uint8_t, seal_key_bytes> bytes{};
         boost::algorithm::unhex(line.begin(), line.end(), bytes.begin());
         keys.push_back(std::make_shared<const seal_key>(bytes));
+    }
+    if (has_other_line ? !keys.empty() : keys.empty() && is_text) {
+        return errc::key_invalid;
     }
     return keys;
 }
@@ -92,10 +102,10 @@ result<std::vector<shared_key>> parse_keys(std::string_view content) {
         return errc::key_invalid;
     }
     auto keys = listed_keys(content);
-    if (keys.empty()) {
+    if (keys && keys->empty()) {
         std::array<std::uint8_t, seal_key_bytes> bytes{};
         hkdf(bytes_of(content), bytes_of("diskhb"), bytes_of("key"), bytes);
-        keys.push_back(std::make_shared<const seal_key>(bytes));
+        keys->push_back(std::make_shared<const seal_key>(bytes));
     }
     return keys;
 }

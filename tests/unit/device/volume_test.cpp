@@ -102,10 +102,10 @@ TEST_P(volume_on, that_needs_an_unknown_feature_is_refused_with_the_bit_number) 
 // A superblock copy left by an earlier format run must not make the volume usable.
 TEST_P(volume_on, that_needs_an_unknown_feature_is_refused_whatever_its_copy_says) {
     ASSERT_FALSE(write());
-    content.incompatible_features = 1;
+    content.incompatible_features = 2;
     format::encode_superblock(std::span(memory->bytes()).first(GetParam()), content, 0);
-    EXPECT_EQ(unknown_feature_bit(open_volume(source, "", 1s).error()), 0U);
-    EXPECT_EQ(unknown_feature_bit(read_superblocks(**source.open(), 1s).best().error()), 0U);
+    EXPECT_EQ(unknown_feature_bit(open_volume(source, "", 1s).error()), 1U);
+    EXPECT_EQ(unknown_feature_bit(read_superblocks(**source.open(), 1s).best().error()), 1U);
 }
 
 TEST_P(volume_on, with_an_unknown_read_only_feature_is_read_and_not_written) {

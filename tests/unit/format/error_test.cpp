@@ -20,6 +20,7 @@ const std::map<std::string, std::pair<errc, int>> every_error = {
     {"malformed", {errc::malformed, 8}},
     {"stale", {errc::stale, 9}},
     {"lapped", {errc::lapped, 10}},
+    {"forged", {errc::forged, 11}},
     {"full", {errc::full, 20}},
     {"too_long", {errc::too_long, 21}},
     {"window_shut", {errc::window_shut, 22}},
@@ -37,6 +38,12 @@ const std::map<std::string, std::pair<errc, int>> every_error = {
     {"other_measures", {errc::other_measures, 46}},
     {"format_1", {errc::format_1, 47}},
     {"slot_reassigned", {errc::slot_reassigned, 48}},
+    {"key_missing", {errc::key_missing, 50}},
+    {"key_denied", {errc::key_denied, 51}},
+    {"key_invalid", {errc::key_invalid, 52}},
+    {"key_wrong", {errc::key_wrong, 53}},
+    {"not_sealed", {errc::not_sealed, 54}},
+    {"unknown_seal", {errc::unknown_seal, 55}},
 };
 
 TEST(error, keeps_its_name_and_number) {
@@ -60,7 +67,7 @@ TEST(error, has_a_unique_one_sentence_message) {
 }
 
 TEST(error, with_an_unknown_value_is_reported_as_unknown) {
-    for (const int value : {0, 11, 19, 28, 49, 255, 384, -1}) {
+    for (const int value : {0, 12, 19, 28, 49, 56, 255, 384, -1}) {
         EXPECT_STREQ(error_name(static_cast<errc>(value)), "unknown") << value;
         EXPECT_EQ(error_category().message(value), "Unknown error.");
     }

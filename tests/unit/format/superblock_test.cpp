@@ -79,7 +79,9 @@ TEST(superblock, rejects_every_truncation) {
 }
 
 TEST(superblock, refuses_unknown_incompatible_features_by_their_number) {
-    for (unsigned bit = 0; bit < 64; ++bit) {
+    // Bit 0 is the seal, which needs a kind.
+    EXPECT_EQ(decoded(samples::with(sample_block(), 136, sealed_feature)), "malformed");
+    for (unsigned bit = 1; bit < 64; ++bit) {
         const std::uint64_t feature = 1ULL << bit;
         const auto refused = decode_superblock(samples::with(sample_block(), 136, feature), 0);
         ASSERT_FALSE(refused);
