@@ -73,7 +73,7 @@ clock_witness::news clock_witness::on_table(std::uint64_t offset, std::span<cons
         if (!is_new(its.last) || !is_new(its.newcomer)) {
             continue;
         }
-        const auto block = format::decode_table(bytes, geometry, volume_->volume_uuid, slot);
+        const auto block = format::decode_table(bytes, geometry, sealer_, slot);
         if (!block) {
             continue;
         }

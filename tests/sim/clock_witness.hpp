@@ -21,6 +21,7 @@ class clock_witness {
     clock_witness(std::uint32_t node_id, const format::superblock& volume, log::block_source source)
         : own_slot_(static_cast<format::slot_index>(node_id - 1)),
           volume_(&volume),
+          sealer_(volume),
           source_(source) {}
 
     // Call when a new process of the node starts to read these peers.
@@ -56,6 +57,7 @@ class clock_witness {
 
     format::slot_index own_slot_;
     const format::superblock* volume_;
+    format::sealer sealer_;
     log::block_source source_;
     std::map<format::slot_index, peer> peers_;
     std::uint64_t read_ns_ = 0;  // end of the last read

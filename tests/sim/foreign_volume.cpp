@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "support/sealed_volume.hpp"
+
 namespace diskhb::sim {
 
 foreign_volume::foreign_volume(test::sim_ring& ring, oracle& judge, std::uint64_t seed)
@@ -21,6 +23,7 @@ void foreign_volume::begin(foreign_content what,
         auto another = ring_->content();
         another.cluster_name = "other";
         another.volume_uuid[15] = static_cast<std::uint8_t>(another.volume_uuid[15] + 1);
+        another = test::sealed(another, another.key);
         for (const std::uint64_t offset :
              {std::uint64_t{0}, another.geometry.superblock_copy_offset()}) {
             format::encode_superblock(

@@ -19,6 +19,7 @@ struct settings {
     std::uint64_t only = 0;  // run only this seed; 0: run `count` seeds
     bool verbose = false;
     bool until_violation = false;
+    sealing seal;
     std::string again;  // command that repeats one seed
 };
 
@@ -77,7 +78,8 @@ std::uint64_t run_one_volume(const settings& wanted) {
                            one.datagrams_delivered, one.messages_delivered,
                            static_cast<double>(one.oldest_over_ttl_ns) / 1e6, one.settings);
     };
-    const auto [total, failed] = run_seeds<outcome>(wanted, simulate, line);
+    const auto [total, failed] = run_seeds<outcome>(
+        wanted, [&](std::uint64_t seed) { return simulate(seed, wanted.seal); }, line);
     fmt::print("{:.1f} s virtual; letters {}, datagrams delivered {}, messages delivered {}\n",
                static_cast<double>(total.virtual_ns) / 1e9, total.letters_sent,
                total.datagrams_delivered, total.messages_delivered);
@@ -87,6 +89,11 @@ std::uint64_t run_one_volume(const settings& wanted) {
                static_cast<double>(total.recovery_ns) / 1e6);
     for (std::size_t which = 0; which < fault_count; ++which) {
         fmt::print("  {:<18} {}\n", fault_name(static_cast<fault>(which)), total.faults[which]);
+    }
+    for (std::size_t which = 0; wanted.seal.has_intruder && which < total.intrusions.size();
+         ++which) {
+        fmt::print("  intruder: {:<9} {}\n", name_of(static_cast<diskhb::test::intrusion>(which)),
+                   total.intrusions[which]);
     }
     return failed;
 }
@@ -155,10 +162,14 @@ int main(int argc, char** argv) {
     app.add_flag("--sites", two_sites, "two sites that read each other from copies");
     app.add_flag("--channel", channel, "the two ends of a channel, with all faults");
     app.add_flag("--channel-cuts", channel_cuts, "the same, with cuts of the network alone");
+    app.add_flag("--sealed", wanted.seal.is_sealed, "one volume, which is sealed");
+    app.add_flag("--intruder", wanted.seal.has_intruder,
+                 "one volume, and a writer without the key");
     app.add_flag("--until-violation", wanted.until_violation, "end at the first seed that fails");
     app.add_flag("--verbose", wanted.verbose, "one line for each seed");
     CLI11_PARSE(app, argc, argv);
-    wanted.again = fmt::format("{}{}", argv[0],
+    wanted.again = fmt::format("{}{}{}{}", argv[0], wanted.seal.is_sealed ? " --sealed" : "",
+                               wanted.seal.has_intruder ? " --intruder" : "",
                                two_sites      ? " --sites"
                                : channel_cuts ? " --channel-cuts"
                                : channel      ? " --channel"

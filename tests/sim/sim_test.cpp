@@ -65,6 +65,51 @@ TEST(simulation, delivers_no_expired_frame_if_peers_reveal_a_clock_standstill) {
     EXPECT_EQ(total.excused.in_flight, 0U);
 }
 
+outcome simulate_seeds(sealing seal) {
+    outcome total;
+    for (std::uint64_t seed = 1; seed <= seeds_of(20, 600); ++seed) {
+        outcome one = simulate(seed, seal);
+        for (auto& violation : one.violations) {
+            violation += " (seed " + std::to_string(seed) + ")";
+        }
+        total.add(one);
+    }
+    return total;
+}
+
+TEST(sealed_simulation, delivers_nothing_wrong_and_recovers) {
+    const outcome total = simulate_seeds({.is_sealed = true});
+    EXPECT_EQ(total.violations, std::vector<std::string>());
+    EXPECT_GT(total.datagrams_delivered, 0U);
+    EXPECT_GT(total.messages_delivered, 0U);
+}
+
+TEST(sealed_simulation, loses_no_datagram_without_faults) {
+    for (std::uint64_t seed = 1; seed <= seeds_of(10, 100); ++seed) {
+        EXPECT_EQ(simulate_health(seed, {.is_sealed = true}).violations, std::vector<std::string>())
+            << "seed " << seed;
+    }
+}
+
+TEST(sealed_simulation, delivers_nothing_wrong_beside_an_intruder_and_recovers) {
+    const outcome total = simulate_seeds({.is_sealed = true, .has_intruder = true});
+    EXPECT_EQ(total.violations, std::vector<std::string>());
+    EXPECT_GT(total.datagrams_delivered, 0U);
+    if (seeds_of(20, 600) >= 20) {
+        EXPECT_EQ(std::ranges::count(total.intrusions, 0U), 0);
+    }
+}
+
+TEST(sealed_simulation, has_an_intruder_that_gets_through_without_the_seal) {
+    const auto is_forgery = [](const std::string& each) { return each.starts_with("damaged"); };
+    for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+        if (std::ranges::any_of(simulate(seed, {.has_intruder = true}).violations, is_forgery)) {
+            return;
+        }
+    }
+    ADD_FAILURE() << "no forged frame was delivered";
+}
+
 TEST(simulation, is_deterministic_for_a_given_seed) {
     for (std::uint64_t seed = 1; seed <= std::min<std::uint64_t>(10, seeds()); ++seed) {
         const auto first = simulate(seed);

@@ -5,20 +5,26 @@
 
 #include <algorithm>
 
+#include "support/sealed_volume.hpp"
+
 namespace diskhb::sim {
 
-simulation::simulation(std::uint64_t seed, fault_choice faults)
+simulation::simulation(std::uint64_t seed, fault_choice faults, sealing seal)
     : random_(test::mix(seed)),
-      plan_(draw_plan(random_, faults)),
-      ring_(test::small_superblock(
-          "sim", 256 * 1024,
-          static_cast<std::uint16_t>(std::max<std::uint64_t>(plan_.nodes, random_.between(2, 8))))),
+      plan_(draw_plan(random_, faults, seal)),
+      ring_(test::sealed(test::small_superblock("sim", 256 * 1024,
+                                                static_cast<std::uint16_t>(std::max<std::uint64_t>(
+                                                    plan_.nodes, random_.between(2, 8)))),
+                         seal.is_sealed ? test::key_from() : nullptr)),
       judge_(age_ns_most(plan_)),
       clients_(plan_.nodes),
       restarts_ns_(plan_.nodes, test::sim_never_ns),
       heals_ns_(plan_.nodes, test::sim_never_ns),
       foreign_(ring_, judge_, random_.next()),
       is_healthy_(faults != fault_choice::all) {
+    if (seal.has_intruder) {
+        add_intruder();
+    }
     for (std::uint32_t id = 1; id <= plan_.nodes; ++id) {
         nodes_.push_back(std::make_unique<virtual_node>(plan_of(id), ring_, judge_));
         restarts_ns_[id - 1] = ring_.now_ns() + random_.below(500 * ms);
@@ -64,6 +70,7 @@ node_plan simulation::plan_of(std::uint32_t id) {
         made.clock_rate_ppm = static_cast<std::int64_t>(random_.below(20'001)) - 10'000;
     }
     made.seed = random_.next();
+    made.intruder = intruder_ ? &*intruder_ : nullptr;
     return made;
 }
 
@@ -171,6 +178,10 @@ void simulation::advance(std::uint64_t end_ns) {
     if (!faults_ended_ && ring_.now_ns() >= next_trouble_ns_) {
         make_trouble();
     }
+    if (ring_.now_ns() >= next_intrusion_ns_) {
+        intruder_->strike();
+        next_intrusion_ns_ = ring_.now_ns() + random_.below(second);
+    }
     if (ring_.now_ns() >= rest_begins_ns_) {
         rest_others();
     }
@@ -188,7 +199,7 @@ void simulation::advance(std::uint64_t end_ns) {
         next_ns = nodes_[index]->is_up() ? std::min(next_ns, clients_[index].next_ns) : next_ns;
     }
     if (!faults_ended_) {
-        next_ns = std::min({next_ns, next_trouble_ns_, rest_begins_ns_});
+        next_ns = std::min({next_ns, next_trouble_ns_, rest_begins_ns_, next_intrusion_ns_});
     }
     ring_.clock().advance_to(next_ns);
 }
@@ -275,6 +286,11 @@ void simulation::end_faults() {
     faults_ended_ = true;
     foreign_.end(nodes_);
     put_back_ns_ = test::sim_never_ns;
+    if (intruder_) {
+        intruder_->leave();
+        outcome_.intrusions = intruder_->counts();
+        next_intrusion_ns_ = test::sim_never_ns;
+    }
     // A misdirected write may have overwritten a superblock. In that case no node would write
     // again.
     ring_.write_superblocks();
@@ -400,10 +416,12 @@ void simulation::check_rules() {
     }
 }
 
-outcome simulate(std::uint64_t seed) { return simulation(seed, fault_choice::all).run(); }
+outcome simulate(std::uint64_t seed, sealing seal) {
+    return simulation(seed, fault_choice::all, seal).run();
+}
 
-outcome simulate_health(std::uint64_t seed) {
-    return simulation(seed, fault_choice::none).run_healthy();
+outcome simulate_health(std::uint64_t seed, sealing seal) {
+    return simulation(seed, fault_choice::none, seal).run_healthy();
 }
 
 outcome simulate_standstills(std::uint64_t seed) {

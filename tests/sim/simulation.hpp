@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "oracle.hpp"
+#include "support/sim_intruder.hpp"
 
 namespace diskhb::sim {
 
@@ -51,6 +52,7 @@ struct outcome {
     std::array<std::uint64_t, fault_count> faults{};
     // By fault: the number of seeds that enabled it, whether it occurred or not.
     std::array<std::uint64_t, fault_count> drawn{};
+    test::intrusion_counts intrusions{};
     void note_drawn(const std::vector<fault>& faults_drawn);
     std::uint64_t nodes = 0;
     std::uint64_t letters_sent = 0;
@@ -68,10 +70,15 @@ struct outcome {
     void add(const outcome& other);
 };
 
+struct sealing {
+    bool is_sealed = false;
+    bool has_intruder = false;  // a writer without the key changes the volume during the faults
+};
+
 // Deterministic: the same seed gives the same outcome.
-outcome simulate(std::uint64_t seed);
+outcome simulate(std::uint64_t seed, sealing seal = {});
 // Simulates a cluster without faults and with a moderate load: every datagram must arrive.
-outcome simulate_health(std::uint64_t seed);
+outcome simulate_health(std::uint64_t seed, sealing seal = {});
 // Simulates a cluster in which the only fault is that one node at a time is paused while the others
 // continue. Frames that are too old may then be delivered only by a read that was under way when
 // the node was paused.

@@ -7,6 +7,42 @@
 
 namespace diskhb::sim {
 
+void simulation::add_intruder() {
+    test::sim_intruder::options chosen;
+    chosen.geometry = ring_.content().geometry;
+    chosen.volume_uuid = ring_.content().volume_uuid;
+    chosen.nodes = static_cast<format::slot_index>(plan_.nodes);
+    chosen.longest_ns = 3 * second;
+    chosen.forge = [this](format::slot_index, format::slot_index slot, std::span<std::byte> block,
+                          const format::sealer& as) { forge(slot, block, as); };
+    intruder_.emplace(ring_.volume(), std::move(chosen), random_.next());
+    next_intrusion_ns_ = ring_.now_ns() + second;
+}
+
+// Replaces the inline frames by one that nobody has sent. The intruder is granted the knowledge of
+// the real block, so that nothing but the seal tells the two apart.
+void simulation::forge(format::slot_index slot, std::span<std::byte> block,
+                       const format::sealer& as) {
+    const format::geometry& geometry = ring_.content().geometry;
+    const format::sealer volume(ring_.content());
+    const auto real = format::decode_table(block, geometry, volume, slot);
+    if (!real) {
+        return;
+    }
+    std::vector<format::acknowledgement> acks;
+    for (format::slot_index each = 0; each < geometry.slots; ++each) {
+        acks.push_back(format::acknowledgement_of(*real, each));
+    }
+    const std::array<std::byte, 100> payload{};
+    std::vector<std::byte> frames(format::frame_bytes(payload.size()));
+    std::size_t used = 0;
+    format::append_frame(
+        frames, used, {format::every_slot, format::frame_kind::datagram, real->clock_ns, payload});
+    format::table_header header = *real;
+    header.head_sequence += real->inline_count;
+    format::encode_table(block, geometry, as, header, acks, frames, 1, {}, slot);
+}
+
 void simulation::make_trouble() {
     const std::uint64_t now_ns = ring_.now_ns();
     next_trouble_ns_ = now_ns + 1 + random_.below(2 * plan_.trouble_every_ns);

@@ -47,6 +47,9 @@ void outcome::add(const outcome& other) {
         faults[which] += other.faults[which];
         drawn[which] += other.drawn[which];
     }
+    for (std::size_t which = 0; which < intrusions.size(); ++which) {
+        intrusions[which] += other.intrusions[which];
+    }
     nodes += other.nodes;
     letters_sent += other.letters_sent;
     datagrams_delivered += other.datagrams_delivered;

@@ -99,7 +99,7 @@ void draw_budget(plan& made, test::sim_random& random, fault_choice faults) {
 
 }  // namespace
 
-plan draw_plan(test::sim_random& random, fault_choice faults) {
+plan draw_plan(test::sim_random& random, fault_choice faults, sealing seal) {
     plan made;
     draw_settings(made, random);
     draw_faults(made, random);
@@ -119,10 +119,21 @@ plan draw_plan(test::sim_random& random, fault_choice faults) {
         }
     }
     draw_budget(made, random, faults);
+    made.seal = seal;
+    if (seal.has_intruder) {
+        made.nodes = std::min<std::uint64_t>(made.nodes, 4);
+        made.fault_ns += 3 * second;
+        // Delayed blocks can hide a standstill from the node, and then no bound holds.
+        std::erase(made.troubles, fault::standstill);
+        made.troubles.push_back(fault::farewell);  // gives the intruder incarnations to replay
+    }
     return made;
 }
 
 std::uint64_t age_ns_most(const plan& drawn) {
+    if (drawn.seal.has_intruder) {
+        return 2 * (drawn.ttl_ns + drawn.timeout_ns) * 26 / 25 + 10 * ms;
+    }
     const double stale_rate = drawn.io_rates.at(static_cast<std::size_t>(test::sim_fault::stale));
     return drawn.ttl_ns + drawn.ttl_ns / 25 + 10 * ms + drawn.slow_ns +
            (stale_rate > 0 ? 2 * (drawn.beat_ns + drawn.slow_ns) : 0);

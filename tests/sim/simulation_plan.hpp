@@ -25,18 +25,20 @@ struct plan {
     std::vector<fault> troubles;  // the faults that affect whole nodes or the volume
     bool clocks_differ = false;
     bool numbers_wrap = false;
+    sealing seal;
     node_options options;
 };
 
 enum class fault_choice { all, standstills, none };
 
-plan draw_plan(test::sim_random& random, fault_choice faults);
+plan draw_plan(test::sim_random& random, fault_choice faults, sealing seal = {});
 
 // Maximum age at which a datagram may be delivered. It exceeds the TTL, because the computed age
 // bound can be too low (log/age_bound.hpp), for two reasons. If a device becomes slow and stays
 // slow, the bound is too low by the increase in latency, because the computed delay decays to allow
 // for clock rates that differ by up to 2 %. If a device returns old blocks (here up to two writes
-// old), the bound is too low by the time for which the new block was not visible.
+// old), the bound is too low by the time for which the new block was not visible. An intruder can
+// delay blocks at will, so only the bound by the echo holds beside it.
 std::uint64_t age_ns_most(const plan& drawn);
 
 // The plan as text.

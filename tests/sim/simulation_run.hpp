@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "foreign_volume.hpp"
@@ -14,7 +15,7 @@ namespace diskhb::sim {
 
 class simulation {
   public:
-    simulation(std::uint64_t seed, fault_choice faults);
+    simulation(std::uint64_t seed, fault_choice faults, sealing seal = {});
     outcome run();
     outcome run_healthy();
     outcome run_standstills();
@@ -38,6 +39,8 @@ class simulation {
     void act(std::size_t index);
     void send_something(virtual_node& from);
     std::size_t draw_size();
+    void add_intruder();
+    void forge(format::slot_index slot, std::span<std::byte> block, const format::sealer& as);
     void make_trouble();
     void befall(fault which, virtual_node& target);
     void befall_time_or_place(fault which, virtual_node& target);
@@ -59,6 +62,8 @@ class simulation {
     plan plan_;
     test::sim_ring ring_;
     oracle judge_;
+    std::optional<test::sim_intruder> intruder_;
+    std::uint64_t next_intrusion_ns_ = test::sim_never_ns;
     std::vector<std::unique_ptr<virtual_node>> nodes_;
     std::vector<client> clients_;
     std::vector<std::uint64_t> restarts_ns_;  // by node; when a stopped node restarts

@@ -140,7 +140,8 @@ void virtual_node::on_write(std::span<const std::byte> bytes) {
     write_judge_.on_write(bytes, clock_.now_ns());
     const format::superblock& volume = process_->engine.get()->superblock();
     const auto slot = static_cast<format::slot_index>(id() - 1);
-    if (const auto block = format::decode_table(bytes, volume.geometry, volume.volume_uuid, slot)) {
+    if (const auto block =
+            format::decode_table(bytes, volume.geometry, write_judge_.sealer(), slot)) {
         for (reading_place& each : areas_) {
             each.witness.on_own_block(*block);
         }
@@ -149,6 +150,9 @@ void virtual_node::on_write(std::span<const std::byte> bytes) {
 }
 
 void virtual_node::on_read(const test::finished_read& read) {
+    if (plan_.intruder != nullptr) {
+        plan_.intruder->change(format::default_slot(id()), read.offset, read.bytes);
+    }
     const auto place = std::ranges::find_if(
         areas_, [&](const reading_place& each) { return each.port.get() == read.port; });
     const format::superblock& volume = place->ring->content();
@@ -187,6 +191,9 @@ void virtual_node::start() {
         auto peers = peer_ids();
         std::erase_if(peers, [&](std::uint32_t peer) { return area_of(peer) != area; });
         areas_[area].witness.begin(peers);
+    }
+    if (plan_.intruder != nullptr) {
+        plan_.intruder->ambush(format::default_slot(id()));
     }
     process_ = std::make_unique<process>(*this);
 }

@@ -10,6 +10,7 @@
 #include "clock_witness.hpp"
 #include "engine/ring_engine.hpp"
 #include "oracle.hpp"
+#include "support/sim_intruder.hpp"
 #include "support/sim_ring.hpp"
 #include "write_judge.hpp"
 
@@ -59,6 +60,7 @@ struct node_plan {
     std::uint64_t clock_offset_ns = 0;
     std::int64_t clock_rate_ppm = 0;
     std::uint64_t seed = 0;
+    test::sim_intruder* intruder = nullptr;  // on the send volume; there are no copies then
 };
 
 class virtual_node {

@@ -11,8 +11,7 @@ namespace diskhb::sim {
 
 void write_judge::on_write(std::span<const std::byte> bytes, std::uint64_t now_ns) {
     const auto slot = static_cast<format::slot_index>(node_id_ - 1);
-    if (const auto block =
-            format::decode_table(bytes, volume_.geometry, volume_.volume_uuid, slot)) {
+    if (const auto block = format::decode_table(bytes, volume_.geometry, sealer(), slot)) {
         on_frames(block->incarnation, block->head_sequence, block->inline_frames, now_ns);
         return;
     }
@@ -22,7 +21,7 @@ void write_judge::on_write(std::span<const std::byte> bytes, std::uint64_t now_n
         return;
     }
     const format::batch_identity identity{volume_.volume_uuid, slot, fields->incarnation,
-                                          fields->place};
+                                          fields->place, &sealer()};
     if (const auto batch = format::decode_batch(bytes, volume_.geometry, identity)) {
         on_frames(fields->incarnation, batch->first_sequence, batch->frames, now_ns);
     } else {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 
+#include "format/sealer.hpp"
 #include "format/superblock.hpp"
 #include "oracle.hpp"
 
@@ -19,7 +20,11 @@ class write_judge {
         : judge_(&judge), node_id_(node_id), ttl_ns_(ttl_ns) {}
 
     // Called before the first write of a process.
-    void on_volume(const format::superblock& found) { volume_ = found; }
+    void on_volume(const format::superblock& found) {
+        volume_ = found;
+        sealer_.emplace(found);
+    }
+    const format::sealer& sealer() const { return *sealer_; }
 
     // now_ns: by the node's clock.
     void on_write(std::span<const std::byte> bytes, std::uint64_t now_ns);
@@ -32,6 +37,7 @@ class write_judge {
     std::uint32_t node_id_;
     std::uint64_t ttl_ns_;
     format::superblock volume_;
+    std::optional<format::sealer> sealer_;
     std::uint64_t incarnation_ = 0;
     std::optional<std::uint64_t> next_sequence_;  // of the first frame not yet written
 };

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Simulated devices and volumes, in memory and in virtual time.
-add_library(diskhb_test_support STATIC sim_device.cpp sim_volume.cpp source_path.cpp)
+add_library(diskhb_test_support STATIC sim_device.cpp sim_intruder.cpp sim_volume.cpp source_path.cpp)
 use_headers(diskhb_library_headers diskhb_test_support)
 # Only this source depends on the place of the checkout, so ccache can reuse all others.
 set_source_files_properties(source_path.cpp PROPERTIES COMPILE_DEFINITIONS DISKHB_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

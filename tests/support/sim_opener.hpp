@@ -35,12 +35,13 @@ class sim_opener final : public engine::volume_opener {
                                                         ring_->content().cluster_name)) {
             return error;
         }
+        found->key = ring_->content().key;
         engine::volume_identity identity(*found, bytes.first(found->geometry.block_bytes),
                                          volume.place());
         const format::geometry& geometry = found->geometry;
         format::slot_map slots(geometry.slots);
         slots.note_table(bytes.subspan(geometry.table_offset(), geometry.table_bytes()),
-                         format::block_kind::table, geometry, found->volume_uuid);
+                         format::block_kind::table, geometry, format::sealer(*found));
         return engine::opened_queue{std::move(*found), std::move(identity),
                                     ring_->open(port_, slot_, depth, tally_), slots};
     }

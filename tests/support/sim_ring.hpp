@@ -23,7 +23,7 @@ struct finished_read {
     const sim_port* port = nullptr;
     std::uint64_t begun_ns = 0;  // in virtual time
     std::uint64_t offset = 0;
-    std::span<const std::byte> bytes;
+    std::span<std::byte> bytes;
 };
 
 // Counts the writes through all queues of one process.

@@ -140,6 +140,16 @@ else()
     gtest_discover_tests(single_threaded_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
 endif()
 
+# A separate program, since a process that has read a key can no longer be traced or dumped.
+add_executable(seal_tests device/key_file_test.cpp engine/node_seal_test.cpp
+    engine/receiver_seal_test.cpp format/seal_test.cpp log/peer_reader_seal_test.cpp
+    quorumd/lease/lease_seal_test.cpp)
+target_link_libraries(seal_tests PRIVATE diskhb_test_support diskhb_quorumd_lease
+    GTest::gtest GTest::gmock GTest::gtest_main)
+use_headers(diskhb_test_headers seal_tests)
+target_compile_options(seal_tests PRIVATE -Og -Wno-restrict)
+gtest_discover_tests(seal_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+
 # A separate program, since it replaces operator new, which sanitizers do as well.
 if(NOT DISKHB_SANITIZE)
     add_executable(allocation_tests engine/no_allocation.cpp engine/counting_allocator.cpp)

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Simulates the quorum lease: many nodes, volumes and votequorum in one process.
 add_executable(quorum_sim main.cpp machine.cpp machine_io.cpp machine_volumes.cpp trial.cpp
-    world.cpp world_change.cpp world_faults.cpp world_heal.cpp world_network.cpp world_volumes.cpp)
+    world.cpp world_change.cpp world_faults.cpp world_heal.cpp world_intruder.cpp
+    world_network.cpp world_volumes.cpp)
 each_by_itself(machine.cpp trial.cpp world.cpp world_change.cpp world_faults.cpp)
 use_headers(diskhb_library_headers quorum_sim)
 target_link_libraries(quorum_sim PRIVATE diskhb_quorumd_lease diskhb_test_support CLI11::CLI11)
@@ -15,7 +16,12 @@ if(DISKHB_SANITIZE)
 endif()
 add_test(NAME quorum_sim.seeds COMMAND quorum_sim ${quorum_sim_seeds} --soak-seeds 10000)
 add_test(NAME quorum_sim.replay COMMAND quorum_sim --seed 17)
-set_tests_properties(quorum_sim.seeds quorum_sim.replay PROPERTIES
+add_test(NAME quorum_sim.sealed COMMAND quorum_sim --sealed --seeds 20 --soak-seeds 1000)
+add_test(NAME quorum_sim.intruder
+    COMMAND quorum_sim --sealed --intruder --all-faults --seeds 30 --soak-seeds 1000)
+add_test(NAME quorum_sim.intruder_without_seal COMMAND quorum_sim --intruder --seeds 30)
+set_tests_properties(quorum_sim.seeds quorum_sim.replay quorum_sim.sealed quorum_sim.intruder
+    quorum_sim.intruder_without_seal PROPERTIES
     ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 900 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
 # Gives the lease timeouts that are too short: the simulation must then find a violation. Excludes
 # the faults that end votes before the timeouts matter.

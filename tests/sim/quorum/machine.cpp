@@ -452,6 +452,9 @@ void machine::start_daemon(std::uint64_t now_ns) {
     daemon_->wake_ns = local_ns;
     daemon_->next_poll_ns = never_ns;
     seen_since_.clear();
+    if (own_.intruder != nullptr) {
+        own_.intruder->ambush(options.slot);
+    }
     trace("daemon starts", options.incarnation);
 }
 

@@ -19,7 +19,9 @@
 #include "plugin/quorumd/lease/poll_plan.hpp"
 #include "plugin/quorumd/lease/withdrawal.hpp"
 #include "plugin/quorumd/volume/volume_guard.hpp"
+#include "support/sealed_volume.hpp"
 #include "support/sim_device.hpp"
+#include "support/sim_intruder.hpp"
 #include "votequorum_stand_in.hpp"
 
 namespace diskhb::quorum_sim {
@@ -41,6 +43,8 @@ struct settings {
     std::uint64_t rotation_max_ns = 0;  // longest rotation of the token while it is not lost
     bool compares_volumes = false;      // the daemon compares its volumes with those of other nodes
     std::int64_t slew_ppm = 0;          // by how much NTP makes Corosync's timers run fast
+    format::shared_key key;             // null: the volumes are unsealed
+    test::sim_intruder* intruder = nullptr;  // on the first volume
 };
 
 // The volumes in a daemon's configuration file, as bit masks: bit i is volume i of the world.
@@ -110,6 +114,8 @@ class machine {
     // any volume that later takes the place of an accepted one.
     std::uint64_t took_volume_ns() const noexcept { return took_volume_ns_; }
     void crash(std::uint64_t now_ns);
+    // REQUIRES: the node is down.
+    void configure(const settings& own) { own_ = own; }
     void boot(std::uint64_t now_ns, bool with_daemon = true);
     void freeze() noexcept { is_frozen_ = true; }
     void thaw(std::uint64_t now_ns);
@@ -284,7 +290,7 @@ void exchange_devices(std::span<const std::unique_ptr<machine>> machines, std::v
 // returns the offset of the superblock's copy on the simulated devices, which have no logs.
 format::superblock superblock_of(std::uint16_t slots, std::uint8_t uuid);
 std::uint64_t copy_place(const format::geometry& geometry) noexcept;
-void write_superblocks(test::sim_volume& volume, std::uint16_t slots, std::uint8_t uuid,
+void write_superblocks(test::sim_volume& volume, const settings& common, std::uint8_t uuid,
                        const char* name);
 
 }  // namespace diskhb::quorum_sim

@@ -30,12 +30,13 @@ std::uint64_t copy_place(const format::geometry& geometry) noexcept {
     return geometry.quorum_offset() + geometry.table_bytes();
 }
 
-void write_superblocks(test::sim_volume& volume, std::uint16_t slots, std::uint8_t uuid,
+void write_superblocks(test::sim_volume& volume, const settings& common, std::uint8_t uuid,
                        const char* name) {
     const auto bytes = volume.bytes();
-    format::superblock content = superblock_of(slots, uuid);
+    format::superblock content = superblock_of(common.slots, uuid);
     const format::geometry& geometry = content.geometry;
     content.cluster_name = name;
+    content = test::sealed(content, common.key);
     format::encode_superblock(bytes.first(geometry.block_bytes), content, 0);
     format::encode_superblock(bytes.subspan(copy_place(geometry), geometry.block_bytes), content,
                               geometry.superblock_copy_offset());
@@ -84,7 +85,7 @@ void machine::perform(unsigned index, volume_step next, std::uint64_t local_ns) 
             break;
         case volume_step::write_block: {
             const auto& superblock = volume.guard.superblock();
-            encode_quorum(volume.block->span(), superblock.geometry, superblock.volume_uuid,
+            encode_quorum(volume.block->span(), superblock.geometry, volume.reader->sealer(),
                           volume.content);
             submit_step(index,
                         {device::operation::write,
@@ -149,11 +150,17 @@ volume_step machine::complete(unsigned index, int error, std::uint64_t local_ns)
                 }
                 return next;
             }
-            volume.reader.emplace(found->geometry, found->volume_uuid);
+            volume.reader.emplace(found->geometry, format::sealer(found->volume_uuid, own_.key));
             volume.table.emplace(found->geometry.table_bytes());
             return volume.guard.opened(*found, {});
         }
         case volume_step::read_table:
+            if (own_.intruder != nullptr && volume.place == 0) {
+                own_.intruder->change(static_cast<format::slot_index>(index_),
+                                      volume.guard.superblock().geometry.quorum_offset(),
+                                      volume.table->span());
+                volume.is_clean = false;
+            }
             volume.shown = volume.reader->read(std::as_const(*volume.table).span());
             return volume.guard.read_table(volume.shown, volume.reader->slots(), local_ns);
         default:

@@ -4,6 +4,8 @@
 //   quorum_sim --seeds 10000                 runs the seeds 0 to 9999, on all processors
 //   quorum_sim --seed 17 --trace             runs one seed and prints its events
 //   quorum_sim --seeds 2000 --wrong-timeout  exits with 0 if it finds a violation
+//   quorum_sim --sealed --intruder           a writer without the key on one of three volumes
+//   quorum_sim --intruder                    exits with 0 if that writer gets two votes
 #include <fmt/core.h>
 
 #include <CLI/CLI.hpp>
@@ -25,7 +27,7 @@ using namespace diskhb::quorum_sim;
 // which also ask "always one?".
 run_result run_seed(const run_options& how) {
     run_result result = how.only == "trial" ? run_result() : world(how).run();
-    if (how.only != "chaos" && result.violation.empty()) {
+    if (how.only != "chaos" && !how.has_intruder && result.violation.empty()) {
         run_trial(how, result);
     }
     return result;
@@ -34,6 +36,7 @@ run_result run_seed(const run_options& how) {
 struct totals {
     std::uint64_t runs = 0;
     std::uint64_t violations = 0;
+    std::uint64_t two_votes = 0;
     std::uint64_t votes_given = 0;
     std::uint64_t blind_votes = 0;
     std::uint64_t formatted_votes = 0;
@@ -48,10 +51,12 @@ struct totals {
     std::array<std::uint64_t, world_fault_count> seeds_on{};
     std::map<std::string, std::uint64_t> trial_faults;
     std::array<std::uint64_t, diskhb::test::sim_fault_count> device_faults{};
+    diskhb::test::intrusion_counts intrusions{};
 
     void add(const run_result& result) {
         ++runs;
         violations += result.violation.empty() ? 0 : 1;
+        two_votes += result.violation.starts_with("two rings have the vote") ? 1 : 0;
         votes_given += result.votes_given;
         blind_votes += result.blind_votes;
         formatted_votes += result.formatted_votes;
@@ -75,6 +80,19 @@ struct totals {
         for (std::size_t i = 0; i < device_faults.size(); ++i) {
             device_faults[i] += result.device_faults[i];
         }
+        for (std::size_t i = 0; i < intrusions.size(); ++i) {
+            intrusions[i] += result.intrusions[i];
+        }
+    }
+
+    // Returns whether every kind occurred.
+    bool print_intrusions() const {
+        fmt::print("{} runs had two votes; blocks that the intruder changed:\n", two_votes);
+        for (std::size_t i = 0; i < intrusions.size(); ++i) {
+            fmt::print("  {:<15} {:>10}\n", name_of(static_cast<diskhb::test::intrusion>(i)),
+                       intrusions[i]);
+        }
+        return std::ranges::count(intrusions, 0U) == 0;
     }
 
     // Prints the totals. Returns whether every kind of fault occurred and was enabled in at least a
@@ -164,6 +182,9 @@ int main(int argc, char** argv) {
     app.add_flag("--wrong-timeout", how.lies_about_timeout,
                  "tell the lease a device timeout and a detection that are too short; fail unless "
                  "that is found out");
+    app.add_flag("--sealed", how.is_sealed, "seal the volumes");
+    app.add_flag("--intruder", how.has_intruder,
+                 "add a writer without the key; without --sealed, fail unless it gets two votes");
     app.add_flag("--all-faults", needs_all_faults, "fail unless every kind of fault happened");
     app.add_option("--without", without, "kinds of faults that shall not happen");
     app.add_option("--only", how.only, "only overlapping faults, or only single ones")
@@ -191,12 +212,18 @@ int main(int argc, char** argv) {
     }
     const auto begin = std::chrono::steady_clock::now();
     const totals sum = run_all(first, seeds, how, jobs, until_violation);
-    const bool all_faults = sum.print(how);
+    bool all_faults = sum.print(how);
+    if (how.has_intruder) {
+        all_faults = sum.print_intrusions();
+    }
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
     fmt::print("{:.1f} s on {} threads\n", took.count(), jobs);
     if (needs_all_faults && !all_faults) {
         fmt::print("a kind of fault never happened\n");
         return 1;
+    }
+    if (how.has_intruder && !how.is_sealed) {
+        return sum.two_votes != 0 ? 0 : 1;
     }
     return (sum.violations != 0) == how.lies_about_timeout ? 0 : 1;
 }

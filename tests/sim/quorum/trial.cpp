@@ -94,6 +94,7 @@ trial::trial(const run_options& options, run_result& result)
     common_.poll_slow_ns = 20 * ms;
     common_.rotation_max_ns = 5 * ms;
     common_.compares_volumes = true;
+    common_.key = options.is_sealed ? test::key_from() : nullptr;
     common_.ties.by = static_cast<quorumd::tie_breaker::rule>(random_.below(2));
     detection_ns_ = in_ns(times.detection);
     build();
@@ -104,7 +105,7 @@ void trial::build() {
     for (unsigned volume = 0; volume <= volume_count_; ++volume) {
         volumes_.push_back(std::make_shared<test::sim_volume>(
             clock_, copy_place(geometry) + geometry.block_bytes, 4096));
-        write_superblocks(*volumes_.back(), common_.slots, static_cast<std::uint8_t>(volume + 1),
+        write_superblocks(*volumes_.back(), common_, static_cast<std::uint8_t>(volume + 1),
                           cluster_name);
     }
     test::sim_latency latency;

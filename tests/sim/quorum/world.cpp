@@ -38,7 +38,11 @@ void world::choose_settings() {
         rates_[kind] = options_.without[kind] ? 0 : rates_[kind];
         result_.faults_on[kind] = rates_[kind] != 0;
     }
+    if (options_.has_intruder) {
+        choose_for_intruder();
+    }
     choose_volumes();
+    common_.key = options_.is_sealed ? test::key_from() : nullptr;
     common_.slots = static_cast<std::uint16_t>(nodes_);
     geometry_ = superblock_of(common_.slots, 0).geometry;
     volume_bytes_ = copy_place(geometry_) + geometry_.block_bytes;
@@ -92,7 +96,7 @@ settings world::settings_of_node() {
 }
 
 void world::write_superblocks(test::sim_volume& volume, std::uint8_t uuid, const char* name) const {
-    quorum_sim::write_superblocks(volume, common_.slots, uuid, name);
+    quorum_sim::write_superblocks(volume, common_, uuid, name);
 }
 
 void world::build() {
@@ -106,7 +110,10 @@ void world::build() {
     for (double& rate : fault_rates) {
         rate = random_.chance(0.5) ? 0.0005 * static_cast<double>(random_.between(1, 60)) : 0;
     }
-    fault_rates[static_cast<std::size_t>(sim_fault::hang)] *= 0.1;
+    fault_rates[static_cast<std::size_t>(sim_fault::hang)] *= options_.has_intruder ? 0 : 0.1;
+    if (options_.has_intruder) {
+        add_intruder();
+    }
     test::sim_latency latency;
     latency.read_ns_max = random_.between(1, 20) * ms;
     latency.write_ns_max = random_.between(1, 20) * ms;
@@ -116,7 +123,8 @@ void world::build() {
     for (unsigned node = 0; node < nodes_; ++node) {
         for (unsigned volume = 0; volume < volume_count_; ++volume) {
             auto port = std::make_shared<test::sim_port>(volumes_[volume], random_.next());
-            port->set_latency(latency);
+            // The intruder's volume answers first.
+            port->set_latency(intruder_ && volume == 0 ? test::sim_latency() : latency);
             for (std::size_t kind = 0; kind < test::sim_fault_count; ++kind) {
                 port->set_rate(static_cast<sim_fault>(kind), fault_rates[kind]);
             }
@@ -170,7 +178,7 @@ run_result world::run() {
         }
     }
     note_membership();
-    chaos_end_ns_ = clock_.now_ns() + start_ns + chaos_ns;
+    chaos_end_ns_ = clock_.now_ns() + start_ns + chaos_ns + (intruder_ ? chaos_ns / 2 : 0);
     schedule(start_ns, {});
     if (result_.faults_on[static_cast<std::size_t>(world_fault::last_killed)]) {
         event lonely;
@@ -185,6 +193,10 @@ run_result world::run() {
     }
     while (result_.violation.empty() && clock_.now_ns() < chaos_end_ns_) {
         run_until(chaos_end_ns_);
+    }
+    if (intruder_) {
+        intruder_->leave();
+        result_.intrusions = intruder_->counts();
     }
     heal();
     const std::uint64_t healed_ns = clock_.now_ns();
@@ -271,7 +283,7 @@ void world::check_votes() {
             last_votes_[node] = each.has_vote();
             result_.votes_given += each.has_vote() ? 1 : 0;
         }
-        if (!each.breach().empty()) {
+        if (!each.breach().empty() && !wants_two_votes()) {
             fail(each.breach());
         }
         for (unsigned before = 0; before < node; ++before) {
@@ -325,7 +337,7 @@ bool world::check_pair(const machine& first, const machine& other) {
                          other.ring().sequence, now_ns));
     }
     const bool is_blind = first.is_blind_to(other) || other.is_blind_to(first);
-    if (first.may_vote(now_ns) && other.may_vote(now_ns) && !is_blind) {
+    if (first.may_vote(now_ns) && other.may_vote(now_ns) && !is_blind && !wants_two_votes()) {
         fail(fmt::format("two rings may vote, {} and {}, at {} ns", first.ring().sequence,
                          other.ring().sequence, now_ns));
     }
@@ -424,6 +436,9 @@ void world::handle(const event& what) {
             if (clock_.now_ns() >= storage_parted_until_ns_) {
                 part_from(what.node);
             }
+            break;
+        case event_kind::intrude:
+            intrude();
             break;
         case event_kind::release:
             for (const auto& by_volume : ports_) {

@@ -69,6 +69,8 @@ struct run_options {
     std::array<bool, world_fault_count> without{};  // faults that are disabled
     bool lies_about_timeout = false;                // the lease gets timeouts that are too short
     std::string only;                               // "chaos" or "trial"; empty: both
+    bool is_sealed = false;
+    bool has_intruder = false;  // see world_intruder.cpp
 };
 
 struct run_result {
@@ -86,6 +88,7 @@ struct run_result {
     std::array<std::uint64_t, world_fault_count> world_faults{};
     std::array<bool, world_fault_count> faults_on{};
     std::array<std::uint64_t, test::sim_fault_count> device_faults{};
+    test::intrusion_counts intrusions{};
     std::map<std::string, std::uint64_t> trial_faults;  // how often each occurred
 };
 
@@ -125,7 +128,8 @@ class world {
         administer,
         start_with_others,
         correct_volumes,
-        part_from
+        part_from,
+        intrude
     };
     struct event {
         std::uint64_t time_ns = 0;
@@ -212,6 +216,15 @@ class world {
     void update_file(unsigned node);
     bool has_one_set() const;
 
+    // Defined in world_intruder.cpp:
+    void choose_for_intruder();
+    void add_intruder();
+    void intrude();
+    void forge_grant(format::slot_index reader, format::slot_index slot, std::span<std::byte> block,
+                     const format::sealer& as) const;
+    // Whether the run is to show the worst that the intruder can do, and ignores lesser harm.
+    bool wants_two_votes() const { return options_.has_intruder && !options_.is_sealed; }
+
     void set_path(unsigned node, unsigned volume, bool is_lost);
     void repair_superblocks();
     void heal();
@@ -265,6 +278,7 @@ class world {
     std::vector<std::shared_ptr<test::sim_volume>> volumes_;
     std::vector<std::vector<std::shared_ptr<test::sim_port>>> ports_;  // by node, by volume
     std::vector<std::unique_ptr<machine>> machines_;
+    std::optional<test::sim_intruder> intruder_;
     std::vector<unsigned> component_;  // by node: its part of the network
     // This part of the network keeps its rings until still_until_ns_.
     unsigned still_part_ = 0;

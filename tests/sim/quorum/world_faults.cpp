@@ -154,7 +154,7 @@ void world::strike_clock(world_fault which, event later) {
         node.jump_clock(clock_.now_ns(), random_.between(50, most_ms) * ms);
         return;
     }
-    const std::uint64_t drawn = random_.below(100);
+    const std::uint64_t drawn = intruder_ ? 0 : random_.below(100);  // it records every block
     const std::uint64_t pause_ns = drawn < 85   ? random_.between(1000, 15'000) * ms
                                    : drawn < 97 ? random_.between(15'000, 60'000) * ms
                                                 : random_.between(60'000, 600'000) * ms;

@@ -49,6 +49,11 @@ void world::heal() {
             ports_[node][volume]->release_hanging(release_ns);
         }
         machine& each = *machines_[node];
+        // No block of a node that stays down replaces what the intruder has left in its slot.
+        if (intruder_ && node != 0 && !each.is_up() && random_.chance(0.7)) {
+            is_absent_[node] = true;
+            continue;
+        }
         if (!each.is_up()) {
             boot(node);
         }
@@ -93,7 +98,7 @@ void world::heal_volumes() {
 // Starts all missing daemons, as systemd does, including those that failed.
 void world::start_daemons() {
     for (unsigned node = 0; node < nodes_; ++node) {
-        if (!machines_[node]->has_daemon()) {
+        if (!machines_[node]->has_daemon() && !is_absent_[node]) {
             start_daemon(node);
         }
     }

@@ -33,7 +33,7 @@ constexpr std::uint64_t comparison_ns = 4000 * ms;
 // blocks from a majority.
 void world::choose_volumes() {
     in_force_ = quorumd::first_volumes(volume_count_);
-    const bool is_drawn = volume_random_.chance(0.4);
+    const bool is_drawn = volume_random_.chance(0.4) && !options_.has_intruder;
     for (const auto which : {world_fault::volumes_differ, world_fault::volumes_changed}) {
         const auto kind = static_cast<std::size_t>(which);
         if (is_drawn && !options_.without[kind]) {
@@ -42,7 +42,7 @@ void world::choose_volumes() {
             result_.faults_on[kind] = true;
         }
     }
-    if (common_.compares_volumes) {
+    if (common_.compares_volumes && !options_.has_intruder) {
         // Disables half of the other faults: if everything fails at once, nobody votes, and nothing
         // is tested.
         for (std::size_t kind = 0; kind < static_cast<std::size_t>(world_fault::last_killed);
@@ -68,6 +68,9 @@ void world::choose_volumes() {
 std::uint64_t world::drop_ns() const { return in_ns(slowest_.drop) * 103 / 100; }
 
 void world::boot(unsigned node) {
+    if (intruder_) {
+        machines_[node]->configure(settings_of_node());  // old blocks then state another linger
+    }
     machines_[node]->boot(clock_.now_ns(), !common_.compares_volumes);
     if (common_.compares_volumes) {
         start_daemon(node);

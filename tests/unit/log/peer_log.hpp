@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -94,7 +95,7 @@ class peer_log {
         header.skippable = skippable;
         std::vector<format::acknowledgement> acks(volume_.geometry.slots);
         acks[acknowledged_slot] = acknowledged;
-        format::encode_table(table_, volume_.geometry, volume_.volume_uuid, header, acks,
+        format::encode_table(table_, volume_.geometry, *sealer_, header, acks,
                              std::span(area).first(bytes),
                              static_cast<std::uint32_t>(inline_texts.size()), extension);
         return table_;
@@ -136,7 +137,7 @@ class peer_log {
 
   private:
     format::batch_identity identity(std::uint64_t position) const {
-        return {volume_.volume_uuid, slot_, incarnation_, position};
+        return {volume_.volume_uuid, slot_, incarnation_, position, sealer_.get()};
     }
     void append(std::span<std::byte> area, std::size_t& offset, const std::string& text) const {
         const format::frame frame{destination, kind, clock_ns, std::as_bytes(std::span(text))};
@@ -148,6 +149,7 @@ class peer_log {
     }
 
     format::superblock volume_;
+    std::shared_ptr<format::sealer> sealer_ = std::make_shared<format::sealer>(volume_);
     format::slot_index slot_;
     std::uint64_t incarnation_;
     log::send_log log_;
