@@ -29,6 +29,7 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
     if (shown.what != sighting::kind::intact) {
         return false;
     }
+    was_sealed_ = was_sealed_ || proof.has_value();
     const bool news = is_news(*shown.block, proof, completed_ns);
     if (news) {
         take(*shown.block, proof, completed_ns);
@@ -135,7 +136,8 @@ std::uint32_t neighbour::linger_ms() const noexcept {
 }
 
 bool neighbour::has_left() const noexcept {
-    return other_incarnation_ == 0 && (has_said_farewell() || is_empty());
+    // Zeros need no key, so on a sealed volume they count only if the slot was never seen in use.
+    return other_incarnation_ == 0 && (has_said_farewell() || (is_empty() && !was_sealed_));
 }
 
 bool neighbour::ended_in_full(const membership_id& ring,

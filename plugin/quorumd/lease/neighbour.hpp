@@ -126,6 +126,7 @@ class neighbour {
     std::uint64_t taken_ns_ = 0;     // when newest_ was read
     std::uint64_t floor_ns_ = 0;     // the same for the incarnation that we followed before
     std::uint64_t proven_from_ = 0;  // the first proven sequence of its incarnation; 0: none
+    bool was_sealed_ = false;        // the slot has shown a block that needs a proof
     std::uint64_t written_ns_ = 0;
     std::uint64_t newest_base_ns_ = 0;
     std::uint64_t sighted_ns_ = 0;

@@ -150,6 +150,19 @@ TEST_F(sealed_lease, waits_for_take_after_an_unproven_farewell) {
     EXPECT_TRUE(votes());
 }
 
+TEST_F(sealed_lease, waits_for_take_after_a_slot_was_emptied) {
+    auto other = life(8);
+    write(other, everywhere);
+    prove(other);
+    for (auto& table : tables_) {
+        table[peer].reset();
+    }
+    run(times_.take - 1000ms);
+    EXPECT_FALSE(votes());
+    run(times_.drop);
+    EXPECT_TRUE(votes());
+}
+
 TEST_F(sealed_lease, starts_alone_but_as_after_a_crash) {
     auto former = life(7);
     former.state = quorum_state::stopped;
