@@ -31,6 +31,7 @@ class cluster_judge {
 
     cluster_state make() {
         judge_corosync();
+        judge_notes();
         for (const auto& [node_id, view] : picture_.views) {
             if (!picture_.silence || picture_.silence->how_bad == error) {
                 judge_daemon(node_id, view);
@@ -149,6 +150,9 @@ class cluster_judge {
                              picture_.in_maintenance.size() == 1 ? "is" : "are"),
                  "end it with diskhb maintenance off --all", "storage"});
         }
+    }
+
+    void judge_notes() {
         for (const auto& [node_id, note] : picture_.notes) {
             // Both ends of a link report the choice; this node's report is enough.
             if (!note.choice.empty() && (node_id == picture_.local_node_id ||

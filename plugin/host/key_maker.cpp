@@ -53,6 +53,7 @@ void make_key_file(const std::string& file, const std::string& authkey) {
     const auto key = newest_key(authkey);
     make_folder(std::filesystem::absolute(file).parent_path());
     replace_file(file, key->line(), 0640);
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread looks up a group
     const group* const daemons = getgrnam(daemon::service_account);
     if (daemons != nullptr && chown(file.c_str(), geteuid(), daemons->gr_gid) != 0) {
         throw setup_error(exit_permission,

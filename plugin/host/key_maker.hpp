@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Makes a node's key file from Corosync's authkey. Thread-safe.
+// Makes a node's key file from Corosync's authkey. Not thread-safe.
 #pragma once
 
 #include <string>
