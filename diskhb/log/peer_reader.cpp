@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/bytes.hpp"
 #include "format/datagram_set.hpp"
 #include "format/extension.hpp"
 #include "format/slot_map.hpp"
@@ -20,6 +21,8 @@ node_note note_in(const format::table_view& seen) noexcept {
 
 }  // namespace
 namespace {
+
+constexpr std::size_t batch_length_at = 12;  // see envelope.hpp
 
 errc kind_of(const boost::system::error_code& error) noexcept {
     return static_cast<errc>(error.value());
@@ -244,6 +247,7 @@ void peer_reader::start_behind(const newcomer& first) noexcept {
     static_cast<format::table_header&>(view_) = first.header;
     view_is_current_ = false;
     position_ = first.header.head;
+    cut_bytes_ = 0;
     next_sequence_ = first.next_sequence;
     damaged_since_ns_.reset();
     met_ns_.reset();
@@ -274,7 +278,12 @@ std::optional<peer_reader::wanted_read> peer_reader::wanted(
     const std::uint64_t unread = view_.head - position_;
     const std::uint64_t to_end =
         options_.geometry.log_bytes - (position_ & (options_.geometry.log_bytes - 1));
-    const std::uint64_t bytes = std::min({unread, to_end, std::uint64_t{most_bytes}});
+    std::uint64_t bytes = std::min({unread, to_end, std::uint64_t{most_bytes}});
+    // After a long batch, the next one would be cut off and read twice. Its header is enough.
+    if (bytes == most_bytes && cut_position_ == position_ && cut_bytes_ > most_bytes / 2) {
+        const std::uint64_t block_bytes = options_.geometry.block_bytes;
+        bytes = std::min(bytes, (cut_bytes_ / block_bytes + 1) * block_bytes);
+    }
     return wanted_read{options_.geometry.log_offset(options_.peer_slot, position_),
                        static_cast<std::uint32_t>(bytes)};
 }
@@ -307,6 +316,10 @@ bool peer_reader::take_batch(std::span<const std::byte> bytes, std::uint64_t now
         if (kind != errc::truncated || used == 0) {
             on_bad_batch(kind, now_ns);
         }
+        cut_position_ = position_;
+        cut_bytes_ = kind == errc::truncated && used != 0 && bytes.size() >= format::envelope_bytes
+                         ? load<std::uint32_t>(bytes, batch_length_at)
+                         : 0;
         return false;
     }
     if (!is_announced(*batch)) {

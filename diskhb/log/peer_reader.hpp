@@ -184,6 +184,9 @@ class peer_reader {
     std::uint64_t position_ = 0;        // position of the next batch to read
     std::uint64_t next_sequence_ = 0;   // sequence number of the next frame to deliver
     std::optional<std::uint64_t> damaged_since_ns_;
+    // The batch that the last read has cut off, by its unchecked header.
+    std::uint64_t cut_position_ = 0;
+    std::uint64_t cut_bytes_ = 0;
     // The peer's clock in the second block that we read of its incarnation; unset before that.
     std::optional<std::uint64_t> met_ns_;
     freshness fresh_;

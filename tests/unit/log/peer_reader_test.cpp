@@ -24,6 +24,22 @@ TEST_F(peer_reader_test, delivers_batches_and_inline_frames_once_and_in_order) {
     EXPECT_EQ(reader_.frames_lost(), 0U);
 }
 
+TEST_F(peer_reader_test, reads_of_a_backlog_of_long_batches_only_the_headers_twice) {
+    meet();
+    for (const char letter : {'a', 'b', 'c', 'd'}) {
+        log_.write_batch({std::string(40'000, letter)});
+    }
+    show(log_.publish());
+    std::vector<std::uint32_t> blocks;
+    while (const auto wanted = reader_.wanted(16 * 4096)) {
+        blocks.push_back(wanted->bytes / 4096);
+        const std::uint64_t position = wanted->offset - volume_.geometry.log_offset(1);
+        reader_.on_ring({&log_.ring_byte(position), wanted->bytes}, now_ns_, sink_);
+        ASSERT_EQ(taken().size(), 1U);
+    }
+    EXPECT_THAT(blocks, ElementsAre(16, 11, 11, 10));
+}
+
 // A later version of diskhb might send frames of unknown kinds. The frames before and after them
 // must not be lost.
 TEST_F(peer_reader_test, skips_and_counts_frames_of_unknown_kinds) {
