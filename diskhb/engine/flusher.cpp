@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::uint64_t write_tag = 0;
 constexpr std::uint64_t identity_tag = 1;
+constexpr std::size_t stream_bytes = 256 << 10;  // see log::work::stream
 
 }  // namespace
 
@@ -32,6 +33,7 @@ flusher::flusher(const flusher_options& options, send_queue& outgoing, acknowled
       log_(options.geometry, options.batch_bytes, options.start),
       next_sequence_(options.start.sequence),
       inline_area_(format::inline_capacity_bytes(options.geometry)),
+      inlined_ns_(inline_area_.size() / format::frame_header_bytes),
       acks_(options.geometry.slots),
       table_(options.geometry.block_bytes),
       padding_(options.geometry.block_bytes),
@@ -39,6 +41,7 @@ flusher::flusher(const flusher_options& options, send_queue& outgoing, acknowled
       superblock_(options.geometry.table_offset(slot_) + options.geometry.block_bytes) {
     DISKHB_ASSERT(options.node_id != 0 && options.slot < options.geometry.slots);
     DISKHB_ASSERT(proof.limits().blocks >= flush_blocks_most(options));
+    outgoing.shape_batches(options.geometry.block_bytes, options.batch_bytes);
 }
 
 void flusher::follow(std::uint64_t incarnation) noexcept {
@@ -101,7 +104,10 @@ std::uint64_t flusher::step(std::uint64_t now_ns) noexcept {
         return free_ns;
     }
     const auto level = outgoing_->filled();
-    const flush_facts input{.queued_bytes = level.bytes,
+    const std::uint64_t patient_ns = patient_until_ns(level);
+    const std::uint64_t held_ns = std::min(patient_ns, inlined_ns_[0] + options_.keep_inline_ns);
+    const bool is_held = now_ns < held_ns && inline_count_ != 0 && !is_making_room_;
+    const flush_facts input{.queued_bytes = is_held ? 0 : level.bytes,
                             .oldest_ns = level.oldest_ns,
                             .last_write_ns = last_write_ns_,
                             .after_write = just_written_,
@@ -110,13 +116,12 @@ std::uint64_t flusher::step(std::uint64_t now_ns) noexcept {
     const auto decision = decide_flush(options_.flush, input, now_ns);
     if (!decision.reason && !stopping_) {
         just_written_ = false;
-        return sleep(now_ns, decision.sleep_until_ns, level.bytes);
+        return sleep(now_ns, std::min(decision.sleep_until_ns, is_held ? held_ns : never_ns),
+                     level.bytes, input.queued_bytes > 0);
     }
     // Check the write proof before taking frames from the queue: if the superblock must be read
     // first, the frames could expire during that read.
-    if (!may_write(
-            inline_bytes_ + level.bytes <= inline_area_.size() ? 1 : flush_blocks_most(options_),
-            time_->now_ns())) {
+    if (!may_write(fits_inline(level.bytes) ? 1 : flush_blocks_most(options_), time_->now_ns())) {
         read_identity(now_ns);
         return now_ns;
     }
@@ -124,15 +129,15 @@ std::uint64_t flusher::step(std::uint64_t now_ns) noexcept {
     if (decision.reason) {
         counts_->add(*decision.reason);
     }
-    flush(now_ns, level.bytes);
+    flush(now_ns, level.bytes, now_ns < patient_ns);
     return now_ns;  // call again immediately: a blocking queue has already completed the write
 }
 
-std::uint64_t flusher::sleep(std::uint64_t now_ns, std::uint64_t until_ns,
-                             std::size_t level_bytes) noexcept {
+std::uint64_t flusher::sleep(std::uint64_t now_ns, std::uint64_t until_ns, std::size_t level_bytes,
+                             bool is_gathering) noexcept {
     using wake_when = send_queue::wake_when;
     const wake_when gathered = options_.flush.when_idle ? wake_when::followed : wake_when::filled;
-    const auto level = outgoing_->arm(level_bytes > 0 ? gathered : wake_when::any_frame, waker_);
+    const auto level = outgoing_->arm(is_gathering ? gathered : wake_when::any_frame, waker_);
     if (level.bytes != level_bytes) {
         return now_ns;  // frames arrived in the meantime: decide again
     }
@@ -212,8 +217,10 @@ void flusher::on_ring_written(std::uint64_t now_ns) noexcept {
     skippable_ = skippable_after_batch_;
     const auto inlined = std::span(inline_area_).first(inline_bytes_);
     std::shift_left(inlined.begin(), inlined.end(), static_cast<std::ptrdiff_t>(moved_.bytes));
+    std::shift_left(inlined_ns_.begin(), inlined_ns_.begin() + inline_count_, moved_.count);
     inline_bytes_ -= moved_.bytes;
     inline_count_ -= moved_.count;
+    is_making_room_ = is_making_room_ && outgoing_->filled().bytes != 0;
     if (is_making_room_) {
         phase_ = phase::idle;  // the next step takes the waiting frames, unless they have expired
     } else {
@@ -242,112 +249,143 @@ void flusher::on_lost(volume_loss loss) noexcept {
     observer_->on_written(next_sequence_);
 }
 
-void flusher::flush(std::uint64_t now_ns, std::size_t queued_bytes) noexcept {
-    flush_begun_ns_ = now_ns;
-    heed_clock_watch();
-    // A table block must follow each batch, to publish the tail before the next batch is written.
-    if (std::exchange(is_making_room_, false) ||
-        inline_bytes_ + queued_bytes <= inline_area_.size()) {
-        flush_inline(now_ns);
-    } else {
-        const auto polled = inline_before_fresh_keepalives(now_ns);
-        const bool is_enough =
-            polled && inline_bytes_ - polled->bytes + queued_bytes <= inline_area_.size();
-        // Small frames stay out of the batch, so that a reader that is up to date need not read it.
-        // Larger ones would fill the table block, and the next flush would need a batch again.
-        is_making_room_ = is_enough || queued_bytes <= inline_area_.size() / 3;
-        moved_ = is_enough ? *polled : frame_run{inline_bytes_, inline_count_};
-        flush_batch(now_ns);
-    }
+bool flusher::fits_inline(std::size_t bytes) const noexcept {
+    return inline_bytes_ + bytes <= inline_area_.size();
 }
 
-// The inline frames that the readers of a spare ring have had time to see; nullopt if a later one
-// is work. If the later ones went into the log as well, every node would have to read it.
-std::optional<flusher::frame_run> flusher::inline_before_fresh_keepalives(
-    std::uint64_t now_ns) const noexcept {
-    if (options_.keep_inline_ns == 0) {
-        return std::nullopt;
-    }
+// Until when the queued frames may wait for room in the table block; 0 if they need or may not.
+// On a spare ring, each keepalive that reaches its reader by the log costs a read.
+std::uint64_t flusher::patient_until_ns(const send_queue::level& level) const noexcept {
+    const bool may_wait = !fits_inline(level.bytes) && (level.work & log::work::any) == 0 &&
+                          !stopping_ && observer_->is_spare();
+    return may_wait ? level.oldest_ns + options_.ttl_ns / 4 : 0;
+}
+
+// The inline frames that the readers of a spare ring have had time to see.
+flusher::frame_run flusher::polled_inline(std::uint64_t now_ns) const noexcept {
     frame_run older;
-    bool is_fresh = false;
-    for (format::frame_reader frames({inline_area_.data(), inline_bytes_}); !frames.at_end();) {
-        const format::frame one = *frames.next();
-        is_fresh = is_fresh || one.submitted_ns + options_.keep_inline_ns > now_ns;
-        if (!is_fresh) {
-            older.bytes += format::frame_bytes(one.payload.size());
-            ++older.count;
-        } else if (log::work_of(one, options_.classify) != 0) {
-            return std::nullopt;
-        }
+    format::frame_reader frames({inline_area_.data(), inline_bytes_});
+    while (!frames.at_end() && inlined_ns_[older.count] + options_.keep_inline_ns <= now_ns) {
+        older.bytes += format::frame_bytes(frames.next()->payload.size());
+        ++older.count;
     }
     return older;
 }
 
+void flusher::flush(std::uint64_t now_ns, std::size_t queued_bytes, bool is_patient) noexcept {
+    flush_begun_ns_ = now_ns;
+    heed_clock_watch();
+    // A table block must follow each batch, to publish the tail before the next batch is written.
+    if (std::exchange(is_making_room_, false) || fits_inline(queued_bytes)) {
+        flush_inline(now_ns);
+    } else {
+        // Small frames stay out of the batch, so that a reader that is up to date need not read it.
+        // Larger ones would fill the table block, and the next flush would need a batch again.
+        is_making_room_ = is_patient || queued_bytes <= inline_area_.size() / 3;
+        moved_ = is_patient ? polled_inline(now_ns) : frame_run{inline_bytes_, inline_count_};
+        flush_batch(now_ns);
+    }
+}
+
 void flusher::flush_inline(std::uint64_t now_ns) noexcept {
-    const std::uint32_t taken = drain(inline_area_, inline_bytes_, now_ns);
-    inline_count_ += taken;
+    add_inline(drain(inline_area_, inline_bytes_, now_ns), now_ns);
     write_table(now_ns);
 }
 
+void flusher::add_inline(std::uint32_t frames, std::uint64_t now_ns) noexcept {
+    std::fill_n(inlined_ns_.begin() + inline_count_, frames, now_ns);
+    inline_count_ += frames;
+}
+
 void flusher::flush_batch(std::uint64_t now_ns) noexcept {
-    const auto area = batch_.span().subspan(format::batch_header_bytes);
     batch_first_sequence_ = next_sequence_ - inline_count_;
-    std::copy_n(inline_area_.begin(), moved_.bytes, area.begin());
-    std::size_t bytes = moved_.bytes;
-    const std::uint32_t taken = is_making_room_ ? 0 : drain(area, bytes, now_ns);
-    // The frames fit after all if some have expired, or were combined into sets.
-    if (!is_making_room_ && bytes <= inline_area_.size()) {
-        std::copy_n(area.begin(), bytes, inline_area_.begin());
-        inline_bytes_ = bytes;
-        inline_count_ += taken;
-        write_table(now_ns);
+    if (const auto laid = inline_count_ == 0 && !is_making_room_
+                              ? outgoing_->take_batch(inline_area_.size(), oldest_wanted_ns(now_ns))
+                              : std::nullopt) {
+        format::frame_reader frames(
+            laid->buffer.subspan(format::batch_header_bytes, laid->frames_bytes));
+        for (; !frames.at_end(); ++next_sequence_) {
+            on_taken(*frames.next());
+        }
+        write_batch(*laid, static_cast<std::uint32_t>(next_sequence_ - batch_first_sequence_));
         return;
     }
-    batch_frames_ = moved_.count + taken;
-    batch_length_bytes_ = format::batch_length_bytes(options_.geometry, bytes);
+    const auto area = batch_.span().subspan(format::batch_header_bytes);
+    std::copy_n(inline_area_.begin(), moved_.bytes, area.begin());
+    std::size_t bytes = moved_.bytes;
+    // New frames follow all inline ones.
+    const std::uint32_t taken =
+        moved_.count == inline_count_
+            ? drain(area, bytes, now_ns, is_making_room_ ? inline_area_.size() : 0)
+            : 0;
+    if (bytes == 0) {
+        is_making_room_ = false;
+        flush_inline(now_ns);
+    } else if (!is_making_room_ && bytes <= inline_area_.size()) {
+        // The frames fit after all if some have expired, or were combined into sets.
+        std::copy_n(area.begin(), bytes, inline_area_.begin());
+        inline_bytes_ = bytes;
+        add_inline(taken, now_ns);
+        write_table(now_ns);
+    } else {
+        write_batch({batch_.span(), bytes}, moved_.count + taken);
+    }
+}
+
+void flusher::write_batch(const send_queue::batch& taken, std::uint32_t frames) noexcept {
+    batch_frames_ = frames;
+    work_ |= taken.frames_bytes >= stream_bytes ? log::work::stream : 0;
+    batch_length_bytes_ = format::batch_length_bytes(options_.geometry, taken.frames_bytes);
     placed_ = log_.place(batch_length_bytes_);
     phase_ = phase::ring_write;
     skippable_after_batch_ = skippable_;  // now, since the seal makes the frames unreadable
-    skippable_after_batch_.on_batch(area, batch_first_sequence_, batch_frames_, options_.classify);
+    skippable_after_batch_.on_batch(taken.buffer.subspan(format::batch_header_bytes),
+                                    batch_first_sequence_, batch_frames_, options_.classify);
     format::batch_identity identity{options_.volume_uuid, slot_, incarnation_, placed_.position,
                                     &sealer_};
-    const auto sealed = format::seal_batch(batch_.span(), options_.geometry, identity,
-                                           batch_first_sequence_, batch_frames_, bytes);
+    const auto sealed =
+        format::seal_batch(taken.buffer, options_.geometry, identity, batch_first_sequence_,
+                           batch_frames_, taken.frames_bytes);
     if (placed_.padding_bytes != 0) {
         identity.position = placed_.padding_position;
         format::seal_padding(padding_.span(), options_.geometry, identity, batch_first_sequence_);
         plan(options_.geometry.log_offset(slot_, placed_.padding_position), padding_.span());
     }
-    plan(options_.geometry.log_offset(slot_, placed_.position), batch_.span().first(sealed.size()));
+    plan(options_.geometry.log_offset(slot_, placed_.position), taken.buffer.first(sealed.size()));
     counts_->add(counter::ring_writes);
     start_planned();
 }
 
-std::uint32_t flusher::drain(std::span<std::byte> area, std::size_t& offset,
-                             std::uint64_t now_ns) noexcept {
-    const auto left = [this](const format::frame& one) {
-        if (one.kind == format::frame_kind::message) {
-            observer_->on_message_left(one.destination);
-        }
-    };
+std::uint64_t flusher::oldest_wanted_ns(std::uint64_t now_ns) const noexcept {
+    return std::max(now_ns - std::min(now_ns, options_.ttl_ns), heeded_floor_ns_);
+}
+
+void flusher::on_taken(const format::frame& one) noexcept {
+    ++unwritten_frames_;
+    work_ |= log::work_of(one, options_.classify);
+    if (one.destination == format::every_slot) {
+        destinations_.set();
+    } else if (one.destination < destinations_.size()) {
+        destinations_.set(one.destination);
+    }
+    if (one.kind == format::frame_kind::message) {
+        observer_->on_message_left(one.destination);
+    }
+}
+
+std::uint32_t flusher::drain(std::span<std::byte> area, std::size_t& offset, std::uint64_t now_ns,
+                             std::size_t least_bytes) noexcept {
     outgoing_->allow_sets(
         (observer_->usable_features() & format::bit_of(format::node_feature::set_datagrams)) != 0);
     const std::uint32_t taken = outgoing_->drain(
-        area, offset, std::max(now_ns - std::min(now_ns, options_.ttl_ns), heeded_floor_ns_),
-        [&](const format::frame& one) {
-            ++unwritten_frames_;
-            work_ |= log::work_of(one, options_.classify);
-            if (one.destination == format::every_slot) {
-                destinations_.set();
-            } else if (one.destination < destinations_.size()) {
-                destinations_.set(one.destination);
-            }
-            left(one);
-        },
-        [&](const format::frame& one) {
+        area, offset, oldest_wanted_ns(now_ns), [this](const format::frame& one) { on_taken(one); },
+        [this](const format::frame& one) {
             counts_->add(counter::dropped_expired_send);
-            left(one);
-        });
+            if (one.kind == format::frame_kind::message) {
+                observer_->on_message_left(one.destination);
+            }
+        },
+        least_bytes);
     next_sequence_ += taken;
     return taken;
 }

@@ -57,6 +57,8 @@ class send_observer {
     virtual void on_written(std::uint64_t end_sequence) noexcept = 0;
     // Features that every live node on the ring supports, so that we may use them.
     virtual std::uint64_t usable_features() const noexcept { return 0; }
+    // Whether the ring is polled slowly, because it carries no work.
+    virtual bool is_spare() const noexcept { return false; }
     // See node_options::note.
     virtual node_note note() const noexcept { return {}; }
 };
@@ -68,7 +70,7 @@ struct flusher_options {
     format::slot_index slot = 0;
     std::uint32_t batch_bytes = 0;  // a multiple of the block size, at most a third of the log
     std::uint64_t ttl_ns = 0;
-    // A keepalive stays in the table block for this long, if there is room.
+    // On a spare ring, a frame stays in the table block for this long, unless work needs the room.
     std::uint64_t keep_inline_ns = 0;
     flush_options flush;
     std::uint64_t io_price_ns = 0;  // see allowance; 0: no limit
@@ -155,10 +157,14 @@ class flusher {
     void on_ring_written(std::uint64_t now_ns) noexcept;
     void on_table_written(std::uint64_t now_ns) noexcept;
     void on_lost(volume_loss loss) noexcept;
-    void flush(std::uint64_t now_ns, std::size_t queued_bytes) noexcept;
-    std::optional<frame_run> inline_before_fresh_keepalives(std::uint64_t now_ns) const noexcept;
+    bool fits_inline(std::size_t bytes) const noexcept;
+    std::uint64_t patient_until_ns(const send_queue::level& level) const noexcept;
+    frame_run polled_inline(std::uint64_t now_ns) const noexcept;
+    void flush(std::uint64_t now_ns, std::size_t queued_bytes, bool is_patient) noexcept;
     void flush_inline(std::uint64_t now_ns) noexcept;
     void flush_batch(std::uint64_t now_ns) noexcept;
+    void write_batch(const send_queue::batch& taken, std::uint32_t frames) noexcept;
+    void add_inline(std::uint32_t frames, std::uint64_t now_ns) noexcept;
     void write_table(std::uint64_t now_ns) noexcept;
     std::span<const std::byte> fill_extension() noexcept;
     void heed_clock_watch() noexcept;
@@ -167,10 +173,12 @@ class flusher {
     std::uint64_t planned_blocks() const noexcept;
     bool may_write(std::uint64_t blocks, std::uint64_t now_ns) const noexcept;
     void read_identity(std::uint64_t now_ns) noexcept;
-    std::uint32_t drain(std::span<std::byte> area, std::size_t& offset,
-                        std::uint64_t now_ns) noexcept;
-    std::uint64_t sleep(std::uint64_t now_ns, std::uint64_t until_ns,
-                        std::size_t level_bytes) noexcept;
+    std::uint64_t oldest_wanted_ns(std::uint64_t now_ns) const noexcept;
+    void on_taken(const format::frame& one) noexcept;
+    std::uint32_t drain(std::span<std::byte> area, std::size_t& offset, std::uint64_t now_ns,
+                        std::size_t least_bytes = 0) noexcept;
+    std::uint64_t sleep(std::uint64_t now_ns, std::uint64_t until_ns, std::size_t level_bytes,
+                        bool is_gathering) noexcept;
 
     flusher_options options_;
     format::sealer sealer_{options_.volume_uuid, options_.key};
@@ -223,7 +231,7 @@ class flusher {
     std::uint32_t unwritten_frames_ = 0;  // frames that this flush writes for the first time
     slot_set destinations_;               // destinations of frames taken since the last table block
     log::work_set work_ = 0;
-    bool is_making_room_ = false;  // the last batch took only frames that were inline
+    bool is_making_room_ = false;  // the last batch left the frames that can be inline
     frame_run moved_;              // the inline frames that the last batch took
     std::uint64_t flush_begun_ns_ = 0;
     std::uint64_t heeded_floor_ns_ = 0;  // frames submitted before this time are not written
@@ -235,6 +243,7 @@ class flusher {
     std::vector<std::byte> inline_area_;
     std::size_t inline_bytes_ = 0;
     std::uint32_t inline_count_ = 0;
+    std::vector<std::uint64_t> inlined_ns_;  // when each inline frame was first written
     std::array<std::byte, format::table_extension_bytes_max> extension_{};
     std::vector<format::acknowledgement> acks_;
     device::aligned_buffer table_;

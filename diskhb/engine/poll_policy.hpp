@@ -44,7 +44,12 @@ class poll_policy {
                  std::uint64_t now_ns) noexcept {
         if ((seen & moving) != 0) {
             rhythm_.on_work(sender, seen, is_bulk, now_ns);
-            hurry(now_ns);
+            rhythm_.on_movement(now_ns);
+            interval_ns_ = 0;
+            // Hot polls would take the device and the processor from our stream.
+            if ((seen & log::work::stream) == 0) {
+                hurry(now_ns);
+            }
         }
         if ((seen & log::work::any) != 0) {
             stay_at_work(now_ns);

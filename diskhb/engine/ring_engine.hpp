@@ -136,6 +136,7 @@ class ring_engine final : private send_observer, private receive_observer {
     std::uint64_t message_sequence_from(format::slot_index peer) noexcept override;
     // The node features that every live node supports.
     std::uint64_t usable_features() const noexcept override;
+    bool is_spare() const noexcept override { return receiver_.is_spare(); }
     node_note note() const noexcept override;
 
     void on_datagram(format::slot_index from, const format::frame& received) noexcept;

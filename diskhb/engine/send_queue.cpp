@@ -5,17 +5,22 @@
 #include <utility>
 
 #include "format/datagram_set.hpp"
-#include "log/work.hpp"
 
 namespace diskhb::engine {
+namespace {
+
+// Marks a gap; never written. As a frame for all nodes, it ends the search for a set.
+constexpr format::frame gap{format::every_slot, format::frame_kind{}, 0, {}};
+
+}  // namespace
 
 send_queue::send_queue(std::size_t capacity_bytes, std::size_t fill_bytes,
                        const routed_share& routed, const datagram_classifier* classify)
     : fill_bytes_(fill_bytes), routed_flush_bytes_(routed.flush_bytes), classify_(classify) {
     for (auto& each : lanes_) {
         each.capacity_bytes = is_routed(each) ? routed.queue_bytes : capacity_bytes;
-        for (auto& buffer : each.buffers) {
-            buffer = std::make_unique<std::byte[]>(each.capacity_bytes);
+        while (each.buffers.size() < 2) {
+            each.buffers.emplace_back(format::batch_header_bytes + each.capacity_bytes);
         }
     }
     // The window of routed traffic counts frames, so each of its packets must remain one. Control
@@ -35,20 +40,18 @@ std::size_t send_queue::memory_bytes() const noexcept {
 
 boost::system::error_code send_queue::submit(packet_type type,
                                              const format::frame& content) noexcept {
-    const bool is_leading = (log::work_of(content, classify_) & log::work::leading) != 0;
+    const log::work_set work = log::work_of(content, classify_);
+    const bool is_leading = (work & log::work::leading) != 0;
     std::shared_ptr<waker> to_wake;
     {
         const std::lock_guard guard(lock_);
         lane& to = lanes_[static_cast<std::size_t>(type)];
         const std::size_t before = to.filled_bytes;
-        if (!format::append_frame({to.buffers[to.filling].get(), to.capacity_bytes},
-                                  to.filled_bytes, content)) {
+        if (!append(to, content)) {
             return errc::full;
         }
         queued_bytes_ += to.filled_bytes - before;
-        if (content.destination < format::slots_max) {
-            to.filling_destinations.set(content.destination);
-        }
+        to.filling_work |= work;
         is_leading_ = is_leading;
         const bool wanted = wake_when_ == wake_when::any_frame ||
                             (wake_when_ == wake_when::followed && !is_leading) ||
@@ -62,6 +65,72 @@ boost::system::error_code send_queue::submit(packet_type type,
         to_wake->wake();
     }
     return {};
+}
+
+bool send_queue::append(lane& to, const format::frame& content) noexcept {
+    const auto area = to.buffers[to.filling].span().subspan(format::batch_header_bytes);
+    slot_set destinations = to.filling_destinations;
+    if (content.destination < format::slots_max) {
+        destinations.set(content.destination);
+    }
+    // One block of a batch is left for inline frames. Frames for several nodes get no gaps: they
+    // are copied anyway, to form sets.
+    const std::size_t laid_bytes = to.filled_bytes - to.batch_begin;
+    const bool needs_gap =
+        batch_bytes_ != 0 && to.may_combine && laid_bytes != 0 &&
+        laid_bytes + format::frame_bytes(content.payload.size()) + block_bytes_ > batch_bytes_ &&
+        destinations.count() <= 1;
+    const std::size_t begin = needs_gap ? after_gap(to.filled_bytes) : to.filled_bytes;
+    std::size_t end = begin;
+    if (!format::append_frame(area, end, content)) {
+        return false;
+    }
+    if (needs_gap) {
+        format::append_frame(area, to.filled_bytes, gap);
+        to.batch_begin = begin;
+    }
+    to.filled_bytes = end;
+    to.filling_destinations = destinations;
+    return true;
+}
+
+std::size_t send_queue::after_gap(std::size_t offset) const noexcept {
+    return (offset + format::batch_header_bytes + block_bytes_ - 1) / block_bytes_ * block_bytes_;
+}
+
+void send_queue::shape_batches(std::size_t block_bytes, std::size_t batch_bytes) noexcept {
+    const std::lock_guard guard(lock_);
+    block_bytes_ = block_bytes;
+    batch_bytes_ = batch_bytes;
+}
+
+std::optional<send_queue::batch> send_queue::take_batch(std::size_t least_bytes,
+                                                        std::uint64_t oldest_ns) noexcept {
+    const auto has_frames = [this](lane& each) { return front(each).has_value(); };
+    const auto from = std::ranges::find_if(lanes_, has_frames);
+    if (batch_bytes_ == 0 || from == lanes_.end() || !from->may_combine ||
+        from->drain_begin % block_bytes_ != 0 || from->draining_destinations.count() > 1 ||
+        std::any_of(std::next(from), lanes_.end(), has_frames)) {
+        return std::nullopt;
+    }
+    std::size_t bytes = 0;
+    for (format::frame_reader frames(draining(*from)); !frames.at_end();) {
+        const format::frame next = *frames.next();
+        if (next.kind == gap.kind) {
+            break;
+        }
+        if (next.submitted_ns < oldest_ns) {
+            return std::nullopt;
+        }
+        bytes += format::frame_bytes(next.payload.size());
+    }
+    const auto rest = from->buffers[1 - from->filling].span().subspan(from->drain_begin);
+    const std::size_t length_bytes = after_gap(bytes);
+    if (bytes <= least_bytes || length_bytes > std::min(batch_bytes_, rest.size())) {
+        return std::nullopt;
+    }
+    from->drain_begin = std::min(from->drain_begin + length_bytes, from->drain_end);
+    return batch{rest.first(length_bytes), bytes};
 }
 
 send_queue::level send_queue::filled() const noexcept {
@@ -80,11 +149,14 @@ send_queue::level send_queue::level_locked() const noexcept {
     level now{.bytes = 0, .oldest_ns = UINT64_MAX, .is_leading = is_leading_};
     for (const auto& each : lanes_) {
         now.bytes += each.filled_bytes + (each.drain_end - each.drain_begin);
+        now.work |= each.filling_work;
         if (each.drain_begin != each.drain_end) {
+            now.work |= each.draining_work;
             now.oldest_ns = std::min(now.oldest_ns, submitted_ns(draining(each)));
         } else if (each.filled_bytes != 0) {
-            now.oldest_ns = std::min(
-                now.oldest_ns, submitted_ns({each.buffers[each.filling].get(), each.filled_bytes}));
+            const auto frames =
+                each.buffers[each.filling].span().subspan(format::batch_header_bytes);
+            now.oldest_ns = std::min(now.oldest_ns, submitted_ns(frames));
         }
     }
     return now;
@@ -97,7 +169,9 @@ bool send_queue::swap_if_drained(lane& which) noexcept {
     which.drain_end = which.filled_bytes;
     which.draining_destinations = std::exchange(which.filling_destinations, {});
     queued_bytes_ -= which.filled_bytes;
+    which.draining_work = std::exchange(which.filling_work, 0);
     which.filled_bytes = 0;
+    which.batch_begin = 0;
     return which.drain_end != 0;
 }
 
@@ -112,9 +186,13 @@ std::optional<format::frame> send_queue::front(lane& from) noexcept {
     return std::nullopt;
 }
 
-void send_queue::pop(lane& from, const format::frame& first) noexcept {
+bool send_queue::pop(lane& from, const format::frame& first) const noexcept {
     from.drain_begin += format::frame_bytes(first.payload.size());
     from.moved_early >>= 1;
+    format::frame_reader rest(draining(from));
+    const bool is_gap = !rest.at_end() && rest.next()->kind == gap.kind;
+    from.drain_begin = is_gap ? after_gap(from.drain_begin) : from.drain_begin;
+    return is_gap;
 }
 
 std::span<const format::frame> send_queue::move_front(lane& from, const format::frame& first,

@@ -4,6 +4,9 @@
 // flusher has emptied its buffer, the two are swapped. Clients hold the lock only while copying a
 // frame. Routed frames have their own limited share, so that a flood of them delays other frames by
 // no more than the time to write that share. All memory is allocated in the constructor.
+//
+// A stream to one node is laid out as batches, with a gap between two for the padding and the next
+// header, so that the flusher can write it from here without a copy.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +23,8 @@
 #include "base/priority_mutex.hpp"
 #include "device/block_device.hpp"
 #include "diskhb/node.hpp"
-#include "format/frame.hpp"
+#include "format/batch.hpp"
+#include "log/work.hpp"
 
 namespace diskhb::engine {
 
@@ -43,7 +47,7 @@ struct routed_share {
 class send_queue {
   public:
     // Each packet type except `routed` has two buffers of `capacity_bytes` each.
-    // `classify` finds the leading frames (log::work_of()); null: there are none.
+    // `classify` tells the work of a frame (log::work_of()); null: all datagrams are data.
     send_queue(std::size_t capacity_bytes, std::size_t fill_bytes, const routed_share& routed = {},
                const datagram_classifier* classify = nullptr);
 
@@ -61,6 +65,7 @@ class send_queue {
         std::size_t bytes = 0;        // encoded size of all frames, of all packet types
         std::uint64_t oldest_ns = 0;  // submission time of the oldest frame; valid if bytes > 0
         bool is_leading = false;      // the newest frame is; likewise
+        log::work_set work = 0;       // at least that of these frames
     };
     level filled() const noexcept;
     // Arms the wake-up and returns the fill level under the same lock, so that no
@@ -71,14 +76,26 @@ class send_queue {
     // set_datagram. It does so only if the order of the frames for each node stays the same.
     void allow_sets(bool is_allowed) noexcept { are_sets_allowed_ = is_allowed; }
 
+    // Lays out later frames for batches of at most batch_bytes, which consist of such blocks.
+    void shape_batches(std::size_t block_bytes, std::size_t batch_bytes) noexcept;
+
+    struct batch {
+        std::span<std::byte> buffer;  // see format::seal_batch()
+        std::size_t frames_bytes = 0;
+    };
+    // Takes the frames that drain() would move next, if they already lie as a batch, are longer
+    // than least_bytes, and none was submitted before oldest_ns. The caller may change the buffer,
+    // which is valid until the next take_batch() or drain().
+    std::optional<batch> take_batch(std::size_t least_bytes, std::uint64_t oldest_ns) noexcept;
+
     // Moves complete frames to `area`, starting at `offset`, until one does not fit or the queue is
     // empty: control first, then cluster, bulk, and routed up to its share; oldest first within a
     // type. Drops frames submitted before `oldest_ns`. Calls on_moved(frame) for each frame moved
     // and on_expired(frame) for each frame dropped. Returns the number of frames added to `area`,
-    // where a set counts once.
+    // where a set counts once. Also stops at a gap, and at a frame of at most least_bytes.
     template <class Moved, class Expired>
     std::uint32_t drain(std::span<std::byte> area, std::size_t& offset, std::uint64_t oldest_ns,
-                        Moved&& on_moved, Expired&& on_expired) {
+                        Moved&& on_moved, Expired&& on_expired, std::size_t least_bytes = 0) {
         std::uint32_t added = 0;
         for (auto& each : lanes_) {
             const std::size_t room =
@@ -86,14 +103,18 @@ class send_queue {
             while (const auto next = front(each)) {
                 if (next->submitted_ns < oldest_ns) {
                     on_expired(*next);
-                } else if (const auto moved = move_front(each, *next, area.first(room), offset);
-                           !moved.empty()) {
-                    std::ranges::for_each(moved, std::ref(on_moved));
-                    ++added;
-                } else {
+                    pop(each, *next);
+                    continue;
+                }
+                if (format::frame_bytes(next->payload.size()) <= least_bytes) {
                     return added;
                 }
-                pop(each, *next);
+                const auto moved = move_front(each, *next, area.first(room), offset);
+                std::ranges::for_each(moved, std::ref(on_moved));
+                added += moved.empty() ? 0 : 1;
+                if (moved.empty() || pop(each, *next)) {
+                    return added;
+                }
             }
         }
         return added;
@@ -109,21 +130,27 @@ class send_queue {
     struct lane {
         std::size_t capacity_bytes = 0;
         bool may_combine = false;  // into sets
-        std::array<std::unique_ptr<std::byte[]>, 2> buffers;
-        std::size_t filling = 0;        // index of the buffer that clients append to
-        std::size_t filled_bytes = 0;   // bytes used in buffer number `filling`; guarded by lock_
-        slot_set filling_destinations;  // of the frames for single nodes; guarded by lock_
+        // Two, each with room for a batch's header before its frames. Offsets exclude that room.
+        std::vector<device::aligned_buffer> buffers;
+        std::size_t filling = 0;         // index of the buffer that clients append to
+        std::size_t filled_bytes = 0;    // bytes used in buffer number `filling`; guarded by lock_
+        slot_set filling_destinations;   // of the frames for single nodes; guarded by lock_
+        log::work_set filling_work = 0;  // guarded by lock_
+        std::size_t batch_begin = 0;     // the offset after the last gap; guarded by lock_
         // The frames left in the buffer that the flusher is draining. Used only on the flusher's
         // thread.
         std::size_t drain_begin = 0;
         std::size_t drain_end = 0;
         std::bitset<search_frames> moved_early;  // in a set; bit 0 is the frame at drain_begin
         slot_set draining_destinations;
+        log::work_set draining_work = 0;
     };
+    bool append(lane& to, const format::frame& content) noexcept;
+    std::size_t after_gap(std::size_t offset) const noexcept;
     bool swap_if_drained(lane& which) noexcept;
     std::span<const std::byte> draining(const lane& which) const noexcept {
-        return {which.buffers[1 - which.filling].get() + which.drain_begin,
-                which.drain_end - which.drain_begin};
+        return which.buffers[1 - which.filling].span().subspan(
+            format::batch_header_bytes + which.drain_begin, which.drain_end - which.drain_begin);
     }
     static std::uint64_t submitted_ns(std::span<const std::byte> encoded) noexcept;
     level level_locked() const noexcept;
@@ -133,7 +160,8 @@ class send_queue {
     }
     // The oldest frame that has not been moved yet.
     std::optional<format::frame> front(lane& from) noexcept;
-    static void pop(lane& from, const format::frame& first) noexcept;
+    // Returns whether a gap followed `first`.
+    bool pop(lane& from, const format::frame& first) const noexcept;
     // Appends `first`, which front() has returned, alone or in a set. Returns the frames that were
     // moved; none if there is no room.
     std::span<const format::frame> move_front(lane& from, const format::frame& first,
@@ -148,6 +176,8 @@ class send_queue {
     const datagram_classifier* classify_;
     mutable priority_mutex lock_;  // guards the buffers being filled, and the members below
     std::array<lane, packet_type_count> lanes_;
+    std::size_t block_bytes_ = 0;  // see shape_batches(); changed only by the flusher
+    std::size_t batch_bytes_ = 0;
     bool is_leading_ = false;  // the newest frame is
     wake_when wake_when_ = wake_when::never;
     std::shared_ptr<waker> waker_;

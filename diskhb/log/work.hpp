@@ -17,6 +17,7 @@ inline constexpr work_set data = 1;     // somebody waits for it
 inline constexpr work_set filler = 2;   // see datagram_role
 inline constexpr work_set probe = 4;    // a periodic probe of `peers`: traffic may follow
 inline constexpr work_set leading = 8;  // see datagram_role; by itself, it may be a keepalive
+inline constexpr work_set stream = 16;  // our own write was so long that more will follow
 inline constexpr work_set any = data | filler | probe;  // keeps the ring at work
 }  // namespace work
 

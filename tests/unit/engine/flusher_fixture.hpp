@@ -26,6 +26,8 @@ struct noting_observer final : send_observer {
         destinations = to;
     }
     void on_written(std::uint64_t end_sequence) noexcept override { written_end = end_sequence; }
+    bool is_spare() const noexcept override { return has_spare_ring; }
+    bool has_spare_ring = false;
     int messages_left = 0;
     std::uint64_t announced_end = 0;
     std::uint64_t announced_ns = 0;
@@ -59,7 +61,7 @@ class flusher_test : public testing::Test {
         options.node_id = 2;
         options.slot = 1;
         options.batch_bytes = log::longest_batch_bytes(options.geometry);
-        options.ttl_ns = 200 * ms;
+        options.ttl_ns = ttl_ns_;
         options.flush = settings;
         options.start = start;
         options.watch = &watch_;
@@ -120,6 +122,7 @@ class flusher_test : public testing::Test {
         return is_capital ? datagram_role::keepalive : datagram_role::other;
     };
     std::uint64_t io_price_ns_ = 0;
+    std::uint64_t ttl_ns_ = 200 * ms;
     test::sim_ring ring_;
     test::ring_clock clock_{ring_};
     std::shared_ptr<test::sim_port> port_ = ring_.make_port(1);

@@ -66,24 +66,97 @@ TEST_F(flusher_test, keeps_a_small_new_frame_out_of_the_batch) {
     EXPECT_EQ(count(counter::frames_written), 2U);
 }
 
-TEST_F(flusher_test, keeps_fresh_keepalives_inline_while_there_is_room) {
-    start();
-    submit(2000, 'A');
-    run(60 * ms);
-    submit(1000, 'B');
-    run(5 * ms);
-    submit(2000, 'C');
-    run(5 * ms);
-    EXPECT_EQ(ring_.table(slot)->head_sequence, 1U);
-    EXPECT_THAT(letters(ring_.table(slot)->inline_frames), ElementsAre('B', 'C'));
-    submit(1000, 'D');
-    run(5 * ms);
-    EXPECT_EQ(ring_.table(slot)->head_sequence, 3U);
-    EXPECT_THAT(letters(ring_.table(slot)->inline_frames), ElementsAre('D'));
+class spare_flusher_test : public flusher_test {
+  protected:
+    spare_flusher_test() {
+        ttl_ns_ = 500 * ms;
+        observer_.has_spare_ring = true;
+        make({true, 64 * 1024, 1 * ms, 100 * ms});
+        start();
+    }
+    void submit_all(std::string_view letters) {
+        for (const char letter : letters) {
+            submit(1500, letter);
+        }
+    }
+    std::string inline_after(std::uint64_t duration_ns) {
+        run(duration_ns);
+        const auto found = letters(ring_.table(slot)->inline_frames);
+        return {found.begin(), found.end()};
+    }
+};
+
+TEST_F(spare_flusher_test, shows_each_keepalive_of_a_burst_inline_for_a_poll) {
+    submit_all("A");
+    EXPECT_EQ(inline_after(30 * ms), "A");
+    submit_all("BCD");
+    EXPECT_EQ(inline_after(15 * ms), "A");
+    EXPECT_EQ(inline_after(10 * ms), "BC");
+    EXPECT_EQ(inline_after(40 * ms), "BC");
+    EXPECT_EQ(inline_after(10 * ms), "D");
     EXPECT_EQ(count(counter::frames_written), 4U);
 }
 
-TEST_F(flusher_test, moves_all_inline_frames_if_a_fresh_one_is_work) {
+TEST_F(spare_flusher_test, makes_room_only_with_frames_that_were_polled) {
+    submit_all("A");
+    run(60 * ms);
+    submit_all("B");
+    run(5 * ms);
+    submit_all("C");
+    EXPECT_EQ(inline_after(5 * ms), "BC");
+}
+
+TEST_F(spare_flusher_test, writes_only_a_long_keepalive_to_the_log_and_announces_it_at_once) {
+    submit(5000, 'A');
+    submit_all("B");
+    EXPECT_EQ(inline_after(5 * ms), "B");
+    submit(5000, 'C');
+    EXPECT_EQ(inline_after(40 * ms), "B");
+    EXPECT_EQ(inline_after(15 * ms), "");
+    EXPECT_EQ(ring_.table(slot)->head_sequence, 3U);
+}
+
+TEST_F(spare_flusher_test, lets_no_work_wait_behind_keepalives) {
+    submit_all("ABCD");
+    run(5 * ms);
+    const int wakes = waker_->wakes;
+    submit(10, '~');
+    EXPECT_EQ(waker_->wakes, wakes + 1);
+    run(5 * ms);
+    EXPECT_EQ(count(counter::frames_written), 5U);
+}
+
+TEST_F(spare_flusher_test, lets_keepalives_wait_for_a_quarter_of_the_ttl_at_most) {
+    submit_all("ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    run(130 * ms);
+    EXPECT_EQ(count(counter::frames_written), 26U);
+}
+
+TEST_F(flusher_test, writes_a_stream_to_one_node_from_the_queue_without_harm_to_later_frames) {
+    start();
+    const auto& geometry = ring_.content().geometry;
+    std::vector<char> sent;
+    for (char letter = 'a'; letter <= 'z'; ++letter) {
+        submit(log::longest_batch_bytes(geometry) / 16, letter);
+        sent.push_back(letter);
+    }
+    run(20 * ms);
+    std::vector<char> written;
+    for (std::uint64_t position = 0; position < ring_.table(slot)->head;) {
+        const auto batch = format::decode_batch(
+            ring_.volume().bytes().subspan(geometry.log_offset(slot, position)), geometry,
+            {ring_.content().volume_uuid, slot, 77, position});
+        ASSERT_TRUE(batch.has_value()) << batch.error().message();
+        EXPECT_EQ(batch->first_sequence, written.size());
+        std::ranges::copy(letters(batch->frames), std::back_inserter(written));
+        position += batch->advance_bytes;
+    }
+    EXPECT_EQ(written, sent);
+    EXPECT_EQ(count(counter::ring_writes), 2U);
+    EXPECT_EQ(count(counter::frames_written), sent.size());
+}
+
+TEST_F(flusher_test, moves_all_inline_frames_while_the_ring_is_at_work) {
     start();
     submit(2000, 'A');
     run(60 * ms);

@@ -54,6 +54,18 @@ TEST(poll_policy, is_hot_again_at_the_first_activity) {
     EXPECT_FALSE(poll.is_idle());
 }
 
+TEST(poll_policy, backs_off_after_a_write_of_our_stream_unless_a_peer_sends) {
+    poll_policy poll(settings);
+    for (std::uint64_t at = 1000 * us; at < 5000 * us; at += 1000 * us) {
+        poll.on_work(0, log::work::data | log::work::stream, false, at);
+        EXPECT_EQ(poll.next_ns(at, at), at + 100 * us);
+        EXPECT_EQ(poll.next_ns(at, at), at + 200 * us);
+    }
+    poll.on_work(1, log::work::data, true, 5000 * us);
+    poll.on_work(0, log::work::data | log::work::stream, false, 5000 * us);
+    EXPECT_EQ(poll.next_ns(5000 * us, 5000 * us), 5020 * us);
+}
+
 // Polls for this long without news, and returns the time of the next poll.
 std::uint64_t idle_for(poll_policy& poll, std::uint64_t at_ns, std::uint64_t duration_ns) {
     for (const std::uint64_t end_ns = at_ns + duration_ns; at_ns < end_ns;) {

@@ -158,5 +158,63 @@ TEST_F(send_queue_test, stops_draining_at_the_first_frame_that_does_not_fit) {
     EXPECT_EQ(drain().size(), 2U);
 }
 
+class laid_batch_test : public send_queue_test {
+  protected:
+    static constexpr std::size_t block_bytes = 512;
+
+    // Batches of two frames each.
+    laid_batch_test() {
+        queue_.shape_batches(block_bytes, 3 * block_bytes);
+        for (const char letter : {'a', 'b', 'c', 'd', 'e'}) {
+            submit(text(letter));
+        }
+    }
+    static std::string text(char letter) { return std::string(400, letter); }
+    // The first letters of the batch's frames. Overwrites the batch, as a seal does.
+    std::string take(std::uint64_t oldest_ns = 0) {
+        std::string found;
+        if (const auto batch = queue_.take_batch(0, oldest_ns)) {
+            EXPECT_EQ(reinterpret_cast<std::uintptr_t>(batch->buffer.data()) % block_bytes, 0U);
+            EXPECT_EQ(batch->buffer.size() % block_bytes, 0U);
+            format::frame_reader frames(
+                batch->buffer.subspan(format::batch_header_bytes, batch->frames_bytes));
+            while (!frames.at_end()) {
+                found += static_cast<char>(frames.next()->payload[0]);
+            }
+            std::ranges::fill(batch->buffer, std::byte{0xff});
+        }
+        return found;
+    }
+};
+
+TEST_F(laid_batch_test, gives_out_a_stream_batch_by_batch) {
+    EXPECT_EQ(take(), "ab");
+    EXPECT_EQ(queue_.filled().oldest_ns, 100U);
+    EXPECT_EQ(take(), "cd");
+    EXPECT_EQ(take(), "e");
+    EXPECT_EQ(queue_.filled().bytes, 0U);
+}
+
+TEST_F(laid_batch_test, lets_other_types_go_first_and_then_continues_at_a_gap) {
+    submit("control", packet_type::control);
+    EXPECT_EQ(take(), "");
+    EXPECT_THAT(drain(500), ElementsAre("control", text('a')));
+    EXPECT_EQ(take(), "");
+    EXPECT_THAT(drain(), ElementsAre(text('b')));
+    EXPECT_EQ(take(), "cd");
+}
+
+TEST_F(laid_batch_test, gives_out_no_expired_frame) {
+    submit("new", packet_type::cluster, 200);
+    EXPECT_EQ(take(200), "");
+    EXPECT_THAT(drain(1 << 20, 200), ElementsAre("new"));
+    EXPECT_EQ(expired_, 5);
+}
+
+TEST_F(laid_batch_test, leaves_frames_for_several_nodes_to_form_sets) {
+    queue_.submit(packet_type::cluster, {2, format::frame_kind::datagram, 100, {}});
+    EXPECT_EQ(take(), "");
+}
+
 }  // namespace
 }  // namespace diskhb::engine
