@@ -195,8 +195,8 @@ volume, and the matching timers of Corosync. The keys for polling, beats and que
 
 *ttl_ms* = _1..10000_
 	Maximum age of a packet. Older packets are dropped before they are written and after they are read, because after a
-	stall of the volume a backlog would harm totem more than the loss. Default: an eighth of the
-	link's knet_ping_timeout, but at least 50 and at most 500. If the volume is a loop device when diskhbd starts, and
+	stall of the volume a backlog would harm totem more than the loss. Default: a quarter of the
+	link's knet_ping_timeout, from 50 to 1000. If the volume is a loop device when diskhbd starts, and
 	corosync.conf does not turn sched_rr off, the default is half of that timeout, from 50 to 2000: a busy Corosync can stall such a
 	device for a second or more. A new default takes effect at the next start of diskhbd.
 	The age of a packet from a replica includes the

@@ -42,10 +42,12 @@ inline constexpr std::size_t routed_queue_bytes_default = 1 << 20;
 
 // Frames expire after knet's ping timeout divided by this number: delivering a backlog that knet
 // has long given up on harms totem more than losing it (libknet 1.25, host.c: old sequence numbers
-// reset the window for duplicate detection).
-inline constexpr std::uint32_t ttl_fraction_of_ping_timeout = 8;
+// reset the window for duplicate detection). knet gives up half of that timeout after a stall
+// begins, at the earliest. A shorter TTL loses packets on a slow volume, and totem needs seconds to
+// repeat them.
+inline constexpr std::uint32_t ttl_fraction_of_ping_timeout = 4;
 inline constexpr std::chrono::milliseconds ttl_default_min{50};
-inline constexpr std::chrono::milliseconds ttl_default_max{500};
+inline constexpr std::chrono::milliseconds ttl_default_max{1000};
 
 struct ring_peer {
     std::uint32_t node_id = 0;

@@ -25,7 +25,7 @@ HELD_UP_MS = 100
 def spin(lab, report):
     report.check(all(node.ring_status()["realtime"] != IS_CONTROL for node in lab.nodes), "diskhbd has the wrong scheduling")
     ttl_ms = lab.nodes[0].ring_status()["ttl_ms"]
-    report.check(ttl_ms == (2000 if VOLUME == "loop" else 500), f"the default of ttl_ms is {ttl_ms}")
+    report.check(ttl_ms == (2000 if VOLUME == "loop" else 1000), f"the default of ttl_ms is {ttl_ms}")
     lab.cut("all")
     wait_link(lab, 0, False, 20)
     downs = lab.downs(1)

@@ -162,21 +162,21 @@ TEST(ring_polling, warns_of_a_ttl_below_a_beat_and_three_polls) {
         return ttl_warning("dhb0", parse(smallest + lines).rings.at(0).engine);
     };
     const std::string slow = "beat_interval_ms = 250\npoll_idle_ms = 100\n";
-    EXPECT_THAT(warning(slow), HasSubstr("ttl_ms is 500"));
+    EXPECT_THAT(warning(slow + "ttl_ms = 500\n"), HasSubstr("ttl_ms is 500"));
     EXPECT_THAT(warning(slow + "ttl_ms = 549\n"), HasSubstr("at least 550 "));
     EXPECT_EQ(warning(slow + "ttl_ms = 550\n"), "");
     EXPECT_EQ(warning("ttl_ms = 50\n"), "");
 }
 
 TEST(config, derives_the_ttl_from_knets_ping_timeout_within_limits) {
-    EXPECT_EQ(parse(smallest).rings[0].engine.ttl, milliseconds(500));
+    EXPECT_EQ(parse(smallest).rings[0].engine.ttl, milliseconds(1000));
     const auto with = [](const char* timeout) {
         const auto conf = replaced(two_links, "ping_timeout: 4000", timeout);
         return parse(smallest, conf).rings[0].engine.ttl;
     };
-    EXPECT_EQ(with("ping_timeout: 1600"), milliseconds(200));
-    EXPECT_EQ(with("ping_timeout: 240"), milliseconds(50));
-    EXPECT_EQ(with("ping_timeout: 60000"), milliseconds(500));
+    EXPECT_EQ(with("ping_timeout: 1600"), milliseconds(400));
+    EXPECT_EQ(with("ping_timeout: 160"), milliseconds(50));
+    EXPECT_EQ(with("ping_timeout: 60000"), milliseconds(1000));
     EXPECT_EQ(parse(std::string(smallest) + "ttl_ms = 7.5\n").rings[0].engine.ttl,
               microseconds(7500));
 }
@@ -190,7 +190,7 @@ TEST(config, keeps_packets_longer_on_a_loop_device_that_corosync_can_stall) {
     EXPECT_EQ(ttl(two_links), milliseconds(2000));
     EXPECT_EQ(ttl(replaced(two_links, "4000", "60000")), milliseconds(2000));
     EXPECT_EQ(ttl(replaced(two_links, "4000", "1500")), milliseconds(750));
-    EXPECT_EQ(ttl(two_links + std::string("system {\nsched_rr: no\n}\n")), milliseconds(500));
+    EXPECT_EQ(ttl(two_links + std::string("system {\nsched_rr: no\n}\n")), milliseconds(1000));
     EXPECT_EQ(ttl(two_links, "ttl_ms = 400\n"), milliseconds(400));
 }
 
@@ -284,7 +284,7 @@ TEST(config, names_location_key_value_and_range_of_a_bad_value) {
                 HasSubstr("range: it must be between 0 and 1000"));
     EXPECT_THAT(error_of_line("flush_when_idle = 1"), HasSubstr("must be true or false"));
     EXPECT_THAT(error_of_line("flush_deadline_us = 1e7"),
-                HasSubstr("range: it must be between 1 and 500000"));
+                HasSubstr("range: it must be between 1 and 1000000"));
     EXPECT_THAT(error_of_line("fill_bytes = 1"), HasSubstr("range: it must be between 4096 and "));
     EXPECT_THAT(error_of_line("queue_bytes = 1"),
                 HasSubstr("range: it must be between 1048576 and "));
