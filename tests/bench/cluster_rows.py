@@ -25,8 +25,10 @@ def lab_of(options, name, nodes, kind, toml="", timers=(), **more):
     for each in options.timer:
         key, _, value = each.partition("=")
         timers[key] = int(value)
-    return Lab(f"bench_{name}", nodes=nodes, volume=kind, timers=timers,
-               ring_options="".join(line + "\n" for line in options.ring_option) + toml, **more)
+    lab = Lab(f"bench_{name}", nodes=nodes, volume=kind, timers=timers,
+              ring_options="".join(line + "\n" for line in options.ring_option) + toml, **more)
+    lab.checks_json = False  # the check takes processor time from what is measured
+    return lab
 
 
 def _with_load(measure, *arguments):
@@ -99,7 +101,7 @@ def _iperf(lab, address, seconds):
 
 def tcp(options, raw):
     """Compares TCP over the ring with the ring's own datagrams, and with TUN without a disk."""
-    turns, seconds = (3, 2) if options.quick else (5, 4)
+    turns, seconds = (2, 2) if options.goals else (3, 2) if options.quick else (5, 4)
     for kind in options.volume:
         found = raw[kind] = []
         with lab_of(options, "tcp", 2, kind) as lab, volume_of(kind) as volume, \
@@ -109,14 +111,16 @@ def tcp(options, raw):
             for _ in range(turns):
                 found.append({
                     "ring": _with_load(_iperf, lab, config.ring_address(2), seconds),
-                    "relay": _iperf(lab, RELAY[2], seconds),
-                    "datagrams": bench(options, "throughput", volume, "--rounds", 1)["rounds"][-1]["ring"]})
+                    "relay": _iperf(lab, RELAY[2], seconds)})
+                if not options.goals:
+                    found[-1]["datagrams"] = bench(options, "throughput", volume, "--rounds", 1)["rounds"][-1]["ring"]
         note = f"MTU {mtu}, {sum(each['ring']['retransmits'] or 0 for each in found)} retransmits, "
         note += _load_note(each["ring"] for each in found)
         for key, what, goal in (("datagrams", "TCP, against 64 KiB datagrams", 0.8 if kind == "loop" else None),
                                 ("relay", "TCP, against TUN without a disk", 0.8 if kind == "tmpfs" else None)):
-            ours, base = ([each[side]["mib_per_s"] for each in found] for side in ("ring", key))
-            yield report.compared(what, kind, ours, base, "{:.0f} MiB/s", least=goal, note=note)
+            if key in found[0]:
+                ours, base = ([each[side]["mib_per_s"] for each in found] for side in ("ring", key))
+                yield report.compared(what, kind, ours, base, "{:.0f} MiB/s", least=goal, note=note)
 
 
 class _Meter:
@@ -155,8 +159,9 @@ def on_both_links(lab, turns, measure):
         if turn:
             lab.heal()
             wait_link(lab, 0, True, 30)
+        calm = time.monotonic() + BACKOFF_S
         network = measure()
-        time.sleep(BACKOFF_S)
+        time.sleep(max(0, calm - time.monotonic()))
         lab.cut("all")
         wait_link(lab, 0, False, 20)
         found.append({"network": network, "ring": measure()})

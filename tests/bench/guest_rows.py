@@ -65,7 +65,7 @@ def cut(options, raw):
     """The longest gap in a stream when one port is cut, with avoid_faulty_network."""
     gaps = raw["file"] = []
     with lab_of(options, "cut", 3, "file", AVOID, {"knet_mtu": 1500}) as lab:
-        for turn in range(3 if options.quick else 9):
+        for turn in range(1 if options.goals else 3 if options.quick else 9):
             stream = Stream(lab, rate=100, group=f"cut{turn}").start()
             settle(lab, stream)
             cut_for(lab, stream, f"n{turn % 3 + 1}", 3)

@@ -13,6 +13,7 @@ from scenario import wait_link
 from stream import Stream
 
 SIZES = (2, 4, 8, 16, 32)
+GOAL_SIZES = (2, 4, 8, 32)
 FLOODED_NODES_MAX = 16  # with more, the Corosyncs alone overload two processors
 MTU_DISCOVERY_S = 30  # the default of knet_pmtud_interval; a shorter sample could miss the probes
 MESSAGE_BYTES = 1024
@@ -88,13 +89,12 @@ def ping(options, raw):
     yield report.compared("  reads and writes of a node", "loop", io, [2000] * len(io), "{:.0f}/s", most=1)
 
 
-def _idle_rows(count, idle):
+def _idle_rows(count, idle, samples):
     what = f"{count} nodes, spare: "
-    yield count_row(what + "reads of a node", "file", idle["reads"], "/s", 20,
-                    f"table {idle['table_reads']:.1f}, logs {idle['ring_reads']:.1f}, superblock {idle['identity_reads']:.1f}")
-    yield count_row(what + "processor time", "file", 100 * idle["cpu"], " %", 0.3)
-    yield count_row(what + "read by all", "file", count * idle["bytes_read"] / 1e6, " MB/s", 45,
-                    f"{count * idle['reads']:.0f} reads and {count * idle['writes']:.0f} writes a second")
+    yield count_row(what + "reads of all", "file", count * idle["reads"], "/s", 20 * count,
+                    f"a node: table {idle['table_reads']:.1f}, logs {idle['ring_reads']:.1f}, superblock {idle['identity_reads']:.1f}; "
+                    f"{idle['writes']:.1f} writes/s; median of {samples} x {MTU_DISCOVERY_S} s")
+    yield count_row(what + "read by all", "file", count * idle["bytes_read"] / 1e6, " MB/s", 45)
 
 
 def _loaded_rows(what, count, loaded, most, size=MESSAGE_BYTES):
@@ -106,22 +106,33 @@ def _loaded_rows(what, count, loaded, most, size=MESSAGE_BYTES):
     yield count_row("  of that, table blocks", "file", total["table_writes"] * BLOCK_BYTES / (sent * size), " x", None,
                     f"for each message: {total['tokens'] / sent:.2f} tokens, {total['table_writes'] / sent:.2f} table blocks, "
                     f"{total['ring_writes'] / sent:.2f} batches; knet sent {total['bytes_submitted'] / (sent * size):.1f} x")
+    yield count_row("  polls that find nothing, a node", "file", rates["empty_polls"], "/s", 2000)
 
 
 def nodes(options, raw):
     """Cost of a spare ring, and of a ring on which each node sends 100 or 2,000 messages of 1 KiB a second, or floods."""
     seconds = 5 if options.quick else 15
-    for count in options.nodes or SIZES:
+    for count in options.nodes or (GOAL_SIZES if options.goals else SIZES):
+        is_spare_only = options.goals and count not in WRITTEN_GOALS
+        # A large cluster takes long to start, so its first run takes the samples of all runs.
+        if is_spare_only and not options.is_first_run:
+            continue
         found = raw[str(count)] = {}
         with lab_of(options, "nodes", count, "file", slots=max(8, count)) as lab:
-            wait_until(lambda lab=lab: all(node.ring_status()["slow_polling"] for node in lab.nodes), 120, "a spare ring", 1)
-            found["idle"] = cost.rates(lab.nodes, lambda: time.sleep(MTU_DISCOVERY_S))
-            yield from _idle_rows(count, found["idle"])
+            if is_spare_only or not options.goals:
+                wait_until(lambda lab=lab: all(node.ring_status()["slow_polling"] for node in lab.nodes), 120, "a spare ring", 1)
+                samples = [cost.rates(lab.nodes, lambda: time.sleep(MTU_DISCOVERY_S)) for _ in range(options.runs if is_spare_only else 1)]
+                found["idle"] = {name: median(each[name] for each in samples) for name in samples[0]}
+                yield from _idle_rows(count, found["idle"], len(samples))
+                if is_spare_only:
+                    continue
+                yield count_row(f"{count} nodes, spare: processor time", "file", 100 * found["idle"]["cpu"], " %", 0.3)
             lab.cut("all")
             wait_link(lab, 0, False, 60)
-            found["100"] = streaming(lab, seconds, rate=100)
+            # The probes of a large cluster are a part of its bytes that a short sample would have whole or not at all.
+            found["100"] = streaming(lab, MTU_DISCOVERY_S - 1 if count >= 8 else seconds, rate=100)
             yield from _loaded_rows("100/s each", count, found["100"], WRITTEN_GOALS.get(count))
-            if count > FLOODED_NODES_MAX:
+            if options.goals or count > FLOODED_NODES_MAX:
                 continue
             found["2000"] = streaming(lab, seconds, rate=2000)
             yield from _loaded_rows("2000/s each", count, found["2000"], 5)

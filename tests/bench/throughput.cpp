@@ -103,7 +103,7 @@ nlohmann::json device_stretch(const round_options& rounds, std::size_t bytes, Wr
             {"read_mib_per_s", read_rate}};
 }
 
-// Adds the steps that the ring needs for each batch: a copy from the send queue, a checksum at
+// Adds the steps that the ring needs for each batch: a copy into the send queue, a checksum at
 // each end, and a write and a read of the table.
 nlohmann::json steps_stretch(bare_device& written, bare_device& read, const round_options& rounds,
                              std::size_t bytes) {
