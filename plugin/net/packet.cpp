@@ -195,7 +195,11 @@ datagram_role role_of(std::span<const std::byte> bytes, const knet_traits& knet)
         return is_port_unreachable(*packet) ? datagram_role::keepalive : datagram_role::other;
     }
     if (const auto type = classify(*packet, knet); type != packet_type::cluster) {
-        return type == packet_type::control ? datagram_role::keepalive : datagram_role::other;
+        if (type == packet_type::control) {
+            return datagram_role::keepalive;
+        }
+        // More follows a full packet of a stream, and longer batches cost less time per byte.
+        return bytes.size() == knet.mtu_bytes ? datagram_role::leading : datagram_role::other;
     }
     const std::size_t size = packet->payload.size() - udp_header_bytes;
     if (knet.encrypted && (has_encrypted_size(size, knet_ping_bytes, knet) ||

@@ -114,6 +114,15 @@ TEST(packet_role, is_recognized_by_its_type_otherwise) {
     EXPECT_EQ(role_of({}, plain), other);
 }
 
+TEST(packet_role, is_leading_for_other_traffic_only_if_it_fills_the_mtu) {
+    const auto role = [](std::size_t payload_bytes) {
+        return role_of(ip("10.9.1.1", "10.9.1.2", 6, bytes(payload_bytes)),
+                       {knet_port, false, false, 0, 1500});
+    };
+    EXPECT_EQ(role(1480), datagram_role::leading);
+    EXPECT_EQ(role(1479), datagram_role::other);
+}
+
 TEST(address_table, finds_nodes_by_address_and_addresses_by_node) {
     const auto table = table_v4();
     EXPECT_EQ(table.node_of(address("10.9.1.2")), 2U);
