@@ -177,7 +177,7 @@ unsigned link_in_config(const plan_facts& input) {
                         config.path, wish.interface, ring->link));
     }
     const auto is_given = [&](const std::string& path) {
-        return device::is_same_place(path, wish.volume);
+        return device::is_same_place(path, input.wish.volume);
     };
     if (std::ranges::none_of(ring->written, is_given) &&
         std::ranges::none_of(config.quorum_volumes, is_given)) {

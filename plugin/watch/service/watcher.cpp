@@ -133,10 +133,11 @@ class watcher {
 int run_watch(const watch_command& command) {
     if (!command.hook.empty() &&
         (command.hook.front() != '/' || access(command.hook.c_str(), X_OK) != 0)) {
-        throw setup_error(exit_usage,
-                          fmt::format("--exec {}: give the absolute path of a program{}{}",
-                                      command.hook, command.hook.front() == '/' ? ": " : "",
-                                      command.hook.front() == '/' ? std::strerror(errno) : ""));
+        throw setup_error(
+            exit_usage,
+            fmt::format("--exec {}: give the absolute path of a program{}{}", command.hook,
+                        command.hook.front() == '/' ? ": " : "",
+                        command.hook.front() == '/' ? std::generic_category().message(errno) : ""));
     }
     // Ignore SIGPIPE: if the reader of our output is gone, the write fails and the command exits.
     std::signal(SIGPIPE, SIG_IGN);
