@@ -11,7 +11,7 @@ class sealed_receiver : public receiver_test {
   protected:
     static constexpr std::uint64_t ours = 77;
 
-    sealed_receiver() : receiver_test(test::sealed(test::small_superblock("test", 256 * 1024))) {
+    sealed_receiver() : receiver_test(test::sealed(test::small_superblock("test", 256 << 10))) {
         auto options = options_with_ttl(200 * ms);
         options.key = ring_.content().key;
         options.beats = &beats_;

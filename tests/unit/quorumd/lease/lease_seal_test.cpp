@@ -174,6 +174,7 @@ TEST_F(sealed_lease, leaves_a_proven_incarnation_only_for_a_proof_or_after_silen
     write(reborn, honest);
     write(reborn, honest);
     EXPECT_EQ(seen().heard().incarnation, 9U);
+    prove(reborn);
     run(times_.drop);
     write(replay, hostile);
     EXPECT_EQ(seen().heard().incarnation, 7U);
