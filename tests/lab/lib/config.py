@@ -23,6 +23,8 @@ IDS = [int(word) for word in os.environ.get("DISKHB_LAB_IDS", "").split(",") if 
 # Corosync accepts higher ids only without knet, and so without a ring.
 IS_KNET = max(IDS, default=0) <= 65535
 RING_IS_IPV6 = "DISKHB_LAB_IPV6" in os.environ  # see `tests/lab/run --ipv6`
+IS_SEALED = "DISKHB_LAB_SEALED" in os.environ  # the default of Lab(sealed=...)
+SEAL_REQUIRED = "[seal]\nrequired = true\n"
 
 
 def id_of(number):

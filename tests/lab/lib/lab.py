@@ -47,11 +47,12 @@ class Lab:
     """A switch, a shared volume and several nodes with Corosync and diskhbd.
 
     quorum={...}, with arguments of QuorumDisk, adds a quorum disk and diskhb-quorumd on each node.
+    sealed=True seals all volumes, gives each node the key, and makes the daemons require a seal.
     """
 
     def __init__(self, name="lab", nodes=3, volume="file", ring=True, timers=None, slots=8,
                  volume_bytes=256 << 20, ring_options="", encrypted=config.IS_KNET, directory=None,
-                 detached=False, quorum=None, realtime=False):
+                 detached=False, quorum=None, realtime=False, sealed=config.IS_SEALED):
         self.dir = os.path.abspath(directory or os.path.join(BASE, name))
         self.ring = ring
         self.timers = {**config.TIMERS, **(timers or {})}
@@ -60,6 +61,8 @@ class Lab:
         self.encrypted = encrypted
         self.realtime = realtime
         self.key = os.urandom(256)  # knet's, as from corosync-keygen(8)
+        self.sealed = sealed
+        self.seal_key = os.urandom(32).hex() + "\n"
         self.detached = detached
         self.has_earlier_daemons = False  # whether a node may run daemons of an earlier version
         self.checks_json = True  # whether all that diskhb prints with --json must match its schema
@@ -155,14 +158,20 @@ class Lab:
     def format_volume(self, volume=None, options=()):
         """Formats the ring's volume, or the given one, for diskhb."""
         self.hub_run([self.binary("bin/diskhb"), "format", (volume or self.volume).device,
-                      "--cluster", config.CLUSTER, "--slots", self.slots, "--force", *options])
+                      "--cluster", config.CLUSTER, "--slots", self.slots, "--force",
+                      *self.seal_options(), *options])
         self.add_slots((volume or self.volume).device)
+
+    def seal_options(self):
+        """The options with which diskhb, outside a node, seals a volume or reads a sealed one."""
+        return ["--key", self.nodes[0].key_file] if self.sealed else []
 
     def add_slots(self, path):
         """Gives the nodes their slots on a volume, if their ids need it."""
         if config.IDS:
-            self.hub_run([self.binary("bin/diskhb"), "slot", "add", "--force", "--volume", path,
-                          *(node.id for node in self.nodes)])
+            run = self.nodes[0].run if self.sealed else self.hub_run  # only a node has the key
+            run([self.binary("bin/diskhb"), "slot", "add", "--force", "--volume", path,
+                 *(node.id for node in self.nodes)])
 
     def wait_whole(self, timeout_s):
         """Waits until is_whole() is true."""
@@ -344,6 +353,7 @@ class Lab:
             "timers": self.timers,
             "slots": self.slots,
             "ring_options": self.ring_options,
+            "sealed": self.sealed,
             "cuts": self.cuts,
             "quorum": self.quorum.options if self.quorum else None,
             "quorum_devices": [volume.device for volume in self.quorum.volumes]
@@ -369,7 +379,7 @@ class Lab:
                   volume=state["volume"]["kind"], timers=state["timers"], slots=state["slots"],
                   volume_bytes=state["volume"]["size_bytes"],
                   ring_options=state["ring_options"], detached=state["detached"],
-                  quorum=state["quorum"])
+                  quorum=state["quorum"], sealed=state.get("sealed", False))
         lab.volume.device = state["volume"]["device"]
         for volume, device in zip(lab.quorum.volumes if lab.quorum else [],
                                   state["quorum_devices"]):

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """One node of a lab: its namespaces, its daemons, and queries to its Corosync."""
+import contextlib
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -53,6 +55,7 @@ class Node:
         self.id = node_id
         self.name = f"n{config.number_of(node_id)}"
         self.dir = os.path.join(lab.dir, self.name)
+        self.key_file = os.path.join(self.dir, "etc/diskhb/key")  # /etc/diskhb/key in the node
         self.holder = None
         self.pids = {}
         self.was_frozen = False
@@ -63,12 +66,14 @@ class Node:
     # -- namespaces and processes
 
     def create(self):
-        """Creates the namespaces, the network port and the file with knet's key."""
+        """Creates the namespaces, the network port and the key files."""
         for folder in ("corosync", "diskhb"):
             os.makedirs(os.path.join(self.dir, "etc", folder))
         with open(os.path.join(self.dir, "etc/corosync/authkey"), "wb") as file:
             os.fchmod(file.fileno(), 0o400)
             file.write(self.lab.key)
+        if self.lab.sealed:
+            self.write_key(self.lab.seal_key)
         self.holder = Holder.start(self.lab.dir, self.lab.detached,
                                    SETUP.format(name=self.name, dir=self.dir), "nmui",
                                    inside=self.lab.hub)
@@ -80,13 +85,21 @@ class Node:
         self.run(["ip", "address", "add", *words, "dev", "eth0"])
         self.run(["ip", "link", "set", "eth0", "up"])
 
+    def write_key(self, text):
+        """Writes /etc/diskhb/key, readable for the daemons' account if this machine has it."""
+        with open(self.key_file, "w", encoding="utf-8") as file:
+            os.fchmod(file.fileno(), 0o640)
+            file.write(text)
+        with contextlib.suppress(LookupError):
+            shutil.chown(self.key_file, group="diskhb")
+
     def write_config(self, corosync_conf, diskhb_toml):
         """Writes both configuration files; the daemons read them at their next start."""
         with open(os.path.join(self.dir, "etc/corosync/corosync.conf"), "w",
                   encoding="utf-8") as file:
             file.write(corosync_conf)
         with open(os.path.join(self.dir, "etc/diskhb/diskhb.toml"), "w", encoding="utf-8") as file:
-            file.write(diskhb_toml)
+            file.write((config.SEAL_REQUIRED if self.lab.sealed else "") + diskhb_toml)
 
     def run(self, argv, check=True, timeout_s=30, **options):
         """Runs a command in the node; returns the CompletedProcess with text output."""

@@ -117,7 +117,7 @@ class Sites(Lab):
         tool = self.binary("bin/diskhb")
         for array in self.arrays:
             self.hub_run([tool, "format", array.send, "--cluster", config.CLUSTER, "--slots",
-                          self.slots, "--ring-size", "2M"])
+                          self.slots, "--ring-size", "2M", *self.seal_options()])
             self.add_slots(array.send)
         for array in self.arrays:
             self.hub_run([tool, "format", array.copy, "--copy-of",
