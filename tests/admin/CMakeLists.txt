@@ -29,6 +29,7 @@ add_admin_test(journal 120)
 add_admin_test(routes 60)
 add_admin_test(accidents 180)
 add_admin_test(inputs 300)
+add_admin_test(seal 300)
 add_admin_test(alerts 120)
 add_admin_test(rpm 180)
 add_admin_test(examples 1200)
@@ -41,7 +42,7 @@ add_admin_test(first_setup 1500 crm)
 
 # Expects that no ping over a loop device is lost, which does not hold on a busy machine.
 set_tests_properties(admin.rootless PROPERTIES RUN_SERIAL ON)
-set(daemons admin.watchdog admin.journal admin.accidents admin.inputs)
+set(daemons admin.watchdog admin.journal admin.accidents admin.inputs admin.seal)
 set_tests_properties(admin.setup_files_Apply PROPERTIES ${DISKHB_WAITS})
 set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
 # Clusters in containers.

@@ -85,7 +85,7 @@ bool all_hear(const std::vector<std::unique_ptr<node>>& all) {
 }  // namespace
 
 nlohmann::json measure_idle(const ring_options& ring, std::uint16_t nodes, unsigned seconds) {
-    make_volume(ring.volume, std::max<std::uint16_t>(nodes, 2), 512 << 10);
+    make_volume(ring.volume, std::max<std::uint16_t>(nodes, 2), 512 << 10, ring.is_sealed);
     const auto all = start_nodes(ring, nodes);
     for (int turn = 0; turn < 300 && !all_hear(all); ++turn) {
         std::this_thread::sleep_for(100ms);

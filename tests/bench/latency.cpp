@@ -130,7 +130,7 @@ nlohmann::json threads_stretch(bare_device& written, bare_device& read, const ro
 nlohmann::json measure_latency(const ring_options& ring, const round_options& rounds,
                                const latency_options& settings) {
     expect_exact_sleeps();
-    make_volume(ring.volume, 4, 8 << 20);
+    make_volume(ring.volume, 4, 8 << 20, ring.is_sealed);
     arrivals arrived(rounds.stretch_ms * 1000ULL / settings.interval_us * 2);
     bare_device device(ring.volume, 2);
     bare_device polled(ring.volume, 2);

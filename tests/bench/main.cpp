@@ -73,6 +73,9 @@ int main(int argc, char** argv) {
     for (auto* const each : {one_way, goodput, naive, idle, copy}) {
         add_ring_options(*each, ring);
     }
+    for (auto* const each : {one_way, goodput, idle}) {
+        each->add_flag("--sealed", ring.is_sealed, "Seal the volume");
+    }
     for (auto* const each : {one_way, goodput, copy}) {
         add_round_options(*each, rounds);
     }

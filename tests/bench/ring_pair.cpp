@@ -11,11 +11,14 @@
 #include "base/bytes.hpp"
 #include "device/volume.hpp"
 #include "device/volume_format.hpp"
+#include "format/seal_key.hpp"
 
 namespace diskhb::bench {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr const char* secret = "the key of a benchmark, which protects nothing";
 
 [[noreturn]] void fail(const std::string& path, const boost::system::error_code& error) {
     throw setup_error(exit_volume, fmt::format("{}: {}", path, error.message()));
@@ -32,7 +35,8 @@ bool hears(const node& from, std::uint32_t id) {
 
 }  // namespace
 
-void make_volume(const std::string& path, std::uint16_t slots, std::uint64_t log_bytes) {
+void make_volume(const std::string& path, std::uint16_t slots, std::uint64_t log_bytes,
+                 bool is_sealed) {
     auto device = device::path_source(path, device::path_source::access::read_write).open();
     if (!device) {
         fail(path, device.error());
@@ -44,7 +48,10 @@ void make_volume(const std::string& path, std::uint16_t slots, std::uint64_t log
     // Writes the logs once, so that the measurement does not include the allocation of a file's
     // blocks.
     const device::format_options options{.fill_rings = true, .flush = {}, .progress = {}};
-    const auto content = device::make_superblock("bench", *geometry, format::uuid{1}, 0);
+    auto content = device::make_superblock("bench", *geometry, format::uuid{1}, 0);
+    if (is_sealed) {
+        format::seal_superblock(content, format::parse_keys(secret)->back());
+    }
     if (const auto error = device::write_volume(**device, content, options)) {
         fail(path, error);
     }
@@ -62,6 +69,7 @@ node_options options_for(const ring_options& settings, std::uint32_t id) {
     chosen.hot_time = std::chrono::microseconds(settings.hot_time_us);
     chosen.beat_interval = std::chrono::milliseconds(settings.beat_ms);
     chosen.batch_bytes = settings.batch_bytes;
+    chosen.key.secret = settings.is_sealed ? secret : "";
     return chosen;
 }
 

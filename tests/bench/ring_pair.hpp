@@ -24,13 +24,15 @@ struct ring_options {
     unsigned hot_time_us = 2000;
     unsigned beat_ms = 100;
     std::size_t batch_bytes = 1 << 20;
+    bool is_sealed = false;
 };
 
 // Called for each datagram that arrives at node 2, on the thread of node 2's receiver.
 using on_datagram = std::function<void(std::span<const std::byte> payload)>;
 
 // Formats the device or file, whatever it contains.
-void make_volume(const std::string& path, std::uint16_t slots, std::uint64_t log_bytes);
+void make_volume(const std::string& path, std::uint16_t slots, std::uint64_t log_bytes,
+                 bool is_sealed = false);
 
 node_options options_for(const ring_options& settings, std::uint32_t id);
 

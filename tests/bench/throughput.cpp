@@ -128,7 +128,7 @@ nlohmann::json steps_stretch(bare_device& written, bare_device& read, const roun
 
 nlohmann::json measure_throughput(const ring_options& ring, const round_options& rounds,
                                   std::size_t payload_bytes) {
-    make_volume(ring.volume, 4, log_bytes);
+    make_volume(ring.volume, 4, log_bytes, ring.is_sealed);
     std::atomic<std::uint64_t> delivered_bytes = 0;
     bare_device written(ring.volume, 2);
     bare_device read(ring.volume, 2);

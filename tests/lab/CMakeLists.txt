@@ -276,6 +276,23 @@ side_by_side(STREAMS setup_plain setup_proxmox setup_cloud setup_ipv6 setup_no_s
     setup_status)
 side_by_side(PACEMAKER setup_pcs setup_crm)
 
+# Tests of sealed volumes.
+foreach(part packets votes control)
+    add_lab_test(seal_${part} 300 seal/test_stranger.py ${part})
+endforeach()
+add_lab_test(seal_both 1200 seal/test_stranger.py both)
+add_lab_test(seal_secrecy 200 seal/test_secrecy.py sealed)
+add_lab_test(seal_secrecy_control 200 seal/test_secrecy.py control)
+add_lab_test(seal_setup 400 seal/test_setup.py)
+add_lab_test(seal_daemons 300 seal/test_daemons.py)
+add_lab_test(seal_move 900 seal/test_move.py)
+add_lab_test(seal_sites 600 sites/test_sites.py 0)
+set_property(TEST lab.seal_sites APPEND PROPERTY ENVIRONMENT DISKHB_LAB_SEALED=1)
+side_by_side(WAITS seal_votes seal_setup seal_daemons)
+side_by_side(STREAMS seal_packets seal_control seal_both seal_secrecy seal_secrecy_control)
+side_by_side(PACEMAKER seal_move)
+long_run_only(seal_both seal_move)
+
 # Tests of channels, which carry messages between applications.
 add_lab_test(channel 900 channel/test_channel.py)
 add_lab_test(talk 120 channel/talk)
@@ -335,6 +352,8 @@ set(quick
     cuts_3_nodes node_death channel
     # No write outside a node's own blocks.
     volume_replaced daemon io_errors
+    # Nothing is accepted from a writer without the key.
+    seal_packets seal_votes
     # The lab can see a breach, and cleans up.
     quorum_split_control without_ring quorum_verdict judging faults_judging cleanup)
 list(TRANSFORM quick PREPEND lab.)
