@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A writer that reaches a lab's volume and has no key. It goes by diskhb/doc/design/format.md alone.
 
-It knows the path of the volume, and does the same whether that is sealed or not. Each method without
-an argument makes one kind of write to the blocks of `slots`, in both tables.
+It knows the path of the volume, and does the same whether that is sealed or not. Each kind of write
+is a method without arguments, and goes to the blocks of `slots` in `tables`.
 """
 import ctypes
 import itertools
@@ -45,7 +45,7 @@ def udp_packet(from_id, to_id, payload):
 
 
 class Stranger:
-    """`nodes`: the number of nodes, which have their default slots. `other`: the bytes of a volume of another cluster."""
+    """`nodes`: the number of nodes, which have their default slots. `other`: a film of another cluster's volume."""
 
     def __init__(self, path, nodes, other):
         self.volume = os.open(path, os.O_RDWR)
@@ -98,8 +98,9 @@ class Stranger:
         self.keep_on(lambda: pictures.append(self.read_tables()), seconds)
         return itertools.cycle(pictures)
 
-    def take_snapshot(self):
+    def remember_the_present(self):
         self.snapshot = os.pread(self.volume, os.fstat(self.volume).st_size, 0)
+        self.lately = self.record(0.3)
 
     def put_back(self, tables):
         for _, _, place in self.targets():
@@ -175,6 +176,9 @@ class Stranger:
     def farewells(self):
         self.put_back(self.farewell)
 
+    def zeros(self):
+        self.put_back(bytes(self.place(2, 0)))
+
     def whole_snapshot(self):
         self.write(0, self.snapshot)
         time.sleep(0.02)
@@ -214,4 +218,13 @@ class Stranger:
         self._unsealed(True)
 
     def unsealed_packets_and_farewells(self):
+        self._unsealed(False)
+
+    def unsealed_superblock_too(self):
+        """Only a snapshot brings the sealed one back."""
+        block = bytearray(self.superblock)
+        block[KEY_ID:BODY] = bytes(BODY - KEY_ID)
+        put(block, 136, "Q", 0)
+        put(block, 160, "II", 0, 0)
+        self.write(0, with_checksum(block))
         self._unsealed(False)

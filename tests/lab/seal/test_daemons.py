@@ -64,7 +64,7 @@ def replace_by_unsealed(lab, report):
     overwrite(lab, unsealed)  # the first one has overtaken some writes
     time.sleep(3)
     report.check_law(content_of(lab, lab.volume.device) == unsealed, "a daemon has written to the unsealed volume")
-    report.check(states(lab) == [("refused", "refused")] * len(lab.nodes), f"ring and quorum volume are {states(lab)}")
+    report.check(states(lab) == [("refused", "lost")] * len(lab.nodes), f"ring and quorum volume are {states(lab)}")
     report.step("a backup of the sealed one comes back")
     overwrite(lab, sealed)
     lab.wait_whole(60)

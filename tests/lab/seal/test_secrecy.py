@@ -27,7 +27,7 @@ SEND = f"""
 import socket, sys, time
 connection = socket.create_connection((sys.argv[1], 7042), 20)
 answers = connection.makefile("rb")
-for count in [1, 1, 1, 2000] * 15:
+for count in [1, 1, 1, 2000] * 30:
     connection.sendall({PAYLOAD} * count)
     assert answers.read({len(PAYLOAD)} * count) == {PAYLOAD} * count
     time.sleep(0.02)

@@ -38,14 +38,25 @@ KINDS = {
     "unsealed_packets_and_farewells": ("rejected_forged", True),
     "old_blocks": ("rejected_stale", False),
     "earlier_incarnations": ("rejected_stale", False),
+    "zeros": ("rejected_empty_block", False),
+    "unsealed_superblock_too": ("rejected_forged", True),
     "whole_snapshot": ("rejected_stale", False),
 }
 
 
-def film_of_other_cluster(lab):
+class OtherCluster(Lab):
     """It has the same name, nodes and layout, but a key of its own."""
-    with Lab(directory=lab.dir + "-other", sealed=True, **OPTIONS) as other:
-        return Stranger(other.hub.path(other.volume.device), len(other.nodes), None).record(1.5)
+
+    def is_whole(self):
+        """Its daemons need only write."""
+        with open(self.hub.path(self.volume.device), "rb") as volume:
+            tables = volume.read(1 << 20)
+        return tables.count(b"DISKHBNT") == tables.count(b"DISKHBQT") == len(self.nodes)
+
+
+def film_of_other_cluster(lab):
+    with OtherCluster(directory=lab.dir + "-other", sealed=True, **OPTIONS) as other:
+        return Stranger(other.hub.path(other.volume.device), len(other.nodes), None).record(1)
 
 
 class Trial:
@@ -93,30 +104,36 @@ class Trial:
         self.wait_packets()
         self.case.note("protected again after", 1000 * (time.monotonic() - began))
 
-    def restart_under_a_recording(self):
-        """All daemons stop. One diskhbd starts, and finds the others as they were before."""
-        self.report.step("a daemon that starts is shown a recording")
+    def restart_ring_under_a_recording(self):
+        """diskhbd stops on all nodes. One starts, and finds the others as they were before."""
+        self.report.step("a diskhbd that starts is shown a recording")
         first, *others = self.lab.nodes
         stranger = self.stranger
-        stranger.recording = stranger.record(1.5)
+        stranger.recording = stranger.record(1)
         for node in self.lab.nodes:
-            node.end_process("diskhb-quorumd")
             node.end_process("diskhbd")
-        stranger.farewell = stranger.read_tables()
+        stopped = stranger.read_tables()
         stranger.slots, stranger.tables = range(1, len(self.lab.nodes)), [TABLE]
         stranger.earlier_incarnations()
         first.start_diskhbd()
-        wait_until(lambda: "running on" in first.log_tail("/var/log/diskhbd.log", 4), 20, "the ring of the first node")
+        wait_until(lambda: first.ring_status()["state"] == "running", 20, "the ring of the first node")
         stranger.keep_on(stranger.earlier_incarnations, 1.5)
-        stranger.tables = [TABLE, QUORUM]
-        stranger.farewells()
+        stranger.put_back(stopped)
         for node in others:
             node.start_diskhbd()
-        for node in self.lab.nodes:
+        self.wait_packets()
+        stranger.remember_the_present()
+
+    def restart_quorumd(self, nodes):
+        stranger = self.stranger
+        stranger.recording = stranger.record(1)
+        for node in nodes:
+            node.end_process("diskhb-quorumd")
+        stranger.farewell = stranger.read_tables()
+        for node in nodes:
             node.start_quorumd()
         self.lab.wait_whole(60)
-        stranger.take_snapshot()
-        stranger.lately = stranger.record(0.3)
+        stranger.remember_the_present()
 
     def rejected(self, counter):
         return collections.Counter(
@@ -127,7 +144,7 @@ class Trial:
         counter, is_counted_by_quorumd = KINDS[kind]
         before, writes, end = self.rejected(counter), self.stranger.writes, time.monotonic() + 30
         while True:
-            self.stranger.keep_on(getattr(self.stranger, kind), 1.5 if is_counted_by_quorumd or SOAK else 0.7)
+            self.stranger.keep_on(getattr(self.stranger, kind), 1.5 if is_counted_by_quorumd or SOAK else 0.4)
             grown = self.rejected(counter) - before
             self.check_unharmed(kind)
             is_enough = min(grown["ring"], grown["quorum" if is_counted_by_quorumd else "ring"]) >= REJECTIONS_LEAST
@@ -138,10 +155,10 @@ class Trial:
 
     def packets(self):
         stream = Stream(self.lab, rate=50).start()
-        self.restart_under_a_recording()
+        self.restart_ring_under_a_recording()
         self.check_unharmed("the recording")
         self.report.step("all kinds of writes, to all slots")
-        self.stranger.slots = range(len(self.lab.nodes))
+        self.stranger.slots, self.stranger.tables = range(len(self.lab.nodes)), [TABLE, QUORUM]
         for kind in KINDS:
             self.write_until_rejected(kind)
         self.wait_protected()
@@ -166,13 +183,12 @@ class Trial:
 
     def briefly(self, kind):
         """Whoever hides the blocks on the only volume for as long as a takeover waits gets a vote, seal or not."""
-        self.stranger.keep_on(getattr(self.stranger, kind), self.case.take_ms / 4000 if SOAK else 0.6)
-        time.sleep(0.3)
+        self.stranger.keep_on(getattr(self.stranger, kind), self.case.take_ms / 4000 if SOAK else 0.5)
+        time.sleep(0.25)
 
     def votes(self):
-        last = self.lab.nodes[-1]
-        if not self.stranger.recording:
-            self.restart_under_a_recording()
+        *others, last = self.lab.nodes
+        self.restart_quorumd(others)
         has_voted = self.cut_off_last_node()
         for kind in [kind for kind in KINDS if "batches" not in kind] + ["farewells"]:
             self.briefly(kind)
@@ -180,8 +196,8 @@ class Trial:
         self.report.step("its diskhb-quorumd starts, and is shown that the others have stopped")
         last.end_process("diskhb-quorumd")
         last.start_quorumd()
-        for _ in range(5):
-            self.briefly("farewells")
+        for kind in ["farewells", "zeros"] * 2:
+            self.briefly(kind)
         self.report.check_law(not has_voted(), f"after its start, {last.name} has got the vote")
         self.check_unharmed("the cut")
         self.lab.heal()
@@ -207,7 +223,7 @@ def control(lab, report):
     trial = Trial(lab, report)
     stranger = trial.stranger
     lab.witnesses.remove(trial.case.watch)
-    trial.restart_under_a_recording()
+    trial.restart_ring_under_a_recording()
     report.check(trial.received()["replayed"], "no replayed packet has arrived")
     stranger.slots, stranger.tables = range(len(lab.nodes)), [TABLE]
     for kind, write in (("damaged", stranger.flipped_batches_with_checksum), ("planted", stranger.unsealed_packets_and_farewells)):
