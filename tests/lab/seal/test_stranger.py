@@ -183,7 +183,8 @@ class Trial:
 
     def briefly(self, kind):
         """Whoever hides the blocks on the only volume for as long as a takeover waits gets a vote, seal or not."""
-        self.stranger.keep_on(getattr(self.stranger, kind), self.case.take_ms / 4000 if SOAK else 0.5)
+        seconds = self.case.take_ms / 4000 if SOAK else 1.2 if kind in ("zeros", "farewells") else 0.4
+        self.stranger.keep_on(getattr(self.stranger, kind), seconds)
         time.sleep(0.25)
 
     def votes(self):
@@ -196,7 +197,7 @@ class Trial:
         self.report.step("its diskhb-quorumd starts, and is shown that the others have stopped")
         last.end_process("diskhb-quorumd")
         last.start_quorumd()
-        for kind in ["farewells", "zeros"] * 2:
+        for kind in ("farewells", "zeros"):
             self.briefly(kind)
         self.report.check_law(not has_voted(), f"after its start, {last.name} has got the vote")
         self.check_unharmed("the cut")
