@@ -8,9 +8,9 @@
 """
 import collections
 import json
-import os
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import config
 import packets
@@ -62,6 +62,7 @@ def film_of_other_cluster(lab):
 class Trial:
     def __init__(self, lab, report):
         self.lab = lab
+        lab.checks_json = False  # that takes longer than the queries
         self.report = report
         self.stranger = Stranger(lab.hub.path(lab.volume.device), len(lab.nodes), film_of_other_cluster(lab) if lab.sealed else None)
         self.case = Case(lab, report)
@@ -135,23 +136,28 @@ class Trial:
         self.lab.wait_whole(60)
         stranger.remember_the_present()
 
-    def rejected(self, counter):
-        return collections.Counter(
-            ring=sum(node.ring_counters()[counter] for node in self.lab.nodes),
-            quorum=sum(node.quorumd_status()["volumes"][0]["blocks_rejected"] for node in self.lab.nodes))
+    def counters(self):
+        """Those of diskhbd, and blocks_rejected of diskhb-quorumd, summed over all nodes."""
+        def of_node(node):
+            return collections.Counter(node.ring_counters(), blocks_rejected=node.quorumd_status()["volumes"][0]["blocks_rejected"])
+        with ThreadPoolExecutor() as pool:
+            return sum(pool.map(of_node, self.lab.nodes), collections.Counter())
 
-    def write_until_rejected(self, kind):
+    def write_until_rejected(self, kind, before):
+        """Takes and returns counters()."""
         counter, is_counted_by_quorumd = KINDS[kind]
-        before, writes, end = self.rejected(counter), self.stranger.writes, time.monotonic() + 30
+        writes, end = self.stranger.writes, time.monotonic() + 30
         while True:
             self.stranger.keep_on(getattr(self.stranger, kind), 1.5 if is_counted_by_quorumd or SOAK else 0.4)
-            grown = self.rejected(counter) - before
+            now = self.counters()
+            grown = {name: now[name] - before[name] for name in (counter, "blocks_rejected")}
             self.check_unharmed(kind)
-            is_enough = min(grown["ring"], grown["quorum" if is_counted_by_quorumd else "ring"]) >= REJECTIONS_LEAST
+            is_enough = min(grown.values() if is_counted_by_quorumd else [grown[counter]]) >= REJECTIONS_LEAST
             if is_enough or time.monotonic() > end:
                 break
-        self.report.check(is_enough, f"{kind}: too few rejections: {dict(grown)}")
+        self.report.check(is_enough, f"{kind}: too few rejections: {grown}")
         self.totals[kind].update(grown, writes=self.stranger.writes - writes)
+        return now
 
     def packets(self):
         stream = Stream(self.lab, rate=50).start()
@@ -159,8 +165,9 @@ class Trial:
         self.check_unharmed("the recording")
         self.report.step("all kinds of writes, to all slots")
         self.stranger.slots, self.stranger.tables = range(len(self.lab.nodes)), [TABLE, QUORUM]
+        counters = self.counters()
         for kind in KINDS:
-            self.write_until_rejected(kind)
+            counters = self.write_until_rejected(kind, counters)
         self.wait_protected()
         self.check_unharmed("all kinds")
         verdict = stream.stop()
@@ -215,7 +222,7 @@ def sealed(lab, report):
         if time.monotonic() > end:
             break
     for kind, total in trial.totals.items():
-        report.measured(f"{kind}: writes, {KINDS[kind][0]}, blocks_rejected", f"{total['writes']}, {total['ring']}, {total['quorum']}")
+        report.measured(kind, ", ".join(f"{name} {count}" for name, count in total.items()))
     report.measured("packets that have arrived", dict(trial.received()))
     trial.case.show()
 
