@@ -23,12 +23,13 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
         const bool is_full =
             shown.what == sighting::kind::intact && shown.block->brief_take_ms != 0;
         at.full_ring = is_full ? shown.block->ring : membership_id{};
-        at.linger_ms = proof ? shown.block->linger_ms : 0;
+        at.linger_ms = proof ? shown.block->linger_ms : at.linger_ms;  // damage must not shorten it
         sighted_ns_ = completed_ns;
     }
     if (shown.what != sighting::kind::intact) {
         return false;
     }
+    was_sealed_ = was_sealed_ || proof.has_value();
     const bool news = is_news(*shown.block, proof, completed_ns);
     if (news) {
         take(*shown.block, proof, completed_ns);
@@ -72,7 +73,7 @@ bool neighbour::is_news(const format::quorum_block& block, const std::optional<b
 void neighbour::take(const format::quorum_block& block, const std::optional<block_proof>& proof,
                      std::uint64_t now_ns) {
     if (!newest_ || newest_->incarnation != block.incarnation) {
-        floor_ns_ = taken_ns_;
+        floor_ns_ = std::max(floor_ns_, taken_ns_);
         proven_from_ = 0;
     }
     if (proven_from_ == 0 && (!proof || proof->made_ns > floor_ns_)) {
@@ -111,6 +112,10 @@ void neighbour::hear_of(const format::quorum_echo& echo, std::uint64_t now_ns) {
 }
 
 void neighbour::hint_at(std::uint64_t incarnation, std::uint64_t now_ns) noexcept {
+    // A replay can displace the hint at a real incarnation. A proof must then be later than both.
+    if (other_incarnation_ != 0 && other_incarnation_ != incarnation) {
+        floor_ns_ = std::max(floor_ns_, other_incarnation_ns_);
+    }
     other_incarnation_ = incarnation;
     other_incarnation_ns_ = now_ns;
 }
@@ -131,7 +136,8 @@ std::uint32_t neighbour::linger_ms() const noexcept {
 }
 
 bool neighbour::has_left() const noexcept {
-    return other_incarnation_ == 0 && (has_said_farewell() || is_empty());
+    // Zeros need no key, so on a sealed volume they count only if the slot was never seen in use.
+    return other_incarnation_ == 0 && (has_said_farewell() || (is_empty() && !was_sealed_));
 }
 
 bool neighbour::ended_in_full(const membership_id& ring,
