@@ -25,8 +25,9 @@ def shell(node, command):
     return node.run(["sh", "-c", command], timeout_s=300).stdout
 
 
-def spread_key(lab):
-    for node in lab.nodes[1:]:
+def add_key(lab):
+    shell(lab.nodes[0], f"umask 027 && openssl rand -hex 32 >>{KEY}")
+    for node in lab.nodes:
         node.write_key(lab.nodes[0].log_text(KEY))
 
 
@@ -39,8 +40,6 @@ def move(lab, report, name, words):
         for node in nodes:
             for command in commands:
                 shell(node, re.sub("|".join(map(re.escape, BACK)), lambda found: words.get(found[0], found[0]), command))
-        if any("diskhb setup" in command for command in commands):
-            spread_key(lab)
     ids = {node.ring_status()["seal_key_id"] for node in lab.nodes}
     report.check(len(ids) == 1 and 0 not in ids, f"the rings have the keys {ids}")
     for node in lab.nodes:
@@ -67,14 +66,14 @@ def body(lab, report):
     stream = Stream(lab, rate=50).start()
 
     report.step("SEAL")
+    add_key(lab)
     old_id = move(lab, report, "sealed", {})
     report.check("required = true" in str(seal_findings(first)), f"the check does not ask for [seal]: {seal_findings(first)}")
     for node in lab.nodes:
         shell(node, f"printf '\\n[seal]\\nrequired = true\\n' >>{TOML}")
 
     report.step("CHANGE THE KEY")
-    shell(first, f"openssl rand -hex 32 >>{KEY}")
-    spread_key(lab)
+    add_key(lab)
     report.check(move(lab, report, "other-key", BACK) != old_id, "the key has not changed")
     for node in lab.nodes:
         shell(node, f"sed -i '$!d' {KEY} && diskhbd --check && diskhb-quorumd --check")
