@@ -5,11 +5,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <set>
 #include <sstream>
 #include <vector>
 
+#include "base/printable.hpp"
+#include "plugin/corosync/conf/conf_text.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 
 namespace diskhb::cli {
@@ -23,10 +24,7 @@ constexpr std::array keys_without_device = {"two_node",          "auto_tie_break
                                             "last_man_standing", "last_man_standing_window",
                                             "allow_downscale",   "expected_votes"};
 
-bool is_comment(std::string_view line) {
-    const auto first = line.find_first_not_of(" \t");
-    return first != std::string_view::npos && line[first] == '#';
-}
+using corosync::line_kind;
 
 // Edits corosync.conf line by line: replaces and removes lines, and inserts text after them. Lines
 // are numbered from 1, as in conf_item. Keeps the line endings of the file (LF or CRLF).
@@ -67,18 +65,26 @@ class line_editor {
                            [&](const auto& item) { return item.path.starts_with(prefix); });
     }
     void add_after(const corosync::conf_item& item, const std::string& line) {
-        auto& place = lines_.at(item.line - 1);
+        auto& place = lines_.at(index_of(item));
         place.after += indent_of(item) + line + carriage_return_ + "\n";
     }
     void replace(const corosync::conf_item& item, const std::string& line) {
-        lines_.at(item.line - 1).text = indent_of(item) + line + carriage_return_;
+        lines_.at(index_of(item)).text = indent_of(item) + line + carriage_return_;
     }
-    void remove(const corosync::conf_item& item) { lines_.at(item.line - 1).is_removed = true; }
+    // Also removes earlier values of the key, which would count again.
+    void remove(const corosync::conf_item& item) {
+        for (const auto& each : conf_.items) {
+            lines_.at(each.line - 1).is_removed |= each.path == item.path;
+        }
+    }
+    std::uint32_t number_of(const corosync::conf_item& item) const {
+        return corosync::number_of(item, conf_.path, UINT32_MAX);
+    }
     // Removes each section that has an item with this prefix, including its subsections.
     void remove_sections(std::string_view prefix) {
         for (const auto& item : conf_.items) {
             if (item.path.starts_with(prefix)) {
-                remove_section_around(item.line - 1);
+                remove_section_around(index_of(item));
             }
         }
     }
@@ -99,14 +105,21 @@ class line_editor {
     };
     // 1 if the line opens a section, -1 if it closes one, otherwise 0.
     int depth_change(std::size_t index) const {
-        const auto& line = lines_.at(index).text;
-        if (is_comment(line)) {
-            return 0;
+        const auto kind = corosync::kind_of_line(lines_.at(index).text);
+        return kind == line_kind::opening ? 1 : kind == line_kind::closing ? -1 : 0;
+    }
+    // The line of an item that shows where its section is. A key with a dot stands outside the
+    // section that it belongs to.
+    std::size_t index_of(const corosync::conf_item& item) const {
+        const auto& line = lines_.at(item.line - 1).text;
+        if (line.find('.') < line.find(':')) {
+            corosync::throw_conf_error(
+                conf_.path, item.line,
+                fmt::format("the key of {} has a dot; write it in a section instead, on all "
+                            "nodes, then run this again",
+                            printable(item.path)));
         }
-        if (line.find('{') != std::string::npos) {
-            return 1;
-        }
-        return line.find(':') == std::string::npos && line.find('}') != std::string::npos ? -1 : 0;
+        return item.line - 1;
     }
     void remove_section_around(std::size_t index) {
         for (int depth = 0; depth < 1;) {
@@ -205,10 +218,7 @@ void raise(line_editor& file, const corosync::conf_item& after, const std::strin
         file.add_after(after, fmt::format("{}: {}", key, value));
         return;
     }
-    std::uint32_t present = 0;
-    const auto& text = given->value;
-    (void)std::from_chars(text.data(), text.data() + text.size(), present);
-    if (present < value) {
+    if (file.number_of(*given) < value) {
         file.replace(*given, fmt::format("{}: {}", key, value));
     }
 }
@@ -241,7 +251,7 @@ std::set<std::string> comments_of(std::string_view text) {
     std::set<std::string> comments;
     std::istringstream stream{std::string(text)};
     for (std::string line; std::getline(stream, line);) {
-        if (is_comment(line)) {
+        if (corosync::kind_of_line(line) == line_kind::comment) {
             comments.insert(line);
         }
     }
@@ -401,7 +411,7 @@ std::string undone(std::string_view text, const corosync::corosync_conf& conf,
         file.remove_sections(fmt::format("totem.interface.{}.", link));
         const auto address = fmt::format(".ring{}_addr", link);
         for (const auto& item : conf.items) {
-            if (item.path.ends_with(address)) {
+            if (item.path.starts_with("nodelist.") && item.path.ends_with(address)) {
                 file.remove(item);
             }
         }

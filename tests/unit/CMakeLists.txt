@@ -7,7 +7,7 @@ set(single_threaded
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
     drill/drill_check_test.cpp drill/page_test.cpp
     setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp
-    health/protection_test.cpp
+    setup/conf_edit_test.cpp health/protection_test.cpp
     cli/common/copy_lag_test.cpp text/text_test.cpp health/verdict_test.cpp
     text/version_text_test.cpp
     health/quorum_check_test.cpp volume/quorum_report_test.cpp
@@ -99,7 +99,7 @@ each_by_itself(
     base/cpu_budget_test.cpp base/realtime_thread_test.cpp base/unslewed_time_test.cpp
     drill/page_test.cpp device/volume_upgrade_test.cpp
     setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp
-    health/protection_test.cpp
+    setup/conf_edit_test.cpp health/protection_test.cpp
     health/maintenance_check_test.cpp
     cli/quorum/volume_change_test.cpp
     cli/report/report_test.cpp

@@ -93,19 +93,14 @@ class text_parser {
     }
 
     void parse_line(std::string_view line) {
-        const auto trimmed = trim_left(line);
-        if (trimmed.empty() || trimmed.front() == '#') {
-            return;
-        }
-        // The order matters: a brace anywhere in the line makes it a section header,
-        // even within a value.
-        if (const auto brace = line.find('{'); brace != std::string_view::npos) {
-            open_section(line, brace);
-        } else if (const auto colon = line.find(':'); colon != std::string_view::npos) {
-            add_item(line, colon);
-        } else if (line.find('}') != std::string_view::npos) {
-            close_section(trimmed);
-        } else {
+        const auto kind = kind_of_line(line);
+        if (kind == line_kind::opening) {
+            open_section(line, line.find('{'));
+        } else if (kind == line_kind::item) {
+            add_item(line, line.find(':'));
+        } else if (kind == line_kind::closing) {
+            close_section(trim_left(line));
+        } else if (kind == line_kind::invalid) {
             fail("Line is not opening or closing section or key value");
         }
     }
@@ -200,6 +195,21 @@ class text_parser {
 };
 
 }  // namespace
+
+line_kind kind_of_line(std::string_view line) {
+    const auto trimmed = trim_left(line);
+    if (trimmed.empty() || line.starts_with('\0')) {
+        return line_kind::empty;
+    }
+    // The order matters: a brace anywhere in the line makes it a section header, even within a
+    // value.
+    const auto has = [&](char mark) { return line.find(mark) != std::string_view::npos; };
+    return trimmed.front() == '#' ? line_kind::comment
+           : has('{')             ? line_kind::opening
+           : has(':')             ? line_kind::item
+           : has('}')             ? line_kind::closing
+                                  : line_kind::invalid;
+}
 
 void throw_conf_error(const std::string& path, unsigned line, const std::string& reason) {
     throw setup_error(exit_config, fmt::format("{}:{}: {}", path, line, reason));

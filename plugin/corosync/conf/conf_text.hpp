@@ -10,6 +10,10 @@
 
 namespace diskhb::corosync {
 
+// What Corosync takes a line for. `line` has no line feed.
+enum class line_kind { empty, comment, opening, item, closing, invalid };
+line_kind kind_of_line(std::string_view line);
+
 // Sets `path`, `items`, and the line of each node. Throws setup_error(exit_config) with the message
 // "PATH:LINE: reason".
 corosync_conf parse_conf_text(std::string_view text, const std::string& path);

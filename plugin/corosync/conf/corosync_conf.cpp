@@ -130,8 +130,8 @@ totem_values read_totem(const corosync_conf& conf) {
     const auto hold = std::max(0.0, totem.token_retransmit_ms * 0.8 - 10);
     totem.hold_ms = number_or(conf, "totem.hold", static_cast<std::uint32_t>(hold));
     totem.join_ms = number_or(conf, "totem.join", join_ms_default);
-    totem.consensus_ms =
-        number_or(conf, "totem.consensus", static_cast<std::uint32_t>(1.2 * totem.token_ms));
+    const auto consensus = std::min<double>(1.2 * totem.token_ms, UINT32_MAX);
+    totem.consensus_ms = number_or(conf, "totem.consensus", static_cast<std::uint32_t>(consensus));
     totem.knet_mtu_bytes = number_or(conf, "totem.knet_mtu", 0);
     return totem;
 }

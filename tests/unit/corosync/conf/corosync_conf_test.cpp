@@ -225,6 +225,11 @@ TEST(local_node, is_found_by_the_address_of_link_0_only) {
     EXPECT_EQ(find_local_node(conf, {"other", {*net::parse_ip_address("10.9.1.3")}}), nullptr);
 }
 
+TEST(corosync_conf, limits_the_consensus_timeout_of_the_longest_token) {
+    EXPECT_EQ(parse_corosync_conf("totem {\n token: 4294967295\n}\n", "f").totem.consensus_ms,
+              UINT32_MAX);
+}
+
 TEST(ip_address, reads_and_prints_both_versions) {
     EXPECT_EQ(net::to_string(*net::parse_ip_address("10.9.1.1")), "10.9.1.1");
     EXPECT_EQ(net::to_string(*net::parse_ip_address("fd00:0::1")), "fd00::1");
