@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "plugin/daemon/control_reply.hpp"
+#include "plugin/daemon/json_message.hpp"
 #include "plugin/host/corosync_answer.hpp"
 
 namespace diskhb::cli {
@@ -31,7 +32,7 @@ team::team(std::map<std::uint32_t, std::string> names, std::uint32_t own_id)
 
 void team::take(const corosync::group_member& from, std::span<const std::byte> bytes) {
     team_message message;
-    control::read_json(control::json::parse(bytes.begin(), bytes.end(), nullptr, false), message);
+    control::read_json(daemon::parse_message(bytes), message);
     if (members_.contains(from) && !message.request && message.step <= step_ + 1) {
         messages_[message.step][from.node_id] = std::move(message);
     } else if (members_.empty() && message.request && names_.contains(from.node_id)) {

@@ -8,6 +8,7 @@
 #include <random>
 #include <set>
 
+#include "plugin/daemon/json_message.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/watch/service/cluster_session.hpp"
@@ -65,8 +66,7 @@ class question {
         } else if (const auto* const dlm = std::get_if<drill::dlm_view>(&message)) {
             picture_.dlm[from.node_id] = dlm->protocols;
         } else if (const auto* const sent = std::get_if<drill::note_message>(&message)) {
-            const auto note =
-                read_status<control::node_note>(control::json::parse(sent->json, nullptr, false));
+            const auto note = read_status<control::node_note>(daemon::parse_message(sent->json));
             auto& known = picture_.notes[from.node_id];
             const auto check = note.check ? note.check : known.check;
             known = note.check ? known : note;

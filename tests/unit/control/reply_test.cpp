@@ -9,6 +9,7 @@
 #include "control/copy_status.hpp"
 #include "control/ring_status.hpp"
 #include "plugin/control/quorum_status.hpp"
+#include "plugin/daemon/json_message.hpp"
 #include "support/source_path.hpp"
 
 namespace diskhb::control {
@@ -51,6 +52,19 @@ TEST(earlier_reply, is_parsed_completely) {
     expect_read_whole<ring_daemon_status>("diskhbd-paths");
     expect_read_whole<copy_daemon_status>("diskhb-copyd");
     expect_read_whole<quorum_daemon_status>("diskhb-quorumd");
+}
+
+TEST(json_message, is_refused_if_its_depth_could_overflow_the_stack) {
+    const auto parsed = [](const std::string& text, std::size_t depth) {
+        const auto message = R"({"text":")" + text + R"(","list":)" + std::string(depth, '[') +
+                             std::string(depth, ']') + R"(,"step":1})";
+        return daemon::parse_message(std::as_bytes(std::span(message)));
+    };
+    EXPECT_EQ(parsed("", 31).at("step"), 1);
+    EXPECT_EQ(parsed("\\\"" + std::string(100, '['), 1).at("step"), 1);
+    EXPECT_TRUE(parsed("", 32).is_discarded());
+    EXPECT_TRUE(parsed(std::string(100, ']') + "\\\\", 100).is_discarded());
+    EXPECT_TRUE(parsed("", 400'000).is_discarded());
 }
 
 }  // namespace
