@@ -230,7 +230,8 @@ quorum_request parse_change_request(const json& object) {
     }
     const auto volumes = object.value("new_volumes", json::array());
     const auto is_path = [](const json& each) {
-        return each.is_string() && each.get<std::string>().starts_with('/');
+        const auto path = each.is_string() ? each.get<std::string>() : "";
+        return path.starts_with('/') && path.find('\0') == std::string::npos;
     };
     if (!volumes.is_array() || !std::all_of(volumes.begin(), volumes.end(), is_path)) {
         return {quorum_verb::invalid, "\"new_volumes\" must be a list of absolute paths"};

@@ -171,8 +171,8 @@ TEST(quorum_status, accepts_only_its_own_requests) {
     EXPECT_THAT(change(R"("step":"begin","new_volumes":["/a","/b","/c"])").volumes,
                 ElementsAre("/a", "/b", "/c"));
     EXPECT_EQ(change(R"("step":"abort")").verb, quorum_verb::invalid);
-    for (const char* const wrong :
-         {"[]", "[\"/a\",\"/b\"]", "[\"a\"]", "[1]", "7", "{}", "[\"/a\",\"/a\",\"/a\"]"}) {
+    for (const char* const wrong : {"[]", "[\"/a\",\"/b\"]", "[\"a\"]", "[1]", "7", "{}",
+                                    "[\"/a\",\"/a\",\"/a\"]", R"(["/a","/a\u0000b","/c"])"}) {
         EXPECT_EQ(change(std::string(R"("step":"begin","new_volumes":)") + wrong).verb,
                   quorum_verb::invalid)
             << wrong;
