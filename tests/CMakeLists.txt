@@ -65,7 +65,6 @@ endfunction()
 # What tests/run builds without --full.
 targets_of(${PROJECT_SOURCE_DIR} needed)
 targets_of(bench of_bench)
-targets_of(fuzz of_fuzz)
-list(REMOVE_ITEM needed ${of_bench} ${of_fuzz} ${DISKHB_FULL_ONLY_PROGRAMS})
+list(REMOVE_ITEM needed ${of_bench} ${DISKHB_FULL_ONLY_PROGRAMS})
 add_custom_target(quick)
 add_dependencies(quick ${needed})

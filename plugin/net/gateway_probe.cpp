@@ -71,6 +71,17 @@ int open_socket(bool v4, bool& is_raw) {
 
 }  // namespace
 
+bool is_echo_reply(std::span<const std::uint8_t> bytes, bool is_v4, bool is_raw,
+                   std::uint64_t nonce) noexcept {
+    if (is_raw && is_v4 && !bytes.empty()) {
+        const auto ip_bytes = std::size_t{bytes[0]} % 16 * 4;
+        bytes = bytes.subspan(std::min(ip_bytes, bytes.size()));
+    }
+    // Other hosts cannot guess the nonce, so this must be the reply to our request.
+    return bytes.size() >= question().size() && bytes[0] == answer_type(is_v4) &&
+           std::memcmp(bytes.data() + header_bytes, &nonce, sizeof nonce) == 0;
+}
+
 gateway_probe::gateway_probe(boost::asio::io_context& loop, const ip_address& target,
                              bool is_beyond)
     : target_(target),
@@ -148,14 +159,8 @@ void gateway_probe::read_answers() {
         if (size < 0) {
             return;
         }
-        std::span<const std::uint8_t> bytes(buffer.data(), static_cast<std::size_t>(size));
-        if (is_raw_ && is_v4_ && !bytes.empty()) {
-            const auto ip_bytes = std::size_t{bytes[0]} % 16 * 4;
-            bytes = bytes.subspan(std::min(ip_bytes, bytes.size()));
-        }
-        // Other hosts cannot guess the nonce, so this must be the reply to our request.
-        if (bytes.size() >= question().size() && bytes[0] == answer_type(is_v4_) &&
-            std::memcmp(bytes.data() + header_bytes, &nonce_, sizeof nonce_) == 0) {
+        const auto bytes = std::span(buffer).first(static_cast<std::size_t>(size));
+        if (is_echo_reply(bytes, is_v4_, is_raw_, nonce_)) {
             answered_ = true;
         }
     }

@@ -1,41 +1,130 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Fuzz targets. With clang they are libFuzzer programs:
-#   cmake -G Ninja -B build/fuzz -DCMAKE_CXX_COMPILER=clang++ -DCMAKE_C_COMPILER=clang \
-#       -DDISKHB_SANITIZE=fuzzer-no-link,address,undefined
-#   build/fuzz/tests/fuzz/make_corpus corpus && build/fuzz/tests/fuzz/fuzz_batch corpus/batch
-# With other compilers, they are programs that run the corpus files and random edits of them. CTest
-# runs the targets with any compiler.
-add_executable(make_corpus make_corpus.cpp)
-target_link_libraries(make_corpus PRIVATE diskhb_internal)
-set(corpus ${CMAKE_CURRENT_BINARY_DIR}/corpus)
-add_test(NAME fuzz.make_corpus COMMAND make_corpus ${corpus})
-set_tests_properties(fuzz.make_corpus PROPERTIES LABELS fuzz FIXTURES_SETUP fuzz_corpus)
+# The fuzz targets; see tests/README.md. The preset "fuzz" builds a libFuzzer program for each. All other
+# presets build one program for all, which CTest runs.
+if(DISKHB_SANITIZE MATCHES "fuzzer")
+    set(with_libfuzzer ON)
+endif()
 
-function(add_fuzz_target name)
-    add_executable(fuzz_${name} ${name}_fuzz.cpp)
-    target_link_libraries(fuzz_${name} PRIVATE diskhb_internal)
-    use_headers(diskhb_library_headers fuzz_${name})
-    if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
-        target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
-        set(arguments -runs=20000 ${corpus}/${name})
-    else()
-        target_sources(fuzz_${name} PRIVATE corpus_runner.cpp)
-        set(arguments --edits 20000 ${corpus}/${name})
-    endif()
-    add_test(NAME fuzz.${name} COMMAND fuzz_${name} ${arguments})
-    set_tests_properties(fuzz.${name} PROPERTIES ${DISKHB_COMPUTES} LABELS fuzz TIMEOUT 120 FIXTURES_REQUIRED fuzz_corpus)
+# Writes the source that defines fuzz::targets for a program.
+function(list_targets program)
+    foreach(name ${ARGN})
+        string(APPEND declarations "namespace ${name} { void test(input); std::vector<buffer> seeds(); }\n")
+        string(APPEND entries "{\"${name}\", ${name}::test, ${name}::seeds},\n")
+    endforeach()
+    file(CONFIGURE OUTPUT ${program}_targets.cpp CONTENT [[
+#include "target.hpp"
+namespace diskhb::fuzz {
+@declarations@constexpr target listed[] = {
+@entries@};
+const std::span<const target> targets = listed;
+}
+]])
+    target_sources(${program} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${program}_targets.cpp)
 endfunction()
 
-add_fuzz_target(table_block)
-add_fuzz_target(batch)
-add_fuzz_target(superblock)
-add_fuzz_target(quorum_block)
-add_fuzz_target(channel)
+add_library(fuzz_flags INTERFACE)
+target_include_directories(fuzz_flags INTERFACE . .. ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb
+    ${PROJECT_SOURCE_DIR}/diskhb/include)
+if(with_libfuzzer)
+    # The linker drops what a target does not call: libFuzzer scans the counters of all code after each input,
+    # and the dropped code needs sources that are not compiled here.
+    target_compile_options(fuzz_flags INTERFACE
+        -ffunction-sections -fdata-sections -fsanitize-address-globals-dead-stripping)
+    target_link_options(fuzz_flags INTERFACE -fsanitize=fuzzer -fuse-ld=lld -Wl,--gc-sections)
+    target_link_libraries(fuzz_flags INTERFACE diskhb_flags fmt::fmt PkgConfig::diskhb_needs tomlplusplus::tomlplusplus)
+    add_library(fuzz_main OBJECT libfuzzer_main.cpp)
+    target_link_libraries(fuzz_main PRIVATE fuzz_flags)
+else()
+    add_executable(fuzz seeded_main.cpp)
+    target_link_libraries(fuzz PRIVATE fuzz_flags diskhb_test_support diskhb_ringd diskhb_quorumd diskhb_setup)
+    use_headers(diskhb_test_headers fuzz)
+    target_compile_options(fuzz PRIVATE -Og -Wno-restrict -Wno-missing-field-initializers)
+    target_link_libraries(fuzz PRIVATE GTest::gmock) # for the options of those headers
+endif()
+
+# Targets that share their sources. PARSERS: the sources of the product, for libFuzzer only; clang 14 cannot
+# compile all of them. EDITS: for each target in CTest.
+function(add_fuzz_targets group)
+    cmake_parse_arguments(PARSE_ARGV 1 the "" "EDITS;DICTIONARY" "TARGETS;SOURCES;PARSERS")
+    list(TRANSFORM the_PARSERS PREPEND ${PROJECT_SOURCE_DIR}/)
+    list(TRANSFORM the_DICTIONARY PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+    if(with_libfuzzer)
+        add_library(${group} STATIC ${the_SOURCES} ${the_PARSERS})
+        target_link_libraries(${group} PUBLIC fuzz_flags)
+        set_source_files_properties(${the_SOURCES} PROPERTIES UNITY_GROUP targets)
+        set_source_files_properties(${the_PARSERS} PROPERTIES UNITY_GROUP parsers)
+        set_target_properties(${group} PROPERTIES UNITY_BUILD_MODE GROUP)
+    else()
+        target_sources(fuzz PRIVATE ${the_SOURCES})
+    endif()
+    foreach(name ${the_TARGETS})
+        if(with_libfuzzer)
+            add_executable(fuzz_${name})
+            list_targets(fuzz_${name} ${name})
+            target_link_libraries(fuzz_${name} PRIVATE fuzz_main ${group})
+        else()
+            add_test(NAME fuzz.${name} COMMAND fuzz ${name} ${the_EDITS} ${the_DICTIONARY})
+            set_tests_properties(fuzz.${name} PROPERTIES ${DISKHB_COMPUTES} LABELS "fuzz;quick" TIMEOUT 120)
+        endif()
+        string(APPEND dictionaries "${name} ${the_DICTIONARY}\n")
+    endforeach()
+    set(dictionaries ${dictionaries} PARENT_SCOPE)
+    set(all_targets ${all_targets} ${the_TARGETS} PARENT_SCOPE)
+endfunction()
+
+# These have the same names for the offsets of their fields.
+set(alone diskhb/format/extension.cpp diskhb/format/frame.cpp diskhb/format/quorum_block.cpp
+    diskhb/format/superblock.cpp diskhb/format/table_block.cpp diskhb/channel/wire.cpp)
+add_fuzz_targets(library_parsers EDITS 100000
+    TARGETS table_block batch superblock quorum_block channel
+    SOURCES batch_fuzz.cpp channel_fuzz.cpp quorum_block_fuzz.cpp superblock_fuzz.cpp table_block_fuzz.cpp
+        library_seeds.cpp
+    PARSERS ${alone} diskhb/format/batch.cpp diskhb/format/datagram_set.cpp diskhb/format/envelope.cpp
+        diskhb/format/error.cpp diskhb/format/features.cpp diskhb/format/format_1.cpp diskhb/format/geometry.cpp
+        diskhb/format/node_statement.cpp diskhb/format/slot_map.cpp diskhb/channel/session.cpp)
+list(TRANSFORM alone PREPEND ${PROJECT_SOURCE_DIR}/)
+each_by_itself(${alone})
+
+add_fuzz_targets(packet_parsers EDITS 200000
+    TARGETS ip_packet routed_packet udp_packet gateway_answer peer_probe path_note
+    SOURCES packet_fuzz.cpp
+    PARSERS plugin/net/gateway_probe.cpp plugin/net/ip_address.cpp plugin/net/ip_prefix.cpp plugin/net/packet.cpp
+        plugin/net/udp_packet.cpp plugin/config/route_config.cpp plugin/ringd/choice/path_view.cpp
+        plugin/ringd/path/peer_probe.cpp plugin/ringd/peer/floating_claims.cpp plugin/ringd/tunnel/peer_table.cpp
+        plugin/ringd/tunnel/route_table.cpp)
+
+add_fuzz_targets(group_parsers EDITS 100000
+    TARGETS group_message quorum_word
+    SOURCES group_fuzz.cpp
+    PARSERS plugin/drill/group_message.cpp plugin/quorumd/lease/volume_relation.cpp
+        plugin/quorumd/vote/word_exchange.cpp)
+
+add_fuzz_targets(json_parsers EDITS 30000 DICTIONARY json.dict
+    TARGETS watch_note team_message route_message copy_message control_request quorum_request
+    SOURCES json_fuzz.cpp
+    PARSERS diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/host/daemon_status.cpp
+        plugin/quorumd/quorum_status.cpp plugin/ringd/copy/copy_message.cpp plugin/ringd/route/route_message.cpp)
+
+add_fuzz_targets(conf_parsers EDITS 10000 DICTIONARY corosync.dict
+    TARGETS corosync_conf conf_edit
+    SOURCES conf_fuzz.cpp
+    PARSERS plugin/corosync/conf/conf_text.cpp plugin/corosync/conf/corosync_conf.cpp
+        plugin/corosync/conf/link_roles.cpp plugin/corosync/conf/timer_advice.cpp plugin/setup/conf_edit.cpp
+        tests/support/source_path.cpp)
+
+if(with_libfuzzer)
+    target_compile_definitions(conf_parsers PRIVATE DISKHB_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+    file(CONFIGURE OUTPUT targets.txt CONTENT "@dictionaries@") # for tests/fuzz/run
+    return()
+endif()
+list_targets(fuzz ${all_targets})
 
 # Compares the command-line tool with a decoder that shares no code with it.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
+add_test(NAME fuzz.make_volume COMMAND fuzz --volume volume.img)
+set_tests_properties(fuzz.make_volume PROPERTIES LABELS fuzz FIXTURES_SETUP fuzz_volume)
 add_test(NAME fuzz.dump_crosscheck
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/dump_crosscheck.py
-        $<TARGET_FILE:diskhb_command> ${corpus}/volume/image)
+        $<TARGET_FILE:diskhb_command> ${CMAKE_CURRENT_BINARY_DIR}/volume.img)
 set_tests_properties(fuzz.dump_crosscheck PROPERTIES
-    ${DISKHB_COMPUTES} LABELS fuzz TIMEOUT 120 FIXTURES_REQUIRED fuzz_corpus)
+    ${DISKHB_COMPUTES} LABELS fuzz TIMEOUT 120 FIXTURES_REQUIRED fuzz_volume)

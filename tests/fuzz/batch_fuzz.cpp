@@ -5,9 +5,8 @@
 
 #include "fuzz_target.hpp"
 
+namespace diskhb::fuzz::batch {
 namespace {
-
-using namespace diskhb;
 
 void decode(std::span<const std::byte> bytes) {
     const auto volume = fuzz::geometry();
@@ -33,7 +32,8 @@ void decode(std::span<const std::byte> bytes) {
 
 }  // namespace
 
-int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    fuzz::with_and_without_repair(data, size, std::span<const char, 8>("DISKHBBA", 8), decode);
-    return 0;
+void test(input bytes) {
+    fuzz::with_and_without_repair(bytes, std::span<const char, 8>("DISKHBBA", 8), decode);
 }
+
+}  // namespace diskhb::fuzz::batch

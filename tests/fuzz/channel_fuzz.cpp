@@ -7,9 +7,9 @@
 #include "channel/session.hpp"
 #include "fuzz_target.hpp"
 
+namespace diskhb::fuzz::channel {
 namespace {
 
-using namespace diskhb;
 using namespace diskhb::channels;
 
 void decode_greeting(std::span<const std::byte> bytes) {
@@ -83,10 +83,12 @@ void take_stream(std::span<const std::byte> bytes) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    const std::span<const std::byte> bytes(reinterpret_cast<const std::byte*>(data), size);
+void test(input bytes) {
     decode_greeting(bytes);
     take_stream(bytes);
-    take_stream(repaired(bytes));
-    return 0;
+    if (const auto whole = repaired(bytes); !std::ranges::equal(whole, bytes)) {
+        take_stream(whole);
+    }
 }
+
+}  // namespace diskhb::fuzz::channel

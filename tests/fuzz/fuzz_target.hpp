@@ -3,17 +3,13 @@
 // must match, and a function that makes the checksum of an input correct.
 #pragma once
 
-#include <cstdio>
-#include <cstdlib>
 #include <functional>
 #include <vector>
 
 #include "base/bytes.hpp"
 #include "base/crc32c.hpp"
 #include "format/envelope.hpp"
-
-// Called with each input by libFuzzer, or by corpus_runner.cpp where there is no libFuzzer.
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
+#include "target.hpp"
 
 namespace diskhb::fuzz {
 
@@ -26,27 +22,16 @@ inline format::geometry geometry() {
     return format::make_geometry(4096, 4, format::log_bytes_min, 1 << 24).value();
 }
 
-// Aborts if the condition is false: that is how a fuzz target reports a failure. Unlike assert, it
-// also works in release builds.
-inline void require(bool condition, const char* promise) {
-    if (!condition) {
-        std::fprintf(stderr, "fuzz: not so: %s\n", promise);
-        std::abort();
-    }
-}
-
-inline bool inside(std::span<const std::byte> part, std::span<const std::byte> whole) {
-    return part.data() >= whole.data() && part.data() + part.size() <= whole.data() + whole.size();
-}
+// A complete volume: three nodes whose logs wrap around, and one unused slot.
+buffer volume_image();
 
 // Calls `decode` with the input as it is, and again with correct magic, version, length and
 // checksum, since a fuzzer does not find a correct CRC by chance. The buffer is exactly as long as
 // the input, so that AddressSanitizer detects reads beyond it.
-inline void with_and_without_repair(const std::uint8_t* data, std::size_t size,
-                                    std::span<const char, 8> magic,
+inline void with_and_without_repair(input given, std::span<const char, 8> magic,
                                     const std::function<void(std::span<const std::byte>)>& decode) {
-    const auto* first = reinterpret_cast<const std::byte*>(data);
-    std::vector<std::byte> bytes(first, first + size);
+    auto bytes = copy_of(given);
+    const auto size = bytes.size();
     decode(bytes);
     if (size < format::envelope_bytes) {
         return;

@@ -5,9 +5,8 @@
 
 #include "fuzz_target.hpp"
 
+namespace diskhb::fuzz::superblock {
 namespace {
-
-using namespace diskhb;
 
 void decode(std::span<const std::byte> block) {
     const auto found = format::decode_superblock(block, 0);
@@ -30,7 +29,8 @@ void decode(std::span<const std::byte> block) {
 
 }  // namespace
 
-int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    fuzz::with_and_without_repair(data, size, std::span<const char, 8>("DISKHBSB", 8), decode);
-    return 0;
+void test(input bytes) {
+    fuzz::with_and_without_repair(bytes, std::span<const char, 8>("DISKHBSB", 8), decode);
 }
+
+}  // namespace diskhb::fuzz::superblock

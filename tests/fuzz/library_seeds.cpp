@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Writes intact blocks for the fuzz targets to start from: make_corpus DIRECTORY
-#include <filesystem>
-#include <fstream>
+// Intact blocks and frames for the targets of the library to start from.
 #include <initializer_list>
 #include <string>
 
@@ -13,23 +11,13 @@
 #include "format/table_block.hpp"
 #include "fuzz_target.hpp"
 
+namespace diskhb::fuzz {
 namespace {
-
-using namespace diskhb;
-using bytes = std::vector<std::byte>;
-
-void save(const std::filesystem::path& path, std::span<const std::byte> content) {
-    std::filesystem::create_directories(path.parent_path());
-    std::ofstream file(path, std::ios::binary);
-    file.write(reinterpret_cast<const char*>(content.data()),
-               static_cast<std::streamsize>(content.size()));
-    fuzz::require(file.good(), "the file was written");
-}
 
 std::size_t append_frames(std::span<std::byte> area, std::initializer_list<std::size_t> sizes) {
     std::size_t offset = 0;
     for (const std::size_t size : sizes) {
-        const bytes payload(size, std::byte{0x42});
+        const buffer payload(size, std::byte{0x42});
         const bool fits = format::append_frame(
             area, offset, {format::every_slot, format::frame_kind::datagram, 1000, payload});
         fuzz::require(fits, "the frame fits");
@@ -38,11 +26,11 @@ std::size_t append_frames(std::span<std::byte> area, std::initializer_list<std::
 }
 
 // Two records of an unknown type.
-bytes unknown_records() {
-    bytes area(format::record_bytes(5) + format::record_bytes(40));
+buffer unknown_records() {
+    buffer area(format::record_bytes(5) + format::record_bytes(40));
     std::size_t offset = 0;
     for (const std::size_t size : {5U, 40U}) {
-        const bytes value(size, std::byte{0x17});
+        const buffer value(size, std::byte{0x17});
         fuzz::require(
             format::append_record(area, offset, {static_cast<format::record_type>(77), value}),
             "the record fits");
@@ -50,8 +38,7 @@ bytes unknown_records() {
     return area;
 }
 
-void save_table(const std::filesystem::path& path, std::initializer_list<std::size_t> sizes,
-                const bytes& extension = {}) {
+buffer table_seed(std::initializer_list<std::size_t> sizes, const buffer& extension = {}) {
     const auto geometry = fuzz::geometry();
     format::table_header header;
     header.node_id = fuzz::slot + 1;
@@ -60,16 +47,16 @@ void save_table(const std::filesystem::path& path, std::initializer_list<std::si
     header.tail = 4096;
     header.head = 16384;
     header.head_sequence = 12;
-    bytes area(format::inline_capacity_bytes(geometry));
+    buffer area(format::inline_capacity_bytes(geometry));
     area.resize(append_frames(area, sizes));
     const std::vector<format::acknowledgement> acks(geometry.slots, {1, 2, 3, 4});
-    bytes block(geometry.block_bytes);
+    buffer block(geometry.block_bytes);
     format::encode_table(block, geometry, fuzz::cluster, header, acks, area,
                          static_cast<std::uint32_t>(sizes.size()), extension);
-    save(path, block);
+    return block;
 }
 
-format::quorum_block quorum_block(format::slot_index slot, format::grant_state granting) {
+format::quorum_block quorum_content(format::slot_index slot, format::grant_state granting) {
     format::quorum_block block;
     block.node_id = slot + 1U;
     block.state = format::quorum_state::running;
@@ -92,46 +79,47 @@ format::quorum_block quorum_block(format::slot_index slot, format::grant_state g
     return block;
 }
 
-void save_quorum(const std::filesystem::path& path, format::grant_state granting,
-                 const bytes& more = {}) {
+buffer quorum_seed(format::grant_state granting, const buffer& more = {}) {
     const auto geometry = fuzz::geometry();
-    bytes block(geometry.block_bytes);
-    format::quorum_block content = quorum_block(fuzz::slot, granting);
+    buffer block(geometry.block_bytes);
+    format::quorum_block content = quorum_content(fuzz::slot, granting);
     content.volumes.phase =
         more.empty() ? format::volume_set_phase::not_stated : format::volume_set_phase::joint;
     format::encode_quorum(block, geometry, fuzz::cluster, content, more);
-    save(path, block);
+    return block;
 }
 
-void save_batch(const std::filesystem::path& path, std::initializer_list<std::size_t> sizes) {
+buffer batch_seed(std::initializer_list<std::size_t> sizes) {
     const auto geometry = fuzz::geometry();
     const format::batch_identity identity{fuzz::cluster, fuzz::slot, fuzz::incarnation,
                                           fuzz::position};
-    bytes buffer(1 << 17);
+    buffer area(1 << 17);
     const std::size_t frames_bytes =
-        append_frames(std::span(buffer).subspan(format::batch_header_bytes), sizes);
+        append_frames(std::span(area).subspan(format::batch_header_bytes), sizes);
     const auto count = static_cast<std::uint32_t>(sizes.size());
-    save(path, count == 0 ? format::seal_padding(buffer, geometry, identity, 5)
-                          : format::seal_batch(buffer, geometry, identity, 5, count, frames_bytes));
+    return copy_of(count == 0
+                       ? format::seal_padding(area, geometry, identity, 5)
+                       : format::seal_batch(area, geometry, identity, 5, count, frames_bytes));
 }
 
-void save_superblock(const std::filesystem::path& path, std::uint32_t block_bytes) {
+buffer superblock_seed(std::uint32_t block_bytes) {
     format::superblock content;
     content.volume_uuid = fuzz::cluster;
     content.cluster_name = "cluster";
     content.geometry = format::make_geometry(block_bytes, 8, 1 << 20, 1 << 24).value();
-    bytes block(block_bytes);
+    buffer block(block_bytes);
     format::encode_superblock(block, content, 0);
-    save(path, block);
+    return block;
 }
 
-// A complete volume: three nodes whose logs wrap around, and one unused slot.
-void save_volume(const std::filesystem::path& path) {
+}  // namespace
+
+buffer volume_image() {
     const format::geometry wanted{4096, 4, format::log_bytes_min, 0};
     const auto geometry = format::make_geometry(wanted.block_bytes, wanted.slots, wanted.log_bytes,
                                                 wanted.needed_bytes())
                               .value();
-    bytes image(geometry.volume_bytes);
+    buffer image(geometry.volume_bytes);
     const auto part = [&](std::uint64_t offset, std::size_t size) {
         return std::span(image).subspan(offset, size);
     };
@@ -158,7 +146,7 @@ void save_volume(const std::filesystem::path& path) {
         used = append_frames(area.subspan(format::batch_header_bytes), {1500, 9000});
         format::seal_batch(area, geometry, identity, 12, 2, used);
 
-        bytes inline_area(200);
+        buffer inline_area(200);
         inline_area.resize(append_frames(inline_area, {8, 60}));
         const format::table_header header{slot + 1U,
                                           format::node_state::running,
@@ -175,14 +163,15 @@ void save_volume(const std::filesystem::path& path) {
         format::encode_table(part(geometry.table_offset(slot), 4096), geometry, fuzz::cluster,
                              header, acks, inline_area, 2);
         format::encode_quorum(part(geometry.quorum_offset(slot), 4096), geometry, fuzz::cluster,
-                              quorum_block(slot, slot == 1 ? format::grant_state::granted
-                                                           : format::grant_state::none));
+                              quorum_content(slot, slot == 1 ? format::grant_state::granted
+                                                             : format::grant_state::none));
     }
-    save(path, image);
+    return image;
 }
 
+namespace channel {
 // A hello, and a stream of a few frames.
-void save_channel(const std::filesystem::path& folder) {
+std::vector<buffer> seeds() {
     channels::hello said;
     said.cluster_name = "prod";
     said.from = {1, "orders"};
@@ -192,11 +181,10 @@ void save_channel(const std::filesystem::path& folder) {
     said.wanted = 7;
     said.window_bytes = 4 << 20;
     said.heartbeat_us = 100'000;
-    save(folder / "hello", channels::encode_hello(said));
-    bytes stream;
+    buffer stream;
     for (std::uint64_t i = 0; i < 4; ++i) {
         channels::frame_header header;
-        const bytes payload(i == 3 ? 0 : 100 * i, std::byte{1});
+        const buffer payload(i == 3 ? 0 : 100 * i, std::byte{1});
         header.kind = i == 3 ? channels::frame_kind::beat : channels::frame_kind::message;
         header.sequence = i == 3 ? 0 : i;
         header.length_bytes = static_cast<std::uint32_t>(payload.size());
@@ -205,33 +193,33 @@ void save_channel(const std::filesystem::path& folder) {
         stream.insert(stream.end(), head.begin(), head.end());
         stream.insert(stream.end(), payload.begin(), payload.end());
     }
-    save(folder / "frames", stream);
+    return {copy_of(channels::encode_hello(said)), stream};
 }
+}  // namespace channel
 
-}  // namespace
-
-int main(int argc, char** argv) {
-    if (argc != 2) {
-        std::fprintf(stderr, "usage: make_corpus DIRECTORY\n");
-        return EXIT_FAILURE;
-    }
-    const std::filesystem::path root = argv[1];
-    save_table(root / "table_block" / "no_frames", {});
-    save_table(root / "table_block" / "three_frames", {5, 0, 100});
-    save_table(root / "table_block" / "full",
-               {format::inline_capacity_bytes(fuzz::geometry()) - format::frame_header_bytes});
-    save_table(root / "table_block" / "extension", {5, 0, 100}, unknown_records());
-    save_batch(root / "batch" / "padding", {});
-    save_batch(root / "batch" / "one_block", {5, 0, 100});
-    save_batch(root / "batch" / "several_blocks", {1500, 1, 9000});
-    save_superblock(root / "superblock" / "small_blocks", 4096);
-    save_superblock(root / "superblock" / "large_blocks", 16384);
-    save_quorum(root / "quorum_block" / "member", format::grant_state::none);
-    save_quorum(root / "quorum_block" / "challenger", format::grant_state::claimed);
-    save_quorum(root / "quorum_block" / "holder", format::grant_state::granted);
-    save_quorum(root / "quorum_block" / "extension", format::grant_state::granted,
-                unknown_records());
-    save_volume(root / "volume" / "image");
-    save_channel(root / "channel");
-    return EXIT_SUCCESS;
+namespace table_block {
+std::vector<buffer> seeds() {
+    return {table_seed({}), table_seed({5, 0, 100}), table_seed({5, 0, 100}, unknown_records()),
+            table_seed({format::inline_capacity_bytes(geometry()) - format::frame_header_bytes})};
 }
+}  // namespace table_block
+
+namespace batch {
+std::vector<buffer> seeds() {
+    return {batch_seed({}), batch_seed({5, 0, 100}), batch_seed({1500, 1, 9000})};
+}
+}  // namespace batch
+
+namespace superblock {
+std::vector<buffer> seeds() { return {superblock_seed(4096), superblock_seed(16384)}; }
+}  // namespace superblock
+
+namespace quorum_block {
+std::vector<buffer> seeds() {
+    using format::grant_state;
+    return {quorum_seed(grant_state::none), quorum_seed(grant_state::claimed),
+            quorum_seed(grant_state::granted),
+            quorum_seed(grant_state::granted, unknown_records())};
+}
+}  // namespace quorum_block
+}  // namespace diskhb::fuzz
