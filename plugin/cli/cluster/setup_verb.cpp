@@ -129,8 +129,8 @@ control::setup_output output_of(const plan_facts& input, const setup_plan& plan)
     output.price = plan.price;
     output.notes = plan.notes;
     if (plan.format) {
-        output.steps.push_back("format " + input.wish.volume +
-                               ", which must be empty, and measure it");
+        output.steps.push_back((input.is_sealed ? "format and seal " : "format ") +
+                               input.wish.volume + ", which must be empty, and measure it");
     }
     for (const auto& step : plan.steps) {
         if (!step.actions.empty()) {
@@ -231,7 +231,8 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
                                  nodes - output.waiting_for.size(), nodes,
                                  fmt::join(output.waiting_for, ", "))},
                     "");
-        fmt::print("diskhb {} --apply\n", daemon::command_line(arguments_of(next)));
+        fmt::print("diskhb {}{} --apply\n", daemon::command_line(arguments_of(next)),
+                   command.local ? " --local" : "");
     } else if (command.remove) {
         const bool is_alone = !output.needs_all && !command.all;
         fmt::print("{}: {}\n", in_colour(colour::good, "done"),
