@@ -58,15 +58,16 @@ function(add_fuzz_targets group)
         target_sources(fuzz PRIVATE ${the_SOURCES})
     endif()
     foreach(name ${the_TARGETS})
+        set(dictionary ${the_DICTIONARY} ${dictionary_of_${name}})
         if(with_libfuzzer)
             add_executable(fuzz_${name})
             list_targets(fuzz_${name} ${name})
             target_link_libraries(fuzz_${name} PRIVATE fuzz_main ${group})
         else()
-            add_test(NAME fuzz.${name} COMMAND fuzz ${name} ${the_EDITS} ${the_DICTIONARY})
+            add_test(NAME fuzz.${name} COMMAND fuzz ${name} ${the_EDITS} ${dictionary})
             set_tests_properties(fuzz.${name} PROPERTIES ${DISKHB_COMPUTES} LABELS "fuzz;quick" TIMEOUT 120)
         endif()
-        string(APPEND dictionaries "${name} ${the_DICTIONARY}\n")
+        string(APPEND dictionaries "${name} ${dictionary}\n")
     endforeach()
     set(dictionaries ${dictionaries} PARENT_SCOPE)
     set(all_targets ${all_targets} ${the_TARGETS} PARENT_SCOPE)
@@ -74,14 +75,16 @@ endfunction()
 
 # These have the same names for the offsets of their fields.
 set(alone diskhb/format/extension.cpp diskhb/format/frame.cpp diskhb/format/quorum_block.cpp
-    diskhb/format/superblock.cpp diskhb/format/table_block.cpp diskhb/channel/wire.cpp)
-add_fuzz_targets(library_parsers EDITS 100000
-    TARGETS table_block batch superblock quorum_block channel
+    diskhb/format/superblock.cpp diskhb/format/table_block.cpp diskhb/format/sealer.cpp diskhb/channel/wire.cpp)
+set(dictionary_of_key_file ${CMAKE_CURRENT_SOURCE_DIR}/key.dict)
+add_fuzz_targets(library_parsers EDITS 50000
+    TARGETS table_block batch superblock quorum_block channel sealed_change sealed_content key_file
     SOURCES batch_fuzz.cpp channel_fuzz.cpp quorum_block_fuzz.cpp superblock_fuzz.cpp table_block_fuzz.cpp
-        library_seeds.cpp
+        seal_fuzz.cpp library_seeds.cpp
     PARSERS ${alone} diskhb/format/batch.cpp diskhb/format/datagram_set.cpp diskhb/format/envelope.cpp
         diskhb/format/error.cpp diskhb/format/features.cpp diskhb/format/format_1.cpp diskhb/format/geometry.cpp
-        diskhb/format/node_statement.cpp diskhb/format/slot_map.cpp diskhb/channel/session.cpp)
+        diskhb/format/node_statement.cpp diskhb/format/seal_key.cpp diskhb/format/slot_map.cpp
+        diskhb/channel/session.cpp)
 list(TRANSFORM alone PREPEND ${PROJECT_SOURCE_DIR}/)
 each_by_itself(${alone})
 

@@ -22,6 +22,19 @@ inline format::geometry geometry() {
     return format::make_geometry(4096, 4, format::log_bytes_min, 1 << 24).value();
 }
 
+namespace superblock {
+std::vector<buffer> seeds();
+}
+namespace table_block {
+std::vector<buffer> seeds();
+}
+namespace quorum_block {
+std::vector<buffer> seeds();
+}
+namespace batch {
+std::vector<buffer> seeds();
+}
+
 // A complete volume: three nodes whose logs wrap around, and one unused slot.
 buffer volume_image();
 

@@ -20,7 +20,9 @@ void decode(std::span<const std::byte> block) {
     fuzz::require(geometry.block_bytes <= block.size(), "the block is inside");
     fuzz::require(geometry.needed_bytes() <= geometry.volume_bytes, "the parts fit the volume");
     format::superblock expected = *found;
-    expected.unknown_records = 0;  // unknown records are not encoded
+    if (!expected.is_sealed()) {
+        expected.unknown_records = 0;  // unknown records are not encoded
+    }
     std::vector<std::byte> again(geometry.block_bytes);
     format::encode_superblock(again, expected, 0);
     const auto same = format::decode_superblock(again, 0);
