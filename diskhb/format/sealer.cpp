@@ -178,7 +178,8 @@ result<std::span<const std::byte>> sealer::open(std::span<const std::byte> block
     if (!key_) {
         return errc::key_missing;
     }
-    if (load<std::uint32_t>(block, key_id_at) != key_->id()) {
+    // The keys of another volume must not get into the cache, which names them without the volume.
+    if (fields.volume_uuid != volume_uuid_ || load<std::uint32_t>(block, key_id_at) != key_->id()) {
         return errc::forged;
     }
     ciphers::writer& writer = cache().writer_of(fields, *key_);

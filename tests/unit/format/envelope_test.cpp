@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "format/envelope.hpp"
 
+#include "format/seal_key.hpp"
+#include "format/sealer.hpp"
 #include "unit/format/format_samples.hpp"
 
 namespace diskhb::format {
@@ -23,6 +25,17 @@ bytes sample_block(std::uint32_t length_bytes = 512) {
 
 std::string unsealed(const bytes& block) {
     return samples::verdict(unseal(block, block_kind::table));
+}
+
+TEST(envelope, of_another_volume_does_not_spoil_the_keys_of_a_sealer) {
+    const auto key = parse_keys(std::string(64, 'a')).value().front();
+    bytes block = samples::payload(512);
+    sealer(samples::cluster, key).close(block, sample_fields());
+    envelope foreign = sample_fields();
+    foreign.volume_uuid[0] ^= 1;
+    const sealer reader(samples::cluster, key);
+    EXPECT_EQ(reader.open(block, foreign).error(), errc::forged);
+    EXPECT_TRUE(reader.open(block, sample_fields()));
 }
 
 TEST(crc32c, gives_the_published_check_values) {
