@@ -105,12 +105,12 @@ std::vector<buffer> seeds() {
 
 }  // namespace sealed_change
 
-// A writer with the key seals any content.
+// A writer with the key seals any content for this volume.
 namespace sealed_content {
 
 void check(input block, block_kind kind) {
     const auto fields = format::unseal(block, kind);
-    if (!fields || fields->slot > slot) {
+    if (!fields || fields->slot > slot || fields->volume_uuid != cluster) {
         return;
     }
     const auto closed = sealed(block, *fields);
