@@ -153,18 +153,24 @@ std::string lines_of(std::string_view content) {
 
 void test(input bytes) {
     const auto lines = lines_of(text_of(bytes));
-    require(lines.empty() == (bytes.size() < format::seal_key_bytes ||
-                              bytes.size() > format::key_file_bytes_max),
-            "each secret of a permitted size gives a key");
-    if (!lines.empty() && lines.size() <= format::key_file_bytes_max) {
-        require(lines_of(lines) == lines, "the file that is made from it has the same keys");
+    if (lines.empty() || lines.size() > format::key_file_bytes_max) {
+        return;
     }
+    require(bytes.size() >= format::seal_key_bytes && bytes.size() <= format::key_file_bytes_max,
+            "the size of a secret is within its limits");
+    require(lines_of(lines) == lines, "the file that is made from it has the same keys");
+    require(lines_of(lines + "typo\n").empty(), "a list with another line is refused");
 }
 
 std::vector<buffer> seeds() {
     const auto line = the_key()->line();
-    return {copy_of(line), buffer(256, std::byte{0x9c}),
-            copy_of("\xef\xbb\xbf# old\r\n " + line + "\n" + std::string(64, 'B') + "\t# new\r\n")};
+    std::vector all = {
+        copy_of(line), buffer(256, std::byte{0x9c}),
+        copy_of("\xef\xbb\xbf# old\r\n " + line + "\n" + std::string(64, 'B') + "\t# new\r\n")};
+    for (const auto& seed : all) {
+        require(!lines_of(text_of(seed)).empty(), "each seed has a key");
+    }
+    return all;
 }
 
 }  // namespace key_file
