@@ -6,8 +6,10 @@ healthy nodes stood still: with diskhb, and in a control without it. Needs root 
 Standstill is the sum of the pauses above 1 s in which a node got none of its own messages back.
 The median is that of the delivery times in the second half of the fault.
 
-Exit code: 0 if every row reaches its goal, 1 if not, 2 for wrong arguments, 77 without root,
-99 after a breach of the law (tests/README.md).
+With an option of "stories", it plays random stories instead; --list then shows them.
+
+Exit code: 0 if every row reaches its goal, or no story violates a rule, 1 if not,
+2 for wrong arguments, 77 without root, 99 after a breach of the law (tests/README.md).
 """
 import argparse
 import json
@@ -15,6 +17,7 @@ import os
 import signal
 import sys
 
+import campaign
 import law
 from clusters import Cluster, run_all
 from rows import ROWS
@@ -28,9 +31,12 @@ def parse_arguments():
     parser.add_argument("--list", action="store_true", help="show the rows and their goals, and run nothing")
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     parser.add_argument("--seconds", type=int, default=60, metavar="S", help="how long each fault lasts (default: 60)")
-    parser.add_argument("--jobs", type=int, default=3 * len(os.sched_getaffinity(0)), metavar="N",
-                        help="clusters that run side by side (default: 3 for each processor)")
+    parser.add_argument("--jobs", type=int, metavar="N", help="clusters that run side by side (default: 3 for each processor; stories: 2)")
+    campaign.add_arguments(parser)
     arguments = parser.parse_args()
+    arguments.stories = campaign.stories_of(parser, arguments) if campaign.is_wanted(arguments) else None
+    if arguments.jobs is None:
+        arguments.jobs = (2 if arguments.stories else 3) * len(os.sched_getaffinity(0))
     for name in arguments.rows:
         if name not in ROWS:
             parser.error(f"there is no row '{name}'; --list shows them")
@@ -90,6 +96,8 @@ def print_verdicts(verdicts, seconds):
 def main():
     arguments = parse_arguments()
     rows = [ROWS[name] for name in dict.fromkeys(arguments.rows or ROWS)]
+    if arguments.list and arguments.stories:
+        return campaign.list_stories(arguments.stories, arguments.json)
     if arguments.list:
         if arguments.json:
             print(json.dumps({"rows": [describe(row) for row in rows]}, indent=1))
@@ -101,6 +109,8 @@ def main():
         return 77
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     try:
+        if arguments.stories:
+            return campaign.run(arguments.stories, arguments)
         verdicts = run_rows(rows, arguments.seconds, arguments.jobs)
     except law.Breach:
         return law.EXIT_CODE

@@ -8,6 +8,7 @@ shows the disk as a file (nbdkit-error-filter(1), nbdkit-pause-filter(1), nbdfus
 The slow disk (slow) is such a disk that serves 120 requests a second, one at a time.
 """
 import os
+import pathlib
 import socket
 import subprocess
 
@@ -87,6 +88,16 @@ class Volume:
             for path in filter(os.path.exists, files):
                 os.unlink(path)
             self._pause(node, b"r")
+
+    def set_faults(self, node, faults):
+        """Makes exactly these faults apply to a node, without a moment in which none does."""
+        for suffix, causes in (("", {"eio"}), ("-writes", {"eio", "read-only"})):
+            path = pathlib.Path(self._error_file(node) + suffix)
+            if causes.intersection(faults):
+                path.touch()
+            else:
+                path.unlink(missing_ok=True)
+        self._pause(node, b"p" if "hang" in faults else b"r")
 
     def _socket(self, *words):
         return os.path.join(self.lab.dir, "-".join((self.name,) + words) + ".sock")

@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The part of tests/faults that plays stories: its options, the clusters side by side, and the summary."""
+import collections
+import itertools
+import json
+import os
+import pathlib
+import random
+import sys
+import time
+from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
+
+import law
+from fault_lab import reference_build
+from scenario import LOGS
+from story import KINDS, describe, draw
+from story_lab import REFERENCE
+from trial import BROKEN, LAW, PASSED, STALLED, VIOLATED, Trials
+
+# Clusters need the processors most while they start.
+START_APART_S = 4
+
+
+def add_arguments(parser):
+    group = parser.add_argument_group("stories", "Random faults in random clusters, judged by tests/lab/stories/rules.py.")
+    group.add_argument("--seed", type=int, metavar="N", help="the first seed; each scenario takes the next (default: a random one)")
+    group.add_argument("--scenarios", type=int, metavar="N", help="how many (default: 1, or as many as fit into --minutes)")
+    group.add_argument("--minutes", type=float, metavar="N", help="begin no scenario after this time")
+    group.add_argument("--replay", type=pathlib.Path, metavar="DIR", help="play the story of a failure's folder, or a story's file, again")
+    group.add_argument("--shrink", action="store_true", help="drop events of a story that fails while it still fails")
+    group.add_argument("--daemons", default="", metavar="BUILD", help=f"test the programs in BUILD/bin, or those of {REFERENCE}, without its known faults as an excuse")
+
+
+def is_wanted(arguments):
+    return arguments.shrink or arguments.daemons or any(each is not None for each in (arguments.seed, arguments.scenarios, arguments.minutes, arguments.replay))
+
+
+def stories_of(parser, arguments):
+    """The stories that the arguments ask for; without an end for --minutes alone."""
+    if arguments.rows:
+        parser.error(f"the row '{arguments.rows[0]}' and the options for stories exclude each other; run them one after the other")
+    for name in ("scenarios", "minutes"):
+        if (value := getattr(arguments, name)) is not None and not value > 0:
+            parser.error(f"--{name} {value:g} runs nothing; use more than 0")
+    if arguments.daemons not in ("", REFERENCE):
+        arguments.daemons = os.path.abspath(arguments.daemons)
+        if not os.access(os.path.join(arguments.daemons, "bin/diskhbd"), os.X_OK):
+            parser.error(f"--daemons {arguments.daemons} has no bin/diskhbd; name a build folder, or {REFERENCE}")
+    count = arguments.scenarios or (None if arguments.minutes and not arguments.list else 1)
+    if not arguments.replay:
+        first = random.randrange(10 ** 6, 10 ** 9) if arguments.seed is None else arguments.seed
+        return map(draw, itertools.islice(itertools.count(first), count))
+    if arguments.seed is not None:
+        parser.error("--replay and --seed both name a story; use one of them")
+    path = arguments.replay / "story.json" if arguments.replay.is_dir() else arguments.replay
+    try:
+        story = json.loads(path.read_text())
+        describe(story)
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        parser.error(f"{path} is no story ({error}); name the folder that a failure has printed")
+    return itertools.islice(itertools.repeat(story), count)
+
+
+def say(text):
+    print(text, file=sys.stderr, flush=True)
+
+
+def show(outcome):
+    say(f"seed {outcome['seed']}: {outcome['verdict']} ({outcome['seconds']:.0f} s, {len(outcome['seen'])} events seen)")
+    for each in outcome["violations"][:6]:
+        say(f"  {each['rule']}{' (also without diskhb)' * each.get('in_control', False)}: {each['text']}")
+    if outcome["verdict"] == STALLED:
+        say(f"  {outcome['stall']}; try fewer --jobs")
+    if outcome["verdict"] != PASSED:
+        say(f"  see {outcome['folder']}/events.log")
+
+
+def new_folder(seed):
+    """No run overwrites the evidence of another."""
+    for number in itertools.count(1):
+        folder = pathlib.Path(LOGS, f"story-{seed}" + f".{number}" * (number > 1))
+        try:
+            folder.mkdir(parents=True)
+            return folder
+        except FileExistsError:
+            continue
+
+
+def play_all(trials, stories, jobs, minutes=None):
+    """Yields each story with its outcome, as it ends."""
+    deadline, running = time.monotonic() + 60 * (minutes or float("inf")), {}
+    with ThreadPoolExecutor(jobs) as pool:
+        try:
+            while True:
+                story = next(stories, None) if len(running) < jobs and time.monotonic() < deadline else None
+                if story:
+                    running[pool.submit(trials.judge, story, new_folder(story["seed"]))] = story
+                if not running:
+                    return
+                for future in wait(running, START_APART_S if story else None, FIRST_COMPLETED).done:
+                    show(future.result())
+                    yield running.pop(future), future.result()
+        finally:
+            if running:
+                trials.stop()
+
+
+def summary(outcomes):
+    seen = collections.Counter(kind for each in outcomes for kind in each["seen"])
+    return {"verdicts": dict(collections.Counter(each["verdict"] for each in outcomes)), "events_seen": {kind: seen[kind] for kind in KINDS},
+            "scenarios": outcomes}
+
+
+def print_summary(total):
+    outcomes = total["scenarios"]
+    print(f"{len(outcomes)} scenarios, {sum(each['seconds'] for each in outcomes) / max(1, len(outcomes)):.0f} s each: "
+          + ", ".join(f"{count} {verdict}" for verdict, count in total["verdicts"].items()))
+    print("events whose effect was seen: " + ", ".join(f"{kind} {count}" for kind, count in total["events_seen"].items()))
+    for each in outcomes:
+        if each["verdict"] != PASSED:
+            print(f"seed {each['seed']}: {each['verdict']}: tests/faults --replay {each['folder']}")
+            print("".join(f"{line}\n" for line in describe(each["shrunk"])) if "shrunk" in each else "", end="")
+
+
+def list_stories(stories, as_json):
+    print(json.dumps({"stories": list(stories)}, indent=1) if as_json else "\n".join(line for story in stories for line in describe(story)))
+    return 0
+
+
+def run(stories, arguments):
+    """Returns the exit code."""
+    if not reference_build():
+        say(f"stories with nodes at {REFERENCE} will fail until tests/lab/ring/upgrade_build has built it")
+    trials = Trials(arguments.daemons)
+    try:
+        played = list(play_all(trials, stories, arguments.jobs, arguments.minutes))
+        for story, outcome in played if arguments.shrink else ():
+            if outcome["verdict"] == VIOLATED:
+                say(f"seed {story['seed']}: shrinking {len(story['events'])} events")
+                outcome["shrunk"] = trials.shrink(story, outcome, pathlib.Path(outcome["folder"]), arguments.jobs, say)
+    finally:
+        trials.stop()
+    total = summary([outcome for _, outcome in played])
+    if arguments.json:
+        print(json.dumps(total, indent=1))
+    else:
+        print_summary(total)
+    breaches = [each["text"] for outcome in total["scenarios"] for each in outcome["violations"] if each["rule"] in LAW and not each.get("in_control")]
+    if breaches:
+        say(law.MARK + breaches[0])
+        return law.EXIT_CODE
+    return int(not {VIOLATED, STALLED, BROKEN}.isdisjoint(total["verdicts"]))

@@ -1,0 +1,223 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Plays the story.json of a folder in one cluster, and writes result.json there. After a violation the
+folder also gets the record, the logs of all nodes and captures of the networks and the rings.
+
+    play.py FOLDER [--control] [--daemons BUILD]
+"""
+import argparse
+import asyncio
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+
+import admin_events
+import network_events
+import process_events
+import rules
+import volume_events
+from lab import BASE
+from record import OPEN
+from sandbox import LabError, marked_pids
+from stage import Scene, Stage
+from stalls import StallWatch
+from story import PLANNED
+from story_lab import REFERENCE, StoryLab
+from units import supervise
+
+EVENTS = {**network_events.EVENTS, **volume_events.EVENTS, **process_events.EVENTS, **admin_events.EVENTS}
+LOOK_S = 0.5
+HOST = "ip -o link | cut -d: -f2; ip rule; nft list tables"
+
+
+class GivenUp(Exception):
+    """The story cannot go on after a violation."""
+
+
+class Player:
+    def __init__(self, stage, story):
+        self.stage, self.story, self.record = stage, story, stage.record
+        self.scenes = [Scene(number, event) for number, event in enumerate(story["events"])]
+        self.violations = []
+        self.act = 0
+        self.is_calm = False
+        self.set_times(3000, 3600, 4000)
+
+    def set_times(self, token_ms, consensus_ms, timeout_ms):
+        """As timeouts.md states them."""
+        detection_s, timeout_s = (token_ms + consensus_ms) / 1000, timeout_ms / 1000
+        self.record.data.update(detection_s=detection_s, recovery_s=max(3, timeout_s) + (timeout_s + detection_s) * 10 / 9 + 5)
+
+    def violated(self, found):
+        for rule, text in found:
+            self.stage.say(f"VIOLATION of '{rule}': {text}")
+            self.violations.append({"rule": rule, "act": self.act, "text": text})
+
+    async def perform(self, scene):
+        await asyncio.sleep(scene.event.get("at", 0))
+        self.is_calm = False
+        entry = {**scene.event, "from": self.record.now(), "to": OPEN, "seen": False}
+        self.record.data["events"].append(entry)
+        self.stage.say(f"begins: {json.dumps(scene.event)}")
+        try:
+            entry["seen"] = bool(await EVENTS[scene["kind"]](self.stage, scene))
+        finally:
+            scene.stands.set()
+        entry["to"] = self.record.now()
+        self.stage.say(f"ended: {scene['kind']} {scene.event.get('nodes', '')}" + ", without effect" * (not entry["seen"]))
+
+    def askable(self):
+        """The nodes on which `diskhb status` of the build under test can be asked."""
+        lab = self.stage.lab
+        return [node for node in lab.members() if lab.shape["rings"] and node.id not in lab.shape["old"] and lab.daemons != REFERENCE
+                and not self.stage.hosts[node.id].units["corosync"].fault]
+
+    async def wait_for(self, judge, least_s, most_s):
+        """Waits until judge() finds nothing, from least_s to most_s after the last change of the faults."""
+        began, shown = self.record.now(), {}
+        while True:
+            waited_s = self.record.now() - self.record.changed_at
+            if waited_s >= least_s or self.record.now() > began + 2 * most_s:
+                found = await judge(shown)
+                if not found or waited_s >= most_s or self.record.now() > began + 2 * most_s:
+                    break
+            await asyncio.sleep(LOOK_S * (1 + 3 * bool(shown)))
+        for node, each in shown.items() if found else ():
+            self.stage.say(f"n{node}# diskhb status\n{each['text']}")
+        self.violated(found)
+        return not found
+
+    async def judge_rest(self, shown):
+        if found := rules.at_rest(self.record.read(), self.record.now()):
+            return found
+        nodes = self.askable()
+        shown.update(zip((node.id for node in nodes), await asyncio.gather(*map(self.stage.status, nodes))))
+        return [each for node in nodes for each in rules.status(self.record.read(), self.record.now(), node.id, shown[node.id])]
+
+    async def judge_repaired(self, shown):
+        found = list(rules.whole(self.record.read(), self.record.now()))
+        for node in self.askable():
+            if not found:
+                shown[node.id] = await self.stage.status(node)
+                found += rules.protected(node.id, shown[node.id])
+        return found
+
+    async def repair(self):
+        """Ends all events, maintenance last, and waits until the cluster is whole and protected."""
+        if self.is_calm:
+            return
+        for is_last in (False, True):
+            scenes = [scene for scene in self.scenes if scene.task and (scene["kind"] == "maintenance") == is_last]
+            for scene in scenes:
+                scene.is_over.set()
+            await asyncio.gather(*(scene.task for scene in scenes))
+        if not await self.wait_for(self.judge_repaired, 1, rules.repair_s(self.record.data)):
+            raise GivenUp
+        self.is_calm = True
+        self.stage.say("whole and protected")
+        values = self.stage.lab.nodes[0].cmap("")
+        self.set_times(values["runtime.config.totem.token"], values["runtime.config.totem.consensus"], values.get("quorum.device.timeout", 4000))
+
+    async def play_act(self, scenes):
+        if any(scene["kind"] == "maintenance" and scene.task for scene in self.scenes if not scene.is_over.is_set()):
+            await self.repair()
+        for scene in [scene for scene in scenes if scene["kind"] in PLANNED]:
+            await self.repair()
+            scene.task = asyncio.create_task(self.perform(scene))
+            await scene.stands.wait()
+            if scene["kind"] not in ("maintenance", "drill") or scene.task.done():
+                await self.repair()
+        faults = [scene for scene in scenes if not scene.task]
+        if not faults:
+            return
+        self.stage.renew_streams()
+        ending = [scene for scene in self.scenes if scene.task and scene.event.get("last_act", OPEN) < self.act]
+        for scene in ending:
+            asyncio.get_running_loop().call_later(scene["until"], scene.is_over.set)
+        for scene in faults:
+            scene.task = asyncio.create_task(self.perform(scene))
+        await asyncio.gather(*(scene.task for scene in ending), *(
+            scene.stands.wait() if "last_act" in scene.event or scene["kind"] == "maintenance" else scene.task for scene in scenes))
+        record = self.record.data
+        least_s = record["recovery_s"] if self.act in self.story["long_acts"] else rules.steady_s(record)
+        await self.wait_for(self.judge_rest, least_s, rules.stated_s(record) + rules.steady_s(record))
+        self.stage.say(f"act {self.act} ends: " + ", ".join(
+            f"n{node} {states[-1]['members']}{' quorate' * states[-1]['quorate']}" for node, states in record["states"].items()))
+
+    async def play_acts(self):
+        await self.repair()
+        await asyncio.sleep(self.record.changed_at + rules.BACKOFF_S - self.record.now())
+        for self.act in sorted({scene["act"] for scene in self.scenes}):
+            await self.play_act([scene for scene in self.scenes if scene["act"] == self.act])
+        await self.repair()
+
+    async def play(self):
+        tasks = [asyncio.create_task(each) for each in (supervise(self.stage.hosts.values()), self.play_acts())]
+        try:
+            for task in (await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED))[0]:
+                task.result()
+        except admin_events.Refused as refusal:
+            self.violated([(rules.RECOVERY, str(refusal))])
+        except GivenUp:
+            pass
+        self.act = None
+        self.violated(rules.throughout(self.record.read()))
+
+
+def stall_of(lab, stage, stalls):
+    """Says if the machine has stood still for so long that no program could keep its times."""
+    frozen = {node for fault in stage.record.data["faults"] if fault["how"] == "frozen" for node in fault["nodes"]}
+    pauses = [f"{node.name}: {line}" for node in lab.nodes if node.id not in frozen for line in re.findall(r"Corosync main process was not scheduled.*? ms", node.log_text())]
+    return stalls.during(stage.record.began, stage.record.began + stage.record.now()) or next(iter(pauses), None)
+
+
+def keep_evidence(lab, folder):
+    lab.keep_logs(folder)
+    for node in lab.nodes:
+        for path in pathlib.Path(node.dir).glob("etc/*/*.[ct]o[nm][fl]"):
+            shutil.copy(path, folder / node.name)
+    for name in lab.shape["rings"]:
+        with contextlib.suppress(LabError):  # a story may end with a volume that is not formatted
+            lab.hub_run([lab.binary("bin/diskhb"), "capture", lab.volumes[name].device, "--write", folder / f"{name}.pcapng"])
+    for path in pathlib.Path(lab.dir).glob("network*.pcapng"):
+        shutil.copy(path, folder)
+
+
+def host_state():
+    return set(subprocess.run(["sh", "-c", HOST], capture_output=True, text=True, check=False).stdout.splitlines())
+
+
+def play(story, folder, is_control=False, daemons=""):
+    stalls, before = StallWatch(), host_state()
+    stalls.start()
+    with StoryLab(story, os.path.join(BASE, f"story-{os.getpid()}"), is_control, daemons) as lab:
+        lab.hub_process(["dumpcap", "-q", "-s", "96", "-i", "switch", "-i", "switch1", "-b", "filesize:20000", "-b", "files:2", "-w", os.path.join(lab.dir, "network.pcapng")])
+        stage = Stage(lab)
+        player = Player(stage, story)
+        try:
+            asyncio.run(player.play())
+        finally:
+            (folder / "record.json").write_text(json.dumps(stage.record.data))
+            keep_evidence(lab, folder)
+        result = {"stall": stall_of(lab, stage, stalls), "is_sealed": lab.is_sealed}
+    left = [*marked_pids(lab.dir), *filter(os.path.exists, [lab.dir]), *(host_state() - before)]
+    player.violated((rules.LEFT_BEHIND, f"on the host: {each}") for each in left)
+    return {**result, "violations": player.violations, "seconds": round(stage.record.now(), 1),
+            "seen": [event["kind"] for event in stage.record.data["events"] if event["seen"]]}
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("folder", type=pathlib.Path)
+    parser.add_argument("--control", action="store_true")
+    parser.add_argument("--daemons", default="")
+    how = parser.parse_args()
+    result = play(json.loads((how.folder / "story.json").read_text()), how.folder.resolve(), how.control, how.daemons)
+    (how.folder / "result.json").write_text(json.dumps(result, indent=1))
+
+
+if __name__ == "__main__":
+    main()

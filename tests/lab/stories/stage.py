@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What the events of a story act on: the lab, its units and its record. Everything runs in one thread, by asyncio."""
+import asyncio
+import collections
+import contextlib
+import re
+import signal
+import tempfile
+import time
+
+from plain_lab import PATH
+from record import Record
+from units import STREAM, Host, until
+
+LOADS = {False: ["--rate", "10", "--size", "1400"], True: ["--rate", "150", "--size", "4000"]}
+COLUMNS = ("network", "ring", "volume", "vote")
+
+
+class Scene:
+    """One event while it is played."""
+
+    def __init__(self, number, event):
+        self.number, self.event = number, event
+        self.stands, self.is_over = asyncio.Event(), asyncio.Event()
+        self.task = None
+
+    def __getitem__(self, key):
+        return self.event[key]
+
+    async def lasts(self, seconds=None):
+        """Called when the fault is in place. Waits for its repair, at most `seconds`; returns whether that is due."""
+        if not self.stands.is_set() and "seconds" in self.event:
+            asyncio.get_running_loop().call_later(self["seconds"], self.is_over.set)
+        self.stands.set()
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(self.is_over.wait(), seconds)
+        return self.is_over.is_set()
+
+
+class Stage:
+    def __init__(self, lab):
+        self.lab = lab
+        for node in lab.nodes:
+            node.start_process("quorum_watch", [lab.binary("tests/lab/quorum_watch")])
+        self.record = Record(lab.nodes)
+        self.record.add_shape(lab.shape)
+        self.hosts = {node.id: Host(lab, node, self.record) for node in lab.nodes}
+        self.causes = collections.Counter()  # how many events hold something in place
+        self.lines = []
+        self._streams = 0
+        self.renew_streams()
+        for node in lab.members():
+            self.hosts[node.id].enable()
+
+    def say(self, text):
+        self.lines.append(f"{time.strftime('%T')} {self.record.now():6.1f} s  {text}")
+        print(self.lines[-1], flush=True)
+
+    def change(self, **shape):
+        self.lab.shape = {**self.lab.shape, **shape}
+        self.record.add_shape(self.lab.shape)
+
+    def hosts_of(self, scene):
+        """The nodes that an event names, as far as they are in the cluster."""
+        return [self.hosts[each] for each in scene["nodes"] if each in self.lab.shape["nodes"]]
+
+    @contextlib.contextmanager
+    def fault(self, part, nodes, how, names=(None,), others=()):
+        faults = [self.record.begin(part, nodes, how, name, others) for name in names]
+        yield
+        for each in faults:
+            self.record.end(each)
+
+    def renew_streams(self):
+        """Moves all streams to a new group if one was started again, since its messages cannot be checked in the old one."""
+        units = [host.units[STREAM] for host in self.hosts.values()]
+        if self._streams and sum(unit.lives for unit in units) <= self._streams:
+            return
+        self._streams = sum(unit.lives for unit in units) + len(self.lab.shape["nodes"])
+        for unit in units:
+            unit.host.stream_argv = [self.lab.binary("tests/lab/cpg_stream"), "--group", f"story{self._streams}", *LOADS[self.lab.cluster["heavy"]]]
+            unit.end(signal.SIGKILL)
+
+    async def run(self, node, argv, timeout_s=90):
+        """Runs a command while the story goes on; returns its exit code and its output."""
+        with tempfile.TemporaryFile("w+", errors="replace") as output:
+            child = node.popen([*node.daemon_prefix, "env", PATH, *argv], stdout=output, stderr=output)
+            self.hosts[node.id].commands.append(child)
+            if not await until(lambda: child.poll() is not None, timeout_s):
+                child.kill()
+            output.seek(0)
+            return child.poll(), output.read()
+
+    async def diskhb(self, node, *words):
+        """Runs a command of the administrator; returns whether it succeeds."""
+        code, text = await self.run(node, [node.program("bin/diskhb"), *words])
+        self.say(f"{node.name}# diskhb {' '.join(map(str, words))}: exit code {code}" + "".join(f"\n{'':22}{line}" for line in text.splitlines()[-12:]))
+        return code == 0
+
+    async def status(self, node):
+        """What `diskhb status` prints, for rules.status()."""
+        _, text = await self.run(node, [node.program("bin/diskhb"), "status"], 20)
+        rows = re.findall(r"^ +n(\d)(?: \(here\))? +(\S+) +(\S+) +(\S+) +(\S+)$", text, re.M)
+        return {"text": text, "headline": text.partition("\n")[0], "verdict": text.partition(":")[0],
+                "rows": {int(row[0]): dict(zip(COLUMNS, row[1:])) for row in rows}}

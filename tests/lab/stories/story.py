@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Draws a cluster and a story from a seed. Both are plain data, as in story.json.
+
+A story has acts. An event begins `at` seconds into its act. It ends after `seconds`, or else stands
+until `until` seconds into the act `last_act` + 1. The rules judge the cluster at the end of each act.
+"""
+import random
+
+UNITS = {"corosync": "corosync", "diskhbd": "diskhbd", "quorumd": "diskhb-quorumd", "watch": "diskhb-watch"}
+NETWORK = {"cut": 11, "one-way": 2, "loss": 1.5, "flap": 1.5, "size": 1.5}
+VOLUME = {"volume-fails": 3, "volume-hangs": 2, "volume-stutters": 2, "volume-read-only": 1.5, "volume-outage": 1.5}
+PROCESS = {f"{verb}-{unit}": 1.2 if unit == "watch" else 1.5 for verb in ("kill", "freeze", "restart") for unit in UNITS}
+NODE = {"death": 2.5, "reboot": 1.5, "freeze-node": 1.5}
+# The administrator repairs everything before these.
+PLANNED = ("set-up", "removal", "maintenance", "drill", "new-node", "change-volumes")
+KINDS = (*NETWORK, *VOLUME, *PROCESS, *NODE, "slew", "upgrade", *PLANNED)
+EVENTS_MIN, EVENTS_MAX = 3, 15
+EVENTS_IN_ACT = 4
+DRILL_LEAD_S = 5
+
+
+def draw_cluster(dice):
+    nodes = dice.choice((2, 3, 3, 3, 4, 4, 5))
+    cluster = {"nodes": nodes, "networks": dice.choice((1, 1, 1, 2)), "rings": ["ring0", "ring1"][:dice.choice((1, 1, 1, 2))],
+               "disk": dice.choice(([], [], ["ring0"], ["disk0"], ["disk0"], ["ring0", "disk1", "disk2"], ["disk0", "disk1", "disk2"])),
+               "mode": "tie-breaker" if dice.random() < 0.5 and nodes % 2 == 0 else "last-man-standing",
+               "sealed": dice.random() < 0.4, "peers": dice.random() < 0.5, "avoid": dice.random() < 0.7,
+               "heavy": dice.random() < 0.2, "old": [], "bare": False}
+    sort = dice.random()
+    if sort < 0.2:  # c227ce85 refuses sealed volumes and [paths]
+        cluster.update(old=sorted(dice.sample(range(1, nodes + 1), dice.randint(1, nodes - 1))), sealed=False, avoid=False)
+    elif sort < 0.3:
+        cluster.update(after_set_up(cluster), bare=True)
+    return cluster
+
+
+def after_set_up(cluster):
+    """What `diskhb setup` makes of a cluster."""
+    return {"rings": ["ring0"], "disk": ["ring0"] if cluster["disk"] else [], "mode": "last-man-standing"}
+
+
+def draw_network(dice, kind, cluster):
+    nodes = list(range(1, cluster["nodes"] + 1))
+    dice.shuffle(nodes)
+    links = dice.choice(([0], [1], [0, 1], [0, 1])) if cluster["networks"] == 2 else [0]
+    form = dice.choice(("port", "port", "carrier", "split", "all", "pair")) if kind == "cut" else "port"
+    size = dice.randint(1, len(nodes) // 2) if form == "split" else 1
+    ones, others = {"all": (nodes, nodes), "pair": (nodes[:1], nodes[1:2])}.get(form, (nodes[:size], nodes[size:]))
+    more = {"cut": {"form": form}, "one-way": {"inward": dice.random() < 0.5}, "loss": {"percent": dice.choice((5, 10, 30))},
+            "flap": {"down_s": dice.choice((2, 5)), "up_s": dice.choice((2, 3))}, "size": {}}[kind]
+    return {"nodes": sorted(ones), "others": sorted(others), "links": links, **more}
+
+
+def draw_fault(dice, cluster):
+    weights = {**NETWORK, **VOLUME, **PROCESS, **NODE}
+    kinds = [kind for kind in weights if cluster["disk"] or not kind.endswith("quorumd")]
+    kind = dice.choices(kinds, [weights[each] for each in kinds])[0]
+    nodes = list(range(1, cluster["nodes"] + 1))
+    event = {"kind": kind, "nodes": [dice.choice(nodes)]}
+    if kind in NETWORK:
+        event.update(draw_network(dice, kind, cluster))
+    elif kind in VOLUME:
+        event["volume"] = dice.choice(cluster["rings"] + cluster["rings"][:1] + cluster["disk"])
+        if kind == "volume-outage" or dice.random() < 0.15:
+            event["nodes"] = nodes
+        if kind == "volume-stutters":
+            event.update(down_s=dice.choice((2, 3, 5)), up_s=dice.choice((2, 4)))
+    if kind.startswith("restart") or kind == "reboot" or dice.random() < 0.35:
+        event["seconds"] = 0 if kind.startswith("restart") else dice.choice((1, 2, 4, 8))
+    return event
+
+
+def draw_planned(dice, cluster, acts):
+    """At most one piece of planned work besides the first set-up, as a list of events."""
+    kind, act, node = dice.choice(PLANNED + ("drill", "new-node", "maintenance", "", "")), dice.choice((0, dice.randrange(acts))), dice.randint(1, cluster["nodes"])
+    is_all = dice.random() < 0.5
+    if kind in ("set-up", "removal") and not cluster["old"]:
+        return [{"kind": "removal", "act": acts}] if kind == "removal" else [{"kind": each, "act": act} for each in ("removal", "set-up")]
+    if kind in ("maintenance", "drill") and not cluster["old"]:
+        return [{"kind": kind, "act": act, "nodes": list(range(1, cluster["nodes"] + 1)) if is_all else [node]}]
+    if kind == "new-node" and cluster["nodes"] < 5 and cluster["mode"] != "tie-breaker" and not cluster["bare"]:
+        return [{"kind": kind, "act": act}]
+    if kind and cluster["disk"]:
+        return [{"kind": "change-volumes", "act": act}]
+    return []
+
+
+def changed_by(event, cluster):
+    """The cluster after planned work, as far as later faults must know it."""
+    return {**cluster, **{"set-up": after_set_up(cluster), "new-node": {"nodes": cluster["nodes"] + 1},
+                          "change-volumes": {"disk": ["spare", *cluster["disk"][1:]]}}.get(event["kind"], {})}
+
+
+def draw(seed):
+    """The story of a seed."""
+    dice = random.Random(seed)
+    cluster = draw_cluster(dice)
+    count = min(dice.randint(EVENTS_MIN, EVENTS_MAX) for _ in range(2))  # long stories cost more than they find
+    acts = -(-count // EVENTS_IN_ACT)
+    events = [{"kind": "set-up", "act": 0}] * cluster["bare"] + draw_planned(dice, cluster, acts)
+    if dice.random() < 0.12:
+        events.append({"kind": "slew", "act": 0, "at": 0, "seconds": 0, "nodes": [dice.randint(1, cluster["nodes"])], "sign": dice.choice((1, -1))})
+    events += [{"kind": "upgrade", "act": dice.randrange(acts), "at": round(dice.uniform(0, 4), 1), "seconds": 0, "nodes": [node]}
+               for node in cluster["old"][:2] if dice.random() < 0.6]
+    faults, now = max(2, count - len(events)), cluster
+    for act in range(acts):
+        planned = [event for event in events if event["act"] == act and event["kind"] in PLANNED]
+        for event in planned:
+            now = changed_by(event, now)
+        lead_s = DRILL_LEAD_S * any(event["kind"] == "drill" for event in planned)
+        for _ in range(act, faults, acts):
+            event = {**draw_fault(dice, now), "act": act, "at": round(lead_s + dice.uniform(0, 4), 1)}
+            if "seconds" not in event:
+                event.update(last_act=act + (dice.random() < 0.25), until=round(dice.uniform(0, 4), 1))
+            events.append(event)
+    events.sort(key=lambda event: (event["act"], event.get("at", -1)))
+    # Only these are remote disks, which can fail but cost more processor time.
+    cluster["remote"] = sorted({event["volume"] for event in events if "volume" in event})
+    return {"seed": seed, "cluster": cluster, "long_acts": [act for act in range(acts) if dice.random() < 0.15], "events": events}
+
+
+def describe(story):
+    """The story as lines of text."""
+    def words(values, left_out=()):
+        return ", ".join(key if value is True else f"{key} {value}" for key, value in values.items()
+                         if key not in left_out and value is not False and value != [])
+    return [f"seed {story['seed']}: {words(story['cluster'], ['remote'] + ['mode'] * (not story['cluster']['disk']))}"] + [
+        f"  act {event['act']}: {event['kind']} {words(event, ('kind', 'act'))}".rstrip() for event in story["events"]]

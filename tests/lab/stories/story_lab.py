@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The lab for the cluster of a story: its networks, volumes, programs and files. units.py starts the daemons."""
+import glob
+import os
+import subprocess
+import time
+
+import config
+import shells
+from fault_lab import AVOID, HERE as FAULTS, reference_build
+from lab import HUB, SOURCE, Lab, build_dir
+from plain_lab import WITHOUT_PACEMAKER
+from sandbox import Holder, LabError
+from volume import Volume
+
+# The shortest timers that `diskhb setup` keeps, and with which avoid_faulty_network works.
+TIMERS = {"token": 3000, "link0_ping_interval": 200, "link0_ping_timeout": 800}
+RING_PING = (500, 2000)
+DEVICE = {"timeout": 4000, "sync_timeout": 21000}  # the ample value (timeouts.md)
+REFERENCE = "c227ce85"
+
+
+def can_seal():
+    return "--seal" in subprocess.run([os.path.join(build_dir(), "bin/diskhb"), "format", "--help"], capture_output=True, text=True, check=True).stdout
+
+
+class StoryLab(Lab):
+    """`shape` is the cluster as it is now. `daemons`: the build under test, or REFERENCE; by default the lab's.
+    A control has neither ring nor quorum disk."""
+
+    def __init__(self, story, directory, is_control=False, daemons=""):
+        self.cluster = cluster = story["cluster"]
+        self.events = story["events"]
+        self.is_control, self.daemons = is_control, daemons
+        is_reference = daemons == REFERENCE
+        has_diskhb = not (is_control or cluster["bare"])
+        self.shape = {"nodes": list(range(1, cluster["nodes"] + 1)), "networks": cluster["networks"], "mode": cluster["mode"],
+                      "rings": cluster["rings"] * has_diskhb, "disk": cluster["disk"] * has_diskhb,
+                      "avoid": cluster["avoid"] and has_diskhb and not is_reference, "old": [] if is_control or is_reference else cluster["old"]}
+        self.shape["two_node"] = cluster["nodes"] == 2 and not self.shape["disk"]
+        self.is_sealed = cluster["sealed"] and not is_reference and can_seal()
+        # `diskhb setup` seals a volume if Corosync has a key.
+        super().__init__(nodes=cluster["nodes"] + self.has("new-node"), ring=False, directory=directory, encrypted=cluster["sealed"] or not self.has("set-up"),
+                         timers={**TIMERS, "knet_mtu": 1500 * cluster["avoid"]})
+        names = [] if is_control else cluster["rings"] + cluster["disk"] + ["spare"] * self.has("change-volumes")
+        self.volumes = {name: Volume(self, "nbd" if name in cluster["remote"] else "tmpfs", (72 if name == "ring0" else 16) << 20, name) for name in names}
+
+    def has(self, kind):
+        return any(event["kind"] == kind for event in self.events)
+
+    def source(self):
+        return SOURCE
+
+    def build(self):
+        return build_dir()
+
+    def members(self):
+        return self.nodes[:len(self.shape["nodes"])]
+
+    def start(self):
+        """Makes everything but the daemons."""
+        self._claim()
+        self.hub = Holder.start(self.dir, self.detached, HUB.format(dir=self.dir) + "ip link add switch1 up type bridge", "nm")
+        self.save()
+        for node in self.nodes:
+            node.create()
+            node.run(["sh", "-ec", WITHOUT_PACEMAKER.format(build=self.build())])
+            if self.shape["networks"] == 2:
+                self.hub_run(["ip", "link", "add", self.port(node.id, 1), "master", "switch1", "up", "type", "veth", "peer", "name", "eth1", "netns", node.holder.pid])
+                node.run(["sh", "-ec", f"ip address add 10.77.2.{node.id}/24 dev eth1; ip link set eth1 up"])
+        shells.prepare(self, stand_ins=("systemctl",))
+        self._create_volumes()
+        self._choose_programs()
+        self.write_configs()
+        return self
+
+    @staticmethod
+    def port(node_id, link):
+        return f"port{node_id}" + "b" * link
+
+    def _create_volumes(self):
+        for name, volume in self.volumes.items():
+            volume.create()
+            for node in self.nodes:
+                volume.attach(node)
+            if not (name == "ring0" and self.cluster["bare"]):
+                self.format_volume(volume, ["--ring-size", "1M"])
+
+    def _choose_programs(self):
+        for node in self.nodes:
+            node.build = self.daemons
+        for node in [node for node in self.nodes if node.id in self.shape["old"] or self.daemons == REFERENCE]:
+            node.build = os.path.join(self.dir, "reference/usr")
+            if not os.path.exists(node.build):
+                self._unpack_reference(node.build)
+        for event in [event for event in self.events if event["kind"] == "slew"]:
+            library = os.path.join(self.dir, "slewed_clock.so")
+            self.hub_run(["cc", "-shared", "-fPIC", "-O1", f"-DSINCE_NS={time.monotonic_ns()}LL", f"-DPARTS={12 * event['sign']}",
+                          "-o", library, os.path.join(FAULTS, "slewed_clock.c")])
+            self.node(str(event["nodes"][0])).daemon_prefix = ["env", f"LD_PRELOAD={library}"]
+
+    def _unpack_reference(self, folder):
+        if not (cache := reference_build()):
+            raise LabError(f"the programs of {REFERENCE} are not in the cache; tests/lab/ring/upgrade_build builds them")
+        self.hub_run(["dpkg-deb", "-x", *glob.glob(os.path.join(cache, "packages/diskhb_*.deb")), os.path.dirname(folder)])
+        os.makedirs(os.path.join(folder, "bin"), exist_ok=True)
+        for path in glob.glob(os.path.join(folder, "sbin/*")):
+            os.symlink(path, os.path.join(folder, "bin", os.path.basename(path)))
+
+    def corosync_conf(self):
+        shape = self.shape
+        votes = len(shape["nodes"]) - 1 if shape["mode"] == "last-man-standing" else 1
+        device = ["    device {", "        model: disk", f"        votes: {votes}", *(f"        {key}: {value}" for key, value in DEVICE.items()), "    }"]
+        text = config.corosync_conf(shape["nodes"], False, self.timers, self.encrypted, device * bool(shape["disk"]))
+        links = [(2, 9, (TIMERS["link0_ping_interval"], TIMERS["link0_ping_timeout"]))] * (shape["networks"] - 1)
+        links += [(1 + 2 * index, 2 - index, RING_PING) for index in range(len(shape["rings"]))]
+        interfaces = "".join(f"    interface {{\n        linknumber: {number}\n        knet_link_priority: {priority}\n        knet_ping_interval: {ping[0]}\n"
+                             f"        knet_ping_timeout: {ping[1]}\n        knet_pong_count: 2\n    }}\n" for number, (_, priority, ping) in enumerate(links, 1))
+        text = text.replace("}\nnodelist {", interfaces + "    token_coefficient: 0\n}\nnodelist {")
+        for node in shape["nodes"]:
+            first = f"        ring0_addr: {config.network_address(node)}\n"
+            text = text.replace(first, first + "".join(f"        ring{number}_addr: 10.77.{net}.{node}\n" for number, (net, _, _) in enumerate(links, 1)))
+        return text
+
+    def diskhb_toml(self, node):
+        shape, text = self.shape, config.diskhb_toml(None)
+        for index, name in enumerate(shape["rings"]):
+            text += f'\n[[ring]]\ninterface = "dhb{index}"\nlink = {shape["networks"] + index}\nvolume = "{self.volumes[name].path(node)}"\n'
+            text += "peers = true\n" * (self.cluster["peers"] and index == 0)
+        if shape["disk"]:
+            paths = ", ".join(f'"{self.volumes[name].path(node)}"' for name in shape["disk"])
+            text += f'\n[quorum]\nmode = "{shape["mode"]}"\nvolumes = [{paths}]\n'
+        return text + ("\n[paths]\n" + AVOID) * shape["avoid"]
+
+    def write_configs(self):
+        for node in self.members():
+            node.write_config(self.corosync_conf(), self.diskhb_toml(node))
+            if not self.shape["rings"]:
+                os.unlink(os.path.join(node.dir, "etc/diskhb/diskhb.toml"))
