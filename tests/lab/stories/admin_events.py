@@ -23,6 +23,13 @@ async def must(stage, node, *words):
         raise Refused(f"diskhb {' '.join(map(str, words))} fails on {node.name}")
 
 
+async def on_each_node(stage, *words):
+    """Without ssh: the command waits on each node, and the last one finishes the job."""
+    *others, last = stage.lab.members()
+    await asyncio.gather(*(must(stage, node, *words, "--local", "--apply") for node in others))
+    await must(stage, last, *words, "--local", "--apply")
+
+
 def reloading(stage):
     return stage.fault("knet", stage.hosts, "down")
 
@@ -39,7 +46,7 @@ async def set_up(stage, _):
     with reloading(stage):
         for node in lab.members():
             node.run(["ln", "-sf", lab.volumes["ring0"].path(node), LUN])
-            await must(stage, node, "setup", "--volume", LUN, *options, "--seconds", "0", "--local", "--apply")
+        await on_each_node(stage, "setup", "--volume", LUN, *options, "--seconds", "0")
     stage.change(**after_set_up(lab.cluster), avoid=lab.cluster["avoid"], two_node=len(lab.members()) == 2 and not lab.cluster["disk"])
     return all(node.cmap("nodelist.node.0.").get(f"nodelist.node.0.ring{lab.shape['networks']}_addr") for node in lab.members())
 
@@ -49,8 +56,7 @@ async def removal(stage, _):
     if not lab.shape["rings"] or not can_use_new_commands(stage):
         return False
     with reloading(stage):
-        for node in lab.members():
-            await must(stage, node, "setup", "--remove", *["--keep-timers"] * (not lab.cluster["bare"]), "--local", "--apply")
+        await on_each_node(stage, "setup", "--remove", *["--keep-timers"] * (not lab.cluster["bare"]))
     stage.change(rings=[], disk=[], avoid=False, two_node=bool(lab.nodes[0].cmap("quorum.").get("quorum.two_node")))
     units = [stage.hosts[node.id].units[name] for node in lab.members() for name in DISKHB]
     await until(lambda: not any(unit.child for unit in units), 20)

@@ -42,6 +42,7 @@ class Player:
         self.stage, self.story, self.record = stage, story, stage.record
         self.scenes = [Scene(number, event) for number, event in enumerate(story["events"])]
         self.violations = []
+        self.waits = []  # how long the cluster took after a change, and what came last
         self.act = 0
         self.is_calm = False
         self.set_times(3000, 3600, 4000)
@@ -77,14 +78,16 @@ class Player:
 
     async def wait_for(self, judge, least_s, most_s):
         """Waits until judge() finds nothing, from least_s to most_s after the last change of the faults."""
-        began, shown = self.record.now(), {}
+        began, shown, found = self.record.now(), {}, []
         while True:
             waited_s = self.record.now() - self.record.changed_at
             if waited_s >= least_s or self.record.now() > began + 2 * most_s:
-                found = await judge(shown)
+                before, found = found, await judge(shown)
                 if not found or waited_s >= most_s or self.record.now() > began + 2 * most_s:
                     break
             await asyncio.sleep(LOOK_S * (1 + 3 * bool(shown)))
+        if before:
+            self.waits.append({"seconds": round(waited_s, 1), "for": before[0][1]})
         for node, each in shown.items() if found else ():
             self.stage.say(f"n{node}# diskhb status\n{each['text']}")
         self.violated(found)
@@ -205,7 +208,7 @@ def play(story, folder, is_control=False, daemons=""):
         result = {"stall": stall_of(lab, stage, stalls), "is_sealed": lab.is_sealed}
     left = [*marked_pids(lab.dir), *filter(os.path.exists, [lab.dir]), *(host_state() - before)]
     player.violated((rules.LEFT_BEHIND, f"on the host: {each}") for each in left)
-    return {**result, "violations": player.violations, "seconds": round(stage.record.now(), 1),
+    return {**result, "violations": player.violations, "seconds": round(stage.record.now(), 1), "waits": player.waits,
             "seen": [event["kind"] for event in stage.record.data["events"] if event["seen"]]}
 
 

@@ -37,8 +37,8 @@ class Tail:
 class Receiver:
     """Follows one cpg_stream. It may miss what was sent before the first message of a sender in a membership."""
 
-    def __init__(self, node, log, group):
-        self.node, self.tail, self.group, self.began = node, Tail(node, log), group, time.monotonic()
+    def __init__(self, node, tail, group):
+        self.node, self.tail, self.group, self.began = node, tail, group, time.monotonic()
         self.books, self.flowing, self.is_new = {}, set(), True
 
     def rises(self, line):
@@ -81,7 +81,7 @@ class Record:
         self.data["exits"].append({"at": self.now(), "node": node_id, "unit": unit, "code": code})
 
     def add_stream(self, node, log, argv):
-        self._receivers.append(Receiver(node, log, argv[argv.index("--group") + 1]))
+        self._receivers.append(Receiver(node, Tail(node, log), argv[argv.index("--group") + 1]))
 
     def read(self):
         """Takes in what the nodes have logged, and returns the record."""

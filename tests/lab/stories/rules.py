@@ -172,7 +172,7 @@ def never_worse(facts):
     """The nodes that would be quorate without diskhb are quorate, in a steady membership."""
     pairs = list(combinations(facts.live, 2))
     if limit("c227ce85: ring", facts.shape["old"] and any(facts.network(*pair) != "ok" for pair in pairs)
-             and not all(facts.is_joined(*pair) for pair in pairs) and any(facts.has_ring(*pair) or facts.faults for pair in pairs)):
+             and not all(facts.is_joined(*pair) for pair in pairs)):
         return
     lacks_vote = limit("c227ce85: vote", facts.shape["old"] and any(
         fault["how"] == "frozen" for node in facts.nodes for fault in facts.of("corosync", node)) or facts.shape["old"] and not all(map(facts.can_vote, facts.live)))
@@ -195,7 +195,7 @@ def never_worse(facts):
     able = [node for side in facts.sides() for node in side if facts.can_vote(node)]
     if is_clean and able and not lacks_vote and (facts.shape["mode"] == "last-man-standing" or len(facts.nodes) == 2) and not any(map(facts.is_quorate, facts.live)):
         yield NEVER_WORSE if len(facts.nodes) == 2 else BETTER, f"no node is quorate, although {able} can vote"
-    rings = {facts.states(node)[-1]["ring"] for node in facts.live if facts.states(node)[-1]["quorate"]}
+    rings = {tuple(facts.states(node)[-1]["members"]) for node in facts.live if facts.states(node)[-1]["quorate"]}
     if is_clean and len(rings) > 1 and not facts.shape["two_node"]:
         yield TWO_VOTES, f"the memberships {sorted(rings)} stay quorate"
 

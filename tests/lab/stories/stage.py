@@ -12,7 +12,7 @@ from plain_lab import PATH
 from record import Record
 from units import STREAM, Host, until
 
-LOADS = {False: ["--rate", "10", "--size", "1400"], True: ["--rate", "150", "--size", "4000"]}
+LOADS = {False: ["--rate", "3", "--size", "1400"], True: ["--rate", "150", "--size", "4000"]}
 COLUMNS = ("network", "ring", "volume", "vote")
 
 

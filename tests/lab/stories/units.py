@@ -92,8 +92,10 @@ class Unit:
                 self.end(signal.SIGKILL)
             elif not self.is_wanted():
                 self.end(signal.SIGTERM)
+        elif not self.child and not self.is_wanted():
+            self.start_at = 0.0
         elif not self.child and self.start_at is not None and now >= self.start_at and not (self.holds or self.host.freezes):
-            if self.is_wanted() and self.host.is_ready_for(self.name):
+            if self.host.is_ready_for(self.name):
                 self._spawn()
         self.note()
 
