@@ -5,10 +5,14 @@
 // processes of a node agree on the time.
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <linux/futex.h>
 #include <pthread.h>
+#include <stdarg.h>
 #include <stdint.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <time.h>
+#include <unistd.h>
 
 #define NEXT(name)                      \
     static __typeof__(name)* next;      \
@@ -54,6 +58,25 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, cl
     NEXT(pthread_cond_clockwait)
     const struct timespec real = is_slewed(clock) ? unslewed(*deadline) : *deadline;
     return next(condition, mutex, clock, &real);
+}
+
+// std::future waits in futex(2), until a deadline by CLOCK_MONOTONIC.
+long syscall(long number, ...) {
+    NEXT(syscall)
+    long words[6];
+    va_list given;
+    va_start(given, number);
+    for (int index = 0; index < 6; ++index) {
+        words[index] = va_arg(given, long);
+    }
+    va_end(given);
+    struct timespec real;
+    if (number == SYS_futex && ((int)words[1] & ~FUTEX_PRIVATE_FLAG) == FUTEX_WAIT_BITSET &&
+        words[3] != 0) {
+        real = unslewed(*(const struct timespec*)words[3]);
+        words[3] = (long)&real;
+    }
+    return next(number, words[0], words[1], words[2], words[3], words[4], words[5]);
 }
 
 // No daemon has a timerfd on the calendar's clock.

@@ -7,10 +7,16 @@ until `until` seconds into the act `last_act` + 1. The rules judge the cluster a
 import random
 
 UNITS = {"corosync": "corosync", "diskhbd": "diskhbd", "quorumd": "diskhb-quorumd", "watch": "diskhb-watch"}
-NETWORK = {"cut": 11, "one-way": 2, "loss": 1.5, "flap": 1.5, "size": 1.5}
-VOLUME = {"volume-fails": 3, "volume-hangs": 2, "volume-stutters": 2, "volume-read-only": 1.5, "volume-outage": 1.5}
-PROCESS = {f"{verb}-{unit}": 1.2 if unit == "watch" else 1.5 for verb in ("kill", "freeze", "restart") for unit in UNITS}
-NODE = {"death": 2.5, "reboot": 1.5, "freeze-node": 1.5}
+NETWORK = {"cut": 6, "one-way": 1.5, "loss": 2, "flap": 2, "size": 2}
+VOLUME = {"volume-fails": 2, "volume-hangs": 2, "volume-stutters": 2, "volume-read-only": 1.5, "volume-outage": 1}
+PROCESS = {f"{verb}-{unit}": 2 if unit == "quorumd" else 1.5 for verb in ("kill", "freeze", "restart") for unit in UNITS}
+NODE = {"death": 1.5, "reboot": 2, "freeze-node": 1}
+ANY = {**NETWORK, **VOLUME, **PROCESS, **NODE}
+# diskhb matters when a network or a node fails, and independent draws seldom break what takes over. So
+# most acts have a theme: the kinds of their first faults, which last.
+NEEDS_RING = (("cut", "one-way"), (*VOLUME, "kill-diskhbd"))
+NEEDS_VOTE = (("kill-corosync", "freeze-corosync", "death", "freeze-node"),)
+THEMES = (NEEDS_RING, NEEDS_RING, NEEDS_VOTE, (), ())
 # The administrator repairs everything before these.
 PLANNED = ("set-up", "removal", "maintenance", "drill", "new-node", "change-volumes")
 KINDS = (*NETWORK, *VOLUME, *PROCESS, *NODE, "slew", "upgrade", *PLANNED)
@@ -51,21 +57,20 @@ def draw_network(dice, kind, cluster):
     return {"nodes": sorted(ones), "others": sorted(others), "links": links, **more}
 
 
-def draw_fault(dice, cluster):
-    weights = {**NETWORK, **VOLUME, **PROCESS, **NODE}
-    kinds = [kind for kind in weights if cluster["disk"] or not kind.endswith("quorumd")]
-    kind = dice.choices(kinds, [weights[each] for each in kinds])[0]
+def draw_fault(dice, cluster, theme=None):
+    kinds = [kind for kind in theme or ANY if cluster["disk"] or not kind.endswith("quorumd")]
+    kind = dice.choices(kinds, [1 if theme in NEEDS_VOTE else ANY[each] for each in kinds])[0]
     nodes = list(range(1, cluster["nodes"] + 1))
     event = {"kind": kind, "nodes": [dice.choice(nodes)]}
     if kind in NETWORK:
         event.update(draw_network(dice, kind, cluster))
     elif kind in VOLUME:
-        event["volume"] = dice.choice(cluster["rings"] + cluster["rings"][:1] + cluster["disk"])
+        event["volume"] = dice.choice(cluster["rings"] + ([] if theme else cluster["disk"] * 2))
         if kind == "volume-outage" or dice.random() < 0.15:
             event["nodes"] = nodes
         if kind == "volume-stutters":
             event.update(down_s=dice.choice((2, 3, 5)), up_s=dice.choice((2, 4)))
-    if kind.startswith("restart") or kind == "reboot" or dice.random() < 0.35:
+    if kind.startswith("restart") or kind == "reboot" or not theme and dice.random() < 0.45:
         event["seconds"] = 0 if kind.startswith("restart") else dice.choice((1, 2, 4, 8))
     return event
 
@@ -108,8 +113,9 @@ def draw(seed):
         for event in planned:
             now = changed_by(event, now)
         lead_s = DRILL_LEAD_S * any(event["kind"] == "drill" for event in planned)
+        themes = iter(dice.choice(THEMES))
         for _ in range(act, faults, acts):
-            event = {**draw_fault(dice, now), "act": act, "at": round(lead_s + dice.uniform(0, 4), 1)}
+            event = {**draw_fault(dice, now, next(themes, None)), "act": act, "at": round(lead_s + dice.uniform(0, 4), 1)}
             if "seconds" not in event:
                 event.update(last_act=act + (dice.random() < 0.25), until=round(dice.uniform(0, 4), 1))
             events.append(event)
