@@ -45,12 +45,6 @@ class Player:
         self.waits = []  # how long the cluster took after a change, and what came last
         self.act = 0
         self.is_calm = False
-        self.set_times(3000, 3600, 4000)
-
-    def set_times(self, token_ms, consensus_ms, timeout_ms):
-        """As timeouts.md states them."""
-        detection_s, timeout_s = (token_ms + consensus_ms) / 1000, timeout_ms / 1000
-        self.record.data.update(detection_s=detection_s, recovery_s=max(3, timeout_s) + (timeout_s + detection_s) * 10 / 9 + 5)
 
     def violated(self, found):
         for rule, text in found:
@@ -121,8 +115,6 @@ class Player:
             raise GivenUp
         self.is_calm = True
         self.stage.say("whole and protected")
-        values = self.stage.lab.nodes[0].cmap("")
-        self.set_times(values["runtime.config.totem.token"], values["runtime.config.totem.consensus"], values.get("quorum.device.timeout", 4000))
 
     async def play_act(self, scenes):
         if any(scene["kind"] == "maintenance" and scene.task for scene in self.scenes if not scene.is_over.is_set()):

@@ -17,6 +17,7 @@ import time
 from watch import State, follow, without_doubt
 
 OPEN = 1e9  # the end of what still lasts
+DROP_S = 3
 WRONG = ("duplicated", "reordered", "corrupt", "lost")
 
 
@@ -69,6 +70,11 @@ class Record:
     def add_shape(self, shape):
         self.data["shapes"].append({**shape, "from": self.now() if self.data["shapes"] else -OPEN})
 
+    def set_times(self, token_ms, timeout_ms):
+        """Corosync's detection and the recovery time of the quorum disk, as timeouts.md states them."""
+        detection_s, timeout_s = 2.2 * token_ms / 1000, timeout_ms / 1000
+        self.data.update(detection_s=detection_s, recovery_s=max(DROP_S, timeout_s) + (timeout_s + detection_s) * 10 / 9 + 5)
+
     def begin(self, part, nodes, how, name=None, others=()):
         self.changed_at = self.now()
         self.data["faults"].append({"part": part, "name": name, "nodes": list(nodes), "others": list(others), "how": how, "from": self.changed_at, "to": OPEN})
@@ -99,12 +105,12 @@ class Record:
         for line in sorted(lines, key=lambda each: each["t_ns"]):
             states.append(follow(states[-1], line))
             has_met = states[-1].runs and (has_met or len(states[-1].members) == 2)
-        # A report may have been sent earlier than it was seen; meanwhile the node counts as changing.
+        # A report may have been sent earlier than it was seen; meanwhile the former one is in doubt.
         doubts = {state.at_ns for state in without_doubt(states)} - {state.at_ns for state in states}
         rows = []
         for state in without_doubt(states):
             at = state.at_ns / 1e9 - self.began
-            rows.append({**rows[-1], "at": at, "syncing": True} if state.at_ns in doubts else
+            rows.append({**rows[-1], "at": at, "in_doubt": True} if state.at_ns in doubts else
                         {"at": at, "quorate": state.quorate, "ring": state.ring, "members": list(state.members), "syncing": state.is_syncing(), "votes": state.votes})
         self.data["states"][str(node_id)], self.data["has_met"][str(node_id)] = rows, has_met
 

@@ -94,10 +94,11 @@ class Facts:
         return states[max(0, sum(state["at"] <= self.since for state in states) - 1):]
 
     def is_steady(self, node):
-        """Whether the node stayed in one membership of live nodes, and still gets messages."""
-        states, half = self.states(node), (self.since + self.until) / 2
+        """Whether the node stayed in one membership of live nodes, and never lacked messages for as long as a token."""
+        states = self.states(node)
+        times = [self.since, *sorted(at for at in self.record["deliveries"][str(node)] if self.since < at < self.until), self.until]
         return (len({state["ring"] for state in states}) == 1 and not any(state["syncing"] for state in states) and node in states[-1]["members"]
-                and set(states[-1]["members"]) <= set(self.live) and any(half < at <= self.until for at in self.record["deliveries"][str(node)]))
+                and set(states[-1]["members"]) <= set(self.live) and all(2 * (b - a) <= steady_s(self.record) for a, b in zip(times, times[1:])))
 
     def is_quorate(self, node):
         return all(state["quorate"] for state in self.states(node))
@@ -128,7 +129,7 @@ def two_votes(record):
     for at in sorted({state["at"] for states in record["states"].values() for state in states if state["quorate"]}):
         facts, lately = Facts(record, at, at), Facts(record, at - stated_s(record), at)
         voters = {node: state for node in facts.nodes for state in facts.states(node)[-1:]
-                  if facts.shape["disk"] and state["quorate"] and not facts.is_full(state["members"])
+                  if facts.shape["disk"] and state["quorate"] and not facts.is_full(state["members"]) and not state.get("in_doubt")
                   and not limit("sync phase", state["syncing"])
                   and not limit("stands still", any(fault["how"] == "frozen" and fault["to"] > at - record["detection_s"]
                                                     for fault in lately.of("corosync", node) + lately.of("diskhb-quorumd", node)))}

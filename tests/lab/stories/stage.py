@@ -10,9 +10,10 @@ import time
 
 from plain_lab import PATH
 from record import Record
+from story_lab import DEVICE, TIMERS
 from units import STREAM, Host, until
 
-LOADS = {False: ["--rate", "3", "--size", "1400"], True: ["--rate", "150", "--size", "4000"]}
+LOADS = {False: ["--rate", "3", "--size", "1400"], True: ["--rate", "50", "--size", "4000"]}
 COLUMNS = ("network", "ring", "volume", "vote")
 
 
@@ -44,17 +45,16 @@ class Stage:
             node.start_process("quorum_watch", [lab.binary("tests/lab/quorum_watch")])
         self.record = Record(lab.nodes)
         self.record.add_shape(lab.shape)
+        self.record.set_times(TIMERS["token"], DEVICE["timeout"])
         self.hosts = {node.id: Host(lab, node, self.record) for node in lab.nodes}
         self.causes = collections.Counter()  # how many events hold something in place
-        self.lines = []
         self._streams = 0
         self.renew_streams()
         for node in lab.members():
             self.hosts[node.id].enable()
 
     def say(self, text):
-        self.lines.append(f"{time.strftime('%T')} {self.record.now():6.1f} s  {text}")
-        print(self.lines[-1], flush=True)
+        print(f"{time.strftime('%T')} {self.record.now():6.1f} s  {text}", flush=True)
 
     def change(self, **shape):
         self.lab.shape = {**self.lab.shape, **shape}

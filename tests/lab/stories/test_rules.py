@@ -29,7 +29,7 @@ def record(faults=(), later=None, events=(), **shape):
             "shapes": [{"from": -OPEN, "nodes": [1, 2, 3], "networks": 1, "rings": ["ring0"], "disk": [], "mode": "last-man-standing",
                         "two_node": False, "avoid": False, "old": [], **shape}],
             "states": {str(node): [state(0, [1, 2, 3]), *(later or {}).get(node, ())] for node in (1, 2, 3)},
-            "deliveries": {node: [NOW] for node in "123"}, "has_met": dict.fromkeys("123", True)}
+            "deliveries": dict.fromkeys("123", range(NOW)), "has_met": dict.fromkeys("123", True)}
 
 
 def names(found):
@@ -62,7 +62,7 @@ class Rules(unittest.TestCase):
         self.check([], [], [CUT, NO_RING], restless, old=[1])
 
     def test_a_membership_without_messages_is_not_steady(self):
-        self.assertIn(rules.NEVER_WORSE, names(rules.at_rest({**record(), "deliveries": dict.fromkeys("123", [NOW - 5])}, NOW)))
+        self.assertIn(rules.NEVER_WORSE, names(rules.at_rest({**record(), "deliveries": dict.fromkeys("123", [NOW - 7, NOW - 1])}, NOW)))
 
     def test_a_majority_needs_quorum_if_it_can_vote(self):
         death = [fault("corosync", 1)]
