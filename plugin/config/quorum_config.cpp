@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <iomanip>
 #include <sstream>
 
@@ -246,8 +247,22 @@ const char* name_of(heuristics_config::when mode) noexcept {
     return heuristics_modes[static_cast<std::size_t>(mode)];
 }
 
+bool has_plan(const std::string& conf_path) {
+    std::error_code ignored;
+    return std::filesystem::exists(conf_path + planned_suffix, ignored);
+}
+
 quorum_host real_quorum_host() {
-    return {daemon::real_host(), [] { return watchdog_of(sbd_settings()); }};
+    quorum_host host{daemon::real_host(), [] { return watchdog_of(sbd_settings()); }};
+    host.corosync_conf = [](const std::string& path) {
+        auto conf = corosync::read_corosync_conf(path);
+        if (!conf.has_our_device() && has_plan(path)) {
+            conf = corosync::read_corosync_conf(path + planned_suffix);
+            conf.path = path;
+        }
+        return conf;
+    };
+    return host;
 }
 
 quorum_config parse_quorum_config(std::string_view text, const std::string& path,
@@ -269,6 +284,7 @@ quorum_config config_in(const toml::table& root, const std::string& path, const 
     config.corosync_conf_path = conf.path;
     config.control_socket = daemon::read_socket(section, quorum_socket_default);
     config.cluster_name = conf.totem.cluster_name;
+    config.key = daemon::key_in(root, path);
     config.node_id = local.node_id;
     config.node_name = local.name;
     config.nodes = nodes_in(conf);

@@ -477,7 +477,12 @@ void quorum_daemon::handle_ring(const membership_id& ring,
     corosync_.ring = ring;
     corosync_.members = members;
     heuristics_.ring_has_changed();
-    step(ring_has_changed{ring, slots_of(members, lease_.slots()), is_waiting});
+    // A majority whose corosync.conf has no device is quorate without the vote.
+    is_barred_ = 2 * members.size() < config_.nodes.size() && has_plan(config_.corosync_conf_path);
+    if (is_barred_) {
+        log_.warn("no vote for a minority: diskhb setup has not finished; run it again");
+    }
+    step(ring_has_changed{ring, slots_of(members, lease_.slots()), is_waiting, is_barred_});
     if (!know_all(members)) {
         read_nodes();
     }
@@ -668,6 +673,12 @@ void quorum_daemon::watch_volume(std::size_t index, bool is_suspected) {
         log_.info("{}: is responding again", shown.path);
     }
     view.hangs = hangs;
+    if (shown.blocks_rejected != 0 && !std::exchange(view.has_rejected, true)) {
+        log_.warn(
+            "{}: has a forged or foreign block, which is ignored; find out who else writes to it. "
+            "diskhb quorum status counts further ones",
+            shown.path);
+    }
     if (view.state == shown.state && view.error == shown.error) {
         return;
     }

@@ -8,6 +8,7 @@
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/health/protection.hpp"
 #include "plugin/host/file.hpp"
+#include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/setup/setup_survey.hpp"
@@ -27,9 +28,13 @@ constexpr std::size_t networks_max = 4000;  // that fit one message
 
 void perform(const std::vector<setup_action>& actions) {
     for (const auto& action : actions) {
-        if (!action.file.empty()) {
+        if (!action.authkey.empty()) {
+            make_key_file(action.file, action.authkey);
+        } else if (!action.file.empty()) {
             make_folder(std::filesystem::path(action.file).parent_path());
             replace_file(action.file, action.content);
+        }
+        if (action.command.empty()) {
             continue;
         }
         const auto done = daemon::run_one({action.command, "", true}, command_timeout);
@@ -163,7 +168,8 @@ class setup_job {
             }
         }
         record(
-            "format " + input_.wish.volume, step([&](team_message& own) {
+            (input_.is_sealed ? "format and seal " : "format ") + input_.wish.volume,
+            step([&](team_message& own) {
                 own.has_acted = plan_.format && own_id_ == leader_;
                 perform(own.has_acted ? std::vector{*plan_.format} : std::vector<setup_action>());
             }));
@@ -264,9 +270,10 @@ class setup_job {
                 return name + " is not heard over the volume";
             }
         }
-        if (!input_.conf.has_our_device()) {
-            return {};
-        }
+        return input_.conf.has_our_device() ? why_not_voting() : "";
+    }
+
+    std::string why_not_voting() const {
         const auto& votes = input_.cluster.votes;
         return votes && votes->voters.size() == names_.size()
                    ? ""
@@ -298,6 +305,9 @@ class setup_job {
             return why_not_protecting();
         }
         survey_running(input_);
+        if (needed == precondition::voting) {
+            return why_not_voting();
+        }
         if (needed == precondition::released) {
             return is_released(input_) ? ""
                                        : "Corosync has not confirmed that ring and quorum device "

@@ -34,10 +34,11 @@ std::string new_config(const plan_facts& input, unsigned link) {
     const bool probes = avoids || !wish.without_peers;
     return fmt::format(
         "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
-        "interface = {}\nlink = {}\nvolume = {}\n{}{}{}{}",
+        "interface = {}\nlink = {}\nvolume = {}\n{}{}{}{}{}",
         toml_string(wish.interface), link, toml_string(wish.volume),
         wish.without_peers ? "" : "peers = true\n",
         !probes || port == usual_port ? "" : fmt::format("peer_port = {}\n", port),
+        input.is_sealed ? "\n[seal]\nrequired = true\n" : "",
         avoids ? "\n[paths]\navoid_faulty_network = true\n" : "",
         input.conf.path == corosync_path_default
             ? ""
@@ -66,6 +67,7 @@ class planner {
         plan_files();
         refuse_what_the_daemons_would();
         add_file_steps();
+        add_vote_step();
         add_start_steps();
         add_agent_step();
         add_obstacles();
@@ -85,6 +87,7 @@ class planner {
   private:
     bool adds_link() const { return !is_used(input_.conf, plan_.link); }
     bool adds_device() const { return with_quorum_ && !input_.conf.has_our_device(); }
+    bool is_unfinished() const { return !input_.planned_text.empty(); }
     bool lacks_device() const {
         return with_quorum_ && input_.cluster.votes && !input_.cluster.votes->has_device;
     }
@@ -130,14 +133,14 @@ class planner {
         conf_ = settle_conf(input_, adds_device() ? with_device(input_, wanted, config_) : wanted,
                             plan_);
         must_reload_ = plan_.new_conf != input_.conf_text || is_master_behind(input_, conf_) ||
-                       lacks_device() ||
+                       lacks_device() || is_unfinished() ||
                        (input_.running_links && !input_.running_links->contains(plan_.link));
         // A link does no harm on a node that is not ready for it. The device does, and so does a
         // second link in the place of one that this node's file has lost.
         const bool is_known =
             adds_link() && input_.running_links && input_.running_links->contains(plan_.link);
         plan_.needs_all = must_reload_ && (push_actions(input_).empty() || adds_device() ||
-                                           lacks_device() || is_known);
+                                           lacks_device() || is_known || is_unfinished());
     }
 
     void refuse_what_the_daemons_would() const {
@@ -165,11 +168,21 @@ class planner {
                              input_.conf.totem.cluster_name, "--slots",
                              std::to_string(input_.slots)}};
         }
-        auto& config = add_step("write " + path);
+        const auto& key_file = input_.config.key.file;
+        if (plan_.format && input_.is_sealed) {
+            plan_.format->command.push_back("--key=" + key_file);
+            plan_.format->file = input_.authkey.empty() ? "" : key_file;
+            plan_.format->authkey = input_.authkey;
+        }
+        auto& config =
+            add_step("write " + path + (input_.is_sealed ? ", and the key beside it" : ""));
         if (plan_.new_config != input_.config.text) {
             config.actions = {{{}, false, path, plan_.new_config}};
             plan_.undo = {input_.config.text ? setup_action{{}, false, path, *input_.config.text}
                                              : setup_action{{"rm", "-f", path}}};
+        }
+        if (!input_.authkey.empty()) {
+            config.actions.push_back({{}, false, key_file, "", input_.authkey});
         }
         auto& slots = add_step("give each node a slot on the volume");
         slots.is_for_one = true;
@@ -189,17 +202,31 @@ class planner {
         }
     }
 
-    // File and daemons are one step, which every node that lives takes: if one node has the device
-    // in its file, it must not find the others without a daemon when it boots.
+    void add_vote_step() {
+        auto& step = add_step("start diskhb-quorumd");
+        if (adds_device()) {
+            plan_.undo.push_back(retire_plan(input_));
+        }
+        if (adds_device() && input_.planned_text != plan_.new_conf) {
+            step.actions = announce_plan(input_, plan_.new_conf);
+            if (input_.active_units.contains("diskhb-quorumd")) {
+                step.actions.push_back({{"systemctl", "restart", "diskhb-quorumd.service"}});
+            }
+        }
+        if (with_quorum_) {
+            start(step, "diskhb-quorumd", adds_device());
+        }
+    }
+
     void add_start_steps() {
         const auto& path = input_.conf.path;
         const bool writes = plan_.new_conf != input_.conf_text;
         const auto push = must_reload_ && !plan_.needs_all && !input_.agreed
                               ? push_actions(input_)
                               : std::vector<setup_action>();
-        auto& step =
-            add_step(fmt::format("{}start diskhbd{}", writes ? "write " + path + ", and " : "",
-                                 with_quorum_ ? " and diskhb-quorumd" : ""));
+        const bool is_joint = plan_.needs_all || input_.agreed;
+        auto& step = add_step((writes ? "write " + path + ", and " : "") + "start diskhbd",
+                              is_joint && with_quorum_ ? precondition::voting : precondition::none);
         if (writes) {
             // The record leads back to the file before the first run.
             const auto before = input_.record ? undone(input_.conf_text, input_.conf,
@@ -220,16 +247,16 @@ class planner {
             std::ranges::move(network_cleanup(input_, {input_.wish.interface}),
                               std::back_inserter(plan_.undo));
         }
-        if (with_quorum_) {
-            start(step, "diskhb-quorumd", adds_device());
-        }
-        auto& reload = plan_.steps.emplace_back(reload_step(
-            input_, plan_.needs_all || input_.agreed ? precondition::ready : precondition::none));
+        auto& reload = plan_.steps.emplace_back(
+            reload_step(input_, is_joint ? precondition::ready : precondition::none));
         reload.actions.resize(must_reload_ || input_.agreed ? reload.actions.size() : 0);
         auto& watch = add_step("start diskhb-watch");
         if (!input_.active_units.contains("diskhb-watch") || must_reload_) {
             watch.actions = {{{"systemctl", "enable", "diskhb-watch.service"}},
                              {{"systemctl", "restart", "diskhb-watch.service"}}};
+        }
+        if (adds_device() || is_unfinished()) {
+            watch.actions.insert(watch.actions.begin(), retire_plan(input_));
         }
     }
 
@@ -268,8 +295,8 @@ class planner {
             fmt::format("pcs needs a substitute for the service corosync-qdevice: {}run apt-get "
                         "install diskhb-qdevice-shim on every node",
                         input_.qdevice == qdevice_unit::real ? "remove the real one, and " : ""));
-        add(input_.is_in_maintenance && plan_.changes_anything(), exit_unsafe,
-            "this node is in maintenance; run diskhb maintenance off first");
+        add(input_.is_in_maintenance || !input_.cluster.in_maintenance.empty(), exit_unsafe,
+            "a node is in maintenance; run diskhb maintenance off --all first");
         const auto missing = must_reload_ ? missing_members(input_.cluster) : "";
         add(!missing.empty(), exit_unsafe, missing);
     }
@@ -310,7 +337,7 @@ class planner {
         plan_.price.push_back(
             fmt::format("Each node reads the volume {} times a second, and writes it {} times.",
                         1000 / corosync::spare_poll_ms(nodes) + 2 * of_quorum, beats + of_quorum));
-        if (has_peers) {
+        if (has_peers && !input_.is_sealed) {
             plan_.price.emplace_back(
                 "If the network fails, all traffic between the nodes crosses it unencrypted.");
         }

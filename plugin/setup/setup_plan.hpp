@@ -49,6 +49,7 @@ struct plan_facts {
     std::string conf_text;
     std::optional<corosync::corosync_conf> master;  // of Proxmox VE
     std::optional<conf_record> record;              // from an earlier run on this node
+    std::string planned_text;                       // left by a run that has not finished
     std::optional<corosync::conf_node> node;        // unset if this host is not in the cluster
 
     cluster_picture cluster;
@@ -72,6 +73,8 @@ struct plan_facts {
     std::string volume_problem;  // why this node cannot write to it
     std::uint16_t slots = 0;     // to format the volume with
     bool lacks_slots = false;    // a node needs `diskhb slot add`
+    bool is_sealed = false;      // the volume is, or will be
+    std::string authkey;         // to make the key file from; empty if that is not needed
     std::optional<corosync::ring_times> measured;
 
     // The new corosync.conf, once the nodes have agreed on it.
@@ -84,11 +87,13 @@ struct setup_action {
     bool may_fail = false;
     std::string file{};
     std::string content{};
+    std::string authkey{};  // `file` is a key file that is made from this, before any command
 };
 
 // What a node waits for before a step.
 enum class precondition {
     none,
+    voting,       // the daemons of all nodes vote, although Corosync may not count them yet
     ready,        // its daemons hear all nodes, and vote
     protecting,   // the running Corosync uses ring and vote on all nodes
     independent,  // the cluster needs neither a ring nor the vote
