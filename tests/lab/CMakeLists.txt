@@ -221,6 +221,21 @@ side_by_side(WAITS ${fault_rows} faults_restart faults_only_ring faults_firewall
     faults_judging)
 long_run_only(faults_table)
 
+# Random stories: three short seeds, new ones, and proof that they can fail.
+set(story_seeds 4 29 39)
+foreach(seed ${story_seeds})
+    add_lab_test(story_${seed} 600 ../faults --seed ${seed})
+endforeach()
+list(TRANSFORM story_seeds PREPEND story_)
+add_lab_test(stories_rules 120 stories/test_rules.py)
+add_lab_test(stories_planted_apply 60 stories/test_planted.py --check)
+add_lab_test(stories_planted 14400 stories/test_planted.py)
+add_lab_test(stories 3600 ../faults --minutes 30)
+add_lab_test(flat 4500 stories/test_flat.py 60)
+side_by_side(STREAMS ${story_seeds})
+side_by_side(WAITS stories_rules stories_planted_apply)
+long_run_only(stories_planted stories flat)
+
 # Tests with two sites, each with its own array.
 add_lab_test(sites 600 sites/test_sites.py 0)
 add_lab_test(sites_5_ms 600 sites/test_sites.py 5)
@@ -325,18 +340,19 @@ side_by_side(PACEMAKER pacemaker pacemaker_drill pacemaker_copy pacemaker_setup_
 # The cluster tests that tests/run runs without --full: those that guard the law (tests/README.md).
 set(quick
     # Never two votes.
-    quorum_split_lowest quorum_split_last-man-standing quorum_node_death quorum_last_man quorum_daemon
+    quorum_split_lowest quorum_node_death quorum_last_man quorum_daemon
     quorum_withdrawal quorum_freeze quorum_volume_lost quorum_sets quorum_change quorumd
     # Always one.
     quorum_survivors_2 quorum_survivors_3 ${half_broken} quorum_change_refusals
     # Never worse off than without diskhb.
-    ${fault_rows} setup_refusals setup_interrupted guest
+    ${story_seeds} faults_stutter faults_loss-30 faults_large setup_refusals setup_interrupted guest
     # No message lost, doubled, reordered or damaged.
     cuts_3_nodes node_death channel
     # No write outside a node's own blocks.
     volume_replaced daemon io_errors
     # The lab can see a breach, and cleans up.
-    quorum_split_control without_ring quorum_verdict judging faults_judging cleanup)
+    quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules
+    stories_planted_apply cleanup)
 list(TRANSFORM quick PREPEND lab.)
 set_property(TEST ${quick} APPEND PROPERTY LABELS quick)
 # No test of that list needs these programs, so only --full builds them.

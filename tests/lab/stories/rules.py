@@ -41,7 +41,8 @@ def stated_s(record):
 
 def repair_s(record):
     """The same after the last repair. A network stays avoided twice as long after each further fault."""
-    faults = sum(fault["part"] == "network" for fault in record["faults"]) + sum(fault["how"] == "shaky" for fault in record["faults"])
+    links = [fault["name"] for fault in record["faults"] if fault["part"] == "network"]
+    faults = max(map(links.count, links), default=0)
     return stated_s(record) + min(AVOIDED_S * 2 ** (faults - 1), AVOIDED_MOST_S) * (faults > 0)
 
 

@@ -2,6 +2,7 @@
 """The lab for the cluster of a story: its networks, volumes, programs and files. units.py starts the daemons."""
 import glob
 import os
+import pathlib
 import subprocess
 import time
 
@@ -79,12 +80,19 @@ class StoryLab(Lab):
         return f"port{node_id}" + "b" * link
 
     def _create_volumes(self):
+        key = os.urandom(32).hex() + "\n"
+        for node in self.nodes:
+            if self.is_sealed and not self.cluster["bare"]:
+                pathlib.Path(node.dir, "etc/diskhb/key").touch(0o600)
+                pathlib.Path(node.dir, "etc/diskhb/key").write_text(key)
+            if not self.encrypted:
+                os.unlink(os.path.join(node.dir, "etc/corosync/authkey"))
         for name, volume in self.volumes.items():
             volume.create()
             for node in self.nodes:
                 volume.attach(node)
             if not (name == "ring0" and self.cluster["bare"]):
-                self.format_volume(volume, ["--ring-size", "1M"])
+                self.format_volume(volume, ["--ring-size", "1M", *["--key", os.path.join(self.nodes[0].dir, "etc/diskhb/key")] * (self.is_sealed and not self.cluster["bare"])])
 
     def _choose_programs(self):
         for node in self.nodes:
