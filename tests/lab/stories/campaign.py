@@ -15,7 +15,7 @@ from fault_lab import reference_build
 from scenario import LOGS
 from story import KINDS, describe, draw
 from story_lab import REFERENCE
-from trial import BROKEN, LAW, PASSED, STALLED, VIOLATED, Trials
+from trial import BROKEN, LAW, OVERLOADED, PASSED, VIOLATED, Trials
 
 # Clusters need the processors most while they start.
 START_APART_S = 4
@@ -69,8 +69,8 @@ def show(outcome):
     say(f"seed {outcome['seed']}: {outcome['verdict']} ({outcome['seconds']:.0f} s, {len(outcome['seen'])} events seen)")
     for each in outcome["violations"][:6]:
         say(f"  {each['rule']}{' (also without diskhb)' * each.get('in_control', False)}: {each['text']}")
-    if outcome["verdict"] == STALLED:
-        say(f"  {outcome['stall']}; try fewer --jobs")
+    if outcome["verdict"] == OVERLOADED:
+        say(f"  {next(each['overload'] for each in outcome['violations'] if each['overload'])}; try fewer --jobs")
     if outcome["verdict"] != PASSED:
         say(f"  see {outcome['folder']}/events.log")
 
@@ -149,4 +149,4 @@ def run(stories, arguments):
     if breaches:
         say(law.MARK + breaches[0])
         return law.EXIT_CODE
-    return int(not {VIOLATED, STALLED, BROKEN}.isdisjoint(total["verdicts"]))
+    return int(not {VIOLATED, OVERLOADED, BROKEN}.isdisjoint(total["verdicts"]))

@@ -20,10 +20,10 @@ import process_events
 import rules
 import volume_events
 from lab import BASE
+from overload import Overload
 from record import OPEN
 from sandbox import LabError, marked_pids
 from stage import Scene, Stage
-from stalls import StallWatch
 from story import PLANNED
 from story_lab import REFERENCE, StoryLab
 from units import supervise
@@ -43,13 +43,15 @@ class Player:
         self.scenes = [Scene(number, event) for number, event in enumerate(story["events"])]
         self.violations = []
         self.waits = []  # how long the cluster took after a change, and what came last
+        self.overload = Overload(stage)
         self.act = 0
         self.is_calm = False
 
     def violated(self, found):
         for rule, text in found:
             self.stage.say(f"VIOLATION of '{rule}': {text}")
-            self.violations.append({"rule": rule, "act": self.act, "text": text})
+            at = float(named[1]) if (named := re.match(r"at ([\d.]+) s", text)) else self.record.now()
+            self.violations.append({"rule": rule, "act": self.act, "text": text, "overload": self.overload.during(at - rules.stated_s(self.record.data), at)})
 
     async def perform(self, scene):
         await asyncio.sleep(scene.event.get("at", 0))
@@ -111,7 +113,9 @@ class Player:
             for scene in scenes:
                 scene.is_over.set()
             await asyncio.gather(*(scene.task for scene in scenes))
-        if not await self.wait_for(self.judge_repaired, 1, rules.repair_s(self.record.data)):
+        # A network that was faulty may be avoided only now, when the ring is back.
+        was_shaky = any(fault["part"] == "network" and fault["how"] == "shaky" for fault in self.record.data["faults"])
+        if not await self.wait_for(self.judge_repaired, rules.steady_s(self.record.data) if was_shaky else 1, rules.repair_s(self.record.data)):
             raise GivenUp
         self.is_calm = True
         self.stage.say("whole and protected")
@@ -150,7 +154,7 @@ class Player:
         await self.repair()
 
     async def play(self):
-        tasks = [asyncio.create_task(each) for each in (supervise(self.stage.hosts.values()), self.play_acts())]
+        tasks = [asyncio.create_task(each) for each in (supervise(self.stage.hosts.values()), self.overload.watch(), self.play_acts())]
         try:
             for task in (await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED))[0]:
                 task.result()
@@ -160,13 +164,6 @@ class Player:
             pass
         self.act = None
         self.violated(rules.throughout(self.record.read()))
-
-
-def stall_of(lab, stage, stalls):
-    """Says if the machine has stood still for so long that no program could keep its times."""
-    frozen = {node for fault in stage.record.data["faults"] if fault["how"] == "frozen" for node in fault["nodes"]}
-    pauses = [f"{node.name}: {line}" for node in lab.nodes if node.id not in frozen for line in re.findall(r"Corosync main process was not scheduled.*? ms", node.log_text())]
-    return stalls.during(stage.record.began, stage.record.began + stage.record.now()) or next(iter(pauses), None)
 
 
 def keep_evidence(lab, folder):
@@ -186,8 +183,7 @@ def host_state():
 
 
 def play(story, folder, is_control=False, daemons=""):
-    stalls, before = StallWatch(), host_state()
-    stalls.start()
+    before = host_state()
     with StoryLab(story, os.path.join(BASE, f"story-{os.getpid()}"), is_control, daemons) as lab:
         lab.hub_process(["dumpcap", "-q", "-s", "96", "-i", "switch", "-i", "switch1", "-b", "filesize:20000", "-b", "files:2", "-w", os.path.join(lab.dir, "network.pcapng")])
         stage = Stage(lab)
@@ -197,10 +193,9 @@ def play(story, folder, is_control=False, daemons=""):
         finally:
             (folder / "record.json").write_text(json.dumps(stage.record.data))
             keep_evidence(lab, folder)
-        result = {"stall": stall_of(lab, stage, stalls), "is_sealed": lab.is_sealed}
     left = [*marked_pids(lab.dir), *filter(os.path.exists, [lab.dir]), *(host_state() - before)]
     player.violated((rules.LEFT_BEHIND, f"on the host: {each}") for each in left)
-    return {**result, "violations": player.violations, "seconds": round(stage.record.now(), 1), "waits": player.waits,
+    return {"is_sealed": lab.is_sealed, "violations": player.violations, "seconds": round(stage.record.now(), 1), "waits": player.waits,
             "seen": [event["kind"] for event in stage.record.data["events"] if event["seen"]]}
 
 

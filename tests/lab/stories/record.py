@@ -9,6 +9,7 @@ deliveries  by node: the seconds in which it got messages
 has_met     by node: whether its running Corosync has had all nodes as members
 books       the seconds in which a node's count of wrong messages from a sender rose
 exits       the programs that ended by themselves
+starved     samples of how much each Corosync waited for a processor (overload.py)
 left        what remained on a node or on the host
 """
 import json

@@ -17,7 +17,7 @@ LIMITS = {
     "faulty network": "faulty-network.md: without avoid_faulty_network and a good ring, Corosync uses a network that half works",
     "unsteady ring": "faulty-network.md: a ring that has stalled again stands back for four times as long",
     "back-off": "timers.md: knet notices a failure late within ten seconds after a link went down or began",
-    "c227ce85: ring": "faulty-network.md, CHANGELOG.md: beside such a node a partial or unsteady ring does not stand back, and slewed clocks drop packets",
+    "c227ce85: ring": "faulty-network.md: beside such a node, a partial or unsteady ring does not stand back",
     "c227ce85: vote": "CHANGELOG.md: beside such a node a majority may lack the vote when another node dies, cannot write, or has a Corosync that hangs",
 }
 BACKOFF_S = 10
@@ -111,7 +111,7 @@ class Facts:
         is_shaky = any(fault["how"] == "shaky" for faults in links for fault in faults)
         if limit("faulty network", is_shaky and not (self.shape["avoid"] and has_ring)):
             return False
-        return not all(links) or has_ring and not limit("c227ce85: ring", self.shape["old"] and any(self.of("clock", node) for node in (one, other)))
+        return not all(links) or has_ring
 
 
 def is_noticed_late(facts, one, other):
@@ -226,7 +226,7 @@ def at_rest(record, now):
 def status(record, now, asked, shown):
     """`shown` is what diskhb status prints on a node: its verdict, and the table as {node: {column: word}}."""
     facts, ever = Facts(record, now - 1, now), Facts(record, 0, now)
-    if not facts.is_steady(asked) and facts.faults:
+    if facts.faults and not Facts(record, now - steady_s(record), now).is_steady(asked):  # its Corosync is behind
         return
     members = facts.states(asked)[-1]["members"]
     lies = ["protected"] * (shown["verdict"] == "protected" and members != facts.nodes)

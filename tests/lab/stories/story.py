@@ -103,7 +103,7 @@ def draw(seed):
     count = min(dice.randint(EVENTS_MIN, EVENTS_MAX) for _ in range(2))  # long stories cost more than they find
     acts = -(-count // EVENTS_IN_ACT)
     events = [{"kind": "set-up", "act": 0}] * cluster["bare"] + draw_planned(dice, cluster, acts)
-    if dice.random() < 0.12:
+    if dice.random() < 0.15 and not cluster["old"]:  # CHANGELOG.md forbids it beside c227ce85
         events.append({"kind": "slew", "act": 0, "at": 0, "seconds": 0, "nodes": [dice.randint(1, cluster["nodes"])], "sign": dice.choice((1, -1))})
     events += [{"kind": "upgrade", "act": dice.randrange(acts), "at": round(dice.uniform(0, 4), 1), "seconds": 0, "nodes": [node]}
                for node in cluster["old"][:2] if dice.random() < 0.6]

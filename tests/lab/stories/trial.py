@@ -11,7 +11,7 @@ import rules
 from story import describe
 
 RUN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../run")
-PASSED, OWN, STALLED, VIOLATED, BROKEN = "passed", "Corosync's own", "machine stalled", "VIOLATED", "LAB FAILED"
+PASSED, OWN, OVERLOADED, VIOLATED, BROKEN = "passed", "Corosync's own", "machine overloaded", "VIOLATED", "LAB FAILED"
 LAW = (rules.TWO_VOTES, rules.MESSAGES)
 # What Corosync may also do without diskhb. Without a ring, "better" applies only while the network is healthy.
 SUSPICIONS = (rules.NEVER_WORSE, rules.MESSAGES, rules.BETTER)
@@ -58,8 +58,8 @@ class Trials:
             control = self.play(story, folder / "control", "--control")
             shared = {(each["rule"], each["act"]) for each in control["violations"] if each["rule"] in SUSPICIONS} if control else ()
             violations = [{**each, "in_control": (each["rule"], each["act"]) in shared} for each in violations]
-        ours = [each["rule"] for each in violations if not each.get("in_control")]
-        verdict = OWN if not ours else STALLED if result["stall"] and set(ours).isdisjoint(LAW) else VIOLATED
+        ours = [each for each in violations if not each.get("in_control")]
+        verdict = OWN if not ours else OVERLOADED if all(each["overload"] and each["rule"] not in LAW for each in ours) else VIOLATED
         outcome = {"seed": story["seed"], "verdict": verdict, **result, "violations": violations, "folder": str(folder)}
         (folder / "result.json").write_text(json.dumps(outcome, indent=1))
         return outcome
