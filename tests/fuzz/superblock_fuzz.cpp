@@ -5,9 +5,8 @@
 
 #include "fuzz_target.hpp"
 
+namespace diskhb::fuzz::superblock {
 namespace {
-
-using namespace diskhb;
 
 void decode(std::span<const std::byte> block) {
     const auto found = format::decode_superblock(block, 0);
@@ -21,7 +20,9 @@ void decode(std::span<const std::byte> block) {
     fuzz::require(geometry.block_bytes <= block.size(), "the block is inside");
     fuzz::require(geometry.needed_bytes() <= geometry.volume_bytes, "the parts fit the volume");
     format::superblock expected = *found;
-    expected.unknown_records = 0;  // unknown records are not encoded
+    if (!expected.is_sealed()) {
+        expected.unknown_records = 0;  // unknown records are not encoded
+    }
     std::vector<std::byte> again(geometry.block_bytes);
     format::encode_superblock(again, expected, 0);
     const auto same = format::decode_superblock(again, 0);
@@ -30,7 +31,8 @@ void decode(std::span<const std::byte> block) {
 
 }  // namespace
 
-int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    fuzz::with_and_without_repair(data, size, std::span<const char, 8>("DISKHBSB", 8), decode);
-    return 0;
+void test(input bytes) {
+    fuzz::with_and_without_repair(bytes, std::span<const char, 8>("DISKHBSB", 8), decode);
 }
+
+}  // namespace diskhb::fuzz::superblock
