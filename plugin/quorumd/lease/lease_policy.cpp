@@ -55,16 +55,18 @@ std::uint64_t turn_ns(const lease_times& times, unsigned rank) noexcept {
     return rank == 0 ? 0 : times.interval_ns + rank * (times.margin_ns + 2 * times.interval_ns);
 }
 
-// Whether a live node in our membership has joined a ballot with a higher number than our grant, so
-// that it cannot vote under our grant. That ballot must have failed, because no grant from it has
-// ended ours.
+// Whether a live node has joined a ballot with a higher number than ours, so that it can neither
+// join our claim nor, as a member, vote under our grant. That ballot must have failed, because it
+// has not ended ours.
 bool is_outbid(const lease_safety& safety) noexcept {
+    const bool needs_all = safety.granting() == grant_state::claimed;
     for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
         if (slot == safety.options().slot || !is_live(safety, slot)) {
             continue;
         }
         const quorum_block& block = *newest(safety, slot);
-        if (block.ring == safety.ring() && block.joined.number > safety.grant().value().epoch) {
+        if ((needs_all || block.ring == safety.ring()) &&
+            block.joined.number > safety.grant().value().epoch) {
             return true;
         }
     }
@@ -259,6 +261,9 @@ lease_decision lease_policy::choose(const lease_safety& safety) {
     if (!safety.may_ballot()) {
         return {};
     }
+    if (must_bid_higher(safety)) {
+        return ballot_is_wanted{};
+    }
     switch (safety.granting()) {
         case grant_state::granted:
             return choose_as_holder(safety);
@@ -271,20 +276,26 @@ lease_decision lease_policy::choose(const lease_safety& safety) {
     }
 }
 
+// The node that joined the failed ballot may never manage one of its own: its storage may stutter.
+// A ballot for the same membership ends no votes.
+bool lease_policy::must_bid_higher(const lease_safety& safety) {
+    const bool bids =
+        safety.granting() == grant_state::claimed || safety.granting() == grant_state::granted;
+    if (!bids || !is_outbid(safety)) {
+        outbid_since_ns_ = 0;
+    } else if (outbid_since_ns_ == 0) {
+        outbid_since_ns_ = safety.now_ns();
+    } else if (safety.now_ns() >= outbid_since_ns_ + 2 * safety.times().interval_ns) {
+        outbid_since_ns_ = 0;
+        return true;
+    }
+    return false;
+}
+
 // Hands the grant over to a better partition that has appeared alongside ours. The tie-breaker does
 // not apply here; it applies only when the holder's membership breaks up.
 lease_decision lease_policy::choose_as_holder(const lease_safety& safety) {
     const std::uint64_t now_ns = safety.now_ns();
-    if (!is_outbid(safety)) {
-        outbid_since_ns_ = 0;
-    } else if (outbid_since_ns_ == 0) {
-        outbid_since_ns_ = now_ns;
-    } else if (now_ns >= outbid_since_ns_ + 2 * safety.times().interval_ns) {
-        // Start a ballot with a higher number, so that the node that joined the failed ballot can
-        // vote again. A ballot for the same membership ends no votes.
-        outbid_since_ns_ = 0;
-        return ballot_is_wanted{};
-    }
     const auto all = live_partitions(safety);
     const auto best = best_partition(all, ties_);
     const auto mine = std::find_if(

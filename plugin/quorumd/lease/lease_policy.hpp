@@ -47,6 +47,7 @@ class lease_policy {
     void forget_outdated(const lease_safety& safety) noexcept;
     std::optional<std::uint64_t> check_concession_timeout(const lease_safety& safety,
                                                           slot_index slot);
+    bool must_bid_higher(const lease_safety& safety);
     lease_decision choose_as_holder(const lease_safety& safety);
     lease_decision choose_after_holding(const lease_safety& safety);
     lease_decision choose_without_holder(const lease_safety& safety);
@@ -62,7 +63,7 @@ class lease_policy {
     std::uint64_t free_since_ns_ = 0;  // when we noticed that no grant was in force; 0 if one is
     // When another partition became better than ours; 0 if none is better.
     std::uint64_t better_since_ns_ = 0;
-    // When a node in our membership became unable to vote under our grant; 0 if all members can.
+    // When a node became unable to join our claim, or to vote under our grant; 0 if all can.
     std::uint64_t outbid_since_ns_ = 0;
     std::uint64_t handing_since_ns_ = 0;  // when we released our grant, or named the successor
     // When our vote began to block a ballot; 0 if it blocks none.

@@ -43,6 +43,29 @@ TEST(barred_membership, loses_the_vote_until_the_next_membership) {
     form_and_vote(cluster, {0});
 }
 
+// The ballots of node 2 end in its hangs, before another node has read them.
+TEST(stuttering_node, does_not_keep_a_healthy_node_from_the_vote) {
+    for (int works_ms = 1500; works_ms <= 3000; works_ms += 250) {
+        small_cluster cluster(3, short_timeouts());
+        form_and_vote(cluster, {0, 1, 2});
+        cluster.kill(1);
+        cluster.hang_disk(0, true);
+        cluster.hang_disk(2, true);
+        cluster.run(token + consensus);
+        cluster.form_ring({0, 2}, true);
+        cluster.run(cluster.times().take);
+        cluster.hang_disk(0, false);
+        const milliseconds limit = cluster.now() + 2 * recovery_max(cluster.times());
+        while (!cluster.votes(0) && cluster.now() < limit) {
+            cluster.hang_disk(2, true);
+            cluster.run(cluster.times().drop);
+            cluster.hang_disk(2, false);
+            cluster.run(milliseconds(works_ms));
+        }
+        EXPECT_TRUE(cluster.votes(0)) << "the volume of node 2 works for " << works_ms << " ms";
+    }
+}
+
 // Three nodes. The parameter is the one that fails; node 0 is the holder.
 class survivors : public testing::TestWithParam<unsigned> {
   protected:
