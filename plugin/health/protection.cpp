@@ -185,10 +185,12 @@ class cluster_judge {
         }
         for (const auto& ring : seen.rings) {
             if (!ring.works && !is_in_maintenance(node_id)) {
-                // Without an interface, the problem is that diskhbd does not answer.
+                // Without an interface, the problem is that diskhbd does not answer. A whole
+                // sentence, as about the key, has its own remedy.
                 add(is_blind(node_id) ? protection::none : protection::degraded,
                     {error, of(node_id, ring.problem),
-                     ring.interface.empty() ? "" : "check its storage",
+                     ring.interface.empty() || ring.problem.ends_with('.') ? ""
+                                                                           : "check its storage",
                      ring.interface.empty() ? "ring" : "storage"});
             }
         }

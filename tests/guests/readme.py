@@ -43,10 +43,10 @@ def readme(lab):
     lab.write("/etc/corosync/corosync.conf", corosync_conf(ring=True, device=True))
     for node in lab.nodes:
         node.run("diskhbd --check && systemctl enable --now diskhbd")
+        node.run("diskhb quorum check && systemctl enable --now diskhb-quorumd")
     lab.n1.run("corosync-cfgtool -R")
     ring = max(expect(120, f"the ring runs on {node.name}", lambda node=node: ring_runs(node)) for node in lab.nodes)
     for node in lab.nodes:
         expect(120, f"{node.name} has links 0 and 1", lambda node=node: links(node) == {0: True, 1: True})
-        node.run("diskhb quorum check && systemctl enable --now diskhb-quorumd")
     vote = max(expect(120, f"the device votes for {node.name}", lambda node=node: votes(node)) for node in lab.nodes)
     return f"ring after {ring:.1f} s, vote after {vote:.1f} s"

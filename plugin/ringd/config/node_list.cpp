@@ -216,7 +216,8 @@ std::string to_text(const node_list_watch::report& report, const std::string& pa
         return {};
     }
     return fmt::format(
-        "{} in {}, but diskhbd still uses the old node list: run systemctl reload diskhbd",
+        "{} in {}, but diskhbd still uses the old node list: run systemctl reload diskhbd if "
+        "that file is right",
         to_text(report.difference), path);
 }
 
