@@ -12,14 +12,15 @@ from sandbox import is_running, marked_pids, wait_until
 NAME = "cleanup"
 MARK = os.path.join(BASE, NAME)
 CHILD = f"""
-import signal, sys
+import signal, sys, time
+signal.signal(signal.SIGINT, signal.default_int_handler)  # a background job ignores it
 sys.path.insert(0, {os.path.join(SOURCE, "tests/lab/lib")!r})
 from lab import Lab
 with Lab({NAME!r}, nodes=2, ring=False, volume="loop") as lab:
     unmarked = lab.nodes[0].run(["sh", "-c", "env -i setsid sleep 60 >&- 2>&- & echo $!"]) if sys.argv[2] == "stray" else None
     print("up", unmarked.stdout.strip() if unmarked else 0, flush=True)
-    if sys.argv[1] == "wait":
-        signal.pause()
+    while sys.argv[1] == "wait":
+        time.sleep(0.1)  # pause() would miss a signal that comes just before it
 """
 
 
@@ -48,7 +49,10 @@ def main():
             return 1
         if end:
             child.send_signal(end)
-        child.wait(60)
+        try:
+            child.wait(60)
+        finally:
+            child.kill()
         wait_until(lambda pid=stray: is_clean() and not is_running(pid), 10, f"nothing of the lab to be left after {end}")
         if end == signal.SIGKILL:
             # The lab was killed before it could remove its folder. The next lab does this when it
