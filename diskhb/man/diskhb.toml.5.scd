@@ -207,7 +207,9 @@ volume, and the matching timers of Corosync. The keys for polling, beats and que
 *max_iops* = _50..1000000_
 	Reads and writes a second of this node on each volume of the ring, without those of the quorum disk. At the limit,
 	packets gather and wait. Beats, a poll every 125 ms and the reads of what it finds are never left out, even above the limit.
-	Whatever the value, at most 1333 polls a second find nothing, and a slow volume is polled less often.
+	Whatever the value, at most 1333 polls a second find nothing, and a slow volume is polled less often. A shorter *ttl_ms*
+	or *beat_interval_ms*, and the *poll_* keys, win over both limits. Use one value on all nodes: a flood from a much faster
+	node overruns a slow reader, which then loses Corosync's packets too.
 	*diskhb measure* says what a cluster needs. Default: 20000, or no limits at all if *poll_hot_us* or *hot_time_ms* is set.
 
 Times in *\_ms* may have decimals.

@@ -145,7 +145,8 @@ std::string tuning_text(const node_options& engine) {
                           to_ms(engine.poll_hot) * 1000, to_ms(engine.hot_time));
     if (engine.max_iops != 0) {
         text += fmt::format(
-            "  at most {} reads and writes a second{}\n", engine.max_iops,
+            "  at most {} reads and writes a second, unless beats and polls need more{}\n",
+            engine.max_iops,
             engine.poll_slowest.count() == 0 ? "" : "; a slow volume is read less often");
     }
     if (engine.poll_spare > engine.poll_idle) {

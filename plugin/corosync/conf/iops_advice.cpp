@@ -43,11 +43,12 @@ const char* name_of(iops_supply supply) {
 
 std::string iops_text(const iops_needs& needs, std::uint32_t given, char between) {
     constexpr std::array verdicts{
-        "unless it serves several at once, that is too few",
+        "too few, unless that load is the cluster's own, or it serves several at once",
         "unless it serves several at once, messages on the ring are slower", "that is enough"};
     return fmt::format(
-        "All nodes together need {} IOPS, and use about {} while the ring carries a busy "
-        "cluster.{}With one request at a time, the volume gave {}: {}.",
+        "All nodes together need {} IOPS for a spare ring; a busy one uses about {}, or what "
+        "max_iops allows.{}Beside its present load, with one request at a time, the volume gave "
+        "{}: {}.",
         needs.spare, needs.on_ring, between, given,
         verdicts.at(static_cast<std::size_t>(judge_iops(needs, given))));
 }
