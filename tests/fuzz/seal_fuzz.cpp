@@ -94,10 +94,11 @@ void test(input bytes) {
 
 std::vector<buffer> seeds() {
     std::vector<buffer> all;
-    for (std::uint8_t index = 0; index < kinds.size(); ++index) {
-        all.push_back({std::byte{index}});
+    for (std::size_t index = 0; index < kinds.size(); ++index) {
+        const auto kind = static_cast<std::byte>(index);
+        all.push_back({kind});
         for (std::uint8_t offset = 0; offset <= format::envelope_bytes + 4; offset += 4) {
-            all.push_back({std::byte{index}, std::byte{offset}, std::byte{0}, std::byte{1}});
+            all.push_back({kind, std::byte{offset}, std::byte{0}, std::byte{1}});
         }
     }
     return all;
