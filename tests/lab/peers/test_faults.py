@@ -8,6 +8,7 @@ With DISKHB_SOAK=1: 50 kills, and a flood of 60 s.
 """
 import json
 import os
+import pathlib
 import random
 import signal
 import subprocess
@@ -106,8 +107,10 @@ def slow_reload(lab, report):
     path = f"/proc/{one.pids['diskhbd']}/root/etc/diskhb/diskhb.toml"
     os.rename(path, path + ".real")
     os.mkfifo(path)
-    one.send_signal("diskhbd", signal.SIGHUP)
-    with open(path, "wb") as pipe:  # opens when diskhbd reads
+    with open(path, "r+b", buffering=0) as pipe:  # diskhbd refuses a pipe without a writer
+        one.send_signal("diskhbd", signal.SIGHUP)
+        descriptors = pathlib.Path(f"/proc/{one.pids['diskhbd']}/fd")
+        wait_until(lambda: any(each.resolve().name == "diskhb.toml" for each in descriptors.iterdir()), 10, "diskhbd to read the pipe")
         os.rename(path + ".real", path)
         one.send_signal("diskhbd", signal.SIGHUP)
         peers.paths(one)  # diskhbd takes the signal before it answers
