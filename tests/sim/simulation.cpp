@@ -336,7 +336,13 @@ bool simulation::all_whole() const {
 void simulation::find_together() {
     const std::uint64_t most_ns =
         3 * second + plan_.slow_ns + 3 * plan_.timeout_ns + 3 * plan_.ttl_ns + 10 * plan_.beat_ns;
+    // A misdirected write that was still in flight may hit a superblock after its repair.
+    std::uint64_t landed_ns = ring_.now_ns() + plan_.slow_ns + second;
     for (const std::uint64_t end_ns = ring_.now_ns() + most_ns; !all_whole();) {
+        if (ring_.now_ns() >= landed_ns) {
+            ring_.write_superblocks();
+            landed_ns = test::sim_never_ns;
+        }
         if (ring_.now_ns() >= end_ns) {
             judge_.violated(fmt::format("not together {} ms after the faults", most_ns / ms));
             return;
