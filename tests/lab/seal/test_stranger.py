@@ -200,6 +200,9 @@ class Trial:
         has_voted = self.cut_off_last_node()
         for kind in [kind for kind in KINDS if "batches" not in kind] + ["farewells"]:
             self.briefly(kind)
+            # Old blocks cost their owners the vote. If one kind followed another before they have it again, they
+            # would rightly leave it to the only node whose blocks stay.
+            wait_until(lambda: has_voted() or all(self.case.watch.state(node).votes for node in others), 30, f"the vote after {kind}")
             self.report.check_law(not has_voted(), f"{kind}: {last.name} has got the vote")
         self.report.step("its diskhb-quorumd starts, and is shown that the others have stopped")
         last.end_process("diskhb-quorumd")
