@@ -75,7 +75,9 @@ void check_roles(input bytes, const net::ip_packet& packet) {
                                          net::knet_traits{knet_port, true, true, 32, 1280}}) {
         const auto type = net::classify(packet, knet);
         const auto role = net::role_of(bytes, knet);
-        require(type != packet_type::bulk || role == datagram_role::other, "bulk has no role");
+        const bool leads = role == datagram_role::leading && bytes.size() == knet.mtu_bytes;
+        require(type != packet_type::bulk || role == datagram_role::other || leads,
+                "only a full bulk packet has a role");
         if (type == packet_type::cluster) {
             const auto header = net::parse_transport(bytes, packet);
             require(header && header->udp_destination_port == knet_port, "Corosync uses its port");
