@@ -8,6 +8,8 @@
 """
 import collections
 import json
+import os
+import signal
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -116,7 +118,8 @@ class Trial:
         stopped = stranger.read_tables()
         stranger.slots, stranger.tables = range(1, len(self.lab.nodes)), [TABLE]
         stranger.earlier_incarnations()
-        first.start_diskhbd()
+        first.start_diskhbd()  # returns at once, since the interface has remained
+        wait_until(lambda: os.path.exists(first.holder.path("/run/diskhb/diskhbd.sock")), 15, "the socket of diskhbd")
         wait_until(lambda: first.ring_status()["state"] == "running", 20, "the ring of the first node")
         stranger.keep_on(stranger.earlier_incarnations, 1.5)
         stranger.put_back(stopped)
@@ -175,7 +178,6 @@ class Trial:
         self.report.check_exact(verdict)
 
     def cut_off_last_node(self):
-        """Returns a function that tells whether that node has had the vote since."""
         *others, last = self.lab.nodes
         self.report.step(f"{last.name} is cut off")
         since_ns = time.monotonic_ns()
@@ -183,8 +185,12 @@ class Trial:
         self.lab.cut(last.name)
         self.case.wait_loser([last], since_ns)
         self.case.wait_winner(others, since_ns)
-        wait_until(lambda: not self.case.watch.state(last).votes, 10, f"{last.name} to be without the vote")
         self.stranger.slots, self.stranger.tables = range(len(others)), [QUORUM]
+
+    def watch_last_node(self):
+        """Waits until only the others have the vote. Returns a function that tells whether the last node has had it since."""
+        last = self.lab.nodes[-1]
+        wait_until(lambda: all(self.case.watch.state(node).votes == (node is not last) for node in self.lab.nodes), 60, f"the vote for all but {last.name}")
         since_ns = time.monotonic_ns()
         return lambda: any(state.votes or state.quorate for state in self.case.watch.history(last) if state.at_ns >= since_ns)
 
@@ -197,13 +203,19 @@ class Trial:
     def votes(self):
         *others, last = self.lab.nodes
         self.restart_quorumd(others)
-        has_voted = self.cut_off_last_node()
+        self.cut_off_last_node()
         for kind in [kind for kind in KINDS if "batches" not in kind] + ["farewells"]:
+            # Nodes whose blocks do not stay rightly leave the vote to another one. Frozen, they cannot
+            # consent, so only a block of the stranger could give that vote.
+            has_voted = self.watch_last_node()
+            for node in others:
+                node.send_signal("diskhb-quorumd", signal.SIGSTOP)
             self.briefly(kind)
-            # Old blocks cost their owners the vote. If one kind followed another before they have it again, they
-            # would rightly leave it to the only node whose blocks stay.
-            wait_until(lambda: has_voted() or all(self.case.watch.state(node).votes for node in others), 30, f"the vote after {kind}")
             self.report.check_law(not has_voted(), f"{kind}: {last.name} has got the vote")
+            for node in others:
+                node.send_signal("diskhb-quorumd", signal.SIGCONT)
+            time.sleep(0.5)
+        has_voted = self.watch_last_node()
         self.report.step("its diskhb-quorumd starts, and is shown that the others have stopped")
         last.end_process("diskhb-quorumd")
         last.start_quorumd()
@@ -240,7 +252,8 @@ def control(lab, report):
     for kind, write in (("damaged", stranger.flipped_batches_with_checksum), ("planted", stranger.unsealed_packets_and_farewells)):
         wait_until(lambda: stranger.keep_on(write, 0.5) or trial.received()[kind], 30, f"a {kind} packet")
     report.measured("packets that have arrived", dict(trial.received()))
-    has_voted = trial.cut_off_last_node()
+    trial.cut_off_last_node()
+    has_voted = trial.watch_last_node()
     wait_until(lambda: trial.briefly("unsealed_packets_and_farewells") or has_voted(), 30, "the vote for the node that is cut off")
     report.step("it has got the vote")
 
