@@ -3,7 +3,6 @@
 import glob
 import os
 import pathlib
-import subprocess
 import time
 
 import config
@@ -21,10 +20,6 @@ DEVICE = {"timeout": 4000, "sync_timeout": 21000}  # the ample value (timeouts.m
 REFERENCE = "c227ce85"
 
 
-def can_seal():
-    return "--seal" in subprocess.run([os.path.join(build_dir(), "bin/diskhb"), "format", "--help"], capture_output=True, text=True, check=True).stdout
-
-
 class StoryLab(Lab):
     """`shape` is the cluster as it is now. `daemons`: the build under test, or REFERENCE; by default the lab's.
     A control has neither ring nor quorum disk."""
@@ -39,7 +34,7 @@ class StoryLab(Lab):
                       "rings": cluster["rings"] * has_diskhb, "disk": cluster["disk"] * has_diskhb,
                       "avoid": cluster["avoid"] and has_diskhb and not is_reference, "old": [] if is_control or is_reference else cluster["old"]}
         self.shape["two_node"] = cluster["nodes"] == 2 and not self.shape["disk"]
-        self.is_sealed = cluster["sealed"] and not is_reference and can_seal()
+        self.is_sealed = cluster["sealed"] and not is_reference
         # `diskhb setup` seals a volume if Corosync has a key.
         super().__init__(nodes=cluster["nodes"] + self.has("new-node"), ring=False, directory=directory, encrypted=cluster["sealed"] or not self.has("set-up"),
                          timers={**TIMERS, "knet_mtu": 1500 * cluster["avoid"]})
