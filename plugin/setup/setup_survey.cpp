@@ -103,11 +103,11 @@ void survey_services(plan_facts& input) {
 void survey_running(plan_facts& input) {
     const auto answers = ask_here(input.config, input.conf, input.wish.socket);
     input.cluster = answers.cluster;
-    input.running_links.reset();
     if (!answers.links) {
+        input.running_links.reset();
         return;
     }
-    auto& running = input.running_links.emplace();
+    std::set<unsigned> running;
     for (const auto& node : answers.links->others) {
         for (unsigned link = 0; link < node.links.size(); ++link) {
             if (node.links[link].enabled) {
@@ -115,6 +115,7 @@ void survey_running(plan_facts& input) {
             }
         }
     }
+    input.running_links = std::move(running);
     if (input.wish.remove && input.config.text) {
         ask_others(input.cluster, input.config, input.wish.socket);
     }
