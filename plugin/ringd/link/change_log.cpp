@@ -296,9 +296,11 @@ void change_log::observe_losses(const statistics& now, std::chrono::nanoseconds 
                                 std::vector<log_line>& lines) {
     // Failed I/O is counted before the state of the ring shows the cause, which must be logged
     // first.
-    const bool is_cause_known = std::exchange(failed_before_, failures(now)) == failures(now) ||
-                                now.state != ring_state::running;
-    if (!is_cause_known || (losses_logged_ && clock - *losses_logged_ < loss_interval)) {
+    if (std::exchange(failed_before_, failures(now)) != failures(now) && !cause_due_) {
+        cause_due_ = clock + cause_delay;
+    }
+    const bool awaits_cause = now.state == ring_state::running && cause_due_ && clock < *cause_due_;
+    if (awaits_cause || (losses_logged_ && clock - *losses_logged_ < loss_interval)) {
         return;
     }
     std::string text;
@@ -312,6 +314,7 @@ void change_log::observe_losses(const statistics& now, std::chrono::nanoseconds 
         return;
     }
     counters_ = now.counters;
+    cause_due_.reset();
     losses_logged_ = clock;
     lines.push_back({log_level::warning, text, daemon::message_id::frames_lost});
 }

@@ -29,6 +29,8 @@ class change_log {
   public:
     // Losses are added up, and logged at most once per interval of this length.
     static constexpr std::chrono::seconds loss_interval{10};
+    // After failed I/O, losses wait this long for the state of the ring to name the cause.
+    static constexpr std::chrono::milliseconds cause_delay{1000};
     // An I/O request that takes longer than this is logged.
     static constexpr std::chrono::milliseconds stall_min{1000};
     // After our own I/O has hung, peers have this long to recover before problems with them are
@@ -74,6 +76,7 @@ class change_log {
     std::uint64_t restores_ = 0;
     io_backend backend_ = io_backend::automatic;
     std::chrono::nanoseconds our_delay_until_{0};
+    std::optional<std::chrono::nanoseconds> cause_due_;
     std::optional<std::chrono::nanoseconds> losses_logged_;
     std::array<std::uint64_t, counter_count> counters_{};
 };

@@ -163,9 +163,18 @@ TEST_F(change_log_test, logs_the_cause_before_the_losses) {
     look();
     count(counter::write_errors) = 1;  // counted before the state changes
     EXPECT_THAT(look(), IsEmpty());
+    EXPECT_THAT(look(500ms), IsEmpty());  // a busy machine
     now_.state = ring_state::volume_lost;
     now_.ring_error = "/dev/x: writing failed: Read-only file system";
     EXPECT_THAT(look(), testing::ElementsAre(HasSubstr("Read-only"), HasSubstr("write_errors +1")));
+}
+
+TEST_F(change_log_test, logs_failed_io_that_goes_on_while_the_ring_runs) {
+    look();
+    ++count(counter::read_errors);
+    EXPECT_THAT(look(), IsEmpty());
+    ++count(counter::read_errors);
+    EXPECT_THAT(look(1s), testing::ElementsAre("ring dhb0: read_errors +2"));
 }
 
 TEST_F(change_log_test, logs_that_the_machine_was_restored) {
