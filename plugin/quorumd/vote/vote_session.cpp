@@ -336,8 +336,17 @@ void vote_session::handle_message(std::span<const std::byte> message) {
     }
 }
 
-void vote_session::unregister() {
-    if (std::exchange(is_registered_, false)) {
+// Messages of a sync phase overtake those that have waited for the token. An older one would then
+// register the device again, without its name and without the timer that ends its vote.
+void vote_session::try_to_unregister() {
+    if (!is_registered_) {
+        return;
+    }
+    if (ring_.known()) {
+        poll(ring_, false);
+    }
+    if (!is(send_marker(first_marker), CS_ERR_TRY_AGAIN)) {
+        is_registered_ = false;
         // If this fails, the device loses its vote after quorum.device.timeout.
         meter_.measure([&] { return votequorum_.unregister_device(options_.device_name); });
     }

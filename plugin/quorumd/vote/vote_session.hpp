@@ -83,9 +83,10 @@ class vote_session {
     // tried again.
     bool tell(const volume_word& word);
 
-    // If the session is closed without unregister(), the device stays registered, and its last vote
-    // remains in force for quorum.device.timeout.
-    void unregister();
+    // Votes no, and unregisters the device unless Corosync is in a sync phase. If the session is
+    // closed without that, the device stays registered, and its last vote remains in force for
+    // quorum.device.timeout.
+    void try_to_unregister();
     void close();
 
   private:

@@ -156,7 +156,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     void follow_withdrawal(const withdrawal_input& input);
     void wait_for_marker(std::uint64_t wake_ns);
     void arm(std::uint64_t wake_ns);
-    void finish();
+    void finish(std::uint64_t latest_ns);
     void fail(const std::string& what);
     void call_listener(const auto& call) {
         const std::lock_guard lock(listener_mutex_);
@@ -178,6 +178,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     boost::asio::steady_timer timer_;
     boost::asio::steady_timer word_timer_;
     boost::asio::steady_timer marker_timer_;
+    boost::asio::steady_timer finish_timer_;
     vote_session session_;
     poll_plan plan_;
     withdrawal withdrawal_;
@@ -213,6 +214,7 @@ vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const c
       timer_(loop_),
       word_timer_(loop_),
       marker_timer_(loop_),
+      finish_timer_(loop_),
       session_(loop_, options_, meter_,
                {[this](const membership_id& ring, std::span<const std::uint32_t> node_ids) {
                     handle_nodelist(ring, node_ids);
@@ -269,7 +271,8 @@ bool vote_thread::worker::stop() {
         if (std::exchange(is_stopping_, true)) {
             return has_ended_;
         }
-        boost::asio::post(loop_, [this] { finish(); });
+        boost::asio::post(loop_,
+                          [this] { finish(clock_->now_ns() + to_ns(options_.stop_timeout) / 2); });
         early_loop_.stop();
         settings_loop_.stop();
         ended_.wait_for(lock, options_.stop_timeout,
@@ -558,13 +561,13 @@ void vote_thread::worker::arm(std::uint64_t wake_ns) {
                       [this] { drive(time_has_passed{}); });
 }
 
-// Votes no, unregisters the device and stops the thread, on request or after a failure.
-void vote_thread::worker::finish() {
-    if (session_.is_registered()) {
-        if (plan_.ring().known()) {
-            session_.poll(plan_.ring(), false);
-        }
-        session_.unregister();
+// Votes no, unregisters the device and stops the thread, on request or after a failure. If a sync
+// phase lasts beyond latest_ns, the device stays registered, as after a crash.
+void vote_thread::worker::finish(std::uint64_t latest_ns) {
+    session_.try_to_unregister();
+    if (session_.is_registered() && clock_->now_ns() < latest_ns) {
+        daemon::run_after(finish_timer_, marker_retry, [this, latest_ns] { finish(latest_ns); });
+        return;
     }
     session_.close();
     counters_.is_connected = false;
@@ -578,7 +581,7 @@ void vote_thread::worker::finish() {
 }
 
 void vote_thread::worker::fail(const std::string& what) {
-    finish();
+    finish(0);
     call_listener([&] { listener_.on_failure(what, true); });
 }
 

@@ -5,6 +5,7 @@ with a real Corosync: vote_probe.cpp takes the place of the lease.
 Two nodes, and a device with one vote: a node on its own is quorate if and only if its device votes.
 """
 import json
+import os
 import signal
 import subprocess
 import threading
@@ -32,7 +33,8 @@ class Probe:
     """vote_probe on a node."""
 
     def __init__(self, node, *options, timeout_ms=TIMEOUT_MS):
-        argv = [node.lab.binary("tests/lab/vote_probe"), "--votes", 1, "--timeout", timeout_ms,
+        program = os.environ.get("DISKHB_MUTATED") or node.lab.binary("tests/lab/vote_probe")
+        argv = [program, "--votes", 1, "--timeout", timeout_ms,
                 "--sync-timeout", SYNC_TIMEOUT_MS, "--answer", ANSWER_MS, *options]
         self.events = []
         self.child = node.popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
@@ -274,6 +276,28 @@ def stop(lab, report, probe):
     report.check(not ended and took_s < STOP_PATIENCE_S + 1, "the end has waited for Corosync")
 
 
+def stop_in_sync(lab, report):
+    node, other = lab.nodes
+    probe = Probe(node)
+    probe.wait("ring")
+    probe.wait("withdrawn", probe.accept("no"))
+    report.step("a yes waits for the token, and the probe stops in the next sync phase")
+    other.send_signal("corosync", signal.SIGSTOP)
+    time.sleep(0.3)
+    begin = probe.accept("yes 60000")
+    report.check(probe.wait("ring", begin, members=[1])["waiting"], "Corosync does not wait for the device")
+    probe.stop()
+    time.sleep(1.5 * TIMEOUT_MS / 1000)
+    report.check(flags(node).startswith(("NR", "NA")) and not node.is_quorate(),
+                 f"the device of a stopped daemon is {flags(node)}")
+    probe = Probe(node)
+    probe.wait("ring", timeout_s=30)
+    report.step("the next probe has registered")
+    other.send_signal("corosync", signal.SIGCONT)
+    probe.wait("ring", 0, 30, members=[1, 2])
+    probe.stop()
+
+
 def corosync_ends(lab, report):
     node = lab.nodes[0]
     probe = Probe(node)
@@ -307,6 +331,7 @@ def vote_thread(lab, report):
     corosync_hangs(lab, report, probe)
     stop(lab, report, probe)
     settings_change(lab, report)
+    stop_in_sync(lab, report)
     corosync_ends(lab, report)
 
 
