@@ -31,7 +31,7 @@ def parse_arguments():
     parser.add_argument("--list", action="store_true", help="show the rows and their goals, and run nothing")
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     parser.add_argument("--seconds", type=int, default=60, metavar="S", help="how long each fault lasts (default: 60)")
-    parser.add_argument("--jobs", type=int, metavar="N", help="clusters that run side by side (default: 3 for each processor; stories: 2)")
+    parser.add_argument("--jobs", type=int, metavar="N", help="clusters that run side by side (default: 3 for each processor; stories: 2, and a heavy one counts twice)")
     campaign.add_arguments(parser)
     arguments = parser.parse_args()
     arguments.stories = campaign.stories_of(parser, arguments) if campaign.is_wanted(arguments) else None

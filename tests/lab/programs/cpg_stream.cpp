@@ -176,6 +176,9 @@ void stream::deliver(std::uint32_t node_id, std::span<const unsigned char> messa
         record.accept_last(head->sequence, at_ns);
     } else {
         record.accept(head->sequence, at_ns);
+        if (node_id == node_id_) {
+            sender_->on_own_message(head->sequence);
+        }
         latency_.add(at_ns - head->sent_ns);
         latency_second_.add(at_ns - head->sent_ns);
     }
@@ -390,6 +393,7 @@ int main(int argc, char** argv) {
         ->check(CLI::Range(sizeof(lab::message_head), std::size_t{1} << 20));
     app.add_flag("--flood", options.flood, "send as fast as CPG takes the messages");
     app.add_flag("--spin", options.spin, "repeat a refused message at once, not after 1 ms");
+    app.add_option("--window", options.window, "wait while this many own messages are under way");
     app.add_option("--seconds", options.seconds, "end after this time (default: at SIGTERM)");
     app.add_option("--drain-seconds", options.drain_seconds, "wait for the others at the end");
     CLI11_PARSE(app, argc, argv);

@@ -7,6 +7,11 @@
 // Uses two threads, each with its own connection. One waits for the changes of quorum that Corosync
 // reports. The other polls the state of the device, which Corosync does not report; this call
 // blocks while Corosync is frozen.
+//
+//   quorum_watch [NODES]
+//
+// With the number of the cluster's nodes, it saves processor time: it times only the end of a
+// quorum of fewer nodes to 2 ms, and all else to 100 ms.
 #include <corosync/quorum.h>
 #include <corosync/votequorum.h>
 #include <poll.h>
@@ -30,6 +35,10 @@ using namespace std::chrono_literals;
 constexpr auto retry_interval = 20ms;   // between attempts to connect to Corosync
 constexpr int device_interval_ms = 20;  // between two polls of the device
 constexpr int quiet_interval_ms = 2;
+constexpr int sparing_interval_ms = 100;
+
+unsigned long all_nodes = 0;  // 0: not known
+bool is_timed_closely = true;
 
 // Corosync had no unread report of quorum at this time. A thread that is scheduled late stamps a
 // report too late; without this bound, that would look like two quorate partitions.
@@ -52,6 +61,7 @@ void print(const char* event, std::int64_t at_ns, json line) {
 void on_quorum(quorum_handle_t, std::uint32_t quorate, quorum_ring_id ring, std::uint32_t count,
                const std::uint32_t* members) {
     const std::int64_t at_ns = now_ns();
+    is_timed_closely = all_nodes == 0 || (quorate != 0 && count < all_nodes);
     print("quorum", at_ns,
           {{"quorate", quorate != 0},
            {"earliest_ns", quiet_ns},
@@ -62,13 +72,16 @@ void on_quorum(quorum_handle_t, std::uint32_t quorate, quorum_ring_id ring, std:
 // Returns false if Corosync has ended.
 bool wait_for_report(int fd) {
     pollfd wait{fd, POLLIN, 0};
-    while (true) {
+    for (int waited_ms = 0;; waited_ms += quiet_interval_ms) {
+        // A state that ends within its first interval would be in doubt as a whole.
+        const bool is_close = is_timed_closely || waited_ms < sparing_interval_ms;
+        const int interval_ms = is_close ? quiet_interval_ms : sparing_interval_ms;
         const std::int64_t before_ns = now_ns();
-        const int ready = poll(&wait, 1, quiet_interval_ms);
+        const int ready = poll(&wait, 1, interval_ms);
         if (ready != 0) {
             return ready > 0 && (wait.revents & (POLLHUP | POLLERR | POLLNVAL)) == 0;
         }
-        quiet_ns = before_ns + std::int64_t{quiet_interval_ms} * 1'000'000;
+        quiet_ns = before_ns + std::int64_t{interval_ms} * 1'000'000;
     }
 }
 
@@ -137,7 +150,7 @@ void follow_device() {
     if (votequorum_fd_get(handle, &fd) == CS_OK &&
         votequorum_trackstart(handle, 0, CS_TRACK_CHANGES) == CS_OK) {
         pollfd wait{fd, POLLIN, 0};
-        while (poll(&wait, 1, device_interval_ms) >= 0 &&
+        while (poll(&wait, 1, all_nodes == 0 ? device_interval_ms : sparing_interval_ms) >= 0 &&
                (wait.revents & (POLLHUP | POLLERR | POLLNVAL)) == 0 &&
                votequorum_dispatch(handle, CS_DISPATCH_ALL) == CS_OK &&
                look_at_device(handle, known)) {
@@ -157,7 +170,8 @@ template <class Follow>
 }  // namespace
 }  // namespace lab
 
-int main() {
+int main(int argc, char** argv) {
+    lab::all_nodes = argc > 1 ? std::stoul(argv[1]) : 0;
     // The time stamps must be accurate even on a busy machine.
     (void)setpriority(PRIO_PROCESS, 0, -20);
     const std::jthread device([] { lab::again_and_again(lab::follow_device); });

@@ -25,7 +25,10 @@ struct stream_options {
     std::size_t size_bytes = 1024;
     bool flood = false;  // send as fast as CPG accepts messages
     bool spin = false;   // repeat a refused message at once, as Corosync's test/cpgbench.c does
-    double seconds = 0;  // how long to send; 0: until SIGTERM
+    // The most messages that are sent, but have not come back; 0: any number. If its queue
+    // overflows in a standstill, Corosync discards messages that cpg_mcast_joined has accepted.
+    std::uint64_t window = 0;
+    double seconds = 0;         // how long to send; 0: until SIGTERM
     double drain_seconds = 30;  // maximum wait for the last messages of the other members
 };
 
@@ -42,6 +45,7 @@ class sender {
         thread_ = std::jthread([this] { run(); });
     }
     void stop() { stopping_ = true; }
+    void on_own_message(std::uint64_t sequence) { returned_ = sequence + 1; }
     bool finished() const { return finished_; }
     // True if no more messages will be sent: Corosync has ended, or has refused messages for too
     // long.
@@ -55,6 +59,10 @@ class sender {
         const auto end_ns = start_ns + static_cast<std::int64_t>(options_.seconds * 1e9);
         std::int64_t due_ns = start_ns;
         while (!stopping_ && !failed_ && (options_.seconds <= 0 || now_ns() < end_ns)) {
+            if (options_.window != 0 && sent_ >= returned_ + options_.window) {
+                std::this_thread::sleep_for(10ms);
+                continue;
+            }
             if (options_.flood) {
                 due_ns = now_ns();
             } else {
@@ -115,6 +123,7 @@ class sender {
     std::atomic<bool> finished_ = false;
     std::atomic<bool> failed_ = false;
     std::atomic<std::uint64_t> sent_ = 0;
+    std::atomic<std::uint64_t> returned_ = 0;
     std::atomic<std::uint64_t> try_again_ = 0;
     std::jthread thread_;  // declared last, because the thread uses the other members
 };

@@ -122,6 +122,8 @@ async def change_volumes(stage, _):
         return False
     names = ["spare", *lab.shape["disk"][1:]]
     old, new = ([lab.volumes[name] for name in each] for each in (lab.shape["disk"], names))
+    if lab.cluster["bare"]:
+        lab.format_as_others(new[0])
     for node in lab.members():
         write_volumes(node, old, new)
         await must(stage, node, "quorum", "volumes", "change")

@@ -86,18 +86,25 @@ def new_folder(seed):
             continue
 
 
+def jobs_of(*stories):
+    """The kernel gives each story the same share of the processors, and a heavy one needs more."""
+    return sum(1 + story["cluster"]["heavy"] for story in stories)
+
+
 def play_all(trials, stories, jobs, minutes=None):
     """Yields each story with its outcome, as it ends."""
     deadline, running = time.monotonic() + 60 * (minutes or float("inf")), {}
     with ThreadPoolExecutor(jobs) as pool:
         try:
+            story = next(stories, None)
             while True:
-                story = next(stories, None) if len(running) < jobs and time.monotonic() < deadline else None
-                if story:
+                begins = story and time.monotonic() < deadline and (not running or jobs_of(story, *running.values()) <= jobs)
+                if begins:
                     running[pool.submit(trials.judge, story, new_folder(story["seed"]))] = story
+                    story = next(stories, None)
                 if not running:
                     return
-                for future in wait(running, START_APART_S if story else None, FIRST_COMPLETED).done:
+                for future in wait(running, START_APART_S if begins else None, FIRST_COMPLETED).done:
                     show(future.result())
                     yield running.pop(future), future.result()
         finally:
@@ -131,20 +138,21 @@ def run(stories, arguments):
     """Returns the exit code."""
     if not reference_build():
         say(f"stories with nodes at {REFERENCE} will fail until tests/lab/ring/upgrade_build has built it")
-    trials = Trials(arguments.daemons)
+    trials, played = Trials(arguments.daemons), []
     try:
-        played = list(play_all(trials, stories, arguments.jobs, arguments.minutes))
+        for each in play_all(trials, stories, arguments.jobs, arguments.minutes):
+            played.append(each)
         for story, outcome in played if arguments.shrink else ():
             if outcome["verdict"] == VIOLATED:
                 say(f"seed {story['seed']}: shrinking {len(story['events'])} events")
                 outcome["shrunk"] = trials.shrink(story, outcome, pathlib.Path(outcome["folder"]), arguments.jobs, say)
-    finally:
+    finally:  # also after an interruption, which may come after hours
         trials.stop()
-    total = summary([outcome for _, outcome in played])
-    if arguments.json:
-        print(json.dumps(total, indent=1))
-    else:
-        print_summary(total)
+        total = summary([outcome for _, outcome in played])
+        if arguments.json:
+            print(json.dumps(total, indent=1))
+        else:
+            print_summary(total)
     breaches = [each["text"] for outcome in total["scenarios"] for each in outcome["violations"] if each["rule"] in LAW and not each.get("in_control")]
     if breaches:
         say(law.MARK + breaches[0])

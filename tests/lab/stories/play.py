@@ -43,6 +43,7 @@ class Player:
         self.scenes = [Scene(number, event) for number, event in enumerate(story["events"])]
         self.violations = []
         self.waits = []  # how long the cluster took after a change, and what came last
+        self.rests = {}  # for how long the faults of each act stood; in a control, they stand no shorter
         self.overload = Overload(stage)
         self.act = 0
         self.is_calm = False
@@ -142,7 +143,10 @@ class Player:
             scene.stands.wait() if "last_act" in scene.event or scene["kind"] == "maintenance" else scene.task for scene in scenes))
         record = self.record.data
         least_s = record["recovery_s"] if self.act in self.story["long_acts"] else rules.steady_s(record)
+        began = self.record.now()
         await self.wait_for(self.judge_rest, least_s, rules.stated_s(record) + rules.steady_s(record))
+        await asyncio.sleep(began + self.story.get("rests", {}).get(str(self.act), 0) - self.record.now())
+        self.rests[self.act] = round(self.record.now() - began, 1)
         self.stage.say(f"act {self.act} ends: " + ", ".join(
             f"n{node} {states[-1]['members']}{' quorate' * states[-1]['quorate']}" for node, states in record["states"].items()))
 
@@ -195,7 +199,7 @@ def play(story, folder, is_control=False, daemons=""):
             keep_evidence(lab, folder)
     left = [*marked_pids(lab.dir), *filter(os.path.exists, [lab.dir]), *(host_state() - before)]
     player.violated((rules.LEFT_BEHIND, f"on the host: {each}") for each in left)
-    return {"is_sealed": lab.is_sealed, "violations": player.violations, "seconds": round(stage.record.now(), 1), "waits": player.waits,
+    return {"is_sealed": lab.is_sealed, "violations": player.violations, "seconds": round(stage.record.now(), 1), "waits": player.waits, "rests": player.rests,
             "seen": [event["kind"] for event in stage.record.data["events"] if event["seen"]]}
 
 

@@ -13,7 +13,7 @@ from record import Record
 from story_lab import DEVICE, TIMERS
 from units import STREAM, Host, until
 
-LOADS = {False: ["--rate", "3", "--size", "1400"], True: ["--rate", "50", "--size", "4000"]}
+LOADS = {False: ["--rate", "3", "--size", "1400"], True: ["--rate", "50", "--size", "4000", "--window", "250"]}
 COLUMNS = ("network", "ring", "volume", "vote")
 
 
@@ -42,7 +42,7 @@ class Stage:
     def __init__(self, lab):
         self.lab = lab
         for node in lab.nodes:
-            node.start_process("quorum_watch", [lab.binary("tests/lab/quorum_watch")])
+            node.start_process("quorum_watch", [lab.binary("tests/lab/quorum_watch"), len(lab.nodes)])
         self.record = Record(lab.nodes)
         self.record.add_shape(lab.shape)
         self.record.set_times(TIMERS["token"], DEVICE["timeout"])

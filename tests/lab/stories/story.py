@@ -23,6 +23,8 @@ KINDS = (*NETWORK, *VOLUME, *PROCESS, *NODE, "slew", "upgrade", *PLANNED)
 EVENTS_MIN, EVENTS_MAX = 3, 15
 EVENTS_IN_ACT = 4
 DRILL_LEAD_S = 5
+# How often the token goes round after a message (seqno_unchanged_const). Corosync's 30 take most of a story's processor time.
+ROUNDS = (30, 3, 3, 3)
 
 
 def draw_cluster(dice):
@@ -122,7 +124,9 @@ def draw(seed):
     events.sort(key=lambda event: (event["act"], event.get("at", -1)))
     # Only these are remote disks, which can fail but cost more processor time.
     cluster["remote"] = sorted({event["volume"] for event in events if "volume" in event})
-    return {"seed": seed, "cluster": cluster, "long_acts": [act for act in range(acts) if dice.random() < 0.15], "events": events}
+    long_acts = [act for act in range(acts) if dice.random() < 0.15]
+    cluster["rounds"] = dice.choice(ROUNDS)
+    return {"seed": seed, "cluster": cluster, "long_acts": long_acts, "events": events}
 
 
 def describe(story):

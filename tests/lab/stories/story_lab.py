@@ -86,8 +86,13 @@ class StoryLab(Lab):
             volume.create()
             for node in self.nodes:
                 volume.attach(node)
-            if not (name == "ring0" and self.cluster["bare"]):
-                self.format_volume(volume, ["--ring-size", "1M", *["--key", os.path.join(self.nodes[0].dir, "etc/diskhb/key")] * (self.is_sealed and not self.cluster["bare"])])
+            if not (name in ("ring0", "spare") and self.cluster["bare"]):
+                self.format_as_others(volume)
+
+    def format_as_others(self, volume):
+        """Seals the volume if the nodes have a key, which may be from `diskhb setup`."""
+        key = os.path.join(self.nodes[0].dir, "etc/diskhb/key")
+        self.format_volume(volume, ["--ring-size", "1M", *["--key", key] * os.path.exists(key)])
 
     def _choose_programs(self):
         for node in self.nodes:
@@ -119,7 +124,7 @@ class StoryLab(Lab):
         links += [(1 + 2 * index, 2 - index, RING_PING) for index in range(len(shape["rings"]))]
         interfaces = "".join(f"    interface {{\n        linknumber: {number}\n        knet_link_priority: {priority}\n        knet_ping_interval: {ping[0]}\n"
                              f"        knet_ping_timeout: {ping[1]}\n        knet_pong_count: 2\n    }}\n" for number, (_, priority, ping) in enumerate(links, 1))
-        text = text.replace("}\nnodelist {", interfaces + "    token_coefficient: 0\n}\nnodelist {")
+        text = text.replace("}\nnodelist {", interfaces + f"    token_coefficient: 0\n    seqno_unchanged_const: {self.cluster['rounds']}\n}}\nnodelist {{")
         for node in shape["nodes"]:
             first = f"        ring0_addr: {config.network_address(node)}\n"
             text = text.replace(first, first + "".join(f"        ring{number}_addr: 10.77.{net}.{node}\n" for number, (net, _, _) in enumerate(links, 1)))

@@ -55,7 +55,7 @@ class Trials:
             shutil.rmtree(folder)
             return {"seed": story["seed"], "verdict": PASSED, **result}
         if any(each["rule"] in SUSPICIONS for each in violations):
-            control = self.play(story, folder / "control", "--control")
+            control = self.play({**story, "rests": result["rests"]}, folder / "control", "--control")
             shared = {(each["rule"], each["act"]) for each in control["violations"] if each["rule"] in SUSPICIONS} if control else ()
             violations = [{**each, "in_control": (each["rule"], each["act"]) in shared} for each in violations]
         ours = [each for each in violations if not each.get("in_control")]
