@@ -9,15 +9,26 @@ from stalls import StallWatch
 
 SAMPLE_S = 3
 STARVED_SHARE = 0.5
+# In a sync phase, or while a message is missing, the token goes round without a pause, and the nodes wait for each other
+# even on an idle machine. diskhb can cause both. So nobody is starved while all Corosyncs together get this much of a processor.
+AMPLE_SHARE = 0.5
 
 
-def waited_s(pid):
-    """The time that each thread of a process has waited for a processor."""
+def thread_times(pid):
+    """The seconds that each thread of a process has run, and has waited for a processor."""
     found = {}
     for path in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat"):
         with contextlib.suppress(OSError):  # it has ended
-            found[path] = int(path.read_bytes().split()[1]) / 1e9
+            found[path] = [int(each) / 1e9 for each in path.read_bytes().split()[:2]]
     return found
+
+
+def starved_shares(before, after, seconds):
+    """For each node, the largest share of the time for which a thread was starved. The others are {node: thread_times()}."""
+    rises = {node: [[(now - then) / seconds for now, then in zip(times, before.get(node, {}).get(path, times))] for path, times in threads.items()]
+             for node, threads in after.items()}
+    is_ample = sum(ran for threads in rises.values() for ran, _ in threads) >= AMPLE_SHARE
+    return {node: 0 if is_ample else round(max((waited for _, waited in threads), default=0), 2) for node, threads in rises.items()}
 
 
 class Overload:
@@ -32,12 +43,9 @@ class Overload:
         while True:
             await asyncio.sleep(SAMPLE_S)
             now = self.record.now()
-            for node, host in self.stage.hosts.items():
-                if child := host.units["corosync"].child:
-                    waited = waited_s(child.pid)
-                    self.samples.append((now, node, round(max((total - before.get(path, total) for path, total in waited.items()), default=0) / (now - since), 2)))
-                    before.update(waited)
-            since = now
+            after = {node: thread_times(child.pid) for node, host in self.stage.hosts.items() if (child := host.units["corosync"].child)}
+            self.samples += [(now, node, share) for node, share in starved_shares(before, after, now - since).items()]
+            before, since = after, now
 
     def during(self, since, until):
         """Describes an overload in this time; None if there was none."""

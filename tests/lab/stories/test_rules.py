@@ -8,6 +8,7 @@ import unittest
 
 import rules
 import story
+from overload import starved_shares
 from play import EVENTS
 from record import OPEN, Receiver
 from trial import shrunk
@@ -99,6 +100,13 @@ class Messages(unittest.TestCase):
     def test_only_a_gap_within_a_membership_is_a_loss(self):
         self.assertEqual(self.lost((1, 0), (2, 0), (3, 5)), 5)
         self.assertEqual(self.lost((1, 0), (2, 0), "ring", (3, 0), (3, 0), (4, 5)), 0)
+
+
+class Overload(unittest.TestCase):
+    def test_nodes_that_wait_for_each_other_are_not_starved(self):
+        def shares(ran_s):
+            return starved_shares({node: {"main": [5, 5]} for node in (1, 2)}, {node: {"main": [5 + ran_s, 8]} for node in (1, 2)}, 4)
+        self.assertEqual([shares(0.4), shares(1)], [{1: 0.75, 2: 0.75}, {1: 0, 2: 0}])
 
 
 class Seeds(unittest.TestCase):
