@@ -26,7 +26,7 @@ MUTANTS = runpy.run_path(os.path.join(SOURCE, "tests/mutants/run"))
 
 
 def plant(mutant):
-    """Returns a folder with the programs, of which one has the fault. It is optimized little, which takes half as long."""
+    """Returns a folder with the programs, of which one has the fault. It is optimized little, to build sooner."""
     build, program = MUTANTS["Build"](build_dir(), ["-Og"]), mutant.fields["finder"].split()[0]
     work = build.folder / "tests/lab/planted" / mutant.name
     faulty = build.variant(mutant, f"bin/{program}", work)
