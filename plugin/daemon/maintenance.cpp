@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "diskhb/error.hpp"
+#include "plugin/daemon/process.hpp"
 
 namespace diskhb::daemon {
 
@@ -53,6 +54,8 @@ process_phase& this_process_phase() {
 void execute_again(char** argv) {
     alarm(0);  // the timer of end_at_the_latest() would survive
     std::signal(SIGHUP, SIG_IGN);
+    // The stop may have used most of the watchdog's time, and nothing feeds it while we load.
+    notify_watchdog();
     // Not /proc/self/exe: the process would get the name "exe".
     const auto* const program = reinterpret_cast<const char*>(getauxval(AT_EXECFN));
     execv(program, argv);

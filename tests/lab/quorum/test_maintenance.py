@@ -104,14 +104,16 @@ def with_a_dead_node(lab, report, take_ms):
 
 
 def as_a_service(lab, report):
-    """systemd kills a daemon that has sent STOPPING=1 and does not exit."""
+    """systemd kills a daemon that has sent STOPPING=1 and does not exit, or that does not feed its watchdog."""
     node = lab.nodes[2]
     report.step("diskhbd restarts, and reports to systemd")
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind(node.holder.path("/run/notify"))
         node.end_process("diskhbd", signal.SIGKILL)
         expect(report, node, "maintenance", 1, "maintenance is incomplete")
-        node.start_process("diskhbd", ["env", "NOTIFY_SOCKET=/run/notify", lab.binary("bin/diskhbd")])
+        # An hour, so that no timer feeds the watchdog during the test.
+        node.start_process("diskhbd", ["env", "NOTIFY_SOCKET=/run/notify", "WATCHDOG_USEC=3600000000",
+                                       lab.binary("bin/diskhbd")])
         with ThreadPoolExecutor(1) as pool:
             said = pool.submit(lambda: b"\n".join(iter(lambda: systemd.recv(4096), b"")))
             try:
@@ -120,6 +122,8 @@ def as_a_service(lab, report):
             finally:
                 systemd.shutdown(socket.SHUT_RD)
     report.check(b"in maintenance" in said.result() and b"STOPPING" not in said.result(), f"it sent {said.result()}")
+    report.check(said.result().count(b"WATCHDOG=1") == 5,
+                 f"the watchdog is to be fed at two waits, two starts, and before the exec: {said.result()}")
 
 
 def body(lab, report):
