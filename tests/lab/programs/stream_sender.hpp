@@ -40,6 +40,10 @@ class sender {
   public:
     sender(cpg_handle_t handle, std::uint32_t node_id, const stream_options& options)
         : handle_(handle), node_id_(node_id), options_(options), message_(options.size_bytes) {}
+    // After a Corosync was killed in a sync phase, libcpg answers "try again" for ever.
+    ~sender() { stopping_ = abandoned_ = true; }
+    sender(const sender&) = delete;
+    sender& operator=(const sender&) = delete;
 
     void start() {
         thread_ = std::jthread([this] { run(); });
@@ -103,7 +107,7 @@ class sender {
             const bool give_up = kind == message_kind::data
                                      ? stopping_.load()
                                      : to_seconds(now_ns() - ended_ns_) > options_.drain_seconds;
-            if (error != CS_ERR_TRY_AGAIN || give_up) {
+            if (error != CS_ERR_TRY_AGAIN || give_up || abandoned_) {
                 failed_ = error != CS_ERR_TRY_AGAIN;
                 return false;
             }
@@ -120,6 +124,7 @@ class sender {
     std::vector<unsigned char> message_;
     std::int64_t ended_ns_ = 0;
     std::atomic<bool> stopping_ = false;
+    std::atomic<bool> abandoned_ = false;
     std::atomic<bool> finished_ = false;
     std::atomic<bool> failed_ = false;
     std::atomic<std::uint64_t> sent_ = 0;
