@@ -207,6 +207,7 @@ add_lab_test(faults_restart 300 faults/test_restraint.py restart)
 add_lab_test(faults_only_ring 300 faults/test_restraint.py only-ring)
 add_lab_test(faults_firewall 300 faults/test_restraint.py firewall)
 add_lab_test(faults_time_limit 300 faults/test_time_limit.py)
+add_lab_test(faults_stuck_sync 300 faults/test_stuck_sync.py)
 foreach(blow kill stop volume)
     add_lab_test(faults_fail_safe_${blow} 3600 faults/test_fail_safe.py ${blow})
     side_by_side(STREAMS faults_fail_safe_${blow})
@@ -218,7 +219,7 @@ add_lab_test(faults_no_false_alarm 2100 faults/test_no_false_alarm.py)
 add_lab_test(faults_table 1800 ../faults)
 add_lab_test(faults_judging 60 faults/test_judging.py)
 side_by_side(WAITS ${fault_rows} faults_restart faults_only_ring faults_firewall faults_time_limit
-    faults_judging)
+    faults_stuck_sync faults_judging)
 long_run_only(faults_table)
 
 # Random stories: three short seeds, new ones, and proof that they can fail.

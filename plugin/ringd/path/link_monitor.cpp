@@ -6,6 +6,7 @@
 #include <boost/asio/io_context.hpp>
 #include <condition_variable>
 #include <mutex>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -15,40 +16,17 @@
 
 namespace diskhb::ringd {
 
-class link_monitor::worker {
+namespace {
+
+constexpr unsigned unanswered_most = 4;
+// A replaced thread keeps its connections, and their shared memory, until Corosync answers it.
+constexpr unsigned threads_most = 6;
+
+// The connections of one thread.
+class corosync_client {
   public:
-    void run() {
-        std::unique_lock lock(mutex_);
-        while (true) {
-            changed_.wait(lock, [this] { return asked_ || is_stopping_; });
-            const auto node_ids = std::exchange(asked_, std::nullopt);
-            if (is_stopping_ || !node_ids) {
-                return;
-            }
-            lock.unlock();
-            auto found = query(*node_ids);
-            lock.lock();
-            if (found) {
-                found->ports.merge(answer_.ports);
-                answer_ = std::move(*found);
-            }
-        }
-    }
+    using answer = link_monitor::answer;
 
-    // Without node ids, ends the thread.
-    void wake(std::optional<std::vector<std::uint32_t>> node_ids) {
-        const std::lock_guard lock(mutex_);
-        is_stopping_ = !node_ids;
-        asked_ = std::move(node_ids);
-        changed_.notify_one();
-    }
-
-    answer latest() {
-        const std::lock_guard lock(mutex_);
-        return answer_;
-    }
-
-  private:
     // nullopt if Corosync is too busy to answer.
     std::optional<answer> query(const std::vector<std::uint32_t>& node_ids) {
         if (!is_connected_) {
@@ -69,6 +47,7 @@ class link_monitor::worker {
         return answer{*report, new_ports(*report), false, count_votes()};
     }
 
+  private:
     // cmap may not answer during a sync phase, so it is read only when a link has been added.
     std::set<std::uint16_t> new_ports(const corosync::link_report& report) {
         link_set enabled = 0;
@@ -119,7 +98,6 @@ class link_monitor::worker {
         loop_.poll();  // frees the handlers that close() has cancelled
     }
 
-    // Used only by the thread.
     boost::asio::io_context loop_;
     corosync::cmap map_{loop_, {}};
     corosync::cfg links_{loop_, {}};
@@ -127,24 +105,90 @@ class link_monitor::worker {
     bool is_connected_ = false;
     bool has_votes_ = false;
     link_set ports_of_ = 0;  // the links whose ports have been read
-
-    std::mutex mutex_;  // guards the members below; never held during a call to Corosync
-    std::condition_variable changed_;
-    std::optional<std::vector<std::uint32_t>> asked_;
-    bool is_stopping_ = false;
-    answer answer_;
 };
 
-link_monitor::link_monitor() : worker_(std::make_shared<worker>()) {
-    std::thread([shared = worker_] { shared->run(); }).detach();
-}
+}  // namespace
 
-link_monitor::~link_monitor() { worker_->wake(std::nullopt); }
+// What the monitor shares with its threads, which may outlive it.
+class link_monitor::exchange : public std::enable_shared_from_this<exchange> {
+  public:
+    void ask(std::vector<std::uint32_t> node_ids) {
+        const std::lock_guard lock(mutex_);
+        // A thread that never had an answer waits for a Corosync that hangs, and so would the next.
+        const bool is_held_up = has_answered_ && ++unanswered_ > unanswered_most;
+        if (threads_ == 0 || (is_held_up && threads_ < threads_most)) {
+            start_thread();
+        }
+        asked_ = std::move(node_ids);
+        changed_.notify_all();
+    }
+
+    void stop() {
+        const std::lock_guard lock(mutex_);
+        ++turn_;
+        changed_.notify_all();
+    }
+
+    answer latest() {
+        const std::lock_guard lock(mutex_);
+        return answer_;
+    }
+
+  private:
+    void start_thread() {
+        try {
+            std::thread([self = shared_from_this(), turn = turn_ + 1] {
+                self->run(turn);
+            }).detach();
+        } catch (const std::system_error&) {
+            return;  // the ring must go on; the next ask() tries again
+        }
+        ++turn_;
+        ++threads_;
+        has_answered_ = false;
+    }
+
+    void run(std::uint64_t turn) {
+        corosync_client client;  // closed after the mutex is released
+        std::unique_lock lock(mutex_);
+        while (true) {
+            changed_.wait(lock, [&] { return asked_ || turn != turn_; });
+            if (turn != turn_ || !asked_) {
+                --threads_;
+                return;
+            }
+            const auto node_ids = std::move(*asked_);
+            asked_.reset();
+            lock.unlock();
+            auto found = client.query(node_ids);
+            lock.lock();
+            if (found && turn == turn_) {
+                found->ports.merge(answer_.ports);
+                answer_ = std::move(*found);
+                has_answered_ = true;
+                unanswered_ = 0;
+            }
+        }
+    }
+
+    std::mutex mutex_;  // guards all members; never held during a call to Corosync
+    std::condition_variable changed_;
+    std::optional<std::vector<std::uint32_t>> asked_;
+    answer answer_;
+    std::uint64_t turn_ = 0;  // of the thread that is to answer; the others end
+    unsigned threads_ = 0;
+    bool has_answered_ = false;  // that thread, at least once
+    unsigned unanswered_ = 0;    // calls of ask() since then
+};
+
+link_monitor::link_monitor() : exchange_(std::make_shared<exchange>()) {}
+
+link_monitor::~link_monitor() { exchange_->stop(); }
 
 void link_monitor::ask(std::vector<std::uint32_t> other_node_ids) {
-    worker_->wake(std::move(other_node_ids));
+    exchange_->ask(std::move(other_node_ids));
 }
 
-link_monitor::answer link_monitor::latest() const { return worker_->latest(); }
+link_monitor::answer link_monitor::latest() const { return exchange_->latest(); }
 
 }  // namespace diskhb::ringd

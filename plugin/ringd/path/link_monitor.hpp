@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Asks Corosync for the states and ports of knet's links, and for the votes. Its library has no
 // timeouts, so a thread makes the calls, and the caller uses the latest answer. Thread-safe.
+//
+// In a sync phase, which a faulty network can make endless, Corosync answers only on connections
+// that are younger than the phase. So a thread that waits is replaced by one that connects again.
 #pragma once
 
 #include <cstdint>
@@ -28,12 +31,12 @@ class link_monitor {
 
     // Requests a new answer; never blocks.
     void ask(std::vector<std::uint32_t> other_node_ids);
-    // `links` is empty if Corosync does not run. One that is busy or hangs keeps its last answer.
+    // `links` is empty if Corosync does not run. One that hangs keeps its last answer.
     answer latest() const;
 
   private:
-    class worker;
-    std::shared_ptr<worker> worker_;
+    class exchange;
+    std::shared_ptr<exchange> exchange_;
 };
 
 }  // namespace diskhb::ringd
