@@ -115,7 +115,7 @@ class link_monitor::exchange : public std::enable_shared_from_this<exchange> {
     void ask(std::vector<std::uint32_t> node_ids) {
         const std::lock_guard lock(mutex_);
         // A thread that never had an answer waits for a Corosync that hangs, and so would the next.
-        const bool is_held_up = has_answered_ && ++unanswered_ > unanswered_most;
+        const bool is_held_up = unanswered_ && ++*unanswered_ > unanswered_most;
         if (threads_ == 0 || (is_held_up && threads_ < threads_most)) {
             start_thread();
         }
@@ -145,7 +145,7 @@ class link_monitor::exchange : public std::enable_shared_from_this<exchange> {
         }
         ++turn_;
         ++threads_;
-        has_answered_ = false;
+        unanswered_.reset();
     }
 
     void run(std::uint64_t turn) {
@@ -165,7 +165,6 @@ class link_monitor::exchange : public std::enable_shared_from_this<exchange> {
             if (found && turn == turn_) {
                 found->ports.merge(answer_.ports);
                 answer_ = std::move(*found);
-                has_answered_ = true;
                 unanswered_ = 0;
             }
         }
@@ -177,8 +176,7 @@ class link_monitor::exchange : public std::enable_shared_from_this<exchange> {
     answer answer_;
     std::uint64_t turn_ = 0;  // of the thread that is to answer; the others end
     unsigned threads_ = 0;
-    bool has_answered_ = false;  // that thread, at least once
-    unsigned unanswered_ = 0;    // calls of ask() since then
+    std::optional<unsigned> unanswered_;  // calls of ask() since that thread last answered, if ever
 };
 
 link_monitor::link_monitor() : exchange_(std::make_shared<exchange>()) {}
