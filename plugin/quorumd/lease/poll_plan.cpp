@@ -13,13 +13,19 @@ poll_actions poll_plan::step(const poll_input& input, std::uint64_t now_ns) {
     std::visit([&](const auto& what) { take(what, now_ns); }, input);
     poll_actions actions;
     actions.wake_ns = next_change_ns(now_ns);
-    if (const std::optional<poll_request> request = wanted(now_ns)) {
+    const bool waits = waits_for_token(now_ns);
+    if (const std::optional<poll_request> request = waits ? standing_no_ : wanted(now_ns)) {
         const std::uint64_t due = due_ns(*request);
         if (due <= now_ns) {
             actions.poll = request;
         } else {
             actions.wake_ns = std::min(actions.wake_ns, due);
         }
+    }
+    if (waits) {
+        waits_for_orders_ = is_announced_;  // a lease that says "yes" knows of the announcement
+        actions.needs_token = marker_due_ns_ <= now_ns;
+        actions.wake_ns = std::min(actions.wake_ns, marker_due_ns_);
     }
     return actions;
 }
@@ -31,6 +37,7 @@ void poll_plan::take(const ring_was_seen& seen, std::uint64_t now_ns) {
     }
     if (seen.ring != ring_) {
         ring_ = seen.ring;
+        standing_no_.reset();
         // Corosync's clients keep their old quorum until a sync phase ends. If each membership had
         // its own deadline, a series of short ones would let that quorum last without limit.
         ring_since_ns_ = seen.interrupts_sync ? ring_since_ns_ : now_ns;
@@ -39,12 +46,28 @@ void poll_plan::take(const ring_was_seen& seen, std::uint64_t now_ns) {
 
 void poll_plan::take(const poll_was_answered& answer, std::uint64_t now_ns) {
     last_ = {answer.request, answer.issued_ns, answer.was_accepted, now_ns};
+    if (answer.was_accepted) {
+        standing_no_ = answer.request.cast_vote ? std::nullopt : std::optional(answer.request);
+    }
     // Corosync delivers no marker while its sync phase waits, so the plan must not wait for the
     // lease while the lease is waiting for the announcement.
     if (answer.was_accepted && answer.request.generation) {
         is_announced_ = is_announced_ || answer.request.cast_vote;
         waits_for_orders_ = is_announced_;
     }
+}
+
+// A sign of the token is worth nothing to a later "yes".
+void poll_plan::take(const token_was_seen&, std::uint64_t now_ns) {
+    if (waits_for_token(now_ns)) {
+        standing_no_.reset();
+        marker_due_ns_ = 0;
+    }
+}
+
+bool poll_plan::waits_for_token(std::uint64_t now_ns) const {
+    const std::optional<poll_request> request = wanted(now_ns);
+    return standing_no_ && request && request->cast_vote;
 }
 
 // The poll to send in the current state; nullopt if votequorum should not be polled yet.

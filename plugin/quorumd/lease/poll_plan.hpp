@@ -11,6 +11,10 @@
 // Other nodes learn of a device only from its polls. A device that is not alive yet is therefore
 // announced: it polls without the vote until the first order. The first vote waits for
 // is_announced() (doc/design/quorum.md, "The same volumes on every node").
+//
+// A change from "no" to "yes" makes votequorum send a message. While the token is lost, totem keeps
+// that message until after the next sync phase, and votequorum counts it in the new membership. So
+// the change waits for a sign of the token.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +27,7 @@ namespace diskhb::quorumd {
 
 struct poll_plan_options {
     std::uint64_t interval_ns = 0;  // time between polls: half of quorum.device.timeout
-    std::uint64_t retry_ns = 0;     // delay before retrying a rejected poll
+    std::uint64_t retry_ns = 0;     // delay before retrying a rejected poll, or a marker
     std::uint64_t answer_ns = 0;    // how long to wait for the lease to decide in a new membership
 };
 
@@ -55,11 +59,17 @@ struct poll_was_delivered {};
 // votequorum's flag shows no vote, although it has accepted our "yes": a message with earlier
 // flags, which waited for the token, has arrived after the poll.
 struct vote_was_undone {};
-using poll_input = std::variant<time_has_passed, vote_order, ring_was_seen, poll_was_answered,
-                                poll_was_delivered, vote_was_undone>;
+// A marker has just come back, or a sync phase is on: its messages do not outlast it.
+struct token_was_seen {};
+// The marker that needs_token asks for was sent, or refused.
+struct token_was_sought {};
+using poll_input =
+    std::variant<time_has_passed, vote_order, ring_was_seen, poll_was_answered, poll_was_delivered,
+                 vote_was_undone, token_was_seen, token_was_sought>;
 
 struct poll_actions {
     std::optional<poll_request> poll;  // the poll to send now; repeated until poll_was_answered
+    bool needs_token = false;          // send a marker now; repeated until token_was_sought
     std::uint64_t wake_ns = 0;         // call step() again no later than this
 };
 
@@ -93,6 +103,11 @@ class poll_plan {
     void take(const poll_was_answered& answer, std::uint64_t now_ns);
     void take(const poll_was_delivered&, std::uint64_t) { is_announced_ = true; }
     void take(const vote_was_undone&, std::uint64_t) { last_.reset(); }
+    void take(const token_was_seen&, std::uint64_t now_ns);
+    void take(const token_was_sought&, std::uint64_t now_ns) {
+        marker_due_ns_ = now_ns + options_.retry_ns;
+    }
+    bool waits_for_token(std::uint64_t now_ns) const;
     std::optional<poll_request> wanted(std::uint64_t now_ns) const;
     std::uint64_t patience_end_ns() const;
     std::uint64_t due_ns(const poll_request& request) const;
@@ -104,6 +119,8 @@ class poll_plan {
     // Since when Corosync's clients have been waiting for a sync phase.
     std::uint64_t ring_since_ns_ = 0;
     std::optional<past_poll> last_;
+    std::optional<poll_request> standing_no_;  // the last accepted poll in ring_, if it was a "no"
+    std::uint64_t marker_due_ns_ = 0;
     bool is_announced_ = false;
     bool waits_for_orders_ = false;
 };

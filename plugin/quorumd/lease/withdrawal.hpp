@@ -23,6 +23,9 @@
 
 namespace diskhb::quorumd {
 
+// The number of a marker that proves no withdrawal; those of `withdrawal` start at 1.
+inline constexpr std::uint64_t plain_marker = 0;
+
 struct withdrawal_options {
     std::uint64_t retry_ns = 0;  // delay before retrying a marker message that Corosync rejected
     // Delay before resending a marker, since Corosync may drop a marker when its sync phase begins.

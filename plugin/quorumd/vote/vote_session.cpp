@@ -8,6 +8,7 @@
 #include <cstring>
 #include <utility>
 
+#include "plugin/quorumd/lease/withdrawal.hpp"
 #include "plugin/quorumd/vote/settings_watch.hpp"
 
 namespace diskhb::quorumd {
@@ -24,8 +25,6 @@ constexpr std::uint64_t partial_for_ns = 3'000'000'000;
 // Every diskhb-quorumd in the cluster joins this group, and receives the marker messages
 // (withdrawal.hpp) from all the others.
 constexpr const char* marker_group = "diskhb-quorumd";
-// Sent before the registration; the markers of `withdrawal` start at 1.
-constexpr std::uint64_t first_marker = 0;
 constexpr const char* lost_text = "Corosync has stopped or closed the connection";
 
 bool is(const error_code& error, cs_error_t value) { return error == to_error(value); }
@@ -193,7 +192,7 @@ std::optional<session_failure> vote_session::wait_for_members() {
 // Our marker must also have come back, because the messages with which an earlier daemon
 // unregistered may still wait for the token. After our registration they would wipe its name.
 std::optional<session_failure> vote_session::wait_for_sync() {
-    const error_code error = send_marker(first_marker);
+    const error_code error = send_marker(plain_marker);
     if (is(error, CS_ERR_TRY_AGAIN)) {
         return session_failure{"Corosync is synchronizing its services", true, true};
     }
@@ -328,9 +327,8 @@ void vote_session::handle_message(std::span<const std::byte> message) {
     std::array<std::uint64_t, 2> marker{};
     if (message.size() == sizeof marker) {
         std::memcpy(marker.data(), message.data(), sizeof marker);
-        if (marker[0] == marker_key_ && marker[1] == first_marker) {
+        if (marker[0] == marker_key_) {
             is_queue_empty_ = true;
-        } else if (marker[0] == marker_key_) {
             on_marker_(marker[1]);
         }
     }
@@ -345,7 +343,7 @@ void vote_session::try_to_unregister() {
     if (ring_.known()) {
         poll(ring_, false);
     }
-    if (!is(send_marker(first_marker), CS_ERR_TRY_AGAIN)) {
+    if (!is(send_marker(plain_marker), CS_ERR_TRY_AGAIN)) {
         is_registered_ = false;
         // If this fails, the device loses its vote after quorum.device.timeout.
         meter_.measure([&] { return votequorum_.unregister_device(options_.device_name); });

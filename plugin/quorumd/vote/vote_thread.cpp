@@ -462,6 +462,11 @@ void vote_thread::worker::drive(const poll_input& input) {
     }
     if (actions.poll) {
         poll(*actions.poll);
+    } else if (actions.needs_token && is_in_sync_) {
+        drive(token_was_seen{});
+    } else if (actions.needs_token) {
+        (void)session_.send_marker(plain_marker);  // the plan asks again
+        drive(token_was_sought{});
     } else {
         arm(actions.wake_ns);
     }
@@ -496,6 +501,7 @@ void vote_thread::worker::poll(const poll_request& request) {
 }
 
 void vote_thread::worker::handle_marker(std::uint64_t number) {
+    drive(token_was_seen{});
     if (!session_.is_registered()) {
         return;
     }

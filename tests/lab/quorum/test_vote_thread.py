@@ -205,6 +205,26 @@ def token_lost(lab, report, probe):
     report.check(withdrawn["t_ms"] - accepted["t_ms"] < WITHDRAWAL_MS, "that is too long")
 
 
+def late_yes(lab, report, probe):
+    node, other = lab.nodes
+    probe.wait("withdrawn", probe.accept("no"))
+    report.step("a yes is ordered while the token is lost, and a no in the next membership")
+    other.send_signal("corosync", signal.SIGSTOP)
+    time.sleep(0.3)
+    begin = probe.say("yes 60000")
+    ring = probe.wait("ring", begin, members=[1])
+    after = probe.accept("no")
+    probe.wait("withdrawn", after, generation=probe.find("ordered", after)["generation"])
+    probe.wait("quorum", begin, ring=ring["ring"], quorate=False)
+    other.send_signal("corosync", signal.SIGCONT)
+    whole = probe.wait("ring", begin, 30, members=[1, 2])
+    probe.accept("no")
+    probe.wait("quorum", begin, ring=whole["ring"])
+    report.check_law(probe.find("quorum", begin, ring=ring["ring"], quorate=True) is None,
+                     "the vote for the former membership has counted in the next")
+    wait_until(node.is_quorate, 10, "the nodes to be together again")
+
+
 def polls_go_on(report, probe):
     begin = probe.accept("yes 60000")
     before = probe.counters()["yes"]
@@ -280,11 +300,11 @@ def stop_in_sync(lab, report):
     node, other = lab.nodes
     probe = Probe(node)
     probe.wait("ring")
-    probe.wait("withdrawn", probe.accept("no"))
-    report.step("a yes waits for the token, and the probe stops in the next sync phase")
+    probe.accept("yes 60000")
+    report.step("a no waits for the token, and the probe stops in the next sync phase")
     other.send_signal("corosync", signal.SIGSTOP)
     time.sleep(0.3)
-    begin = probe.accept("yes 60000")
+    begin = probe.accept("no")
     report.check(probe.wait("ring", begin, members=[1])["waiting"], "Corosync does not wait for the device")
     probe.stop()
     time.sleep(1.5 * TIMEOUT_MS / 1000)
@@ -327,6 +347,7 @@ def vote_thread(lab, report):
     probe = registration(lab, report)
     membership_changes(lab, report, probe)
     token_lost(lab, report, probe)
+    late_yes(lab, report, probe)
     polls_go_on(report, probe)
     corosync_hangs(lab, report, probe)
     stop(lab, report, probe)

@@ -160,7 +160,13 @@ void machine::step(const quorumd::lease_input& input, std::uint64_t local_ns) {
 void machine::drive(const quorumd::poll_input& input, std::uint64_t local_ns) {
     daemon& each = *daemon_;
     each.plan.step(each.order, local_ns);
-    const quorumd::poll_actions actions = each.plan.step(input, local_ns);
+    quorumd::poll_actions actions = each.plan.step(input, local_ns);
+    if (actions.needs_token && !actions.poll) {
+        if (!corosync_hangs_) {
+            corosync_.send_marker(quorumd::plain_marker, local_ns, rotation_ns());
+        }
+        actions = each.plan.step(quorumd::token_was_sought{}, local_ns);
+    }
     each.next_poll_ns = actions.wake_ns;
     if (actions.poll) {
         begin_call(*actions.poll, local_ns);
@@ -179,7 +185,12 @@ void machine::run_votes(std::uint64_t local_ns) {
     daemon& each = *daemon_;
     while (corosync_.has_returned_marker()) {
         const std::uint64_t number = corosync_.take_returned_marker();
+        each.token_seen_ns = local_ns;
+        drive(quorumd::token_was_seen{}, local_ns);
         follow_withdrawal(quorumd::marker_has_returned{number, corosync_.is_vote_set()}, local_ns);
+        if (each.call) {
+            return;
+        }
     }
     if (local_ns >= each.proof_wake_ns) {
         follow_withdrawal(quorumd::time_has_passed{}, local_ns);
@@ -199,6 +210,7 @@ void machine::run_votes(std::uint64_t local_ns) {
         tell_devices(local_ns);
     } else if (is_undone()) {
         each.is_voting = false;
+        each.token_seen_ns = local_ns;
         drive(quorumd::vote_was_undone{}, local_ns);
     } else if (local_ns >= each.devices_ns) {
         tell_devices(local_ns);
@@ -233,7 +245,8 @@ void machine::end_call(std::uint64_t local_ns) {
     const quorumd::poll_request request = *each.call;
     each.call.reset();
     const bool had_vote = has_vote();
-    const bool accepted = corosync_.poll(request.ring, request.cast_vote, local_ns, rotation_ns());
+    const bool accepted = corosync_.poll(request.ring, request.cast_vote, local_ns, rotation_ns(),
+                                         each.call_issued_ns != each.token_seen_ns);
     if (random_.chance(counted_early)) {
         corosync_.count_again();
     }
@@ -243,7 +256,7 @@ void machine::end_call(std::uint64_t local_ns) {
     }
     const quorumd::poll_was_answered answer{request, each.call_issued_ns, accepted};
     const quorumd::poll_actions next = each.plan.step(answer, local_ns);
-    each.next_poll_ns = next.poll ? local_ns : next.wake_ns;
+    each.next_poll_ns = next.poll || next.needs_token ? local_ns : next.wake_ns;
     if (accepted && request.generation) {
         each.inbox.push_back(quorumd::poll_was_accepted{*request.generation});
         each.wake_ns = local_ns;

@@ -207,6 +207,7 @@ class machine {
         quorumd::withdrawal proof;               // tracks whether the last withdrawal is in force
         std::uint64_t proof_wake_ns = never_ns;  // by the node's clock
         bool polls_again = false;                // `proof` has asked for another poll
+        std::uint64_t token_seen_ns = 0;         // when it last noticed a delivery
         std::optional<quorumd::poll_request> call;
         std::uint64_t call_issued_ns = 0;  // by the node's clock
         std::uint64_t call_ends_ns = 0;    // by the node's clock

@@ -29,10 +29,12 @@ class votequorum_stand_in {
 
     // Begins the sync phase of a new ring, which waits for the device if it is alive. The messages
     // of the previous ring are delivered first; the vote is counted when the phase ends. But totem
-    // holds back what waited for a lost token until that phase is over, so a "no" then undoes the
-    // answer. (The same for a "yes" is a stated limit, and is not simulated.)
+    // holds back what waited for a lost token until that phase is over, so such a message then
+    // undoes the answer. A "yes" does so only if it was polled blindly; the rest is a stated limit.
     void change_ring(const quorumd::membership_id& ring, std::uint64_t now_ns, bool drops_markers) {
         has_late_no_ = has_late_no_ || (!has_token_ && std::ranges::any_of(sent_, is_no));
+        has_late_yes_ =
+            has_late_yes_ || (!has_token_ && std::ranges::any_of(sent_, &message::is_blind_yes));
         has_token_ = true;
         if (drops_markers) {
             std::erase_if(sent_, [](const message& each) { return each.marker.has_value(); });
@@ -41,28 +43,34 @@ class votequorum_stand_in {
         ring_ = ring;
         is_waiting_ = is_alive_;
         has_late_no_ = has_late_no_ && is_waiting_;
+        has_late_yes_ = has_late_yes_ && is_waiting_;
         is_counted_ = false;
         if (is_alive_) {
             timer_ns_ = now_ns + sync_timeout_ns_;
         }
     }
     // Returns false if the poll is for another ring and is therefore refused. rotation_ns: time
-    // until the message of the poll is delivered, unless the token is lost.
+    // until the message of the poll is delivered, unless the token is lost. is_blind: the poll is
+    // not the answer to a message that has just been delivered.
     bool poll(const quorumd::membership_id& ring, bool casts, std::uint64_t now_ns,
-              std::uint64_t rotation_ns) {
+              std::uint64_t rotation_ns, bool is_blind) {
         if (ring != ring_) {
             return false;
         }
         const bool has_changed = !is_alive_ || is_cast_ != casts;
+        const bool is_blind_yes = is_blind && casts && is_alive_ && !is_waiting_ && !has_token_;
         is_alive_ = true;
         is_cast_ = casts;
         timer_ns_ = now_ns + timeout_ns_;
         if (has_changed) {
-            send_flags(now_ns + rotation_ns);
+            send({now_ns + rotation_ns, true, casts, std::nullopt, is_blind_yes});
         }
         if (is_waiting_) {
             is_waiting_ = false;
             is_counted_ = is_cast_;
+        }
+        if (std::exchange(has_late_yes_, false) && !casts) {
+            send({now_ns + rotation_ns, true, true, std::nullopt});
         }
         if (std::exchange(has_late_no_, false) && casts) {
             send({now_ns + rotation_ns, true, false, std::nullopt});
@@ -150,6 +158,7 @@ class votequorum_stand_in {
         bool is_alive = false;
         bool is_cast = false;
         std::optional<std::uint64_t> marker;  // if set, the message carries no flags
+        bool is_blind_yes = false;
     };
 
     static bool is_no(const message& each) noexcept { return !each.marker && !each.is_cast; }
@@ -184,6 +193,7 @@ class votequorum_stand_in {
     bool is_waiting_ = false;
     bool has_token_ = true;
     bool has_late_no_ = false;
+    bool has_late_yes_ = false;
     std::deque<message> sent_;
     std::deque<std::uint64_t> returned_;  // markers that the daemon has not read yet
     std::uint64_t timer_ns_ = never_ns;

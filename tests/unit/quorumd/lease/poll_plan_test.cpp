@@ -97,9 +97,37 @@ TEST_F(poll_plan_test, polls_a_new_order_at_once) {
     join();
     EXPECT_EQ(at(1001, order(1, first_ring, vote_state::no)).poll, no(first_ring, 1));
     answer(no(first_ring, 1));
-    EXPECT_EQ(at(1002, order(2, first_ring, vote_state::yes, 4000)).poll, yes(first_ring, 2));
+    EXPECT_TRUE(at(1002, order(2, first_ring, vote_state::yes, 4000)).needs_token);
+    EXPECT_EQ(at(1002, token_was_seen{}).poll, yes(first_ring, 2));
     answer(yes(first_ring, 2));
     EXPECT_EQ(at(1003, order(3, first_ring, vote_state::no)).poll, no(first_ring, 3));
+}
+
+TEST_F(poll_plan_test, begins_no_vote_while_the_token_is_lost) {
+    join();
+    at(1001, order(1, first_ring, vote_state::no));
+    answer(no(first_ring, 1));
+    at(1002, token_was_seen{});
+    const poll_actions waiting = at(2000, order(2, first_ring, vote_state::yes, 9000));
+    EXPECT_FALSE(waiting.poll);
+    EXPECT_TRUE(waiting.needs_token);
+    EXPECT_EQ(at(2000, token_was_sought{}).wake_ns, 2000 + retry_ns);
+    EXPECT_FALSE(at(2000 + retry_ns - 1).needs_token);
+    EXPECT_TRUE(at(2000 + retry_ns).needs_token);
+    EXPECT_EQ(at(1001 + interval_ns).poll, no(first_ring, 1));  // the device stays alive
+    answer(no(first_ring, 1));
+    const poll_actions expired = at(9000, token_was_seen{});
+    EXPECT_EQ(expired.poll, withdrawal(first_ring));
+    EXPECT_FALSE(expired.needs_token);
+}
+
+TEST_F(poll_plan_test, answers_a_sync_phase_without_waiting_for_the_token) {
+    at(1000, ring_was_seen{first_ring, false, false});
+    answer(withdrawal(first_ring));
+    at(1001, poll_was_delivered{});
+    EXPECT_FALSE(at(1002, order(1, first_ring, vote_state::yes, 9000)).poll);
+    EXPECT_FALSE(at(1003, ring_was_seen{second_ring}).poll);
+    EXPECT_EQ(at(1004, order(2, second_ring, vote_state::yes, 9000)).poll, yes(second_ring, 2));
 }
 
 TEST_F(poll_plan_test, repeats_a_vote_at_once_that_votequorum_has_undone) {
@@ -183,7 +211,8 @@ TEST_F(poll_plan_test, a_renewal_after_a_withdrawal_votes_again) {
     answer(yes(first_ring, 1));
     at(3000);
     answer(withdrawal(first_ring));
-    EXPECT_EQ(at(3001, order(1, first_ring, vote_state::yes, 4000)).poll, yes(first_ring, 1));
+    at(3001, order(1, first_ring, vote_state::yes, 4000));
+    EXPECT_EQ(at(3002, token_was_seen{}).poll, yes(first_ring, 1));
 }
 
 TEST_F(poll_plan_test, a_vote_polled_again_keeps_its_expiry) {
@@ -225,7 +254,8 @@ TEST_F(poll_plan_test, follows_the_lease_again_after_an_earlier_vote_has_expired
     at(5000, ring_was_seen{second_ring});
     EXPECT_EQ(at(6000).poll, withdrawal(second_ring));
     answer(withdrawal(second_ring));
-    EXPECT_EQ(at(7000, order(2, second_ring, vote_state::yes, 9000)).poll, yes(second_ring, 2));
+    at(7000, order(2, second_ring, vote_state::yes, 9000));
+    EXPECT_EQ(at(7001, token_was_seen{}).poll, yes(second_ring, 2));
 }
 
 TEST_F(poll_plan_test, never_polls_for_a_previous_membership) {
@@ -277,8 +307,11 @@ TEST_F(poll_plan_test, random_inputs_never_make_it_vote_wrongly) {
                 ring.node_id = 1;
                 ring.sequence += 4;
                 input = ring_was_seen{ring};
+            } else if (draw(2) == 0) {
+                input = token_was_seen{};
             }
-            const poll_actions actions = plan.step(input, now_ns);
+            plan.step(input, now_ns);
+            const poll_actions actions = plan.step(token_was_sought{}, now_ns);
             if (!actions.poll) {
                 ASSERT_TRUE(actions.wake_ns > now_ns);
                 continue;
