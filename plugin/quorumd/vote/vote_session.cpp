@@ -244,6 +244,10 @@ std::optional<session_failure> vote_session::register_device() {
     return std::nullopt;
 }
 
+error_code vote_session::register_again() {
+    return meter_.measure([&] { return votequorum_.register_device(options_.device_name); });
+}
+
 error_code vote_session::poll(const membership_id& ring, bool cast_vote) {
     return meter_.measure([&] {
         return votequorum_.poll_device(options_.device_name, cast_vote,

@@ -74,6 +74,9 @@ class vote_session {
     std::optional<session_failure> open();
     bool is_registered() const noexcept { return is_registered_; }
 
+    // For a device that votequorum no longer knows. Blocks until its message has been delivered,
+    // and must not be called in a sync phase: see wait_for_members().
+    corosync::error_code register_again();
     corosync::error_code poll(const membership_id& ring, bool cast_vote);
     result<quorum_news> news();
     // Sends a message to ourselves, which goes around the token ring after all polls answered so

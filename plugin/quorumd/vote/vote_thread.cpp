@@ -153,6 +153,7 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     void poll(const poll_request& request);
     void count(const poll_request& request, bool was_accepted);
     void handle_marker(std::uint64_t number);
+    void register_again();
     void follow_withdrawal(const withdrawal_input& input);
     void wait_for_marker(std::uint64_t wake_ns);
     void arm(std::uint64_t wake_ns);
@@ -187,7 +188,8 @@ class vote_thread::worker : public std::enable_shared_from_this<worker> {
     // A sync phase has waited for our poll, and its quorum notification has not come yet
     // (votequorum_sync_activate).
     bool is_in_sync_ = false;
-    bool is_voting_ = false;  // whether the last accepted poll included the vote
+    bool is_voting_ = false;       // whether the last accepted poll included the vote
+    bool is_device_lost_ = false;  // the last poll found no device
     bool has_reported_wait_ = false;
 
     std::thread thread_;  // used only by start() and stop()
@@ -475,8 +477,13 @@ void vote_thread::worker::drive(const poll_input& input) {
 void vote_thread::worker::poll(const poll_request& request) {
     const std::uint64_t issued_ns = clock_->now_ns();
     const error_code error = session_.poll(request.ring, request.cast_vote);
-    const bool was_refused =
-        error == to_error(CS_ERR_MESSAGE_ERROR) || error == to_error(CS_ERR_TRY_AGAIN);
+    // An earlier daemon's unregistration may have waited for the token until now.
+    is_device_lost_ = error == to_error(CS_ERR_NOT_EXIST);
+    if (is_device_lost_) {
+        (void)session_.send_marker(plain_marker);  // the next poll tries again
+    }
+    const bool was_refused = is_device_lost_ || error == to_error(CS_ERR_MESSAGE_ERROR) ||
+                             error == to_error(CS_ERR_TRY_AGAIN);
     if (error && !was_refused) {
         fail(fmt::format("votequorum rejected the quorum device's poll: {}", error.message()));
         return;
@@ -501,6 +508,9 @@ void vote_thread::worker::poll(const poll_request& request) {
 }
 
 void vote_thread::worker::handle_marker(std::uint64_t number) {
+    if (std::exchange(is_device_lost_, false) && session_.is_registered()) {
+        register_again();
+    }
     drive(token_was_seen{});
     if (!session_.is_registered()) {
         return;
@@ -509,6 +519,17 @@ void vote_thread::worker::handle_marker(std::uint64_t number) {
     if (const result<quorum_news> news = session_.news()) {
         follow_withdrawal(marker_has_returned{number, news->has_device_vote});
     }
+}
+
+// Call when a marker has come back: the token passes, and no sync phase is on.
+void vote_thread::worker::register_again() {
+    const error_code error = session_.register_again();
+    if (error && error != to_error(CS_ERR_TRY_AGAIN)) {
+        fail(fmt::format("cannot register the quorum device '{}' again: {}", options_.device_name,
+                         error.message()));
+        return;
+    }
+    plan_.step(vote_was_undone{}, clock_->now_ns());
 }
 
 void vote_thread::worker::follow_withdrawal(const withdrawal_input& input) {

@@ -133,6 +133,21 @@ def registration(lab, report):
     return probe
 
 
+def device_lost(lab, report, probe):
+    node = lab.nodes[0]
+    report.step("the device is unregistered under the probe, as by a late message of an earlier daemon")
+    for order, wanted in (("no", "A,NV"), ("yes 60000", "A,V")):
+        probe.accept(order)
+        earlier = Probe(node)
+        earlier.wait("ring")
+        begin = len(probe.events)
+        earlier.stop()
+        wait_until(lambda: flags(node).startswith(wanted) or probe.find("failure", begin), 10,
+                   "the probe to register again", 0.05)
+        report.check(probe.find("failure", begin) is None, "the probe has given up its lost device")
+    report.check(probe.counters()["refused"] >= 2, "the device was never lost")
+
+
 def membership_changes(lab, report, probe):
     node, other = lab.nodes
     begin = len(probe.events)
@@ -345,6 +360,7 @@ def corosync_ends(lab, report):
 
 def vote_thread(lab, report):
     probe = registration(lab, report)
+    device_lost(lab, report, probe)
     membership_changes(lab, report, probe)
     token_lost(lab, report, probe)
     late_yes(lab, report, probe)
