@@ -22,8 +22,11 @@ rm -rf /run/diskhb/* /dev/shm/*
 
 
 def is_stopped(child):
-    with open(f"/proc/{child.pid}/stat", encoding="ascii", errors="replace") as file:
-        return file.read().rpartition(")")[2].split()[0] == "T"
+    try:
+        with open(f"/proc/{child.pid}/stat", encoding="ascii", errors="replace") as file:
+            return file.read().rpartition(")")[2].split()[0] == "T"
+    except (FileNotFoundError, ProcessLookupError):  # another event has killed it
+        return False
 
 
 async def has_ended(children, timeout_s):
