@@ -320,7 +320,11 @@ class planner {
             plan_.price.push_back(
                 fmt::format("Quorum needs {} of {} votes, and the disk has {} (before: {} of {}).",
                             all / 2 + 1, all, quorum.device.votes, before, nodes));
-            if (quorum.how == quorumd::mode::last_man_standing) {
+            if (input_.conf.find("quorum.wait_for_all") == "1") {
+                plan_.price.emplace_back(
+                    "With wait_for_all, a node that boots or loses quorum for a moment waits for "
+                    "all nodes and the disk. To avoid that, remove the key and restart Corosync.");
+            } else if (quorum.how == quorumd::mode::last_man_standing) {
                 plan_.price.emplace_back(
                     "One node is quorate with the disk, even at boot; without it, only all are.");
             }
