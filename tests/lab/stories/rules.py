@@ -13,6 +13,7 @@ LIMITS = {
     "stands still": "quorum.md: a frozen Corosync or diskhb-quorumd leaves the last report of quorum in place",
     "sync phase": "quorum.md: clients keep their last report of quorum until a sync phase ends",
     "one fault at a time": "quorum.md: only through a single fault does a majority keep its quorum without a gap",
+    "wait_for_all": "diskhb-quorumd(8): with this key in corosync.conf, a node that has lost quorum waits for all nodes",
     "no relay": "faulty-network.md: Corosync keeps forming memberships if the network joins only some pairs, and the ring not the others",
     "faulty network": "faulty-network.md: without avoid_faulty_network and a good ring, Corosync uses a network that half works",
     "unsteady ring": "faulty-network.md: a ring that has stalled again stands back for four times as long",
@@ -104,6 +105,11 @@ class Facts:
     def is_quorate(self, node):
         return all(state["quorate"] for state in self.states(node))
 
+    def waits_for_all(self, node):
+        """Whether the node has the vote, and lacks only the other nodes."""
+        state = self.states(node)[-1]
+        return limit("wait_for_all", self.shape.get("wait_for_all") and state["votes"] and state["members"] != self.nodes)
+
     def is_joined(self, one, other):
         """Whether two nodes had a healthy network or a healthy ring all the time."""
         links = [self.of_link(link, one, other) for link in range(self.shape["networks"])]
@@ -190,12 +196,13 @@ def never_worse(facts):
             if not facts.is_steady(node) and not has_met:
                 yield NEVER_WORSE, f"n{node} has no steady membership that delivers messages"
             elif not facts.is_quorate(node) and not (facts.shape["disk"] and not facts.is_full(facts.states(node)[-1]["members"]) and (
-                    lacks_vote or limit("no volume, no vote", not facts.can_vote(node) or voters <= rivals))):
+                    lacks_vote or facts.waits_for_all(node) or limit("no volume, no vote", not facts.can_vote(node) or voters <= rivals))):
                 yield NEVER_WORSE, f"n{node} is not quorate in {facts.states(node)[-1]['members']}"
     is_clean = all(facts.network(*pair) == "ok" for side in facts.sides() for pair in combinations(side, 2)) and not any(
         fault["how"] == "shaky" for fault in facts.faults)
     able = [node for side in facts.sides() for node in side if facts.can_vote(node)]
-    if is_clean and able and not lacks_vote and (facts.shape["mode"] == "last-man-standing" or len(facts.nodes) == 2) and not any(map(facts.is_quorate, facts.live)):
+    if is_clean and able and not lacks_vote and (facts.shape["mode"] == "last-man-standing" or len(facts.nodes) == 2) and not any(
+            facts.is_quorate(node) or facts.waits_for_all(node) for node in facts.live):
         yield NEVER_WORSE if len(facts.nodes) == 2 else BETTER, f"no node is quorate, although {able} can vote"
     rings = {tuple(facts.states(node)[-1]["members"]) for node in facts.live if facts.states(node)[-1]["quorate"]}
     if is_clean and len(rings) > 1 and not facts.shape["two_node"]:

@@ -70,6 +70,13 @@ class Rules(unittest.TestCase):
         self.check([rules.NEVER_WORSE, rules.BETTER], [], death, NO_QUORUM, disk=["disk0"])
         self.check([], [], death + [fault("volume", node, name="disk0") for node in (2, 3)], NO_QUORUM, disk=["disk0"])
 
+    def test_wait_for_all_excuses_only_nodes_that_have_the_vote(self):
+        death = [fault("corosync", 1)]
+        voting = {node: [{**states[0], "votes": node > 1}] for node, states in NO_QUORUM.items()}
+        self.check([rules.NEVER_WORSE, rules.BETTER], [], death, voting, disk=["disk0"])
+        self.check([], [], death, voting, disk=["disk0"], wait_for_all=True)
+        self.check([rules.NEVER_WORSE, rules.BETTER], [], death, NO_QUORUM, disk=["disk0"], wait_for_all=True)
+
     def test_a_single_fault_costs_no_quorum_for_a_moment(self):
         gap = {node: states + [state(109, [2, 3])] * (node > 1) for node, states in NO_QUORUM.items()}
         self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], gap, [{"kind": "death", "nodes": [1], "from": 100, "to": OPEN}], disk=["disk0"])
