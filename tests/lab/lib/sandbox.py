@@ -50,13 +50,18 @@ def start_time(pid):
         return None
 
 
-def is_running(pid):
-    """Whether a process exists and is not a zombie."""
+def process_state(pid):
+    """The state's letter in proc_pid_stat(5); that of a dead process if there is none."""
     try:
         with open(f"/proc/{pid}/stat", encoding="ascii", errors="replace") as file:
-            return file.read().rsplit(")", 1)[1].split()[0] not in "ZX"
+            return file.read().rsplit(")", 1)[1].split()[0]
     except (OSError, IndexError):
-        return False
+        return "X"
+
+
+def is_running(pid):
+    """Whether a process exists and is not a zombie."""
+    return process_state(pid) not in "ZX"
 
 
 def _processes():

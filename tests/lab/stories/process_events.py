@@ -5,6 +5,7 @@ import signal
 import sys
 import time
 
+from sandbox import process_state
 from story import UNITS
 from units import STOP_S, until
 from volume_events import abort_requests
@@ -19,14 +20,6 @@ for family in -4 -6; do
 done
 rm -rf /run/diskhb/* /dev/shm/*
 """
-
-
-def is_stopped(child):
-    try:
-        with open(f"/proc/{child.pid}/stat", encoding="ascii", errors="replace") as file:
-            return file.read().rpartition(")")[2].split()[0] == "T"
-    except (FileNotFoundError, ProcessLookupError):  # another event has killed it
-        return False
 
 
 async def has_ended(children, timeout_s):
@@ -73,7 +66,7 @@ async def freeze(name, stage, scene):
         host.freezes.add(scene)
     for unit in units:
         unit.freeze(scene)
-    is_seen = await until(lambda: any(unit.child and is_stopped(unit.child) for unit in units), 1)
+    is_seen = await until(lambda: any(unit.child and process_state(unit.child.pid) == "T" for unit in units), 1)
     await scene.lasts()
     for host in hosts:
         host.freezes.discard(scene)
