@@ -46,7 +46,8 @@ startup_wait::actions startup_wait::step(const std::optional<attempt_result>& fi
         if (now - attempt_begun_ < ready_after) {
             next.wake = attempt_begun_ + ready_after;
         } else if (waits_for_.empty()) {
-            wait("the host names in corosync.conf have not been resolved yet", next);
+            wait("slow start; perhaps the host names in corosync.conf have not been resolved yet",
+                 next);
         }
         return next;
     }
