@@ -14,6 +14,7 @@ import law
 from fault_lab import reference_build
 from scenario import LOGS
 from story import KINDS, describe, draw
+from story_file import story_of
 from story_lab import REFERENCE
 from trial import BROKEN, LAW, OVERLOADED, PASSED, VIOLATED, Trials
 
@@ -54,9 +55,8 @@ def stories_of(parser, arguments):
         parser.error("--replay and --seed both name a story; use one of them")
     path = arguments.replay / "story.json" if arguments.replay.is_dir() else arguments.replay
     try:
-        story = json.loads(path.read_text())
-        describe(story)
-    except (OSError, ValueError, KeyError, TypeError) as error:
+        story = story_of(path.read_text())
+    except (OSError, ValueError) as error:
         parser.error(f"{path} is no story ({error}); name the folder that a failure has printed")
     return itertools.islice(itertools.repeat(story), count)
 

@@ -11,6 +11,7 @@ import story
 from overload import starved_shares
 from play import EVENTS
 from record import OPEN, Receiver
+from story_file import story_of
 from trial import shrunk
 
 NOW = 200
@@ -120,8 +121,19 @@ class Seeds(unittest.TestCase):
     def test_a_story_is_plain_data_of_the_stated_size(self):
         for seed in range(1000):
             drawn = story.draw(seed)
-            self.assertEqual(json.loads(json.dumps(drawn)), story.draw(seed))
+            self.assertEqual(story_of(json.dumps(drawn)), story.draw(seed))
             self.assertTrue(story.EVENTS_MIN <= len(drawn["events"]) <= story.EVENTS_MAX, seed)
+
+    def test_a_story_with_a_wrong_or_missing_member_is_refused_by_its_name(self):
+        for seed in range(100):
+            drawn = story.draw(seed)
+            for part in (drawn, drawn["cluster"], *drawn["events"]):
+                for name, value in list(part.items()):
+                    part[name] = "x"
+                    self.assertRaisesRegex(ValueError, f"'{name}' of", story_of, json.dumps(drawn))
+                    del part[name]
+                    self.assertRaisesRegex(ValueError, "is missing", story_of, json.dumps(drawn))
+                    part[name] = value
 
     def test_every_kind_can_be_played_and_is_drawn_often(self):
         self.assertEqual(set(EVENTS), set(story.KINDS))
