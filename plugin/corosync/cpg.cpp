@@ -51,10 +51,14 @@ error_code cpg::connect() {
 }
 
 error_code cpg::join(const std::string& group) {
+    const error_code error = ask_to_join(group);
+    return error ? error : watch();
+}
+
+error_code cpg::ask_to_join(const std::string& group) {
     cpg_name name{};
     name.length = static_cast<std::uint32_t>(group.copy(name.value, CPG_MAX_NAME_LENGTH - 1));
-    const error_code error = call(::cpg_join, &name);
-    return error ? error : watch();
+    return call(::cpg_join, &name);
 }
 
 error_code cpg::send(std::span<const std::byte> message) {

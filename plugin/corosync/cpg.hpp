@@ -44,6 +44,9 @@ class cpg : public connection {
     // Joins the group and starts calling the handlers. CS_ERR_TRY_AGAIN: the
     // membership is changing.
     error_code join(const std::string& group);
+    // The two halves of join(). Until watch(), one other thread at a time may use the object.
+    error_code ask_to_join(const std::string& group);
+    using connection::watch;
 
     // CS_ERR_TRY_AGAIN: the message was not sent, because Corosync's queue is full.
     error_code send(std::span<const std::byte> message);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstring>
 #include <utility>
 
@@ -25,6 +26,7 @@ constexpr std::uint64_t partial_for_ns = 3'000'000'000;
 // Every diskhb-quorumd in the cluster joins this group, and receives the marker messages
 // (withdrawal.hpp) from all the others.
 constexpr const char* marker_group = "diskhb-quorumd";
+constexpr std::chrono::milliseconds join_wait{20};
 constexpr const char* lost_text = "Corosync has stopped or closed the connection";
 
 bool is(const error_code& error, cs_error_t value) { return error == to_error(value); }
@@ -110,12 +112,13 @@ std::optional<session_failure> vote_session::open() {
     return failure;
 }
 
+// cmap comes last: a sync phase that begins while it is in use blocks us, see join_group().
 std::optional<session_failure> vote_session::connect() {
-    if (const error_code error = meter_.measure([&] { return cmap_.connect(); })) {
-        return cannot_connect("cmap", error);
-    }
     if (const error_code error = meter_.measure([&] { return votequorum_.connect(); })) {
         return cannot_connect("votequorum", error);
+    }
+    if (const error_code error = meter_.measure([&] { return cmap_.connect(); })) {
+        return cannot_connect("cmap", error);
     }
     return std::nullopt;
 }
@@ -158,12 +161,12 @@ result<device_options> vote_session::settings() {
 // waiting for our poll, so we do not wait.
 std::optional<session_failure> vote_session::wait_for_members() {
     const auto info = meter_.measure([&] { return votequorum_.info(); });
+    if (info && (info->flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0) {
+        return std::nullopt;
+    }
     const auto nodes = meter_.measure([&] { return cmap_.nodes(); });
     if (!info || !nodes) {
         return cannot_connect("votequorum and cmap", info ? nodes.error() : info.error());
-    }
-    if ((info->flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0) {
-        return std::nullopt;
     }
     std::vector<std::uint32_t> joined;
     for (const auto& node : *nodes) {
@@ -318,11 +321,20 @@ error_code vote_session::send(std::span<const std::byte> message) {
     return meter_.measure([&] { return cpg_.send(message); });
 }
 
+// A sync phase holds back the requests of each older connection, except those to votequorum
+// (cs_ipcs_check_for_flow_control), and it may wait for our poll. So another thread asks.
 error_code vote_session::join_group() {
-    if (const error_code error = meter_.measure([&] { return cpg_.connect(); })) {
-        return error;
+    if (!joining_.valid()) {
+        joining_ = std::async(std::launch::async, [this] {
+            const error_code error = cpg_.connect();
+            return error ? error : cpg_.ask_to_join(marker_group);
+        });
     }
-    const error_code error = meter_.measure([&] { return cpg_.join(marker_group); });
+    if (joining_.wait_for(join_wait) != std::future_status::ready) {
+        return to_error(CS_ERR_TRY_AGAIN);
+    }
+    const error_code refused = joining_.get();
+    const error_code error = refused ? refused : cpg_.watch();
     has_joined_ = !error;
     return error;
 }
@@ -357,6 +369,9 @@ void vote_session::try_to_unregister() {
 void vote_session::close() {
     is_registered_ = false;
     has_joined_ = false;
+    if (joining_.valid()) {
+        (void)joining_.get();
+    }
     cpg_.close();
     votequorum_.close();
     cmap_.close();

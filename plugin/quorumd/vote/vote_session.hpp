@@ -8,6 +8,7 @@
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <optional>
 #include <span>
 #include <string>
@@ -109,6 +110,7 @@ class vote_session {
     corosync::cmap cmap_;  // connected only in open()
     corosync::votequorum votequorum_;
     corosync::cpg cpg_;
+    std::future<corosync::error_code> joining_;  // while it is valid, its thread has cpg_
     const std::function<void(std::uint64_t)> on_marker_;
     const std::uint64_t marker_key_;  // distinguishes our markers from those of other nodes
     bool has_joined_ = false;         // whether we are in the process group for markers

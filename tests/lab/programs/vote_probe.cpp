@@ -5,6 +5,7 @@
 //     yes MS      vote yes for MS milliseconds
 //     no          withhold the vote
 //     undecided   do not answer yet
+//     tell        state a set of volumes to the other daemons
 //     counters    print the counters, and how long the vote thread has been in a call
 //     stop        stop the vote thread, print whether it has ended, and exit
 // Also prints the events of the quorum service, as the rest of the cluster stack receives them.
@@ -131,6 +132,12 @@ class probe {
         }
         if (verb == "counters") {
             print_counters();
+        } else if (verb == "tell") {
+            volume_word word;
+            word.volumes.phase = diskhb::format::volume_set_phase::stable;
+            word.volumes.count = 1;
+            word.volumes.digest = 1;
+            votes_.tell(word);
         } else {
             order(verb, duration_ms);
         }

@@ -333,6 +333,30 @@ def stop_in_sync(lab, report):
     probe.stop()
 
 
+def start_in_sync(lab, report):
+    node, other = lab.nodes
+    probe = Probe(node)
+    probe.wait("ring")
+    begin = probe.accept("yes 60000")
+    report.step("the probe dies in a sync phase, and another begins when the next probe has connected")
+    other.send_signal("corosync", signal.SIGSTOP)
+    probe.wait("ring", begin, members=[1], waiting=True)
+    probe.child.kill()
+    probe.child.wait(10)
+    probe = Probe(node)
+    probe.wait("ring", members=[1], waiting=True)
+    probe.say("tell")
+    other.send_signal("corosync", signal.SIGCONT)
+    ring = probe.wait("ring", 0, 30, members=[1, 2])
+    time.sleep(0.5)  # the probe tries again to join its group
+    begin = probe.say("yes 60000")
+    probe.wait("quorum", 0, 30, ring=ring["ring"])
+    accepted = probe.wait("accepted", begin)
+    report.check(accepted["t_ms"] - ring["t_ms"] < SYNC_TIMEOUT_MS - 1000,
+                 "the poll has waited for the end of the sync phase")
+    probe.stop()
+
+
 def corosync_ends(lab, report):
     node = lab.nodes[0]
     probe = Probe(node)
@@ -369,6 +393,7 @@ def vote_thread(lab, report):
     stop(lab, report, probe)
     settings_change(lab, report)
     stop_in_sync(lab, report)
+    start_in_sync(lab, report)
     corosync_ends(lab, report)
 
 
