@@ -32,9 +32,9 @@ def killed(lab):
             node.run(f"systemctl kill -s KILL {unit}")
             times.append(whole(lab))
     steady(lab, began)
-    # A vote outlives its daemon by half of the device's timeout. An emulated systemd needs up to 9 s for a restart.
+    # A vote outlives its daemon by half of the device's timeout. An emulated systemd needs up to 17 s for a restart.
     lab.on_nodes("systemctl stop diskhb-quorumd && "
-                 "sed -i 's/ timeout: .*/ timeout: 20000/; s/sync_timeout: .*/sync_timeout: 40000/' /etc/corosync/corosync.conf")
+                 "sed -i 's/ timeout: .*/ timeout: 40000/; s/sync_timeout: .*/sync_timeout: 80000/' /etc/corosync/corosync.conf")
     lab.n1.run("corosync-cfgtool -R")
     lab.on_nodes("systemctl start diskhb-quorumd")
     whole(lab)
@@ -47,7 +47,7 @@ def killed(lab):
     steady(lab, began, [lab.n1])
     lab.n2.run("systemctl start corosync diskhb-quorumd")
     whole(lab)
-    return f"back after {', '.join(f'{took:.1f}' for took in times)} s, the last on the only member, with a device timeout of 20 s"
+    return f"back after {', '.join(f'{took:.1f}' for took in times)} s, the last on the only member, with a device timeout of 40 s"
 
 
 def clocks(lab):
