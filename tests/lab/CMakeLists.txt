@@ -169,6 +169,7 @@ add_lab_test(quorum_change 900 quorum/test_change.py)
 add_lab_test(quorum_daemon 900 quorum/test_daemon.py)
 add_lab_test(quorum_daemon_at_once 900 quorum/test_daemon.py at-once)
 add_lab_test(quorum_withdrawal 600 quorum/test_withdrawal.py)
+add_lab_test(quorum_idle_wait 300 quorum/test_idle_wait.py)
 add_lab_test(quorum_join 300 quorum/test_join.py)
 add_lab_test(quorum_reboot 300 quorum/test_reboot.py)
 add_lab_test(quorum_freeze 1200 quorum/test_freeze.py)
@@ -194,7 +195,7 @@ side_by_side(WAITS quorum_verdict judging vote_thread quorum_split_control quoru
     quorum_split_highest quorum_split_three quorum_split_last-man-standing quorum_node_death
     quorum_defaults quorum_last_man quorum_last_daemon quorum_volume_lost
     quorum_volume_of_three quorum_sets quorum_daemon quorum_daemon_at_once
-    quorum_withdrawal quorum_reboot quorum_freeze quorum_partly_connected)
+    quorum_withdrawal quorum_reboot quorum_freeze quorum_partly_connected quorum_idle_wait)
 side_by_side(STREAMS quorum_ring_apart quorum_ring_same quorum_change quorum_join)
 
 # Tests of the choice between the network and the ring. tests/faults has the whole table.

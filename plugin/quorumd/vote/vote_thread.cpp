@@ -15,6 +15,7 @@
 #include <thread>
 #include <utility>
 
+#include "plugin/corosync/sync_watch.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/quorumd/lease/withdrawal.hpp"
 #include "plugin/quorumd/vote/settings_watch.hpp"
@@ -76,7 +77,9 @@ class gather_watch {
         : clock_(time),
           on_gather_(std::move(on_gather)),
           timer_(context),
-          statistics_(context, {}) {
+          statistics_(context, {}),
+          phases_(context) {
+        (void)phases_.start();
         look();
     }
 
@@ -92,7 +95,7 @@ class gather_watch {
 
     void look() {
         const std::optional<reading> before = last_;
-        last_ = read();
+        last_ = phases_.is_in_sync() ? last_ : read();
         if (before && last_ && last_->gathers != before->gathers &&
             last_->memberships == before->memberships) {
             on_gather_(clock_.now_ns() + to_ns(consensus_));
@@ -115,6 +118,7 @@ class gather_watch {
     listener on_gather_;
     boost::asio::steady_timer timer_;
     corosync::cmap statistics_;
+    corosync::sync_watch phases_;
     milliseconds consensus_{0};
     std::optional<reading> last_;  // unset while not connected
 };
