@@ -3,7 +3,7 @@
 
 import contextlib
 
-from cluster import DUMMY, Failed, Stream, answer, expect, last, links, start_pacemaker, steady, whole, without
+from cluster import DUMMY, Failed, answer, expect, last, links, start_pacemaker, steady, whole, without
 from pace import pace
 from report_checks import start_watch
 
@@ -20,7 +20,7 @@ DRBD = """resource r0 {
     on n2 { address ipv6 [fd77::2]:7789; }
 }
 """
-# Writes 4 KiB and syncs, with pauses that leave the emulated processor idle. Logs the end of each write, and how long it took.
+# Writes 4 KiB and syncs, every 100 ms. Logs the end of each write, and how long it took.
 WRITER = """import os, sys, time
 file = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT)
 while True:
@@ -28,7 +28,7 @@ while True:
     os.pwrite(file, os.urandom(4096), 0)
     os.fsync(file)
     print(time.monotonic(), time.monotonic() - began, flush=True)
-    time.sleep(0.5)
+    time.sleep(0.1)
 """
 
 
@@ -104,7 +104,6 @@ def services(lab):
         node.run(f"sysctl -q net.ipv6.conf.eth0.disable_ipv6=0 && ip address add fd77::{node.number}/64 dev eth0 nodad && "
                  f"sed -i '/^link = /a {PEERS}' /etc/diskhb/diskhb.toml && systemctl restart diskhbd")
     whole(lab)
-    lab.on_nodes(f"corosync-cmapctl -s totem.seqno_unchanged_const u32 {Stream.FEW_ROUNDS}")
     start_pacemaker(lab, DUMMY)
     mount_gfs2(lab, "tcp")
     start_lvmlockd(lab)
