@@ -121,7 +121,7 @@ class Guest:
             command += ["-incoming", f"exec:cat {self.saved}"]
             self.saved = None  # after a power cut it boots
         with open(self.path("qemu"), "ab") as log:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=pace.environment())
         while not os.path.exists(self.path("witness")) or not os.path.exists(self.path("qmp")):
             if self.process.poll() is not None:
                 with open(self.path("qemu"), encoding="utf-8") as log:

@@ -29,6 +29,8 @@ for node in n1 n2; do  # by name, so that "lock" can take one node's right to wr
 done
 echo 1 >enable
 """
+# The emulated TSC is the host's, which libfaketime cannot slow down.
+SLOW_CLOCK = "echo hpet >/sys/devices/system/clocksource/clocksource0/current_clocksource"
 COROSYNC = """totem {
     version: 2
     cluster_name: tide
@@ -119,9 +121,11 @@ class Lab:
             subprocess.run(["ip", "link", "add", f"net{card}", "type", "bridge"], check=True)
             subprocess.run(["ip", "link", "set", f"net{card}", "up"], check=True)
 
-    def start(self, saved=None):
-        """Replaces the guests by new ones, which boot or resume from the folder `saved`; waits until they take commands."""
+    def start(self, saved=None, slowdown=1):
+        """Replaces the guests by new ones, which boot or resume from the folder `saved`; waits until they take commands.
+        Their clocks run `slowdown` times slower than the host's."""
         self.close()
+        pace.slow_down(slowdown)
         self.array = Guest("array", self.folder, self.image, 384, saved, second="1G")
         # With 768 MiB, a node of Debian 13 thrashes when pcsd runs beside Pacemaker.
         self.n1, self.n2 = (Guest(name, self.folder, self.image, 1536, saved) for name in ("n1", "n2"))
@@ -139,6 +143,8 @@ class Lab:
                 time.sleep(0.1)
         for guest in self.guests:
             guest.go_on()
+        if slowdown != 1:
+            together(*(lambda guest=guest: guest.run(SLOW_CLOCK) for guest in self.guests))
         together(*(guest.mount_share for guest in self.guests))
         within(60, lambda: all(node.witness for node in self.nodes))
 

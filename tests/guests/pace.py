@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A clock that stops while the guests are paused. If the host has no processor time for one guest, all guests are paused.
-Their clocks stop together, so the cluster does not notice, and timeouts need not be longer."""
+Their clocks stop together, so the cluster does not notice, and timeouts need not be longer. All clocks can also run slower,
+which gives the guests more processor time in each of their seconds."""
 
 import contextlib
 import glob
+import os
 import subprocess
 import sys
 import threading
@@ -24,13 +26,32 @@ while True:
 
 class Pace:
     def __init__(self):
-        self.lost = 0.0  # seconds for which the guests were stopped
-        self.stopped = None  # since when they are
+        self.slowdown = 1  # seconds of the host for one of the guests
+        self.course = (0.0, time.monotonic(), 1.0)  # our time and the host's when the rate last changed, and that rate
         self.guests = []
         self.waited = {}
 
     def now(self):
-        return (self.stopped or time.monotonic()) - self.lost
+        ours, hosts, rate = self.course
+        return ours + (time.monotonic() - hosts) * rate
+
+    def set_rate(self, rate):
+        self.course = (self.now(), time.monotonic(), rate)
+
+    def slow_down(self, factor):
+        """For the guests that start next."""
+        self.slowdown = factor
+        self.set_rate(1 / factor)
+
+    def environment(self):
+        """For QEMU."""
+        if self.slowdown == 1:
+            return None
+        found = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+        if not found:
+            raise SystemExit("this check needs the package libfaketime: tests/install-packages --guests")
+        return {**os.environ, "LD_PRELOAD": found[0], "FAKETIME": f"+0 x{1 / self.slowdown}",
+                "FAKETIME_DISABLE_SHM": "1"}  # a killed QEMU would leave it behind
 
     def sleep(self, seconds):
         end = self.now() + seconds
@@ -66,13 +87,12 @@ class Pace:
             time.sleep(STEP)
             if not self.starved():
                 continue
-            self.stopped = time.monotonic()
+            self.set_rate(0)
             self.each("stop")
             self.wait_for_processor()
             self.each("cont")
             self.waited.clear()
-            self.lost += time.monotonic() - self.stopped
-            self.stopped = None
+            self.set_rate(1 / self.slowdown)
 
     def wait_for_processor(self):
         """Waits until a process gets enough processor time."""
