@@ -34,6 +34,8 @@ constexpr std::size_t ping_thread_count = 2;
 constexpr std::chrono::milliseconds netlink_request_wait{500};
 // Less than half of WatchdogSec in diskhbd.service.
 constexpr std::chrono::milliseconds netlink_total_wait{3000};
+// A busy processor causes shorter stalls, which say nothing about drivers.
+constexpr std::chrono::seconds netlink_stall_shown{2};
 
 }  // namespace
 
@@ -279,16 +281,19 @@ void ring_daemon::follow_stall() {
     if (const auto text = stall_text(); text && !std::exchange(is_stall_logged_, true)) {
         log_.warn("{}", *text);
     }
+    has_stalled_ = has_stalled_ || kernel_.stall();
     kernel_.recover();
-    if (!kernel_.stall() && std::exchange(is_stall_logged_, false)) {
-        log_.info("the kernel answers netlink requests again");
+    if (!kernel_.stall() && std::exchange(has_stalled_, false)) {
+        if (std::exchange(is_stall_logged_, false)) {
+            log_.info("the kernel answers netlink requests again");
+        }
         remove_stale_routes(config_, kernel_);  // a reload may have failed to
     }
 }
 
 std::optional<std::string> ring_daemon::stall_text() const {
     const auto stall = kernel_.stall();
-    if (!stall) {
+    if (!stall || *stall < netlink_stall_shown) {
         return std::nullopt;
     }
     return fmt::format(

@@ -75,6 +75,7 @@ class ring_daemon {
     bool is_reloading_ = false;
     bool is_reload_waiting_ = false;  // the administrator asked for one meanwhile
     net::netlink kernel_;
+    bool has_stalled_ = false;
     bool is_stall_logged_ = false;
     std::unique_ptr<daemon::control_server> control_;
     std::vector<std::unique_ptr<running_ring>> rings_;

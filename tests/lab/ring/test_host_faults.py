@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import socket
+import re
 import sys
 import threading
 import time
@@ -123,6 +124,8 @@ def hung_driver(lab, report):
                "the removal of the routes over the ring")
     log = node.log_text(LOG)
     report.check("answers netlink requests again" in log and "repaired" not in log and "taken down" not in log, log)
+    waits = [float(wait) for wait in re.findall(r"netlink request for ([\d.]+) s", log)]
+    report.check(waits and min(waits) >= 2, f"a driver is blamed after {waits} s, which a busy processor causes as well")
     verdict = stream.stop()
     report.check_unshaken(verdict)
     report.check_exact(verdict)
