@@ -49,6 +49,7 @@ BuildRequires:  pkgconfig(libcpg)
 BuildRequires:  pkgconfig(libisal)
 BuildRequires:  pkgconfig(libcrypto)
 BuildRequires:  pkgconfig(libmnl)
+BuildRequires:  pkgconfig(libqb)
 BuildRequires:  pkgconfig(libquorum)
 BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(liburing) >= 2.3

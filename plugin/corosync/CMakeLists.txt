@@ -8,7 +8,7 @@ target_link_libraries(diskhb_corosync_conf PUBLIC diskhb_net)
 # Clients of a running Corosync: wrappers around its libraries, based on Boost.Asio.
 add_library(diskhb_corosync STATIC
     cfg.cpp cmap.cpp connection.cpp cpg.cpp cs_error.cpp link_states.cpp node_paths.cpp quorum.cpp
-    votequorum.cpp maintenance_group.cpp sync_watch.cpp)
+    votequorum.cpp maintenance_group.cpp held_requests.cpp)
 target_link_libraries(diskhb_corosync PUBLIC diskhb_corosync_conf Threads::Threads
     PkgConfig::votequorum PkgConfig::quorum PkgConfig::cmap PkgConfig::cfg PkgConfig::cpg
-    PkgConfig::corosync_common)
+    PkgConfig::corosync_common PkgConfig::qb ${CMAKE_DL_LIBS})

@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "plugin/corosync/cs_error.hpp"
+#include "plugin/corosync/held_requests.hpp"
 
 namespace diskhb::corosync {
 
@@ -59,6 +60,7 @@ class connection {
         cs_error_t (*fd_get)(std::uint64_t handle, int* descriptor);
         cs_error_t (*dispatch)(std::uint64_t handle, cs_dispatch_flags_t flags);
         cs_error_t (*finalize)(std::uint64_t handle);
+        bool is_read_in_sync = false;  // see held_requests.hpp
     };
 
     // `on_lost` may be unset.
@@ -77,6 +79,7 @@ class connection {
     }
     // Calls a function of the library with the handle. CS_ERR_BAD_HANDLE: there is none.
     error_code call(auto function, auto... arguments) {
+        const request_urgency urgency(library_.is_read_in_sync);
         return to_error(handle_ ? function(*handle_, arguments...) : CS_ERR_BAD_HANDLE);
     }
     // The same for a function that stores its answer through its last argument.

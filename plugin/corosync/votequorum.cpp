@@ -42,7 +42,7 @@ void on_quorum(votequorum_handle_t handle, std::uint64_t, std::uint32_t is_quora
 }  // namespace
 
 votequorum::votequorum(boost::asio::io_context& context, handlers to)
-    : connection(context, {::votequorum_fd_get, ::votequorum_dispatch, finalize_under_lock},
+    : connection(context, {::votequorum_fd_get, ::votequorum_dispatch, finalize_under_lock, true},
                  to.on_lost),
       handlers_(std::move(to)) {}
 

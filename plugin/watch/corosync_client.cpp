@@ -14,7 +14,6 @@
 #include "plugin/corosync/cfg.hpp"
 #include "plugin/corosync/maintenance_group.hpp"
 #include "plugin/corosync/quorum.hpp"
-#include "plugin/corosync/sync_watch.hpp"
 
 namespace diskhb::watch {
 
@@ -46,7 +45,6 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
           send_timer_(context_),
           map_(context_, {[this](const std::string& key) { read_config(key); }, lost()}),
           links_(context_, {lost()}),
-          phases_(context_),
           quorum_(context_,
                   {[this](bool is_quorate, const corosync::membership_id&, auto members) {
                        pass_on(quorum_report{is_quorate, {members.begin(), members.end()}});
@@ -124,7 +122,6 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
         }
         if (!error) {
             is_connected_ = true;
-            (void)phases_.start();  // Corosync may run without votequorum
             read_token();
             read_nodes();
             join();
@@ -188,10 +185,6 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
         if (!is_connected_) {
             return;
         }
-        if (phases_.is_in_sync()) {
-            after(timer_, how_.poll_interval, [this] { poll(); });
-            return;
-        }
         auto report = corosync::read_link_states(links_, node_ids_, [this] { on_sign_of_life(); });
         if (report) {
             // Ask only if it matters, so that the report of a lost network does not wait.
@@ -231,7 +224,6 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
     void close() {
         group_.close();
         quorum_.close();
-        phases_.close();
         links_.close();
         map_.close();
     }
@@ -312,7 +304,6 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
     asio::steady_timer send_timer_;
     corosync::cmap map_;
     corosync::cfg links_;
-    corosync::sync_watch phases_;
     corosync::quorum quorum_;
     corosync::cpg group_;
     corosync::maintenance_group maintenance_;

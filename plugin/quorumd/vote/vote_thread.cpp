@@ -15,7 +15,6 @@
 #include <thread>
 #include <utility>
 
-#include "plugin/corosync/sync_watch.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/quorumd/lease/withdrawal.hpp"
 #include "plugin/quorumd/vote/settings_watch.hpp"
@@ -77,9 +76,7 @@ class gather_watch {
         : clock_(time),
           on_gather_(std::move(on_gather)),
           timer_(context),
-          statistics_(context, {}),
-          phases_(context) {
-        (void)phases_.start();
+          statistics_(context, {}) {
         look();
     }
 
@@ -95,7 +92,7 @@ class gather_watch {
 
     void look() {
         const std::optional<reading> before = last_;
-        last_ = phases_.is_in_sync() ? last_ : read();
+        last_ = read();
         if (before && last_ && last_->gathers != before->gathers &&
             last_->memberships == before->memberships) {
             on_gather_(clock_.now_ns() + to_ns(consensus_));
@@ -118,7 +115,6 @@ class gather_watch {
     listener on_gather_;
     boost::asio::steady_timer timer_;
     corosync::cmap statistics_;
-    corosync::sync_watch phases_;
     milliseconds consensus_{0};
     std::optional<reading> last_;  // unset while not connected
 };

@@ -12,7 +12,7 @@
 
 #include "plugin/corosync/cfg.hpp"
 #include "plugin/corosync/cmap.hpp"
-#include "plugin/corosync/sync_watch.hpp"
+#include "plugin/corosync/votequorum.hpp"
 
 namespace diskhb::ringd {
 
@@ -29,8 +29,7 @@ class corosync_client {
 
     // nullopt if Corosync is too busy to answer.
     std::optional<answer> query(const std::vector<std::uint32_t>& node_ids) {
-        if (!is_connected_ || votes_.has_news()) {
-            has_votes_ = !votes_.start();
+        if (!is_connected_) {
             if (const auto error = links_.connect()) {
                 disconnect();
                 return answer{{}, {}, is_refusal(error)};
@@ -71,7 +70,7 @@ class corosync_client {
     }
 
     vote_count count_votes() {
-        has_votes_ = has_votes_ || !votes_.start();
+        has_votes_ = has_votes_ || !votes_.connect();
         if (!has_votes_) {
             return {};
         }
@@ -102,7 +101,7 @@ class corosync_client {
     boost::asio::io_context loop_;
     corosync::cmap map_{loop_, {}};
     corosync::cfg links_{loop_, {}};
-    corosync::sync_watch votes_{loop_};
+    corosync::votequorum votes_{loop_, {}};
     bool is_connected_ = false;
     bool has_votes_ = false;
     link_set ports_of_ = 0;  // the links whose ports have been read

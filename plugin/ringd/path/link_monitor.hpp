@@ -3,8 +3,7 @@
 // timeouts, so a thread makes the calls, and the caller uses the latest answer. Thread-safe.
 //
 // In a sync phase, which a faulty network can make endless, Corosync answers only on connections
-// that are younger than the phase. So the thread connects again when votequorum reports one, and
-// a thread that has asked before that is replaced.
+// that are younger than the phase. So a thread that waits is replaced by one that connects again.
 #pragma once
 
 #include <cstdint>

@@ -9,8 +9,8 @@ from sandbox import wait_until
 from scenario import run
 
 WAITS = "waiting for quorum device"
-# A request that meets the first milliseconds of the sync phase is still held back.
-ROUNDS = 4
+# A request that crosses the start of the sync phase is still held back.
+ROUNDS = 2
 WINDOW_S = 1
 
 
