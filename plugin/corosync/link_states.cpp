@@ -15,6 +15,9 @@ result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t
     if (!local) {
         return local.error();
     }
+    if (on_answer) {
+        on_answer();
+    }
     link_report report;
     report.local_node_id = *local;
     for (const auto id : node_ids) {

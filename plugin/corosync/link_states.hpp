@@ -41,7 +41,7 @@ struct link_report {
 };
 
 // Queries the given nodes over an existing connection. Omits nodes that have left the nodelist in
-// the meantime. There is no timeout: blocks while Corosync hangs. Calls on_answer after each node.
+// the meantime. There is no timeout: blocks while Corosync hangs. Calls on_answer for each answer.
 // Leaves `in_maintenance` empty.
 result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t>& node_ids,
                                      const std::function<void()>& on_answer = {});
