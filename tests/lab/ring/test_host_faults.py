@@ -7,8 +7,8 @@ stands in for its kernel.
 import json
 import os
 import pathlib
-import socket
 import re
+import socket
 import sys
 import threading
 import time
