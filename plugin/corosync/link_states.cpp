@@ -30,8 +30,7 @@ result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t
         }
         if (node) {
             report.others.push_back(std::move(*node));
-        } else if (node.error() != to_error(CS_ERR_NOT_EXIST) &&
-                   node.error() != to_error(CS_ERR_INVALID_PARAM)) {
+        } else if (node.error() != to_error(CS_ERR_FAILED_OPERATION)) {  // knet has no such node
             return node.error();
         }
     }

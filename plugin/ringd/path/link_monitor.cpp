@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <condition_variable>
 #include <mutex>
@@ -36,7 +37,8 @@ class corosync_client {
             }
             is_connected_ = true;
         }
-        const auto report = corosync::read_link_states(links_, node_ids);
+        const auto asked = without_missing(node_ids);
+        const auto report = corosync::read_link_states(links_, asked);
         if (!report && report.error() == corosync::to_error(CS_ERR_TRY_AGAIN)) {
             return std::nullopt;
         }
@@ -44,10 +46,31 @@ class corosync_client {
             disconnect();
             return answer();
         }
+        missing_.insert(asked.begin(), asked.end());
+        for (const corosync::node_links& node : report->others) {
+            missing_.erase(node.node_id);
+        }
         return answer{*report, new_ports(*report), false, count_votes()};
     }
 
   private:
+    // Our node list differs from Corosync's until both have been reloaded. Corosync logs two errors
+    // for each query about a node that it lacks, so the next one waits until cmap lists the node.
+    std::vector<std::uint32_t> without_missing(std::vector<std::uint32_t> node_ids) {
+        std::erase_if(missing_, [&](auto id) { return std::ranges::count(node_ids, id) == 0; });
+        if (missing_.empty()) {
+            node_list_.close();
+        } else if (const auto listed = node_list_.nodes()) {
+            for (const corosync::listed_node& node : *listed) {
+                missing_.erase(node.node_id);
+            }
+        } else {
+            (void)node_list_.connect();  // for the next query
+        }
+        std::erase_if(node_ids, [&](auto id) { return missing_.contains(id); });
+        return node_ids;
+    }
+
     // cmap may not answer during a sync phase, so it is read only when a link has been added.
     std::set<std::uint16_t> new_ports(const corosync::link_report& report) {
         link_set enabled = 0;
@@ -91,6 +114,8 @@ class corosync_client {
     void disconnect() {
         votes_.close();
         links_.close();
+        node_list_.close();
+        missing_.clear();
         is_connected_ = false;
         has_votes_ = false;
         ports_of_ = 0;
@@ -100,11 +125,13 @@ class corosync_client {
 
     boost::asio::io_context loop_;
     corosync::cmap map_{loop_, {}};
+    corosync::cmap node_list_{loop_, {}};  // connected while a node is missing
     corosync::cfg links_{loop_, {}};
     corosync::votequorum votes_{loop_, {}};
     bool is_connected_ = false;
     bool has_votes_ = false;
-    link_set ports_of_ = 0;  // the links whose ports have been read
+    link_set ports_of_ = 0;            // the links whose ports have been read
+    std::set<std::uint32_t> missing_;  // our peers that Corosync does not have
 };
 
 }  // namespace

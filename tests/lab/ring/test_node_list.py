@@ -4,7 +4,8 @@ CPG stream.
 
 diskhbd must continue on the other nodes: no message is lost, the ring drops and rejects nothing,
 and its interface and incarnation stay the same. Until diskhbd is reloaded, its status must name the
-node that was removed or added.
+node that was removed or added. While only one of Corosync and diskhbd has been reloaded, diskhbd must
+still know the links to the other nodes, and must not fill Corosync's log.
 """
 import json
 import signal
@@ -72,6 +73,24 @@ def check_routes(report, nodes, peer, expected):
         report.check(found == expected, f"{node.name}: route to {peer.name} there: {found}")
 
 
+def ways(node):
+    return {path["node"]: path["way"] for path in status(node)["paths"]["nodes"]}
+
+
+def check_lists_differ(report, stream, nodes):
+    """diskhbd has n4 in its list, and Corosync has not."""
+    def complaints():
+        return [node.log_text().count("knet_handle_get_host_status(4)") for node in nodes]
+
+    stream.run_for(3)
+    before = complaints()
+    stream.run_for(3)
+    report.check(all(before) and complaints() == before, f"errors in Corosync's logs: {before}, then {complaints()}")
+    for node in nodes:
+        expected = {other.id: "network" for other in nodes if other is not node} | {4: "none"}
+        report.check(ways(node) == expected, f"{node.name} has the paths {ways(node)}")
+
+
 def node_list(lab, report):
     others, last = lab.nodes[:3], lab.nodes[3]
     stream = Stream(lab, rate=RATE // 2, size=1024, nodes=others).start()
@@ -84,6 +103,7 @@ def node_list(lab, report):
     write_conf(lab, others, [1, 2, 3])
     check_named(report, others, "removed", 4)
     others[0].run(["corosync-cfgtool", "-R"])
+    check_lists_differ(report, stream, others)
     reload_diskhbd(others, [1, 2, 3])
     check_routes(report, others, last, False)
     stream.run_for(3)
@@ -95,6 +115,7 @@ def node_list(lab, report):
     check_named(report, others, "added", 4)
     reload_diskhbd(others, [1, 2, 3, 4])
     check_routes(report, others, last, True)
+    check_lists_differ(report, stream, others)
     others[0].run(["corosync-cfgtool", "-R"])
     last.boot()
     settle(lab, stream)
@@ -102,6 +123,7 @@ def node_list(lab, report):
         report.check(status(node)["node_list"]["is_current"], f"{node.name}: not current")
         hears = [peer["hears_us"] for peer in status(node)["rings"][0]["peers"]]
         report.check(all(hears), f"{node.name} is not heard by all: {hears}")
+        wait_until(lambda: ways(node)[4] == "network", 10, f"{node.name} to know its links to n4", 0.1)
     report.step("cut: the ring carries all four")
     cut_for(lab, stream, "all", 5)
 
