@@ -286,8 +286,9 @@ class Lab:
         return {"DISKHB_LAB": self.dir, "LC_ALL": "C.UTF-8"}
 
     def binary(self, path):
-        """Path of a built program."""
-        full = os.path.join(build_dir(), path)
+        """Path of a built program, or of the mutant that tests/mutants/run has put in its place."""
+        replaced, _, mutant = os.environ.get("DISKHB_MUTATED", "").partition("=")
+        full = mutant if path == replaced else os.path.join(build_dir(), path)
         if not os.access(full, os.X_OK):
             raise LabError(f"{full} is not there: build it first, or set DISKHB_BUILD")
         return full

@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """While Corosync waits for the quorum device, no daemon makes it spin: on one processor, that starves the device's daemon."""
-import os
 import signal
 import time
 
-from quorum import PROGRAM
 from sandbox import wait_until
 from scenario import run
 
@@ -48,4 +46,4 @@ def scenario(lab, report):
 
 
 run("quorum_idle_wait", scenario, nodes=2, timers={"token": 1500},
-    quorum={"program": os.environ.get("DISKHB_MUTATED", PROGRAM), "timings": {"timeout": 6000, "sync_timeout": 20000}})
+    quorum={"timings": {"timeout": 6000, "sync_timeout": 20000}})

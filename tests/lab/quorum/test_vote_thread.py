@@ -5,7 +5,6 @@ with a real Corosync: vote_probe.cpp takes the place of the lease.
 Two nodes, and a device with one vote: a node on its own is quorate if and only if its device votes.
 """
 import json
-import os
 import signal
 import subprocess
 import threading
@@ -33,7 +32,7 @@ class Probe:
     """vote_probe on a node."""
 
     def __init__(self, node, *options, timeout_ms=TIMEOUT_MS):
-        program = os.environ.get("DISKHB_MUTATED") or node.lab.binary("tests/lab/vote_probe")
+        program = node.lab.binary("tests/lab/vote_probe")
         argv = [program, "--votes", 1, "--timeout", timeout_ms,
                 "--sync-timeout", SYNC_TIMEOUT_MS, "--answer", ANSWER_MS, *options]
         self.events = []

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Large messages keep Corosync's send queue full. That is no sync phase: diskhb-watch must still get its answers."""
-import os
-
 from sandbox import wait_until
 from scenario import run
 from stream import Stream
@@ -10,7 +8,7 @@ LOG = "/var/log/diskhb-watch.log"
 
 
 def scenario(lab, report):
-    program = os.environ.get("DISKHB_MUTATED", lab.binary("bin/diskhb"))
+    program = lab.binary("bin/diskhb")
     for node in lab.nodes:
         node.start_process("diskhb-watch", [program, "watch", "--serve"])
     wait_until(lambda: all(node.log_text(LOG) for node in lab.nodes), 30, "diskhb-watch to report")
