@@ -179,7 +179,8 @@ def keep_evidence(lab, folder):
         with contextlib.suppress(LabError):  # a story may end with a volume that is not formatted
             lab.hub_run([lab.binary("bin/diskhb"), "capture", lab.volumes[name].device, "--write", folder / f"{name}.pcapng"])
     for path in pathlib.Path(lab.dir).glob("network*.pcapng"):
-        shutil.copy(path, folder)
+        with contextlib.suppress(FileNotFoundError):  # dumpcap still runs, and deletes the oldest file
+            shutil.copy(path, folder)
 
 
 def host_state():
