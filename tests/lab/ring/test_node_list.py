@@ -11,6 +11,7 @@ import json
 import signal
 
 import config
+from fault_lab import paths
 from sandbox import wait_until
 from scenario import RATE, cut_for, detection_ms, run, settle
 from stream import Stream
@@ -74,7 +75,7 @@ def check_routes(report, nodes, peer, expected):
 
 
 def ways(node):
-    return {path["node"]: path["way"] for path in status(node)["paths"]["nodes"]}
+    return {other: path["way"] for other, path in paths(node).items()}
 
 
 def check_lists_differ(report, stream, nodes):
