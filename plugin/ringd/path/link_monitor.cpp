@@ -55,8 +55,15 @@ class corosync_client {
 
   private:
     // Our node list differs from Corosync's until both have been reloaded. Corosync logs two errors
-    // for each query about a node that it lacks, so the next one waits until cmap lists the node.
+    // for each query about a node that it lacks, so such a node, or a new one, waits until cmap
+    // lists it.
     std::vector<std::uint32_t> without_missing(std::vector<std::uint32_t> node_ids) {
+        for (const std::uint32_t id : node_ids) {
+            if (wanted_ && std::ranges::count(*wanted_, id) == 0) {
+                missing_.insert(id);
+            }
+        }
+        wanted_ = node_ids;
         std::erase_if(missing_, [&](auto id) { return std::ranges::count(node_ids, id) == 0; });
         if (missing_.empty()) {
             node_list_.close();
@@ -130,8 +137,9 @@ class corosync_client {
     corosync::votequorum votes_{loop_, {}};
     bool is_connected_ = false;
     bool has_votes_ = false;
-    link_set ports_of_ = 0;            // the links whose ports have been read
-    std::set<std::uint32_t> missing_;  // our peers that Corosync does not have
+    link_set ports_of_ = 0;                             // the links whose ports have been read
+    std::set<std::uint32_t> missing_;                   // our peers that Corosync does not have
+    std::optional<std::vector<std::uint32_t>> wanted_;  // in the last query
 };
 
 }  // namespace

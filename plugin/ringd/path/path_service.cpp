@@ -75,7 +75,7 @@ path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rin
 }
 
 void path_service::start(const daemon_config& config) {
-    take_config(config);
+    take_config(config, config.nodes);
     daemon::repeat(loop_, path_policy::step_interval, [this] { step(); });
     thread_ = std::thread([this] {
         (void)pthread_setname_np(pthread_self(), "dhb-paths");
@@ -83,9 +83,16 @@ void path_service::start(const daemon_config& config) {
     });
 }
 
-void path_service::take_config(const daemon_config& config) {
-    boost::asio::post(loop_, [this, paths = config.paths, peers = config.peers] {
+void path_service::take_config(const daemon_config& config,
+                               const std::vector<corosync::conf_node>& listed) {
+    boost::asio::post(loop_, [this, paths = config.paths, peers = config.peers, listed] {
         config_ = paths;
+        // Until a reload, an added node is one without a ring. If the choice ignored it, the ring
+        // would join others to only a part of its side.
+        for (const corosync::conf_node& node : listed) {
+            config_.rules.votes.try_emplace(node.node_id, node.votes);
+            config_.names.try_emplace(node.node_id, node.name);
+        }
         watch_.set_paths(peers.paths, peers.port, paths.avoids_faulty_network);
     });
 }

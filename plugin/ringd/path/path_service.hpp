@@ -27,8 +27,8 @@ class path_service {
     path_service& operator=(const path_service&) = delete;
 
     void start(const daemon_config& config);
-    // Applies a changed configuration.
-    void take_config(const daemon_config& config);
+    // Applies a changed configuration. `listed`: the nodes of corosync.conf, which may be more.
+    void take_config(const daemon_config& config, const std::vector<corosync::conf_node>& listed);
     // Lifts all blocks of network links. A ring that stands back goes on doing so.
     void stop();
 

@@ -2,6 +2,7 @@
 """A lab whose diskhbd chooses paths, and the faults of a switch port that leave it half working."""
 import json
 import os
+import signal
 import socket
 import subprocess
 import time
@@ -29,8 +30,7 @@ def knows_paths(node):
         return b"avoid_faulty_network" in file.read()
 
 
-def paths(node):
-    """The paths in the status of the node's diskhbd, by the id of the other node."""
+def _status(node):
     with socket.socket(socket.AF_UNIX) as control:
         control.settimeout(10)
         try:
@@ -39,7 +39,30 @@ def paths(node):
             return {}  # it is starting
         control.sendall(b'{"verb":"status"}\n')
         shown = control.makefile().readline()
-    return {path["node"]: path for path in json.loads(shown or "{}").get("paths", {}).get("nodes", [])}
+    return json.loads(shown or "{}")
+
+
+def paths(node):
+    """The paths in the status of the node's diskhbd, by the id of the other node."""
+    return {path["node"]: path for path in _status(node).get("paths", {}).get("nodes", [])}
+
+
+def write_conf(lab, nodes, ids):
+    """Gives these nodes a corosync.conf that lists `ids`."""
+    conf = config.corosync_conf(ids, lab.ring, lab.timers, lab.encrypted)
+    for node in nodes:
+        with open(f"{node.dir}/etc/corosync/corosync.conf", "w", encoding="utf-8") as file:
+            file.write(conf)
+
+
+def reload_diskhbd(nodes, ids):
+    """Reloads diskhbd on these nodes, and waits until each serves `ids`."""
+    def serves(node):
+        return sorted([node.id, *(peer["node"] for peer in _status(node)["rings"][0]["peers"])]) == ids
+
+    for node in nodes:
+        node.send_signal("diskhbd", signal.SIGHUP)
+    wait_until(lambda: all(map(serves, nodes)), 10, f"diskhbd to serve nodes {ids}", 0.1)
 
 
 def require_paths(lab):

@@ -8,10 +8,9 @@ node that was removed or added. While only one of Corosync and diskhbd has been 
 still know the links to the other nodes, and must not fill Corosync's log.
 """
 import json
-import signal
 
 import config
-from fault_lab import paths
+from fault_lab import paths, reload_diskhbd, write_conf
 from sandbox import wait_until
 from scenario import RATE, cut_for, detection_ms, run, settle
 from stream import Stream
@@ -38,25 +37,6 @@ def identity(node):
             "incarnation": reply["rings"][0]["incarnation"]}
 
 
-def write_conf(lab, nodes, ids):
-    conf = config.corosync_conf(ids, lab.ring, lab.timers, lab.encrypted)
-    for node in nodes:
-        with open(f"{node.dir}/etc/corosync/corosync.conf", "w", encoding="utf-8") as file:
-            file.write(conf)
-
-
-def peers(node):
-    return sorted(peer["node"] for peer in status(node)["rings"][0]["peers"])
-
-
-def reload_diskhbd(nodes, ids):
-    for node in nodes:
-        node.send_signal("diskhbd", signal.SIGHUP)
-    for node in nodes:
-        wait_until(lambda: peers(node) == [one for one in ids if one != node.id], 10,
-                   f"{node.name} to serve nodes {ids}", 0.1)
-
-
 def check_named(report, nodes, key, node_id):
     for node in nodes:
         seen = status(node)["node_list"]
@@ -78,15 +58,15 @@ def ways(node):
     return {other: path["way"] for other, path in paths(node).items()}
 
 
-def check_lists_differ(report, stream, nodes):
-    """diskhbd has n4 in its list, and Corosync has not."""
-    def complaints():
-        return [node.log_text().count("knet_handle_get_host_status(4)") for node in nodes]
+def complaints(nodes):
+    return [node.log_text().count("knet_handle_get_host_status(4)") for node in nodes]
 
+
+def check_lists_differ(report, stream, nodes, before):
+    """diskhbd has n4 in its list, and Corosync has not."""
     stream.run_for(3)
-    before = complaints()
-    stream.run_for(3)
-    report.check(all(before) and complaints() == before, f"errors in Corosync's logs: {before}, then {complaints()}")
+    after = complaints(nodes)
+    report.check(all(before) and after == before, f"errors in Corosync's logs: {before}, then {after}")
     for node in nodes:
         expected = {other.id: "network" for other in nodes if other is not node} | {4: "none"}
         report.check(ways(node) == expected, f"{node.name} has the paths {ways(node)}")
@@ -104,7 +84,9 @@ def node_list(lab, report):
     write_conf(lab, others, [1, 2, 3])
     check_named(report, others, "removed", 4)
     others[0].run(["corosync-cfgtool", "-R"])
-    check_lists_differ(report, stream, others)
+    stream.run_for(3)
+    errors = complaints(others)
+    check_lists_differ(report, stream, others, errors)
     reload_diskhbd(others, [1, 2, 3])
     check_routes(report, others, last, False)
     stream.run_for(3)
@@ -116,7 +98,7 @@ def node_list(lab, report):
     check_named(report, others, "added", 4)
     reload_diskhbd(others, [1, 2, 3, 4])
     check_routes(report, others, last, True)
-    check_lists_differ(report, stream, others)
+    check_lists_differ(report, stream, others, errors)
     others[0].run(["corosync-cfgtool", "-R"])
     last.boot()
     settle(lab, stream)
