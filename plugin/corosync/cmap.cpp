@@ -18,13 +18,22 @@ void on_change(cmap_handle_t, cmap_track_handle_t, std::int32_t, const char* key
     }
 }
 
+// If a flooded Corosync turns down the choice of the map, libcmap leaves the connection open.
+cs_error_t initialize(cmap_handle_t* handle, cmap_map_t map) noexcept {
+    const cs_error_t error = ::cmap_initialize_map(handle, map);
+    if (error == CS_ERR_TRY_AGAIN) {
+        (void)::cmap_finalize(*handle);
+    }
+    return error;
+}
+
 }  // namespace
 
 cmap::cmap(boost::asio::io_context& context, handlers to)
     : connection(context, {::cmap_fd_get, ::cmap_dispatch, ::cmap_finalize}, to.on_lost),
       handlers_(std::move(to)) {}
 
-error_code cmap::connect(cmap_map_t map) { return open(::cmap_initialize_map, map); }
+error_code cmap::connect(cmap_map_t map) { return open(initialize, map); }
 
 result<std::string> cmap::text(const std::string& key) {
     const auto value = ask<char*>(::cmap_get_string, key.c_str());
@@ -65,18 +74,33 @@ result<std::vector<listed_node>> cmap::nodes() {
     char key[CMAP_KEYNAME_MAXLEN + 1];
     std::size_t bytes = 0;
     cmap_value_types_t type{};
-    while (!call(::cmap_iter_next, *iterator, key, &bytes, &type)) {
+    // A key may be missing, or have another type.
+    error_code failure;
+    const auto has = [&failure](const error_code& error) {
+        if (error && error != to_error(CS_ERR_NOT_EXIST) &&
+            error != to_error(CS_ERR_INVALID_PARAM) && error != to_error(CS_ERR_NO_SECTIONS)) {
+            failure = error;
+        }
+        return !error;
+    };
+    while (!failure && has(call(::cmap_iter_next, *iterator, key, &bytes, &type))) {
         listed_node node;
         std::string path = key;
-        if (path.ends_with(id_suffix) && !call(::cmap_get_uint32, key, &node.node_id)) {
+        if (path.ends_with(id_suffix) && has(call(::cmap_get_uint32, key, &node.node_id))) {
             path.resize(path.size() - id_suffix.size());
             if (auto name = text(path + ".name"); name) {
                 node.name = std::move(*name);
+            } else {
+                has(name.error());
             }
+            has(call(::cmap_get_uint32, (path + ".quorum_votes").c_str(), &node.votes));
             found.push_back(std::move(node));
         }
     }
     (void)call(::cmap_iter_finalize, *iterator);
+    if (failure) {
+        return failure;
+    }
     return found;
 }
 

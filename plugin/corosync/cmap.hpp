@@ -19,6 +19,7 @@ namespace diskhb::corosync {
 struct listed_node {
     std::uint32_t node_id = 0;
     std::string name;  // empty if the node has no name
+    std::uint32_t votes = 1;
 };
 
 class cmap : public connection {
@@ -40,7 +41,7 @@ class cmap : public connection {
     // Reads a value of any unsigned type.
     result<std::uint64_t> number(const std::string& key);
 
-    // The current nodelist, in no particular order.
+    // The current nodelist, in no particular order; never only a part of it.
     result<std::vector<listed_node>> nodes();
 
     // Starts calling the handlers, for all keys with this prefix.

@@ -246,8 +246,7 @@ void ring_daemon::take_nodes(node_list_change change) {
     if (has_other_nodes) {
         remove_stale_routes(config_, kernel_);
     }
-    (void)nodes_.look(config_.nodes);
-    paths_->take_config(config_, nodes_.listed());
+    paths_->take_config(config_);
     if (peers_) {
         peers_->take_paths();
     }
@@ -260,7 +259,6 @@ void ring_daemon::look_at_nodes() {
             log_.warn("{}", text);
         }
         nodes_text_ = std::move(text);
-        paths_->take_config(config_, nodes_.listed());
     }
 }
 

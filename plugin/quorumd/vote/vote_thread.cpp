@@ -2,7 +2,6 @@
 #include "plugin/quorumd/vote/vote_thread.hpp"
 
 #include <fmt/format.h>
-#include <pthread.h>
 
 #include <algorithm>
 #include <boost/asio/executor_work_guard.hpp>
@@ -15,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "plugin/corosync/client_thread.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/quorumd/lease/withdrawal.hpp"
 #include "plugin/quorumd/vote/settings_watch.hpp"
@@ -37,30 +37,6 @@ constexpr milliseconds marker_resend = 1s;
 // Maximum sleep: the timer's clock stops while the machine is suspended, but the
 // clock used for the orders does not.
 constexpr milliseconds wake_interval_max = 250ms;
-
-// Corosync's libraries copy each dispatched message into a 1 MiB buffer on the stack
-// (IPC_DISPATCH_SIZE, lib/util.h). Threads of a daemon that locks its memory have smaller stacks.
-constexpr std::size_t stack_bytes = 2 * 1024 * 1024;
-
-// Starts a thread with a stack of at least `bytes`.
-template <class Function>
-std::thread start_with_stack(std::size_t bytes, Function function) {
-    pthread_attr_t usual;
-    pthread_attr_t larger;
-    std::size_t usual_bytes = 0;
-    if (pthread_getattr_default_np(&usual) != 0 || pthread_getattr_default_np(&larger) != 0) {
-        return std::thread(std::move(function));
-    }
-    (void)pthread_attr_getstacksize(&usual, &usual_bytes);
-    if (usual_bytes < bytes && pthread_attr_setstacksize(&larger, bytes) == 0) {
-        (void)pthread_setattr_default_np(&larger);
-    }
-    std::thread thread(std::move(function));
-    (void)pthread_setattr_default_np(&usual);
-    (void)pthread_attr_destroy(&usual);
-    (void)pthread_attr_destroy(&larger);
-    return thread;
-}
 
 poll_plan_options plan_options(const vote_thread_options& options) {
     return {to_ns(options.expected.timeout) / 2, to_ns(poll_retry), to_ns(options.answer_timeout)};
@@ -245,8 +221,8 @@ vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const c
 void vote_thread::worker::start() {
     has_ended_ = false;
     is_watching_ = true;
-    start_with_stack(stack_bytes, [self = shared_from_this()] { self->run_second(); }).detach();
-    thread_ = start_with_stack(stack_bytes, [self = shared_from_this()] { self->run(); });
+    corosync::start_client_thread([self = shared_from_this()] { self->run_second(); }).detach();
+    thread_ = corosync::start_client_thread([self = shared_from_this()] { self->run(); });
 }
 
 void vote_thread::worker::follow(const vote_order& order) {

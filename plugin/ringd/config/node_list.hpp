@@ -54,8 +54,6 @@ class node_list_watch {
     explicit node_list_watch(std::string path) : path_(std::move(path)) {}
 
     const report& look(const std::vector<corosync::conf_node>& in_use);
-    // The nodes of the last corosync.conf that look() could read.
-    const std::vector<corosync::conf_node>& listed() const noexcept { return nodes_; }
 
   private:
     struct file_state {

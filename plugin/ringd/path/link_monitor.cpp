@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "plugin/corosync/cfg.hpp"
-#include "plugin/corosync/cmap.hpp"
+#include "plugin/corosync/client_thread.hpp"
 #include "plugin/corosync/votequorum.hpp"
 
 namespace diskhb::ringd {
@@ -29,7 +29,7 @@ class corosync_client {
     using answer = link_monitor::answer;
 
     // nullopt if Corosync is too busy to answer.
-    std::optional<answer> query(const std::vector<std::uint32_t>& node_ids) {
+    std::optional<answer> query(std::vector<std::uint32_t> node_ids) {
         if (!is_connected_) {
             if (const auto error = links_.connect()) {
                 disconnect();
@@ -37,8 +37,13 @@ class corosync_client {
             }
             is_connected_ = true;
         }
-        const auto asked = without_missing(node_ids);
-        const auto report = corosync::read_link_states(links_, asked);
+        follow_configuration();
+        // Corosync logs two errors for each query about a node that it lacks.
+        if (!nodes_.empty()) {
+            node_ids.resize(nodes_.size());
+            std::ranges::transform(nodes_, node_ids.begin(), &corosync::listed_node::node_id);
+        }
+        const auto report = corosync::read_link_states(links_, node_ids);
         if (!report && report.error() == corosync::to_error(CS_ERR_TRY_AGAIN)) {
             return std::nullopt;
         }
@@ -46,57 +51,37 @@ class corosync_client {
             disconnect();
             return answer();
         }
-        missing_.insert(asked.begin(), asked.end());
-        for (const corosync::node_links& node : report->others) {
-            missing_.erase(node.node_id);
-        }
-        return answer{*report, new_ports(*report), false, count_votes()};
+        return answer{*report, ports_, false, count_votes(), nodes_};
     }
 
   private:
-    // Our node list differs from Corosync's until both have been reloaded. Corosync logs two errors
-    // for each query about a node that it lacks, so such a node, or a new one, waits until cmap
-    // lists it.
-    std::vector<std::uint32_t> without_missing(std::vector<std::uint32_t> node_ids) {
-        for (const std::uint32_t id : node_ids) {
-            if (wanted_ && std::ranges::count(*wanted_, id) == 0) {
-                missing_.insert(id);
-            }
+    // cmap may not answer during a sync phase, so it is read only when its nodelist has changed. A
+    // new link changes that too. If Corosync is too busy, the next query tries again.
+    void follow_configuration() {
+        loop_.restart();
+        loop_.poll();
+        if (!is_tracking_) {
+            is_tracking_ = !map_.connect() && !map_.track("nodelist.");
+            is_current_ = false;
         }
-        wanted_ = node_ids;
-        std::erase_if(missing_, [&](auto id) { return std::ranges::count(node_ids, id) == 0; });
-        if (missing_.empty()) {
-            node_list_.close();
-        } else if (const auto listed = node_list_.nodes()) {
-            for (const corosync::listed_node& node : *listed) {
-                missing_.erase(node.node_id);
-            }
-        } else {
-            (void)node_list_.connect();  // for the next query
+        if (!is_tracking_ || is_current_) {
+            return;
         }
-        std::erase_if(node_ids, [&](auto id) { return missing_.contains(id); });
-        return node_ids;
-    }
-
-    // cmap may not answer during a sync phase, so it is read only when a link has been added.
-    std::set<std::uint16_t> new_ports(const corosync::link_report& report) {
-        link_set enabled = 0;
-        for (unsigned link = 0; !report.others.empty() && link < corosync::link_count_max; ++link) {
-            enabled |= static_cast<link_set>(report.others[0].links[link].enabled ? 1U << link : 0);
+        auto nodes = map_.nodes();
+        if (!nodes) {
+            return;
         }
-        std::set<std::uint16_t> ports;
-        if (enabled == ports_of_ || map_.connect()) {
-            return ports;
-        }
-        ports_of_ = enabled;
+        nodes_ = std::move(*nodes);
         for (unsigned link = 0; link < corosync::link_count_max; ++link) {
             const auto port = map_.number(fmt::format("totem.interface.{}.mcastport", link));
+            if (!port && port.error() == corosync::to_error(CS_ERR_TRY_AGAIN)) {
+                return;
+            }
             if (port && *port != 0 && *port < UINT16_MAX) {
-                ports.insert(static_cast<std::uint16_t>(*port));
+                ports_.insert(static_cast<std::uint16_t>(*port));
             }
         }
-        map_.close();
-        return ports;
+        is_current_ = true;
     }
 
     vote_count count_votes() {
@@ -121,25 +106,27 @@ class corosync_client {
     void disconnect() {
         votes_.close();
         links_.close();
-        node_list_.close();
-        missing_.clear();
+        map_.close();
+        nodes_.clear();
         is_connected_ = false;
+        is_tracking_ = false;
         has_votes_ = false;
-        ports_of_ = 0;
         loop_.restart();
         loop_.poll();  // frees the handlers that close() has cancelled
     }
 
     boost::asio::io_context loop_;
-    corosync::cmap map_{loop_, {}};
-    corosync::cmap node_list_{loop_, {}};  // connected while a node is missing
+    corosync::cmap map_{loop_,
+                        {[this](const std::string&) { is_current_ = false; },
+                         [this](const corosync::error_code&) { is_tracking_ = false; }}};
     corosync::cfg links_{loop_, {}};
     corosync::votequorum votes_{loop_, {}};
     bool is_connected_ = false;
+    bool is_tracking_ = false;
+    bool is_current_ = false;  // of nodes_ and ports_
     bool has_votes_ = false;
-    link_set ports_of_ = 0;                             // the links whose ports have been read
-    std::set<std::uint32_t> missing_;                   // our peers that Corosync does not have
-    std::optional<std::vector<std::uint32_t>> wanted_;  // in the last query
+    std::vector<corosync::listed_node> nodes_;
+    std::set<std::uint16_t> ports_;
 };
 
 }  // namespace
@@ -172,7 +159,7 @@ class link_monitor::exchange : public std::enable_shared_from_this<exchange> {
   private:
     void start_thread() {
         try {
-            std::thread([self = shared_from_this(), turn = turn_ + 1] {
+            corosync::start_client_thread([self = shared_from_this(), turn = turn_ + 1] {
                 self->run(turn);
             }).detach();
         } catch (const std::system_error&) {
@@ -199,6 +186,9 @@ class link_monitor::exchange : public std::enable_shared_from_this<exchange> {
             lock.lock();
             if (found && turn == turn_) {
                 found->ports.merge(answer_.ports);
+                if (found->nodes.empty() && found->links.local_node_id != 0) {
+                    found->nodes = answer_.nodes;  // a new thread has not read them yet
+                }
                 answer_ = std::move(*found);
                 unanswered_ = 0;
             }

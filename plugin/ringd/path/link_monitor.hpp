@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Asks Corosync for the states and ports of knet's links, and for the votes. Its library has no
-// timeouts, so a thread makes the calls, and the caller uses the latest answer. Thread-safe.
+// Asks Corosync for its nodes, the states and ports of knet's links, and the votes. Its library has
+// no timeouts, so a thread makes the calls, and the caller uses the latest answer. Thread-safe.
 //
 // In a sync phase, which a faulty network can make endless, Corosync answers only on connections
 // that are younger than the phase. So a thread that waits is replaced by one that connects again.
@@ -10,6 +10,7 @@
 #include <memory>
 #include <set>
 
+#include "plugin/corosync/cmap.hpp"
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/ringd/choice/path_rules.hpp"
 
@@ -22,6 +23,7 @@ class link_monitor {
         std::set<std::uint16_t> ports;  // all that Corosync has reported so far
         bool is_refused = false;        // for lack of permission, or of space in /dev/shm
         vote_count votes{};
+        std::vector<corosync::listed_node> nodes{};  // may differ from ours until both are reloaded
     };
 
     link_monitor();
@@ -29,7 +31,7 @@ class link_monitor {
     link_monitor(const link_monitor&) = delete;
     link_monitor& operator=(const link_monitor&) = delete;
 
-    // Requests a new answer; never blocks.
+    // Requests a new answer; never blocks. The ids serve until Corosync has named its nodes.
     void ask(std::vector<std::uint32_t> other_node_ids);
     // `links` is empty if Corosync does not run. One that hangs keeps its last answer.
     answer latest() const;

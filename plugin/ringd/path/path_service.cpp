@@ -53,6 +53,16 @@ bool has_corosync(const link_monitor::answer& answer) noexcept {
     return answer.links.local_node_id != 0;
 }
 
+// A node that only Corosync has is one without a ring. If the choice ignored it, the ring would
+// join others to only a part of its side.
+path_config with_nodes(path_config config, const std::vector<corosync::listed_node>& nodes) {
+    for (const corosync::listed_node& node : nodes) {
+        config.rules.votes.try_emplace(node.node_id, node.votes);
+        config.names.try_emplace(node.node_id, node.name);
+    }
+    return config;
+}
+
 bool is_avoided(const network_finding& found, const path_decision& decision) {
     const std::uint32_t node_id = found.path.node_id;
     const path_entry* const entry = decision.view ? decision.view->find(node_id) : nullptr;
@@ -75,7 +85,7 @@ path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rin
 }
 
 void path_service::start(const daemon_config& config) {
-    take_config(config, config.nodes);
+    take_config(config);
     daemon::repeat(loop_, path_policy::step_interval, [this] { step(); });
     thread_ = std::thread([this] {
         (void)pthread_setname_np(pthread_self(), "dhb-paths");
@@ -83,16 +93,9 @@ void path_service::start(const daemon_config& config) {
     });
 }
 
-void path_service::take_config(const daemon_config& config,
-                               const std::vector<corosync::conf_node>& listed) {
-    boost::asio::post(loop_, [this, paths = config.paths, peers = config.peers, listed] {
-        config_ = paths;
-        // Until a reload, an added node is one without a ring. If the choice ignored it, the ring
-        // would join others to only a part of its side.
-        for (const corosync::conf_node& node : listed) {
-            config_.rules.votes.try_emplace(node.node_id, node.votes);
-            config_.names.try_emplace(node.node_id, node.name);
-        }
+void path_service::take_config(const daemon_config& config) {
+    boost::asio::post(loop_, [this, paths = config.paths, peers = config.peers] {
+        loaded_ = paths;
         watch_.set_paths(peers.paths, peers.port, paths.avoids_faulty_network);
     });
 }
@@ -118,6 +121,7 @@ network_findings path_service::findings() const {
 void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     const auto answer = corosync_.latest();
+    config_ = with_nodes(loaded_, answer.nodes);
     read_rings(now);
     watch_.probe([&](const peer_path& path) { return surroundings_of(path, answer); });
     auto findings = watch_.findings();

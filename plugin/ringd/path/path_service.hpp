@@ -27,8 +27,8 @@ class path_service {
     path_service& operator=(const path_service&) = delete;
 
     void start(const daemon_config& config);
-    // Applies a changed configuration. `listed`: the nodes of corosync.conf, which may be more.
-    void take_config(const daemon_config& config, const std::vector<corosync::conf_node>& listed);
+    // Applies a changed configuration.
+    void take_config(const daemon_config& config);
     // Lifts all blocks of network links. A ring that stands back goes on doing so.
     void stop();
 
@@ -68,7 +68,8 @@ class path_service {
     // Used only by the thread.
     std::vector<ring_state> rings_;
     link_set ring_links_ = 0;
-    path_config config_;
+    path_config loaded_;
+    path_config config_;  // the same, with all nodes of Corosync
     network_watch watch_;
     path_policy policy_;
     path_report words_;

@@ -45,9 +45,11 @@ def forgotten_reload(lab, report):
     others[0].run(["corosync-cfgtool", "-R"])
     last.boot()
     wait_for_all(lab)
+    write_conf(lab, others, [1, 2, 3])  # what counts is the list that Corosync runs with
     check_partitions(lab, report, "n1,n2,n4|n3", [[1, 2, 4], [3]])
 
     report.step("all but n3 are reloaded")
+    write_conf(lab, others, [1, 2, 3, 4])
     reload_diskhbd(others[:2], [1, 2, 3, 4])
     check_partitions(lab, report, "all", [[1, 2, 3], [4]])
 

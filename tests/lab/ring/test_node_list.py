@@ -58,15 +58,12 @@ def ways(node):
     return {other: path["way"] for other, path in paths(node).items()}
 
 
-def complaints(nodes):
-    return [node.log_text().count("knet_handle_get_host_status(4)") for node in nodes]
-
-
-def check_lists_differ(report, stream, nodes, before):
+def check_lists_differ(report, stream, nodes):
     """diskhbd has n4 in its list, and Corosync has not."""
     stream.run_for(3)
-    after = complaints(nodes)
-    report.check(all(before) and after == before, f"errors in Corosync's logs: {before}, then {after}")
+    # One query may cross the reload.
+    errors = [node.log_text().count("knet_handle_get_host_status(4)") for node in nodes]
+    report.check(max(errors) <= 1, f"errors in Corosync's logs: {errors}")
     for node in nodes:
         expected = {other.id: "network" for other in nodes if other is not node} | {4: "none"}
         report.check(ways(node) == expected, f"{node.name} has the paths {ways(node)}")
@@ -84,9 +81,7 @@ def node_list(lab, report):
     write_conf(lab, others, [1, 2, 3])
     check_named(report, others, "removed", 4)
     others[0].run(["corosync-cfgtool", "-R"])
-    stream.run_for(3)
-    errors = complaints(others)
-    check_lists_differ(report, stream, others, errors)
+    check_lists_differ(report, stream, others)
     reload_diskhbd(others, [1, 2, 3])
     check_routes(report, others, last, False)
     stream.run_for(3)
@@ -98,7 +93,7 @@ def node_list(lab, report):
     check_named(report, others, "added", 4)
     reload_diskhbd(others, [1, 2, 3, 4])
     check_routes(report, others, last, True)
-    check_lists_differ(report, stream, others, errors)
+    check_lists_differ(report, stream, others)
     others[0].run(["corosync-cfgtool", "-R"])
     last.boot()
     settle(lab, stream)
