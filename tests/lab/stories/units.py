@@ -59,6 +59,7 @@ class Unit:
         """Sends the signal that ends the program; returns the process, if there is one."""
         if self.child:
             self.ending_at = self.ending_at or time.monotonic()
+            self.note()  # first, since the other nodes may see a Corosync leave within milliseconds
             self.child.send_signal(number)
             if not self.host.freezes:
                 self.child.send_signal(signal.SIGCONT)
