@@ -7,23 +7,22 @@ only in part: each partition must form, and stay.
 import time
 
 from fault_lab import reload_diskhbd, write_conf
+from meter import memberships
 from sandbox import wait_until
 from scenario import run, token_ms
 
 
 def check_partitions(lab, report, cut, partitions):
-    def memberships():
-        return [node.log_text().count("A new membership") for node in lab.nodes]
-
     def have_formed():
         return all(sorted(lab.nodes[one - 1].members()) == each for each in partitions for one in each)
 
     report.step(f"cut {cut}")
     lab.cut(cut)
     wait_until(have_formed, 60, f"the partitions {partitions}", 0.5)
-    before = memberships()
+    before = list(map(memberships, lab.nodes))
     time.sleep(4 * token_ms(lab) / 1000)
-    report.check(have_formed() and memberships() == before, f"memberships: {before}, then {memberships()}")
+    after = list(map(memberships, lab.nodes))
+    report.check(have_formed() and after == before, f"memberships: {before}, then {after}")
     lab.heal()
     wait_for_all(lab)
 
