@@ -41,6 +41,10 @@ target_link_libraries(always_yes PRIVATE diskhb_corosync)
 add_executable(vote_probe programs/vote_probe.cpp)
 target_link_libraries(vote_probe PRIVATE diskhb_quorumd CLI11::CLI11)
 
+# Reads the nodelist while one request after another is turned down.
+add_executable(cmap_probe programs/cmap_probe.cpp)
+target_link_libraries(cmap_probe PRIVATE diskhb_corosync nlohmann_json::nlohmann_json)
+
 # Builds the daemons as if they were the next version: a second build of features.cpp reports an
 # additional feature. The linker gets this object file before the library, so it does not take the
 # original one from the library.
@@ -71,7 +75,7 @@ target_link_libraries(stop_program PRIVATE diskhb_internal)
 add_library(host_faults MODULE programs/host_faults.cpp)
 target_link_libraries(host_faults PRIVATE ${CMAKE_DL_LIBS})
 
-use_headers(diskhb_plugin_headers always_yes channel_stream quorum_watch stop_program vote_probe
+use_headers(diskhb_plugin_headers always_yes channel_stream cmap_probe quorum_watch stop_program vote_probe
     diskhbd_with_test_feature diskhb-quorumd_with_test_feature)
 
 # add_lab_test(NAME TIMEOUT_S SCRIPT [ARGUMENT...])
@@ -127,6 +131,7 @@ add_lab_test(node_death 300 ring/test_node_death.py)
 add_lab_test(daemon_restart 400 ring/test_daemon_restart.py)
 add_lab_test(node_list 600 ring/test_node_list.py)
 add_lab_test(forgotten_reload 400 ring/test_forgotten_reload.py)
+add_lab_test(refused_requests 120 ring/test_refused_requests.py)
 add_lab_test(volume_faults 400 ring/test_volume_faults.py)
 add_lab_test(upgrade 900 ring/test_upgrade.py feature)
 add_lab_test(upgrade_reference 3600 ring/test_upgrade.py reference)
@@ -143,7 +148,8 @@ add_lab_test(drill_ipv6 300 ring/test_drill_ipv6.py)
 add_lab_test(drill_timer 300 ring/test_drill_timer.py)
 add_lab_test(report 400 ring/test_report.py)
 add_lab_test(network_users 120 ring/test_network_users.py)
-side_by_side(WAITS format_1 without_uring cleanup report network_users spare forgotten_reload)
+side_by_side(WAITS format_1 without_uring cleanup report network_users spare forgotten_reload
+    refused_requests)
 side_by_side(STREAMS drill watch volume_faults node_list daemon_restart cuts_in_a_row without_ring
     node_death ring_stall split drill_timer drill_ipv6)
 side_by_side(LOADED cuts_3_nodes volume_replaced)
@@ -368,6 +374,7 @@ set(quick
     quorum_survivors_2 quorum_survivors_3 ${half_broken} quorum_change_refusals
     # Never worse off than without diskhb.
     ${story_seeds} faults_stutter faults_loss-30 faults_large setup_refusals setup_interrupted guest
+    refused_requests
     # No message lost, doubled, reordered or damaged.
     cuts_3_nodes node_death channel
     # No write outside a node's own blocks.
