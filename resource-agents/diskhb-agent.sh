@@ -34,6 +34,14 @@ refuse() {
     refuse_code=$1
     shift
     ocf_exit_reason "$*"
+    # Pacemaker takes these results of a probe for a clean stop, so the attributes would stay for ever.
+    case $refuse_code in
+        "$OCF_ERR_ARGS" | "$OCF_ERR_INSTALLED" | "$OCF_NOT_RUNNING")
+            if ocf_is_probe && [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ] && [ -e "$(state_file)" ]; then
+                exit "$OCF_ERR_GENERIC"
+            fi
+            ;;
+    esac
     exit "$refuse_code"
 }
 
@@ -139,7 +147,7 @@ log_event() {
 }
 
 # An agent with a process overrides these functions. bring_up starts the process, bring_down stops
-# it. check_alive exits with OCF_NOT_RUNNING if the process has ended. judge_values fails if the
+# it. check_alive refuses with OCF_NOT_RUNNING if the process has ended. judge_values fails if the
 # values show that the process does not answer.
 bring_up() { :; }
 bring_down() { :; }

@@ -208,13 +208,23 @@ def daemon_killed(cluster):
     cluster.check_calm("diskhbd killed", expected)
 
 
-def agent_fails(cluster):
+def agent_fails(cluster, by_probe=False):
     """The agent fails and is stopped: monitoring ends, without any other effect."""
     lab, report, pacemaker = cluster.lab, cluster.report, cluster.pacemaker
     n1 = lab.nodes[0]
-    report.step("the agent fails on n1, and is stopped")
+    report.step(f"the agent fails a {'probe' if by_probe else 'monitor'} on n1, and is stopped")
     daemon = n1.pids["diskhbd"]
+
+    def run_and_wait(*argv):
+        n1.run(argv)
+        pacemaker.wait_idle()
+
+    if by_probe:  # no monitor may see the fault first
+        run_and_wait("crm_attribute", "--name", "maintenance-mode", "--update", "true")
     os.unlink(n1.holder.path("/usr/sbin/diskhb"))
+    if by_probe:
+        run_and_wait("crm_resource", "--refresh", "--resource", "diskhb-ring", "--node", "n1")
+        run_and_wait("crm_attribute", "--name", "maintenance-mode", "--delete")
     reason = cluster.wait_failure("n1", NOT_INSTALLED)
     report.check("install the package diskhb" in reason, f"the reason is: {reason}")
     wait_until(lambda: "n1" not in pacemaker.written_attributes("diskhb-verdict"), 30,
@@ -225,6 +235,11 @@ def agent_fails(cluster):
     n1.run(["crm_resource", "--cleanup", "--resource", "diskhb-ring"])
     cluster.wait_for("the agent is back", {name: dict(WELL) for name in ALL}, 40)
     report.check(not pacemaker.fenced(), f"fenced {pacemaker.fenced()}")
+
+
+def probe_fails(cluster):
+    """Pacemaker takes some failures of a probe for "stopped". It would then leave the attributes as they are."""
+    agent_fails(cluster, by_probe=True)
 
 
 def isolated(cluster):
@@ -251,7 +266,7 @@ def isolated(cluster):
 
 
 # isolated() must be last, because n2 does not come back after it.
-EVENTS = (network_of_one, network_of_all, volume_of_one, daemon_killed, agent_fails, isolated)
+EVENTS = (network_of_one, network_of_all, volume_of_one, daemon_killed, agent_fails, probe_fails, isolated)
 
 
 def body(lab, report):
