@@ -33,31 +33,6 @@ def start_watch(lab, node):
     node.start_process("diskhb-watch", [lab.binary("bin/diskhb"), "watch", "--serve"])
 
 
-class Hesitation:
-    """Repeatedly delays the requests to a node's volume, by up to 0.9 s."""
-
-    def __init__(self, lab, node):
-        self.lab, self.node = lab, node
-        self._ended = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True)
-
-    def _run(self):
-        while not self._ended.is_set():
-            self.lab.volume_fault("hang", [self.node])
-            self._ended.wait(0.9)
-            self.lab.volume_fault("heal", [self.node])
-            self._ended.wait(0.05)
-
-    def __enter__(self):
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self._ended.set()
-        self._thread.join(10)
-        self.lab.volume_fault("heal", [self.node])
-
-
 def is_cut(node):
     """Whether a drill has cut the node's network: its nftables table then contains addresses."""
     shown = node.run(["nft", "list", "ruleset"]).stdout
@@ -195,14 +170,12 @@ def unsafe(lab, report, stream):
     wait_link(lab, 1, True, 40)
 
     report.step("the volume of n2 answers late")
-    with Hesitation(lab, second):
-        for _ in range(5):  # repeats, as a round trip may fall between two delays
-            done = diskhb(lab, first, "drill", "--check")
-            if "is too slow" in done.stdout:
-                break
-        report.measured("refused", re.sub(r"\s+", " ", done.stdout)[-200:].strip())
-        report.check(done.returncode == REFUSED and "is too slow" in done.stdout,
-                     f"not for 'too slow': {done.stdout}")
+    lab.volume_fault("hang", [second])  # n2 counts as heard for another second, in which the check asks
+    done = diskhb(lab, first, "drill", "--check")
+    lab.volume_fault("heal", [second])
+    report.measured("refused", re.sub(r"\s+", " ", done.stdout)[-200:].strip())
+    report.check(done.returncode == REFUSED and "is too slow" in done.stdout,
+                 f"not for 'too slow': {done.stdout}")
     stream.run_for(2)
     wait_link(lab, 1, True, 40)
 
