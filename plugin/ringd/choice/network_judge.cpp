@@ -56,10 +56,12 @@ std::uint64_t network_judge::begin_round(const surroundings& now) {
 }
 
 // Silence alone is no fault: knet finds a dead link itself, and a firewall may drop only the
-// probes.
+// probes. Our own block takes a silent link down at first, so knet must confirm the silence's end.
 void network_judge::follow_silence() {
     verdict_.answered = 0;
-    is_outage_ = is_outage_ || (verdict_.is_proven && now_.is_down_for_knet);
+    if (verdict_.is_proven && now_.is_down_for_knet) {
+        confirmed_until_ = round_ + lost_after;
+    }
     if (verdict_.missed != lost_after) {
         return;
     }
@@ -79,11 +81,11 @@ void network_judge::take(const probe_reply& reply) {
     if (std::exchange(life_, reply.life) != reply.life || !verdict_.is_proven) {
         // Nobody was there to answer the earlier probes.
         answered_.fill(reply.round - 1);
-        is_outage_ = false;
+        confirmed_until_ = 0;
         verdict_.is_proven = true;
     }
     verdict_.missed = 0;
-    if (std::exchange(is_outage_, false)) {
+    if (round_ <= std::exchange(confirmed_until_, 0)) {
         outage_end_ = round_;
     }
     if (!reply.is_large) {

@@ -98,7 +98,7 @@ class network_judge {
     unsigned small_only_ = 0;  // small replies in a row since the last large one
     unsigned slow_ = 0;        // rounds with only slow replies, in a row
     std::uint64_t timed_in_ = 0;
-    bool is_outage_ = false;  // knet has confirmed the present silence
+    std::uint64_t confirmed_until_ = 0;  // a silence that ends by this round was an outage
     std::uint64_t outage_end_ = 0;
     unsigned steady_ = steady_least;
     std::uint64_t fault_end_ = 0;

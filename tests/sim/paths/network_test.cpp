@@ -139,6 +139,15 @@ TEST_F(judged_network, may_have_a_firewall_that_drops_the_probes) {
     }
 }
 
+// At the start of each silence, diskhbd's own block takes the link down for a moment.
+TEST_F(judged_network, has_no_outage_if_knet_regains_the_link_during_the_silence) {
+    for (int round = 0; round < 2; ++round) {
+        EXPECT_EQ(outage(2s, true), network_fault::none);
+        EXPECT_EQ(outage(10s, false), network_fault::none);
+        EXPECT_EQ(run(1s), network_fault::none);
+    }
+}
+
 TEST_F(judged_network, may_lead_to_a_node_that_stalls_or_restarts) {
     for (int round = 0; round < 20; ++round) {
         is_stalled_ = true;
