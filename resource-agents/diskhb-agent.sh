@@ -131,6 +131,22 @@ withdraw() { # NAME
     timeout -s KILL "$ATTRD_PATIENCE_S" attrd_updater -D -n "$1" -d "$OCF_RESKEY_dampen" >/dev/null 2>&1
 }
 
+# A subshell, so that it does not wait for the process of copy.
+withdraw_all() ( # PREFIX
+    for withdraw_name in $ATTRIBUTES; do
+        withdraw "$1-$withdraw_name" &
+    done
+    # Even if health is off now: it may have been on, and a leftover red would ban the node.
+    [ -z "${HEALTH_ATTRIBUTE:-}" ] || withdraw "#health-$1"
+    wait
+)
+
+# After a probe, Pacemaker passes changed parameters even to the stop.
+withdraw_former() {
+    former_prefix=$(was prefix)
+    [ "${former_prefix:-$OCF_RESKEY_prefix}" = "$OCF_RESKEY_prefix" ] || withdraw_all "$former_prefix"
+}
+
 # log_event MESSAGE_ID PRIORITY TEXT: logs to the journal with the id, or to the cluster's log if there is
 # no journal. doc/admin/messages.md lists the ids.
 log_event() {
@@ -165,11 +181,8 @@ agent_start() {
 
 agent_stop() {
     if [ -e "$(state_file)" ] && have_binary attrd_updater; then
-        for stop_name in $ATTRIBUTES; do
-            withdraw "${OCF_RESKEY_prefix}-$stop_name" &
-        done
-        # Even if health is off now: it may have been on, and a leftover red would ban the node.
-        [ -z "${HEALTH_ATTRIBUTE:-}" ] || withdraw "$HEALTH_ATTRIBUTE"
+        withdraw_former &
+        withdraw_all "$OCF_RESKEY_prefix"
         wait
     fi
     rm -f "$(state_file)" "$(state_file).clean"
@@ -229,10 +242,10 @@ forget_degraded() {
         </dev/null >/dev/null 2>&1 &
 }
 
-# Keeps the values for tell_changes of the next action. Atomic, since an administrator may run a monitor at
+# Keeps the values and their prefix for the next action. Atomic, since an administrator may run a monitor at
 # the same time as Pacemaker.
 remember() {
-    printf '%s\n' "$VALUES" >"$(state_file).$$" && mv "$(state_file).$$" "$(state_file)"
+    printf '%s\n' "$VALUES" "prefix=$OCF_RESKEY_prefix" >"$(state_file).$$" && mv "$(state_file).$$" "$(state_file)"
 }
 # was NAME: the value of NAME at the previous action; empty at the first one.
 was() {
@@ -256,12 +269,13 @@ hold_alarms() {
 # Gathers and publishes the values, and logs changes. HOW is passed to publish.
 refresh() { # HOW
     if VALUES=$(gather_values 2>&1); then
-        :
+        [ -n "$VALUES" ] || refuse "$OCF_ERR_GENERIC" "$DISKHB has printed nothing: reinstall the package diskhb"
     else
         refuse_as_diskhb_does "$?" "$VALUES"
     fi
     hold_alarms
     judge_values
+    withdraw_former
     for refresh_name in $ATTRIBUTES; do
         refresh_value=$(value_of "$refresh_name")
         [ -z "$refresh_value" ] || publish "$1" "${OCF_RESKEY_prefix}-$refresh_name" "$refresh_value"

@@ -24,7 +24,7 @@ on the ring alone, has no spare link, or a node reads later than *read_deadline_
 monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the fault, the first healthy monitor
 clears that result and the fail count of the resource on this node, by *crm_resource --refresh*.
 
-Start and each monitor set the attributes; stop deletes them. A stop waits at most 5 s for that, and succeeds in any case.
+Start and each monitor set the attributes; stop deletes them, with effect after _dampen_. A stop waits at most 5 s for attrd, and always succeeds.
 During *diskhb drill*, the paths that it cuts count as working, so no attribute changes.
 
 # PARAMETERS

@@ -276,6 +276,7 @@ endforeach()
 # Tests with Pacemaker and the resource agents.
 add_lab_test(pacemaker 900 pacemaker/test_pacemaker.py)
 add_lab_test(pacemaker_drill 600 pacemaker/test_pacemaker.py drill)
+add_lab_test(pacemaker_last_node 600 pacemaker/test_pacemaker.py last-node)
 add_lab_test(pacemaker_copy 900 pacemaker/test_copy.py)
 foreach(shell pcs crm)
     add_lab_test(pacemaker_setup_${shell} 900 pacemaker/test_setup.py ${shell})
@@ -363,7 +364,8 @@ side_by_side(STREAMS readme_sites sites_20_ms sites_command sites_deadline
 set_tests_properties(lab.readme_sites lab.sites_20_ms lab.sites_command lab.sites_deadline
     PROPERTIES RESOURCE_LOCK two_sites ${DISKHB_LOADED})
 side_by_side(LOADED readme routes channel demo demo_two_sites)
-side_by_side(PACEMAKER pacemaker pacemaker_drill pacemaker_copy pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
+side_by_side(PACEMAKER pacemaker pacemaker_drill pacemaker_last_node pacemaker_copy
+    pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
 # The cluster tests that tests/run runs without --full: those that guard the law (tests/README.md).
 set(quick

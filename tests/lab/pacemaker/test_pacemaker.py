@@ -344,6 +344,15 @@ def reloaded(pacemaker, node, report):
     wait_health(pacemaker, {"n1": "green", "n2": "green"})
     report.check(pacemaker.starts("diskhb-ring") == starts, "the agent was restarted")
 
+    # This parameter needs a restart. After a probe, even the stop gets its new value.
+    node.run(["crm_resource", "--refresh", "--resource", "diskhb-ring", "--node", node.name])
+    pacemaker.wait_idle()
+    set_parameter("prefix", "other")
+    wait_health(pacemaker, {})
+    set_parameter("prefix", "diskhb")
+    wait_health(pacemaker, {"n1": "green", "n2": "green"})
+    pacemaker.wait_idle()
+
 
 def last_node(lab, report):
     """A node is red only without quorum. The clone lacks allow-unhealthy-nodes, as in clusters that
