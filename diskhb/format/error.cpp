@@ -17,6 +17,7 @@ constexpr const char* format_1_sentence =
     "--upgrade.";
 
 // No default case, so that the compiler reports a missing enumerator.
+// NOLINTNEXTLINE(readability-function-size): a table, which a split would rob of that check
 description describe(errc code) noexcept {
     switch (code) {
         case errc::empty_block:

@@ -93,6 +93,41 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
     return actions;
 }
 
+// What the removal leaves for the administrator. Throws if no node could restore the timers.
+void add_notes(const plan_facts& input, const std::string& wanted,
+               const corosync::corosync_conf& planned, setup_plan& plan) {
+    if (wanted != input.conf_text && !input.record && !input.wish.keep_timers && !input.agreed) {
+        const auto text = input.conf.path + ": this node has no record of the former values";
+        if (!plan.needs_all) {
+            throw setup_error(exit_config, text +
+                                               "; begin on the node where diskhb setup --apply ran "
+                                               "first, or add --keep-timers");
+        }
+        plan.notes.push_back(text + "; the timers stay, unless another node has one");
+    }
+    if (has_own_device(input) && planned.nodes.size() == 2 && !planned.find("quorum.two_node")) {
+        plan.notes.emplace_back(
+            "quorum now needs both nodes; if fencing works, add two_node: 1 to the quorum section "
+            "on both, and reload");
+    }
+}
+
+void add_obstacles(const plan_facts& input, const corosync::corosync_conf& planned,
+                   precondition guard, setup_plan& plan) {
+    const bool has_ring = std::ranges::any_of(input.config.links(), [&](unsigned link) {
+        return input.running_links.value_or(std::set<unsigned>()).contains(link);
+    });
+    if (const auto why =
+            guard == precondition::none ? "" : why_dependent(planned, input.cluster, has_ring);
+        !why.empty()) {
+        plan.obstacles.emplace_back(exit_unsafe, why);
+    }
+    if (!plan.steps.front().actions.empty() && !input.has_pacemaker) {
+        plan.obstacles.emplace_back(
+            exit_unsafe, "Pacemaker has agents of diskhb, but does not run here; start it first");
+    }
+}
+
 }  // namespace
 
 setup_plan plan_removal(const plan_facts& input) {
@@ -144,32 +179,8 @@ setup_plan plan_removal(const plan_facts& input) {
          is_installed ? clean_node(input) : std::vector<setup_action>(),
          is_installed ? precondition::released : precondition::none}};
 
-    if (wanted != input.conf_text && !input.record && !input.wish.keep_timers && !input.agreed) {
-        const auto text = input.conf.path + ": this node has no record of the former values";
-        if (!plan.needs_all) {
-            throw setup_error(exit_config, text +
-                                               "; begin on the node where diskhb setup --apply ran "
-                                               "first, or add --keep-timers");
-        }
-        plan.notes.push_back(text + "; the timers stay, unless another node has one");
-    }
-    if (has_own_device(input) && planned.nodes.size() == 2 && !planned.find("quorum.two_node")) {
-        plan.notes.emplace_back(
-            "quorum now needs both nodes; if fencing works, add two_node: 1 to the quorum section "
-            "on both, and reload");
-    }
-    const bool has_ring = std::ranges::any_of(input.config.links(), [&](unsigned link) {
-        return input.running_links.value_or(std::set<unsigned>()).contains(link);
-    });
-    if (const auto why =
-            guard == precondition::none ? "" : why_dependent(planned, input.cluster, has_ring);
-        !why.empty()) {
-        plan.obstacles.emplace_back(exit_unsafe, why);
-    }
-    if (!plan.steps.front().actions.empty() && !input.has_pacemaker) {
-        plan.obstacles.emplace_back(
-            exit_unsafe, "Pacemaker has agents of diskhb, but does not run here; start it first");
-    }
+    add_notes(input, wanted, planned, plan);
+    add_obstacles(input, planned, guard, plan);
     require_programs(
         input,
         has_config ? word_list{"systemctl", "corosync", "corosync-cfgtool", "ip"} : word_list(),

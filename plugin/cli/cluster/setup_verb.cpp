@@ -303,6 +303,14 @@ int report(const setup_command& command, const plan_facts& input, unsigned link,
     return exit_ok;
 }
 
+void refuse_failed_plan(const setup_command& command, const control::setup_output& output) {
+    if (!output.error.empty() && (command.apply || command.remove)) {
+        throw setup_error(output.exit_code, printable((command.remove ? "removal refused: "
+                                                                      : "nothing was changed: ") +
+                                                      output.error));
+    }
+}
+
 int run_setup(setup_command command) {
     command.shell = command.pcs ? "pcs" : command.crm ? "crm" : "";
     refuse_bad_options(command);
@@ -324,12 +332,7 @@ int run_setup(setup_command command) {
             output.waiting_for.resize(output.changed ? output.waiting_for.size() : 0);
             command.json ? print_output(output) : print_plan(command, input, output);
         }
-        if (!output.error.empty() && (command.apply || command.remove)) {
-            throw setup_error(
-                output.exit_code,
-                printable((command.remove ? "removal refused: " : "nothing was changed: ") +
-                          output.error));
-        }
+        refuse_failed_plan(command, output);
         if (!command.apply) {
             return exit_ok;
         }
