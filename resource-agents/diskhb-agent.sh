@@ -2,8 +2,8 @@
 # shellcheck shell=sh
 # The common part of the diskhb resource agents, which source it. They set AGENT (ring, quorum, copy)
 # and the defaults of their parameters, and define meta_data, validate_parameters, gather_values
-# (prints NAME=VALUE lines) and tell_changes. An agent with a health attribute names it in
-# HEALTH_ATTRIBUTE, and sets HEALTH_IS_ON while it is to be published.
+# (prints NAME=VALUE lines) and tell_changes. An agent with a health attribute, STEM-PREFIX, gives
+# HEALTH_STEM, and sets HEALTH_IS_ON while it is to be published.
 #
 # ring and quorum only monitor: start and stop touch no daemon, so no recovery by Pacemaker can stop
 # the ring that carries the cluster. copy runs a process, and therefore overrides bring_up,
@@ -137,7 +137,7 @@ withdraw_all() ( # PREFIX
         withdraw "$1-$withdraw_name" &
     done
     # Even if health is off now: it may have been on, and a leftover red would ban the node.
-    [ -z "${HEALTH_ATTRIBUTE:-}" ] || withdraw "#health-$1"
+    [ -z "${HEALTH_STEM:-}" ] || withdraw "$HEALTH_STEM-$1"
     wait
 )
 
@@ -203,9 +203,9 @@ refresh_running() { # HOW
 # Each action reads the parameters, but attrd keeps the dampening and the health attribute.
 agent_reload() {
     refresh_running -B
-    if [ -n "${HEALTH_ATTRIBUTE:-}" ] && [ -z "${HEALTH_IS_ON:-}" ]; then
-        withdraw "$HEALTH_ATTRIBUTE" || refuse "$OCF_ERR_GENERIC" \
-            "attrd_updater cannot delete $HEALTH_ATTRIBUTE (exit code $?): check that Pacemaker is running"
+    if [ -n "${HEALTH_STEM:-}" ] && [ -z "${HEALTH_IS_ON:-}" ]; then
+        withdraw "$HEALTH_STEM-$OCF_RESKEY_prefix" || refuse "$OCF_ERR_GENERIC" \
+            "attrd_updater cannot delete $HEALTH_STEM-$OCF_RESKEY_prefix (exit code $?): check that Pacemaker is running"
     fi
     return "$OCF_SUCCESS"
 }
@@ -281,7 +281,7 @@ refresh() { # HOW
         [ -z "$refresh_value" ] || publish "$1" "${OCF_RESKEY_prefix}-$refresh_name" "$refresh_value"
     done
     if [ -n "${HEALTH_IS_ON:-}" ]; then
-        publish "$1" "$HEALTH_ATTRIBUTE" "$(value_of health)"
+        publish "$1" "$HEALTH_STEM-$OCF_RESKEY_prefix" "$(value_of health)"
     fi
     tell_changes
 }
