@@ -29,6 +29,15 @@ state_file() {
     echo "${HA_RSCTMP:-/run/resource-agents}/diskhb-${AGENT}-${OCF_RESOURCE_INSTANCE:-default}.state"
 }
 
+# Holds the prefix of the attributes that may be set. A start that fails may have set some.
+prefix_file() {
+    echo "$(state_file).prefix"
+}
+
+is_pacemakers_probe() {
+    ocf_is_probe && [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ]
+}
+
 # refuse CODE REASON...: ends the action with this code and this reason.
 refuse() {
     refuse_code=$1
@@ -37,7 +46,7 @@ refuse() {
     # Pacemaker takes these results of a probe for a clean stop, so the attributes would stay for ever.
     case $refuse_code in
         "$OCF_ERR_ARGS" | "$OCF_ERR_INSTALLED" | "$OCF_NOT_RUNNING")
-            if ocf_is_probe && [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ] && [ -e "$(state_file)" ]; then
+            if is_pacemakers_probe && [ -e "$(state_file)" ]; then
                 exit "$OCF_ERR_GENERIC"
             fi
             ;;
@@ -115,6 +124,13 @@ refuse_as_diskhb_does() { # CODE MESSAGE
     esac
 }
 
+# Sets VALUES, or ends the action. Every answer of diskhb has "degraded".
+gather() {
+    VALUES=$(gather_values 2>&1) || refuse_as_diskhb_does "$?" "$VALUES"
+    [ -n "$(value_of degraded)" ] ||
+        refuse "$OCF_ERR_GENERIC" "$DISKHB has printed nothing that tells the state: reinstall the package diskhb"
+}
+
 # value_of NAME: the value of NAME in VALUES.
 value_of() {
     printf '%s\n' "$VALUES" | sed -n "s/^$1=//p"
@@ -141,10 +157,17 @@ withdraw_all() ( # PREFIX
     wait
 )
 
-# After a probe, Pacemaker passes changed parameters even to the stop.
-withdraw_former() {
-    former_prefix=$(was prefix)
+# Prints the prefix of the attributes that may be set, if any. It need not be the parameter: after a probe,
+# Pacemaker passes changed parameters even to the stop. The agents of version 0.1.0 have only a state file.
+prefix_in_use() {
+    grep . "$(prefix_file)" 2>/dev/null || { [ -e "$(state_file)" ] && echo "$OCF_RESKEY_prefix"; }
+}
+
+# Must precede any publish, so that a stop finds all attributes.
+use_prefix() {
+    former_prefix=$(prefix_in_use)
     [ "${former_prefix:-$OCF_RESKEY_prefix}" = "$OCF_RESKEY_prefix" ] || withdraw_all "$former_prefix"
+    replace_file "$(prefix_file)" "$OCF_RESKEY_prefix"
 }
 
 # log_event MESSAGE_ID PRIORITY TEXT: logs to the journal with the id, or to the cluster's log if there is
@@ -173,19 +196,16 @@ judge_values() { :; }
 agent_start() {
     check_installed
     bring_up
-    refresh -B
     mkdir -p "$(dirname "$(state_file)")"
-    remember || refuse "$OCF_ERR_GENERIC" "cannot write $(state_file)"
+    refresh -B
     return "$OCF_SUCCESS"
 }
 
 agent_stop() {
-    if [ -e "$(state_file)" ] && have_binary attrd_updater; then
-        withdraw_former &
-        withdraw_all "$OCF_RESKEY_prefix"
-        wait
+    if stop_prefix=$(prefix_in_use) && have_binary attrd_updater; then
+        withdraw_all "$stop_prefix"
     fi
-    rm -f "$(state_file)" "$(state_file).clean"
+    rm -f "$(state_file)" "$(state_file).clean" "$(prefix_file)"
     bring_down
     return "$OCF_SUCCESS"
 }
@@ -197,21 +217,29 @@ refresh_running() { # HOW
     check_installed
     check_alive
     refresh "$1"
-    remember || refuse "$OCF_ERR_GENERIC" "cannot write $(state_file)"
 }
 
 # Each action reads the parameters, but attrd keeps the dampening and the health attribute.
-agent_reload() {
+apply_parameters() {
     refresh_running -B
     if [ -n "${HEALTH_STEM:-}" ] && [ -z "${HEALTH_IS_ON:-}" ]; then
-        withdraw "$HEALTH_STEM-$OCF_RESKEY_prefix" || refuse "$OCF_ERR_GENERIC" \
-            "attrd_updater cannot delete $HEALTH_STEM-$OCF_RESKEY_prefix (exit code $?): check that Pacemaker is running"
+        withdraw "$HEALTH_STEM-$OCF_RESKEY_prefix"
     fi
+}
+
+agent_reload() {
+    apply_parameters || refuse "$OCF_ERR_GENERIC" \
+        "attrd_updater cannot delete the health attribute (exit code $?): check that Pacemaker is running"
     return "$OCF_SUCCESS"
 }
 
 agent_monitor() {
-    refresh_running -U
+    # Pacemaker takes the parameters of a probe as applied, and runs no reload for them.
+    if is_pacemakers_probe; then
+        apply_parameters
+    else
+        refresh_running -U
+    fi
     if [ "$(value_of degraded)" = 1 ]; then
         rm -f "$(state_file).clean"
         # Not ocf_exit_reason, which would log an error at each monitor: tell_changes logs it once.
@@ -242,10 +270,9 @@ forget_degraded() {
         </dev/null >/dev/null 2>&1 &
 }
 
-# Keeps the values and their prefix for the next action. Atomic, since an administrator may run a monitor at
-# the same time as Pacemaker.
-remember() {
-    printf '%s\n' "$VALUES" "prefix=$OCF_RESKEY_prefix" >"$(state_file).$$" && mv "$(state_file).$$" "$(state_file)"
+# Atomic, since an administrator may run a monitor at the same time as Pacemaker.
+replace_file() { # FILE TEXT
+    { printf '%s\n' "$2" >"$1.$$" && mv "$1.$$" "$1"; } || refuse "$OCF_ERR_GENERIC" "cannot write $1"
 }
 # was NAME: the value of NAME at the previous action; empty at the first one.
 was() {
@@ -266,16 +293,12 @@ hold_alarms() {
     done
 }
 
-# Gathers and publishes the values, and logs changes. HOW is passed to publish.
+# Gathers and publishes the values, logs changes, and keeps the values for the next action. HOW is passed to publish.
 refresh() { # HOW
-    if VALUES=$(gather_values 2>&1); then
-        [ -n "$VALUES" ] || refuse "$OCF_ERR_GENERIC" "$DISKHB has printed nothing: reinstall the package diskhb"
-    else
-        refuse_as_diskhb_does "$?" "$VALUES"
-    fi
+    gather
     hold_alarms
     judge_values
-    withdraw_former
+    use_prefix
     for refresh_name in $ATTRIBUTES; do
         refresh_value=$(value_of "$refresh_name")
         [ -z "$refresh_value" ] || publish "$1" "${OCF_RESKEY_prefix}-$refresh_name" "$refresh_value"
@@ -284,6 +307,7 @@ refresh() { # HOW
         publish "$1" "$HEALTH_STEM-$OCF_RESKEY_prefix" "$(value_of health)"
     fi
     tell_changes
+    replace_file "$(state_file)" "$VALUES"
 }
 
 usage() {
