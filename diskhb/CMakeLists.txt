@@ -65,7 +65,7 @@ add_library(diskhb_internal INTERFACE)
 target_include_directories(diskhb_internal INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(diskhb_internal INTERFACE diskhb diskhb_flags fmt::fmt)
 
-if(NOT DISKHB_DEMO AND NOT DISKHB_LIBRARY_ONLY)
+if(NOT DISKHB_LIBRARY_ONLY)
     add_subdirectory(examples)
     add_subdirectory(man)
 endif()

@@ -11,10 +11,8 @@ use_headers(diskhb_plugin_headers diskhb_copyd diskhb-copyd diskhb_corosync disk
 if(DISKHB_WITH_PACEMAKER)
     add_subdirectory(pacemaker)
 endif()
-if(NOT DISKHB_DEMO)
-    foreach(part text volume drill health watch/service facts setup cli)
-        add_subdirectory(${part})
-    endforeach()
-    use_headers(diskhb_plugin_headers diskhb_text diskhb_volume diskhb_host_tools diskhb_drill diskhb_drill_run
-        diskhb_health diskhb_watch_service diskhb_facts diskhb_setup diskhb_cli diskhb_command)
-endif()
+foreach(part text volume drill health watch/service facts setup cli)
+    add_subdirectory(${part})
+endforeach()
+use_headers(diskhb_plugin_headers diskhb_text diskhb_volume diskhb_host_tools diskhb_drill diskhb_drill_run
+    diskhb_health diskhb_watch_service diskhb_facts diskhb_setup diskhb_cli diskhb_command)

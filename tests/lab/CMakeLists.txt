@@ -8,24 +8,6 @@ target_link_libraries(cpg_stream PRIVATE diskhb_internal PkgConfig::cpg PkgConfi
     PkgConfig::corosync_common PkgConfig::isal CLI11::CLI11 nlohmann_json::nlohmann_json)
 use_headers(diskhb_plugin_headers cpg_stream)
 
-if(DISKHB_DEMO)
-    # The diskhb command with two verbs.
-    add_executable(diskhb_command programs/demo_verbs.cpp ${plugin}/cli/main.cpp
-        ${plugin}/text/json_output.cpp ${plugin}/text/reply_text.cpp ${plugin}/text/text.cpp
-        ${plugin}/cli/ring/ping_verb.cpp
-        ${plugin}/volume/device_facts.cpp ${plugin}/cli/volume/format_verb.cpp
-        ${plugin}/volume/live_nodes.cpp ${plugin}/volume/unknown_data.cpp
-        ${plugin}/volume/volume_access.cpp ${plugin}/volume/volume_text.cpp
-        ${plugin}/quorumd/volume/device_identity.cpp)
-    set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb
-        RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
-    target_include_directories(diskhb_command PRIVATE ${PROJECT_SOURCE_DIR})
-    target_link_libraries(diskhb_command PRIVATE diskhb_daemon diskhb_internal PkgConfig::blkid CLI11::CLI11
-        nlohmann_json::nlohmann_json)
-    use_headers(diskhb_plugin_headers diskhb_command)
-    return()
-endif()
-
 add_executable(quorum_watch programs/quorum_watch.cpp)
 target_link_libraries(quorum_watch PRIVATE diskhb_flags PkgConfig::quorum PkgConfig::votequorum
     nlohmann_json::nlohmann_json Threads::Threads)

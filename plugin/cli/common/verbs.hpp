@@ -37,7 +37,7 @@ verb add_report(CLI::App& app);
 verb add_capture(CLI::App& app);
 verb add_quorum(CLI::App& app);
 
-// Adds the verbs of this program. The program of tests/demo has fewer verbs than diskhb.
+// Adds all verbs.
 std::vector<verb> add_verbs(CLI::App& app);
 
 // Replaces CLI::PositiveNumber, whose message has 309 digits.
