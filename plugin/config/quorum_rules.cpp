@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Checks a configuration for unsafe values, and describes it as text.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "plugin/config/quorum_config.hpp"
 

@@ -2,6 +2,7 @@
 #include "plugin/config/route_config.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <net/if.h>
 
 #include <algorithm>

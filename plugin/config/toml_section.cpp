@@ -2,6 +2,7 @@
 #include "plugin/config/toml_section.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <sstream>
 

@@ -2,6 +2,7 @@
 #include "plugin/config/volume_roles.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

@@ -2,6 +2,7 @@
 #include "plugin/copyd/copy_daemon.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <spdlog/logger.h>
 
 #include <algorithm>

@@ -2,6 +2,7 @@
 #include "plugin/drill/drill_check.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 #include "plugin/drill/drill_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 #include "plugin/health/findings.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 #include "plugin/health/relay_firewall.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <net/if.h>
 
 #include "base/printable.hpp"

@@ -2,6 +2,7 @@
 #include "plugin/host/pacemaker_health.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 #include <utility>

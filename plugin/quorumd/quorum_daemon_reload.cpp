@@ -2,6 +2,7 @@
 // Reloads corosync.conf at runtime. Only changes to the nodelist, the device's votes and the token
 // timeouts take effect. All other values used by the lease remain unchanged.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <spdlog/logger.h>
 
 #include <algorithm>

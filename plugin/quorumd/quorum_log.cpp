@@ -2,6 +2,7 @@
 #include "plugin/quorumd/quorum_log.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "format/superblock.hpp"
 #include "plugin/quorumd/quorum_status.hpp"

@@ -2,6 +2,7 @@
 #include "plugin/ringd/daemon.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <spdlog/logger.h>
 
 #include <algorithm>

@@ -2,6 +2,7 @@
 #include "plugin/setup/ring_place.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

@@ -2,6 +2,7 @@
 #include "plugin/text/path_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"

@@ -2,6 +2,7 @@
 #include "plugin/volume/quorum_report.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "plugin/quorumd/lease/block_names.hpp"
 #include "plugin/quorumd/lease/node_slots.hpp"

@@ -2,6 +2,7 @@
 #include "plugin/volume/unknown_data.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

@@ -2,6 +2,7 @@
 #include "plugin/volume/volume_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <array>
 #include <charconv>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb setup: adds ring, quorum device and agents to a running cluster, or removes them.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "diskhb/copy.hpp"
 #include "plugin/cli/common/verbs.hpp"

@@ -2,6 +2,7 @@
 #include "plugin/cli/quorum/quorum_status_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

@@ -2,6 +2,7 @@
 #include "plugin/cli/quorum/volume_change.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <string_view>
 

@@ -2,6 +2,7 @@
 #include "plugin/cli/report/local_report.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <filesystem>
 #include <set>

@@ -3,6 +3,7 @@
 // storage, and use them again afterwards. plugin/daemon/maintenance.hpp explains how.
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cerrno>
 #include <csignal>

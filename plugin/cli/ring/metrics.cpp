@@ -2,6 +2,7 @@
 #include "plugin/cli/ring/metrics.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstring>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb ping: measures the round trip from daemon to daemon over the volume, without IP.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cerrno>

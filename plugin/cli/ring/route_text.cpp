@@ -2,6 +2,7 @@
 #include "plugin/cli/ring/route_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <string>
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb status: prints the state of the running diskhbd, its rings and peers.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <unistd.h>
 #include <cstdio>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb format: creates a volume, after checking that the device is suitable and not in use.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>

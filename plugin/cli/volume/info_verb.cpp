@@ -2,6 +2,7 @@
 // diskhb info: shows the cluster that a volume belongs to, and its layout.
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/owned_fd.hpp"
 #include "format/format_1.hpp"

@@ -3,6 +3,7 @@
 // reports unsafe timers in the current corosync.conf. For a ring between two sites, the running
 // diskhbd provides the replication lag.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>

@@ -2,6 +2,7 @@
 #include "plugin/ringd/config/node_list.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/stat.h>
 
 #include <algorithm>

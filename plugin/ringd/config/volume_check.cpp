@@ -2,6 +2,7 @@
 #include "plugin/ringd/config/volume_check.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 #include <optional>

@@ -2,6 +2,7 @@
 #include "plugin/ringd/link/change_log.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

@@ -2,6 +2,7 @@
 #include "plugin/ringd/path/path_report.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "plugin/daemon/message_ids.hpp"
 

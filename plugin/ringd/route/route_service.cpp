@@ -2,6 +2,7 @@
 #include "plugin/ringd/route/route_service.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <net/if.h>
 #include <spdlog/logger.h>
 

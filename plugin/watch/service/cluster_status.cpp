@@ -2,6 +2,7 @@
 #include "plugin/watch/service/cluster_status.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
