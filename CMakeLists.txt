@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 cmake_minimum_required(VERSION 3.22)
-project(diskhb VERSION 0.2.0 DESCRIPTION "A cluster ring over a shared block volume" LANGUAGES C CXX)
+project(diskhb VERSION 0.2.1 DESCRIPTION "A cluster ring over a shared block volume" LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -99,14 +99,23 @@ function(add_headers name)
     file(CONFIGURE OUTPUT ${source} CONTENT "")
     add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
     target_link_libraries(${name} PRIVATE diskhb_flags)
+    target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
     target_precompile_headers(${name} PRIVATE ${ARGN})
 endfunction()
 function(use_headers name)
     if(CMAKE_UNITY_BUILD)
         foreach(target ${ARGN})
             target_precompile_headers(${target} REUSE_FROM ${name})
+            target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
         endforeach()
     endif()
+endfunction()
+# Lowers the optimization of targets through which no packet passes, in the packages too. They compile
+# in two thirds of the time with -O1, and in little more than half with -Og.
+function(optimize_less level)
+    foreach(target ${ARGN})
+        target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:${level}>)
+    endforeach()
 endfunction()
 # Keeps sources out of the unity build.
 function(each_by_itself)
@@ -131,7 +140,7 @@ set(library_headers <algorithm> <chrono> <filesystem> <fstream> <functional> <ma
     <optional> <set> <span> <string> <thread> <vector> <boost/system/result.hpp> <fmt/format.h>)
 set(plugin_headers ${library_headers} <boost/asio/io_context.hpp> <boost/asio/posix/stream_descriptor.hpp>
     <boost/asio/signal_set.hpp> <boost/asio/steady_timer.hpp> <boost/describe.hpp> <nlohmann/json.hpp>
-    <spdlog/logger.h> <toml++/toml.h>)
+    <spdlog/logger.h> <toml++/toml.h> <plugin/daemon/fmt_instances.hpp>)
 add_headers(diskhb_library_headers ${library_headers})
 add_subdirectory(diskhb)
 if(DISKHB_LIBRARY_ONLY)

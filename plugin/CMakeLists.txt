@@ -2,17 +2,33 @@
 # The programs that connect the library to the cluster stack. doc/design/architecture.md shows which
 # folder may use which. All programs are built into one folder.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
-foreach(part control net corosync config host daemon watch ringd copyd quorumd)
+
+# Most of the time of a build goes into the templates of Asio, JSON and fmt, once for each target.
+# So the folders add their sources to three libraries, and tests/style/check keeps them apart.
+# What the daemons and the command share.
+add_library(diskhb_common STATIC)
+target_link_libraries(diskhb_common
+    PUBLIC diskhb_net diskhb_quorumd_lease diskhb_ringd_choice Threads::Threads spdlog::spdlog
+    tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json PkgConfig::votequorum PkgConfig::quorum
+    PkgConfig::cmap PkgConfig::cfg PkgConfig::cpg PkgConfig::corosync_common PkgConfig::qb ${CMAKE_DL_LIBS}
+    PRIVATE CLI11::CLI11 PkgConfig::systemd)
+# The command's folders below plugin/health, and those from there upward.
+add_library(diskhb_tools STATIC)
+target_link_libraries(diskhb_tools PUBLIC diskhb_common PRIVATE PkgConfig::blkid PkgConfig::isal)
+add_library(diskhb_cli STATIC)
+target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
+
+# The largest targets come first, so that no processor idles at the end of the build.
+foreach(part cli ringd quorumd copyd control net corosync config host daemon text volume watch drill
+        health watch/service facts setup)
     add_subdirectory(${part})
 endforeach()
-use_headers(diskhb_library_headers diskhb_corosync_conf diskhb_quorumd_lease diskhb_ringd_choice)
-use_headers(diskhb_plugin_headers diskhb_copyd diskhb-copyd diskhb_corosync diskhb_daemon diskhb_config diskhb_host
-    diskhb_net diskhb_quorumd diskhb_quorumd_report diskhb-quorumd diskhb_ringd diskhbd diskhb_watch)
 if(DISKHB_WITH_PACEMAKER)
     add_subdirectory(pacemaker)
 endif()
-foreach(part text volume drill health watch/service facts setup cli)
-    add_subdirectory(${part})
-endforeach()
-use_headers(diskhb_plugin_headers diskhb_text diskhb_volume diskhb_host_tools diskhb_drill diskhb_drill_run
-    diskhb_health diskhb_watch_service diskhb_facts diskhb_setup diskhb_cli diskhb_command)
+set(daemons diskhb_common diskhb_ringd diskhb_quorumd diskhb_copyd)
+set(command_and_mains diskhb_tools diskhb_cli diskhb_command diskhbd diskhb-quorumd diskhb-copyd)
+optimize_less(-O1 ${daemons})
+optimize_less(-Og ${command_and_mains})
+use_headers(diskhb_library_headers diskhb_quorumd_lease diskhb_ringd_choice diskhb_ringd_tunnel)
+use_headers(diskhb_plugin_headers diskhb_net ${daemons} ${command_and_mains})

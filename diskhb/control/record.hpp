@@ -72,8 +72,10 @@ inline std::string text_name(const std::string& name) { return name + "_text"; }
 template <class Value>
 json as_json(const Value& value);
 
+// add_member() and read_member() are compiled once for each type. Inlined for each member of each
+// struct, they would be a seventh of the programs.
 template <class Value>
-void add_member(json& object, const std::string& name, const Value& value) {
+[[gnu::noinline]] void add_member(json& object, const char* name, const Value& value) {
     if constexpr (is_kind<merged, Value>) {
         if (value) {
             object.update(as_json(*value));
@@ -91,12 +93,16 @@ void add_member(json& object, const std::string& name, const Value& value) {
     }
 }
 
+template <class Record, template <class...> class List, class... Members>
+void add_members(json& object, const Record& record, List<Members...>) {
+    (add_member(object, Members::name, record.*Members::pointer), ...);
+}
+
 template <class Value>
 json as_json(const Value& value) {
     if constexpr (is_record<Value>) {
         json object = json::object();
-        boost::mp11::mp_for_each<members_of<Value>>(
-            [&](const auto member) { add_member(object, member.name, value.*member.pointer); });
+        add_members(object, value, members_of<Value>());
         return object;
     } else if constexpr (std::is_same_v<Value, wide_number>) {
         return value.value;
@@ -148,15 +154,18 @@ template <class Value>
 bool read_json(const json& from, Value& to);
 
 template <class Value>
-bool read_record(const json& from, Value& to) {
+[[gnu::noinline]] void read_member(const json& object, const char* name, Value& to) {
+    if (const auto found = object.find(name); found != object.end()) {
+        read_json(*found, to);
+    }
+}
+
+template <class Record, template <class...> class List, class... Members>
+bool read_record(const json& from, Record& to, List<Members...>) {
     if (!from.is_object()) {
         return false;
     }
-    boost::mp11::mp_for_each<members_of<Value>>([&](const auto member) {
-        if (const auto found = from.find(member.name); found != from.end()) {
-            read_json(*found, to.*member.pointer);
-        }
-    });
+    (read_member(from, Members::name, to.*Members::pointer), ...);
     return true;
 }
 
@@ -201,7 +210,7 @@ bool read_list(const json& from, Value& to) {
 template <class Value>
 bool read_json(const json& from, Value& to) {
     if constexpr (is_record<Value>) {
-        return read_record(from, to);
+        return read_record(from, to, members_of<Value>());
     } else if constexpr (is_kind<nullable, Value> || is_kind<std::optional, Value>) {
         return read_optional(from, to);
     } else if constexpr (is_named<Value>) {

@@ -20,7 +20,7 @@
 %global reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 Name:           diskhb
-Version:        0.2.0
+Version:        0.2.1
 Release:        1%{?dist}
 Summary:        Corosync links and a quorum device over a shared disk
 License:        BSD-3-Clause
@@ -225,6 +225,9 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %doc %{documents}/examples/talk.cpp
 
 %changelog
+* Thu Dec 31 2026 diskhb maintainers <diskhb@example.org> - 0.2.1-1
+- See CHANGELOG.md in the manual.
+
 * Mon Dec 28 2026 diskhb maintainers <diskhb@example.org> - 0.2.0-1
 - See CHANGELOG.md in the manual.
 

@@ -2,14 +2,12 @@
 # Builds the diskhb command. Each verb (subcommand) has a file NAME_verb.cpp and an entry in
 # verbs.cpp. The code that the verbs use is in a library, so that the unit tests can use it
 # as well.
-add_library(diskhb_cli STATIC
+target_sources(diskhb_cli PRIVATE
     common/copy_lag.cpp common/page_file.cpp
     quorum/quorum_status_text.cpp quorum/volume_change.cpp report/local_report.cpp
     report/report_archive.cpp report/secret_filter.cpp ring/copy_attributes.cpp ring/metrics.cpp
     ring/peer_text.cpp ring/route_text.cpp ring/top.cpp volume/capture_file.cpp
     volume/measure_page.cpp volume/pcapng.cpp volume/slot_capture.cpp)
-compile_by_folder(diskhb_cli)
-target_link_libraries(diskhb_cli PUBLIC diskhb_setup diskhb_drill_run)
 
 add_executable(diskhb_command main.cpp verbs.cpp
     cluster/check_verb.cpp

@@ -14,26 +14,35 @@ json schema_of();
 // Adds the members of `Record` to `object`, a schema with "properties" and "required". is_required:
 // whether the members are always present.
 template <class Record>
+void add_members_schema(json& object, bool is_required);
+
+inline void add_property(json& object, const std::string& name, json schema, bool is_required) {
+    object["properties"][name] = std::move(schema);
+    if (is_required) {
+        object["required"].push_back(name);
+    }
+}
+
+template <class Value>
+void add_member_schema(json& object, const char* name, bool is_required) {
+    if constexpr (is_kind<merged, Value>) {
+        add_members_schema<typename Value::value_type>(object, false);
+    } else {
+        add_property(object, name, schema_of<Value>(),
+                     is_required && !is_kind<std::optional, Value>);
+        if constexpr (is_wide<Value>) {
+            using text = std::conditional_t<std::is_same_v<Value, wide_number>, std::string,
+                                            nullable<std::string>>;
+            add_property(object, text_name(name), schema_of<text>(), is_required);
+        }
+    }
+}
+
+template <class Record>
 void add_members_schema(json& object, bool is_required) {
     boost::mp11::mp_for_each<members_of<Record>>([&](const auto member) {
         using value = std::remove_cvref_t<decltype(std::declval<Record>().*member.pointer)>;
-        const std::string name = member.name;
-        const auto add = [&](const std::string& each, json schema) {
-            object["properties"][each] = std::move(schema);
-            if (is_required && !is_kind<std::optional, value>) {
-                object["required"].push_back(each);
-            }
-        };
-        if constexpr (is_kind<merged, value>) {
-            add_members_schema<typename value::value_type>(object, false);
-        } else {
-            add(name, schema_of<value>());
-            if constexpr (is_wide<value>) {
-                add(text_name(name),
-                    schema_of<std::conditional_t<std::is_same_v<value, wide_number>, std::string,
-                                                 nullable<std::string>>>());
-            }
-        }
+        add_member_schema<value>(object, member.name, is_required);
     });
 }
 

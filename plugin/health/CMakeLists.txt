@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Facts in, findings out; no I/O.
-add_library(diskhb_health STATIC
+target_sources(diskhb_cli PRIVATE
     cib.cpp cluster_check.cpp cluster_picture.cpp dlm_check.cpp findings.cpp maintenance_check.cpp
     network_needs.cpp protection.cpp quorum_check.cpp relay_firewall.cpp
     seal_check.cpp setup_check.cpp verdict.cpp)
-target_link_libraries(diskhb_health PUBLIC diskhb_drill)

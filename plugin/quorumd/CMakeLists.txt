@@ -14,9 +14,7 @@ target_include_directories(diskhb_quorumd_lease PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_quorumd_lease PUBLIC diskhb_internal)
 
 # Reports and device identification; also used by the CLI.
-add_library(diskhb_quorumd_report STATIC quorum_log.cpp quorum_status.cpp volume/device_identity.cpp)
-target_link_libraries(diskhb_quorumd_report PUBLIC
-    diskhb_quorumd_lease diskhb_daemon nlohmann_json::nlohmann_json)
+target_sources(diskhb_common PRIVATE quorum_log.cpp quorum_status.cpp volume/device_identity.cpp)
 
 # Access to Corosync, the volumes and the host. A library, so that tests
 # can use all code except main().
@@ -25,7 +23,7 @@ add_library(diskhb_quorumd STATIC
     volume/disk_thread.cpp volume/disk_volume.cpp volume/grant_memory.cpp volume/mismatch_file.cpp
     vote/process_watch.cpp vote/settings_watch.cpp vote/vote_session.cpp vote/vote_thread.cpp
     vote/word_exchange.cpp)
-target_link_libraries(diskhb_quorumd PUBLIC diskhb_quorumd_report diskhb_corosync)
+target_link_libraries(diskhb_quorumd PUBLIC diskhb_common)
 
 add_executable(diskhb-quorumd main.cpp)
 target_link_libraries(diskhb-quorumd PRIVATE diskhb_quorumd)

@@ -5,13 +5,17 @@ add_library(diskhb_ringd_choice STATIC
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal)
 
+# The way of a packet between the interface and the engine, which is fully optimized.
+add_library(diskhb_ringd_tunnel STATIC
+    tunnel/route_table.cpp tunnel/route_tunnel.cpp tunnel/tun_device.cpp tunnel/tun_reader.cpp
+    tunnel/peer_table.cpp tunnel/tunnel.cpp)
+target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
+
 # diskhbd. Everything but main() is in a library, so that tests can link it. The library has these
 # layers, each of which uses only the layers before it: choice; config; tunnel and copy; link; path;
 # route and peer; the files in this directory.
 add_library(diskhb_ringd STATIC
     config/address_conflict.cpp config/node_list.cpp config/volume_check.cpp
-    tunnel/route_table.cpp tunnel/route_tunnel.cpp tunnel/tun_device.cpp tunnel/tun_reader.cpp
-    tunnel/peer_table.cpp tunnel/tunnel.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp
     copy/copy_runner.cpp copy/copy_service.cpp
     link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp
@@ -21,8 +25,7 @@ add_library(diskhb_ringd STATIC
     peer/floating_claims.cpp peer/peer_expiry.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp
     control_protocol.cpp daemon.cpp)
-target_link_libraries(diskhb_ringd
-    PUBLIC diskhb_ringd_choice diskhb_daemon diskhb_corosync nlohmann_json::nlohmann_json)
+target_link_libraries(diskhb_ringd PUBLIC diskhb_ringd_tunnel)
 
 add_executable(diskhbd main.cpp)
 target_link_libraries(diskhbd PRIVATE diskhb_ringd)
