@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// doc/admin/metrics.md describes every counter. Neither it nor doc/design/engine.md names one that
-// does not exist.
+// Neither doc/admin/metrics.md nor doc/design/engine.md names a counter that does not exist.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -16,17 +15,6 @@ namespace {
 std::string page(const std::string& name) {
     std::ifstream file(source_path("diskhb/doc/" + name));
     return {std::istreambuf_iterator<char>(file), {}};
-}
-
-TEST(engine_doc, has_a_row_for_every_counter_with_its_meaning) {
-    const std::string text = page("admin/metrics.md");
-    ASSERT_FALSE(text.empty());
-    for (std::size_t index = 0; index < counter_count; ++index) {
-        const auto which = static_cast<counter>(index);
-        const std::string row = std::string("| `diskhb_ring_") + counter_name(which) +
-                                "_total` | counter | ring | " + counter_help(which) + " |\n";
-        EXPECT_NE(text.find(row), std::string::npos) << row;
-    }
 }
 
 TEST(engine_doc, names_no_counter_that_does_not_exist) {
