@@ -19,13 +19,13 @@ gtest_discover_tests(cpg_stream_tests PROPERTIES ${DISKHB_COMPUTES} LABELS unit)
 # always_yes: a quorum device that always votes yes, to prove that the split tests can fail.
 # vote_probe: lets a test control the part of diskhb-quorumd that talks to Corosync.
 add_executable(always_yes programs/always_yes.cpp)
-target_link_libraries(always_yes PRIVATE diskhb_corosync)
+target_link_libraries(always_yes PRIVATE diskhb_common)
 add_executable(vote_probe programs/vote_probe.cpp)
 target_link_libraries(vote_probe PRIVATE diskhb_quorumd CLI11::CLI11)
 
 # Reads the nodelist while one request after another is turned down.
 add_executable(cmap_probe programs/cmap_probe.cpp)
-target_link_libraries(cmap_probe PRIVATE diskhb_corosync nlohmann_json::nlohmann_json)
+target_link_libraries(cmap_probe PRIVATE diskhb_common nlohmann_json::nlohmann_json)
 
 # Builds the daemons as if they were the next version: a second build of features.cpp reports an
 # additional feature. The linker gets this object file before the library, so it does not take the
@@ -57,8 +57,13 @@ target_link_libraries(stop_program PRIVATE diskhb_internal)
 add_library(host_faults MODULE programs/host_faults.cpp)
 target_link_libraries(host_faults PRIVATE ${CMAKE_DL_LIBS})
 
+optimize_less(-O1 channel_stream)
 use_headers(diskhb_plugin_headers always_yes channel_stream cmap_probe quorum_watch stop_program vote_probe
     diskhbd_with_test_feature diskhb-quorumd_with_test_feature)
+
+set_source_files_properties(programs/stream_message.cpp PROPERTIES COMPILE_OPTIONS -O2
+    SKIP_PRECOMPILE_HEADERS ON)  # touches each byte
+optimize_less(-Og always_yes cmap_probe cpg_stream quorum_watch stop_program vote_probe)
 
 # add_lab_test(NAME TIMEOUT_S SCRIPT [ARGUMENT...])
 function(add_lab_test name timeout_s script)
@@ -207,26 +212,29 @@ foreach(row cut no-ring loss-10)
     add_lab_test(faults_mixed_${row} 400 faults/test_mixed.py ${row})
 endforeach()
 add_lab_test(faults_no_false_alarm 2100 faults/test_no_false_alarm.py)
-add_lab_test(faults_table 1800 ../faults)
+add_lab_test(faults_installed 400 ../faults --seconds 20 --jobs 4 cut)
+side_by_side(LOADED faults_installed)
+add_lab_test(faults_table 3600 ../faults)
 add_lab_test(faults_judging 60 faults/test_judging.py)
 side_by_side(WAITS ${fault_rows} faults_restart faults_only_ring faults_firewall faults_time_limit
     faults_stuck_sync faults_judging)
 long_run_only(faults_table)
 
-# Random stories: three short seeds, new ones, and proof that they can fail.
-set(story_seeds 4 29 39)
+# Random stories: four short seeds (the even ones as installed), new ones, and proof that they can fail.
+set(story_seeds 4 29 39 92)
 foreach(seed ${story_seeds})
     add_lab_test(story_${seed} 600 ../faults --seed ${seed})
 endforeach()
 list(TRANSFORM story_seeds PREPEND story_)
 add_lab_test(story_outbid_claim 600 ../faults --replay ${CMAKE_CURRENT_SOURCE_DIR}/stories/found/outbid_claim.json)
 add_lab_test(stories_rules 120 stories/test_rules.py)
+add_lab_test(stories_judge 120 stories/test_judge.py)
 add_lab_test(stories_planted_apply 60 stories/test_planted.py --check)
 add_lab_test(stories_planted 14400 stories/test_planted.py)
 add_lab_test(stories 3600 ../faults --minutes 30)
 add_lab_test(flat 4500 stories/test_flat.py 60)
 side_by_side(STREAMS ${story_seeds} story_outbid_claim)
-side_by_side(WAITS stories_rules stories_planted_apply)
+side_by_side(WAITS stories_rules stories_judge stories_planted_apply)
 long_run_only(stories_planted stories flat)
 
 # Tests with two sites, each with its own array.
@@ -349,28 +357,33 @@ side_by_side(LOADED readme routes channel demo demo_two_sites)
 side_by_side(PACEMAKER pacemaker pacemaker_drill pacemaker_last_node pacemaker_copy
     pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
-# The cluster tests that tests/run runs without --full: those that guard the law (tests/README.md).
+# The cluster tests that guard the law (tests/README.md). tests/run has those that are short.
 set(quick
     # Never two votes.
-    quorum_split_lowest quorum_node_death quorum_last_man quorum_daemon
-    quorum_withdrawal quorum_freeze quorum_volume_lost quorum_sets quorum_change quorumd
+    quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd
     # Always one.
-    quorum_survivors_2 quorum_survivors_3 ${half_broken} quorum_change_refusals
+    quorum_change_refusals
     # Never worse off than without diskhb.
-    ${story_seeds} faults_stutter faults_loss-30 faults_large setup_refusals setup_interrupted guest
-    refused_requests
+    faults_installed story_92 setup_refusals setup_interrupted refused_requests
     # No message lost, doubled, reordered or damaged.
-    cuts_3_nodes node_death channel
+    cuts_3_nodes node_death
     # No write outside a node's own blocks.
     volume_replaced daemon io_errors
     # Nothing is accepted from a writer without the key.
     seal_packets seal_votes
     # The lab can see a breach, and cleans up.
-    quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules
+    quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules stories_judge
     stories_planted_apply cleanup)
-list(TRANSFORM quick PREPEND lab.)
-set_property(TEST ${quick} APPEND PROPERTY LABELS quick)
-# No test of that list needs these programs, so only --full builds them.
+# CI runs the others after it, and two tests with Pacemaker.
+set(slow
+    quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
+    quorum_survivors_3 ${half_broken} story_4 story_29 story_39 faults_stutter faults_loss-30 faults_large
+    guest channel setup_pcs pacemaker_drill)
+foreach(label quick slow)
+    list(TRANSFORM ${label} PREPEND lab.)
+    set_property(TEST ${${label}} APPEND PROPERTY LABELS ${label})
+endforeach()
+# No test of these lists needs these programs, so only --full builds them.
 set(DISKHB_FULL_ONLY_PROGRAMS host_faults vote_probe stop_program test_feature diskhbd_with_test_feature
     diskhb-quorumd_with_test_feature PARENT_SCOPE)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A lab whose diskhbd chooses paths, and the faults of a switch port that leave it half working."""
+"""Labs with the faults of a switch port that leave it half working, and what diskhbd says about its paths."""
 import json
 import os
 import signal
@@ -8,10 +8,12 @@ import subprocess
 import time
 
 import config
+from installed import DefaultLab
 from lab import Lab
 from sandbox import wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+UPGRADE_BUILD = os.path.join(HERE, "../ring/upgrade_build")
 # A node's packets enter the switch at its port, and the packets for it leave there.
 HOOKS = {"out": "ingress", "in": "egress"}
 AVOID = "avoid_faulty_network = true\n"
@@ -19,9 +21,13 @@ AVOID = "avoid_faulty_network = true\n"
 
 def reference_build():
     """Folder of the programs of the reference commit; None if they are not in the cache."""
-    done = subprocess.run([os.path.join(HERE, "../ring/upgrade_build"), "--if-cached"],
-                          capture_output=True, text=True, check=False)
+    done = subprocess.run([UPGRADE_BUILD, "--if-cached"], capture_output=True, text=True, check=False)
     return done.stdout.strip() or None
+
+
+def build_reference():
+    """Builds these programs, with progress on stderr. If that fails, they stay missing."""
+    subprocess.run([UPGRADE_BUILD], stdout=subprocess.DEVNULL, check=False)
 
 
 def knows_paths(node):
@@ -86,32 +92,26 @@ def blocks_a_link(node):
     return any(each.get("set", {}).get("elem") for each in json.loads(shown or "{}").get("nftables", []))
 
 
-class FaultLab(Lab):
-    """`path_keys` is the section [paths]. The nodes named in `older` run the reference commit's diskhbd.
-    With `slew`, the clock of n1 gains (1) or loses (-1) a twelfth, which is chrony's highest rate."""
+def slew_clock(lab, node, sign):
+    """The clock of the daemons that a node starts from now on gains (1) or loses (-1) a twelfth, which is
+    chrony's highest rate."""
+    library = os.path.join(lab.dir, "slewed_clock.so")
+    lab.hub_run(["cc", "-shared", "-fPIC", "-O1", f"-DSINCE_NS={time.monotonic_ns()}LL",
+                 f"-DPARTS={12 * sign}", "-o", library, os.path.join(HERE, "slewed_clock.c")])
+    node.daemon_prefix = ["env", f"LD_PRELOAD={library}"]
 
-    def __init__(self, name, path_keys=AVOID, older=(), slew=0, **options):
-        timers = options.pop("timers", None) or {}
-        if options.get("ring", True) and AVOID in path_keys:
-            timers = {"knet_mtu": 1500, **timers}  # the key has no effect without it
-        super().__init__(name, timers=timers, **options)
-        self.path_keys = path_keys
+
+class Faults:
+    """Adds the faults of a switch port to a lab. `slew` is the sign for slew_clock() on n1."""
+
+    def __init__(self, name, slew=0, **options):
+        super().__init__(name, **options)
         self.slew = slew
-        self.has_earlier_daemons = bool(older)
-        for each in older:
-            self.node(each).build = reference_build()
 
     def write_configs(self):
         super().write_configs()
-        for node in self.nodes:
-            if self.ring and knows_paths(node):
-                with open(os.path.join(node.dir, "etc/diskhb/diskhb.toml"), "a", encoding="utf-8") as file:
-                    file.write("\n[paths]\n" + self.path_keys)
         if self.slew:
-            library = os.path.join(self.dir, "slewed_clock.so")
-            self.hub_run(["cc", "-shared", "-fPIC", "-O1", f"-DSINCE_NS={time.monotonic_ns()}LL",
-                          f"-DPARTS={12 * self.slew}", "-o", library, os.path.join(HERE, "slewed_clock.c")])
-            self.nodes[0].daemon_prefix = ["env", f"LD_PRELOAD={library}"]
+            slew_clock(self, self.nodes[0], self.slew)
 
     def drop(self, name, match, directions=tuple(HOOKS)):
         """Makes a node's port drop the packets that match an expression of nft(8)."""
@@ -137,3 +137,31 @@ class FaultLab(Lab):
                       "burst", "10kb", "limit", "100kb"])
         sender = next(other for other in self.nodes if other is not node)
         sender.start_process("other_traffic", [os.path.join(HERE, "other_traffic"), config.network_address(node.id)])
+
+
+class DefaultFaultLab(Faults, DefaultLab):
+    """Nothing is tuned."""
+
+
+class FaultLab(Faults, Lab):
+    """A tuned cluster. `path_keys` is the section [paths]. The nodes named in `older` run the reference commit's diskhbd."""
+
+    def __init__(self, name, path_keys=AVOID, older=(), **options):
+        timers = options.pop("timers", None) or {}
+        if options.get("ring", True) and AVOID in path_keys:
+            timers = {"knet_mtu": 1500, **timers}  # the key has no effect without it
+        super().__init__(name, timers=timers, **options)
+        self.path_keys = path_keys
+        self.has_earlier_daemons = bool(older)
+        for each in older:
+            self.node(each).build = reference_build()
+
+    def write_configs(self):
+        super().write_configs()
+        for node in self.nodes:
+            if self.ring and knows_paths(node):
+                with open(os.path.join(node.dir, "etc/diskhb/diskhb.toml"), "a", encoding="utf-8") as file:
+                    file.write("\n[paths]\n" + self.path_keys)
+
+    def start_diskhbd(self, node):
+        node.start_diskhbd()

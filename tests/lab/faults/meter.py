@@ -3,34 +3,26 @@
 import statistics
 import time
 from collections import defaultdict
+from dataclasses import replace
+from itertools import pairwise
 
+from rules import STALE_SYNC_S
 from sandbox import wait_until
 from stream import Stream
-from watch import Watch
+from watch import MUTUAL, SYNCING, Watch, describe, overlaps
 
-RATE = 10  # of each of the two streams
-PAUSE_S = 1
+RATE = 20
+PAUSE_S = 0.25
 
 
-def pauses(seconds):
-    """The pauses above PAUSE_S as (begin, end), from the reports that a cpg_stream prints each second.
-    For a pause that has ended, they tell the length exactly, but the end only to a second."""
-    found, received, silent_since = [], 0, None
-    for line in seconds:
-        before, received = received, sum(book["received"] for book in line["senders"].values())
-        gap_s = line["gap_ms"] / 1000
-        if received == before:
-            silent_since = line["t"] - gap_s
-            # A report that came late may have shown the begin of this silence as a pause of its own.
-            found = [pause for pause in found if abs(pause[0] - silent_since) > 0.01]
-            continue
-        if gap_s > PAUSE_S:
-            begin = line["t"] - gap_s if silent_since is None else silent_since
-            found.append((begin, begin + gap_s))
-        silent_since = None
-    if silent_since is not None and seconds[-1]["t"] - silent_since > PAUSE_S:
-        found.append((silent_since, seconds[-1]["t"]))
-    return found
+def gaps(times, since, until):
+    """The times without a delivery as (begin, end), cut to the time from `since` to `until`."""
+    return list(pairwise([since, *(at for at in times if since < at < until), until]))
+
+
+def pauses(times, since, until):
+    """The gaps above PAUSE_S."""
+    return [(begin, end) for begin, end in gaps(times, since, until) if end - begin > PAUSE_S]
 
 
 def memberships(node):
@@ -38,37 +30,51 @@ def memberships(node):
     return node.log_text().count("A new membership")
 
 
+class GrantWatch(Watch):
+    """Tells two grants from a report of quorum that is stale because its node is in a sync phase. The former
+    end the scenario. The latter are for the caller to judge, beside a control."""
+
+    def breaches(self):
+        now_ns = time.monotonic_ns()
+        settled = {node.id: [replace(state, quorate=state.quorate and not state.is_syncing()) for state in self.history(node)]
+                   for node in self.lab.nodes}
+        found = [each for each in overlaps(settled, self.judged_since_ns, now_ns) if each.kind == MUTUAL]
+        return [f"two partitions were quorate outside a sync phase: {describe(found, self.judged_since_ns)}"] if found else []
+
+
 class Meter:
-    """Each node sends to a group of all nodes, which shows the delay and guards the law, and to a group
-    of its own, which shows when its messages do not come back. Times are time.monotonic()."""
+    """Each node sends to a group of all nodes, and notes when its own messages come back. Times are time.monotonic()."""
 
-    def __init__(self, lab, size=200):
+    def __init__(self, lab, size=200, watch=Watch):
         self.lab = lab
-        self.watch = Watch(lab)
-        if len(lab.nodes) == 2 and not lab.quorum:
-            lab.witnesses.remove(self.watch)  # two_node makes each node quorate by itself
+        self.watch = watch(lab)
+        self._is_two_node = lab.nodes[0].cmap("quorum.").get("quorum.two_node")
+        if self._is_two_node:
+            lab.witnesses.remove(self.watch)  # each node is quorate by itself
         self._memberships = {node.id: memberships(node) for node in lab.nodes}
-        self._shared, self._own = defaultdict(list), defaultdict(list)
-        self.stream = self._start(self._shared, size=size)
-        for node in lab.nodes:
-            self._start(self._own, size=size, nodes=[node], group=node.name)
+        self._seconds = defaultdict(list)
+        self.stream = Stream(lab, rate=RATE, size=size, on_line=self._keep, own_times=True).start()
 
-    def _start(self, seconds, **options):
-        def keep(line):
-            if line["event"] == "second":
-                seconds[line["node"]].append(line)
-        return Stream(self.lab, rate=RATE, on_line=keep, **options).start()
+    def _keep(self, line):
+        if line["event"] == "second":
+            self._seconds[line["node"]].append(line)
 
     def run_until(self, end):
         """Lets the streams run."""
         self.stream.run_for(end - time.monotonic())
 
-    def pauses(self, node, since, until):
-        """The pauses in which a node got none of its own messages back, cut to this time."""
-        seconds = self._own[node.id]
+    def _own_times(self, node, until):
+        seconds = self._seconds[node.id]
         wait_until(lambda: seconds and seconds[-1]["t"] >= until, 30, f"a report of cpg_stream on {node.name}")
-        return [(max(begin, since), min(end, until)) for begin, end in pauses(list(seconds))
-                if end > since and begin < until]
+        return [at for line in list(seconds) for at in line["own_times"]]
+
+    def longest_s(self, node, since, until):
+        """The longest time in which a node got none of its own messages back."""
+        return max(end - begin for begin, end in gaps(self._own_times(node, until), since, until))
+
+    def pauses(self, node, since, until):
+        """All such times above PAUSE_S."""
+        return pauses(self._own_times(node, until), since, until)
 
     def standstill_s(self, node, since, until):
         """The sum of these pauses."""
@@ -78,7 +84,7 @@ class Meter:
         """The median of each second's median delivery time. A second without a delivery counts with
         the length of the silence."""
         return statistics.median(line["latency_us_p50"] / 1000 or line["gap_ms"]
-                                 for line in list(self._shared[node.id]) if since <= line["t"] <= until + 1)
+                                 for line in list(self._seconds[node.id]) if since <= line["t"] <= until + 1)
 
     def states(self, node, since):
         """The states of a node's Corosync, beginning with that in force at `since`."""
@@ -93,6 +99,13 @@ class Meter:
     def kept_quorum(self, node, since):
         """Whether a node was quorate all the time."""
         return all(state.quorate for state in self.states(node, since))
+
+    def stale_quorum_s(self, since):
+        """The longest time for which two partitions were quorate; 0 if only a node whose membership has
+        just split took up to STALE_SYNC_S to say so."""
+        found = [] if self._is_two_node else self.watch.overlaps(since * 1e9)
+        return max((each.ms() / 1000 for each in found
+                    if each.kind == MUTUAL or each.kind == SYNCING and each.ms() > STALE_SYNC_S * 1000), default=0)
 
     def missed(self, node, since):
         """The nodes that were absent from one of a node's memberships."""

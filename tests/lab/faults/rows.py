@@ -4,6 +4,13 @@ import signal
 from dataclasses import dataclass, replace
 from typing import Callable
 
+from rules import LOST_QUORUM, NO_QUORUM, STALE_QUORUM, STANDSTILL, THROWN_OUT
+
+# Corosync waits no longer for the device that the set-up gives three nodes. A longer time cannot be a known failure.
+STALE_MOST_S = 23
+TWO_QUORATE = "two quorate partitions"
+BREACHES = (LOST_QUORUM, STALE_QUORUM, TWO_QUORATE)
+
 
 @dataclass(frozen=True)
 class Fault:
@@ -33,22 +40,29 @@ class Goal:
                  self.same_membership and "no new membership"]
         return "; ".join(filter(None, parts))
 
-    def misses(self, result, control_s):
-        """What a result of measure.py lacks, as texts."""
-        limit_s = self.standstill_s + (control_s if self.above_control else 0)
-        found = [
-            result["standstill_s"] > limit_s and f"standstill of {result['standstill_s']:.1f} s, above {limit_s:.1f} s",
-            self.median_ms and result["median_ms"] >= self.median_ms and f"median of {result['median_ms']:.0f} ms",
-            self.all_stay and result["thrown_out"] and f"{', '.join(result['thrown_out'])} thrown out",
-            self.same_membership and result["new_memberships"] and f"{result['new_memberships']} new memberships",
-            result["healthy_parted"] and "healthy nodes were parted",
-            result["lost_quorum"] and f"{', '.join(result['lost_quorum'])} lost quorum"]
-        return list(filter(None, found))
+    def misses(self, result, control):
+        """What a result of measure.py lacks, as {rule: text}."""
+        limit_s = self.standstill_s + (control["standstill_s"] if self.above_control else 0)
+        only_here = [name for name in result["lost_quorum"] if name not in control["lost_quorum"]]
+        found = {
+            STANDSTILL: result["standstill_s"] > limit_s and f"standstill of {result['standstill_s']:.1f} s, above {limit_s:.1f} s",
+            "slow delivery": self.median_ms and result["median_ms"] >= self.median_ms and f"median of {result['median_ms']:.0f} ms",
+            "new membership": self.same_membership and result["new_memberships"] and f"{result['new_memberships']} new memberships",
+            THROWN_OUT: (result["healthy_parted"] and "healthy nodes were parted"
+                         or self.all_stay and result["thrown_out"] and f"{', '.join(result['thrown_out'])} thrown out"),
+            LOST_QUORUM: only_here and f"{', '.join(only_here)} lost quorum, but not in the control",
+            NO_QUORUM: not only_here and result["lost_quorum"] and f"{', '.join(result['lost_quorum'])} lost quorum, as in the control"}
+        if (stale_s := result["stale_quorum_s"]) > control["stale_quorum_s"]:
+            found[STALE_QUORUM if stale_s <= STALE_MOST_S else TWO_QUORATE] = f"two partitions were quorate for {stale_s:.3f} s"
+        return {rule: text for rule, text in found.items() if text}
 
 
 @dataclass(frozen=True)
 class Row:
-    """`network` hits the control too. `ring`, `slew` and the quorum disk need diskhb."""
+    """`network` hits the control too. `ring`, `slew` and the quorum disk need diskhb.
+
+    The cluster has Corosync's defaults and the README's set-up, and the control only those defaults. In a tuned
+    row both have the timers of lib/config.py, and diskhb has avoid_faulty_network."""
     name: str
     text: str
     network: Fault
@@ -59,11 +73,16 @@ class Row:
     volume: str = "file"
     slew: int = 0
     message_bytes: int = 200
-    has_quorum_disk: bool = False
+    is_tuned: bool = False
+    has_quorum_disk: bool = False  # in a tuned row
 
     def control_key(self):
         """Rows with the same key have the same control."""
-        return self.network.name, self.nodes, self.faulty, self.message_bytes
+        return self.network.name, self.nodes, self.faulty, self.message_bytes, self.is_tuned
+
+    def has_cards(self):
+        """Whether a second network card can be compared: it would not suffer a fault of the ring."""
+        return not (self.is_tuned or self.ring or self.slew)
 
 
 def once(name, step, at_s=0):
@@ -90,7 +109,7 @@ QUEUE = once("queue", lambda lab: lab.fill_queue("n1"))
 FLAP = Fault("flap", ((0, lambda lab: lab.cut("n1")), (5, lambda lab: lab.heal("n1"))), period_s=8)
 RING_LOST = once("ring lost", lambda lab: lab.node("n3").end_process("diskhbd", signal.SIGKILL), at_s=6)
 CRASHES = Fault("crashes", ((5, lambda lab: lab.node("n3").end_process("diskhbd", signal.SIGKILL)),
-                            (9, lambda lab: lab.node("n3").start_diskhbd())), period_s=9)
+                            (9, lambda lab: lab.start_diskhbd(lab.node("n3")))), period_s=9)
 
 CARRIED = Goal(3, same_membership=True)
 NO_HARM = Goal(5, above_control=True)
@@ -98,7 +117,7 @@ ONE_STALL = Goal(8, above_control=True)  # the cut, and stalls that add up to a 
 ONE_SPLIT = Goal(15, above_control=True)  # the first stall may also cost the token, and so a new membership
 AVOIDED = Goal(6, median_ms=20)
 
-PLAIN = [
+AS_INSTALLED = [
     Row("cut", "node 1 is cut off", CUT, CARRIED),
     Row("no-ring", "node 1 is cut off, and node 3 has no ring", CUT, NO_HARM, no_ring("n3")),
     Row("ring-lost", "node 1 is cut off, and node 3 loses its ring 6 s later", CUT, NO_HARM, RING_LOST),
@@ -119,5 +138,7 @@ PLAIN = [
     Row("two-stutter", "two nodes are cut apart, and the storage of node 2 stutters", CUT, NO_HARM, stutter("n2"), nodes=2, faulty=(), volume="nbd"),
     Row("two-loss", "two nodes lose 10 % of their packets", loss(10), AVOIDED, nodes=2, faulty=()),
 ]
-ROWS = {row.name: row for row in PLAIN + [
-    replace(row, name=f"{row.name}+disk", text=f"{row.text}; with a quorum disk", has_quorum_disk=True) for row in PLAIN]}
+TUNED = [replace(row, name=row.name + suffix, text=f"{row.text}; {text}", is_tuned=True, has_quorum_disk=has_disk)
+         for suffix, text, has_disk in (("+tuned", "tuned", False), ("+disk", "tuned, with a quorum disk", True))
+         for row in AS_INSTALLED]
+ROWS = {row.name: row for row in AS_INSTALLED + TUNED}

@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Breaks real Corosync clusters in ways that leave them half working, and prints how long the
-healthy nodes stood still: with diskhb, and in a control without it. Needs root and a build
-(tests/build release; DISKHB_BUILD names another).
+healthy nodes stood still. The control has Corosync's defaults. "diskhb" is that cluster after the
+README's command, and "card" is that cluster with a second network card, in a mode of knet.
+Rows with a + in their name are tuned by hand. Needs root and a build (tests/build release;
+DISKHB_BUILD names another).
 
-Standstill is the sum of the pauses above 1 s in which a node got none of its own messages back.
+In a pause, a node gets none of its own messages back. Standstill is the sum of those above 0.25 s.
 The median is that of the delivery times in the second half of the fault.
 
 With an option of "stories", it plays random stories instead; --list then shows them.
 
-Exit code: 0 if every row reaches its goal, or no story violates a rule, 1 if not,
-2 for wrong arguments, 77 without root, 99 after a breach of the law (tests/README.md).
+Exit code: 0 if every row reaches its goal, or no story violates a rule, apart from
+tests/lab/known_failures.toml; 1 if not; 2 for wrong arguments; 77 without root;
+99 after a breach of the law (tests/README.md).
 """
 import argparse
 import json
@@ -18,16 +21,20 @@ import signal
 import sys
 
 import campaign
+import known
 import law
 from clusters import Cluster, run_all
-from rows import ROWS
+from measure import CARD_MODES, CONTROL
+from meter import PAUSE_S
+from rows import BREACHES, ROWS
 
 SECONDS_MIN = 20
+COLUMNS = {CONTROL: "control", **{mode: f"card, {mode}" for mode in CARD_MODES}, "diskhb": "diskhb"}
 
 
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="tests/faults", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("rows", nargs="*", metavar="ROW", help="a name from --list (default: all; about 12 minutes)")
+    parser.add_argument("rows", nargs="*", metavar="ROW", help="a name from --list (default: all; about 30 minutes)")
     parser.add_argument("--list", action="store_true", help="show the rows and their goals, and run nothing")
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     parser.add_argument("--seconds", type=int, default=60, metavar="S", help="how long each fault lasts (default: 60)")
@@ -44,6 +51,10 @@ def parse_arguments():
         parser.error(f"--seconds {arguments.seconds} ends before Corosync has given a node up; use {SECONDS_MIN} or more")
     if arguments.jobs < 1:
         parser.error(f"--jobs {arguments.jobs} runs nothing; use 1 or more")
+    try:
+        arguments.known = known.failures()
+    except ValueError as error:
+        parser.error(str(error))
     return arguments
 
 
@@ -54,43 +65,74 @@ def print_table(lines):
 
 
 def describe(row):
-    return {"row": row.name, "fault": row.text, "goal": str(row.goal)}
+    return {"row": row.name, "fault": row.text, "goal": str(row.goal), "tuned": row.is_tuned}
 
 
-def judge(row, result, control):
-    misses = row.goal.misses(result, control["standstill_s"]) if result and control else ["a cluster failed; see above"]
-    return {**describe(row), "diskhb": result, "control": control, "misses": misses}
+def judge(row, results, listed):
+    """The verdict on a row. `results` has those of measure.py by column, and `listed` the known failures."""
+    verdict = {**describe(row), **results, "misses": [], "known": [], "breach": None}
+    if not all(results.values()):
+        verdict["misses"].append("a cluster failed; see above")
+    if results["diskhb"] and results[CONTROL]:
+        for rule, text in row.goal.misses(results["diskhb"], results[CONTROL]).items():
+            if failure := known.find(listed, rule, [f"row {row.name}"]):
+                verdict["known"].append({"text": text, "failure": failure})
+                continue
+            verdict["misses"].append(text)
+            if rule in BREACHES:
+                verdict["breach"] = f"{row.name}: {text}"
+    return verdict
 
 
-def run_rows(rows, seconds, jobs):
+def run_rows(rows, seconds, jobs, listed):
     """Returns the verdict on each row. Rows that differ only in what happens to diskhb share a control."""
-    clusters, controls, pairs = [], {}, []
+    rivals, columns = {}, []
     for row in rows:
-        if row.control_key() not in controls:
-            controls[row.control_key()] = Cluster(row, seconds, ["control"])
-            clusters.append(controls[row.control_key()])
-        clusters.append(Cluster(row, seconds))
-        pairs.append((row, clusters[-1], controls[row.control_key()]))
-    print(f"{len(clusters)} clusters, {jobs} at a time; each takes about {seconds + 20} s", file=sys.stderr)
+        names = [CONTROL, *CARD_MODES] if row.has_cards() else [CONTROL]
+        columns.append({name: rivals.setdefault((row.control_key(), name), Cluster(row, seconds, [name])) for name in names})
+        columns[-1]["diskhb"] = Cluster(row, seconds)
+    clusters = list(dict.fromkeys(cluster for each in columns for cluster in each.values()))
+    print(f"{len(clusters)} clusters, {jobs} at a time; each takes about {seconds + 25} s", file=sys.stderr)
     run_all(clusters, jobs)
-    return [judge(row, cluster.result, control.result) for row, cluster, control in pairs]
+    return [judge(row, {name: cluster.result for name, cluster in each.items()}, listed) for row, each in zip(rows, columns)]
+
+
+def figures(result):
+    if not result:
+        return ""
+    return f"{result['longest_pause_s']:5.2f} {result['standstill_s']:5.1f}" + (" *" if result["thrown_out"] else "")
+
+
+def print_details(verdict):
+    for name in (CONTROL, *CARD_MODES):
+        if verdict.get(name) and verdict[name]["breaches"]:
+            print(f"\n{verdict['row']}, {COLUMNS[name]}, without diskhb: {'; '.join(verdict[name]['breaches'])}")
+    if texts := verdict["misses"] + [each["text"] for each in verdict["known"]]:
+        print(f"\n{verdict['row']} ({verdict['fault']}): {'; '.join(texts)}")
+    for each in verdict["known"]:
+        print(f"  {known.MARK}{each['failure']}")
+    if verdict["misses"] and (result := verdict["diskhb"]):
+        print(f"  pauses, in seconds of the fault: {result['pauses']}\n  logs: {result['logs']}")
+        if result["stall"]:
+            print(f"  the machine stalled: {result['stall']}; try fewer --jobs")
 
 
 def print_verdicts(verdicts, seconds):
-    def figures(key, unit, verdict):
-        return [f"{verdict[side][key]:7.1f} {unit}" if verdict[side] else "" for side in ("diskhb", "control")]
-    print(f"Standstill of the healthy nodes in {seconds} s, and the median delivery time at the end:\n")
-    print_table([["row", "standstill", "control", "median", "control", "to reach", "reached"]] + [
-        [each["row"], *figures("standstill_s", "s", each), *figures("median_ms", "ms", each), each["goal"],
-         "NO" if each["misses"] else "yes"] for each in verdicts])
-    for each in (each for each in verdicts if each["control"] and each["control"]["breaches"]):
-        print(f"\nThe control of {each['row']}, without diskhb: {'; '.join(each['control']['breaches'])}")
-    for each in (each for each in verdicts if each["misses"]):
-        print(f"\n{each['row']} ({each['fault']}): {'; '.join(each['misses'])}")
-        if result := each["diskhb"]:
-            print(f"  pauses, in seconds of the fault: {result['pauses']}\n  logs: {result['logs']}")
-            if result["stall"]:
-                print(f"  the machine stalled: {result['stall']}; try fewer --jobs")
+    print(f"The longest pause of the healthy nodes in {seconds} s, and the sum of their pauses above {PAUSE_S} s.\n"
+          "A * marks a cluster that has thrown a node out. The median is diskhb's delivery time at the end.\n")
+    print_table([["row", "set-up", *COLUMNS.values(), "median", "to reach", "reached"]] + [
+        [each["row"], "tuned" if each["tuned"] else "README", *(figures(each.get(name)) for name in COLUMNS),
+         f"{each['diskhb']['median_ms']:7.1f} ms" if each["diskhb"] else "", each["goal"],
+         "NO" if each["misses"] else "no: known" if each["known"] else "yes"] for each in verdicts])
+    for each in verdicts:
+        print_details(each)
+
+
+def exit_code(verdicts):
+    if breaches := [each["breach"] for each in verdicts if each["breach"]]:
+        print(law.MARK + "; ".join(breaches), file=sys.stderr)
+        return law.EXIT_CODE
+    return int(any(each["misses"] for each in verdicts))
 
 
 def main():
@@ -102,7 +144,7 @@ def main():
         if arguments.json:
             print(json.dumps({"rows": [describe(row) for row in rows]}, indent=1))
         else:
-            print_table([["row", "fault", "to reach"]] + [list(describe(row).values()) for row in rows])
+            print_table([["row", "fault", "to reach"]] + [[row.name, row.text, str(row.goal)] for row in rows])
         return 0
     if os.geteuid() != 0:
         print("tests/faults needs root, because it makes namespaces; run it with sudo", file=sys.stderr)
@@ -111,7 +153,7 @@ def main():
     try:
         if arguments.stories:
             return campaign.run(arguments.stories, arguments)
-        verdicts = run_rows(rows, arguments.seconds, arguments.jobs)
+        verdicts = run_rows(rows, arguments.seconds, arguments.jobs, arguments.known)
     except law.Breach:
         return law.EXIT_CODE
     except KeyboardInterrupt:
@@ -120,4 +162,4 @@ def main():
         print(json.dumps({"seconds": arguments.seconds, "rows": verdicts}, indent=1))
     else:
         print_verdicts(verdicts, arguments.seconds)
-    return int(any(each["misses"] for each in verdicts))
+    return exit_code(verdicts)

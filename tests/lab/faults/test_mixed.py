@@ -2,7 +2,7 @@
 """A cluster in which some nodes run the reference commit's diskhbd (ring/upgrade_reference) stands
 still no longer than one in which all do.
 
-    test_mixed.py ROW [JOBS]     a row of tests/faults with three nodes
+    test_mixed.py ROW [JOBS]     a row of tests/faults with three nodes; it runs tuned
 """
 import sys
 
@@ -19,7 +19,7 @@ SCATTER_S, SCATTER_SHARE = 2, 0.3
 
 
 def main():
-    row = ROWS[sys.argv[1]]
+    row = ROWS[f"{sys.argv[1]}+tuned"]
     if not reference_build():
         print("the programs of the reference commit are not in the cache; ring/upgrade_build builds them: skipped")
         return 77

@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""One row of tests/faults with a short fault, and the cause that diskhbd names for it.
+"""One tuned row of tests/faults with a short fault, and the cause that diskhbd names for it.
 
     test_rules.py no-ring|stutter|loss-30|large
 
-No control runs: after a cut, it stands still for the token and the consensus timeout.
+No control runs: after a cut, it stands still for the token and the consensus timeout, and keeps its quorum.
 """
 import sys
 from dataclasses import replace
 
 from measure import lab_options, measure
 from quorum_scenario import detection_ms
-from rows import ROWS
+from rows import BREACHES, ROWS
 from scenario import SOAK, run
 
 # How long the fault must last to show its harm, and the cause.
@@ -18,16 +18,18 @@ CASES = {"no-ring": (25, "partial"), "stutter": (30, "unsteady"), "loss-30": (20
 
 
 def check_row(lab, report):
-    seconds, cause = CASES[row.name]
+    seconds, cause = CASES[name]
     result = measure(lab, report, row, 60 if SOAK else seconds)
     for key, value in result.items():
         report.measured(key, value)
-    for miss in replace(row.goal, median_ms=None).misses(result, detection_ms(lab) / 1000):
-        report.check(False, miss)
+    control = {"standstill_s": detection_ms(lab) / 1000, "lost_quorum": [], "stale_quorum_s": 0}
+    for rule, text in replace(row.goal, median_ms=None).misses(result, control).items():
+        (report.check_law if rule in BREACHES else report.check)(False, text)
     if row.goal.median_ms:  # a promised time, which the speed of the machine affects
         report.expect_within("median delivery", result["median_ms"], row.goal.median_ms, since=report.began)
     report.check(cause in result["causes"], f"no node names the cause '{cause}', only {result['causes']}")
 
 
-row = ROWS[sys.argv[1]]
-run(f"faults_{row.name}", check_row, **lab_options(row))
+name = sys.argv[1]
+row = ROWS[f"{name}+tuned"]
+run(f"faults_{name}", check_row, **lab_options(row))

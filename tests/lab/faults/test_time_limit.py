@@ -33,12 +33,12 @@ def time_limit(lab, report):
                             f"a membership without {lonely.name}")
     report.expect_within(f"{lonely.name} has left after", left.at_ns / 1e6 - since * 1000, leaves_ms)
     meter.stream.run_for(LIMIT_S + 5)
-    last_pause_s = meter.pauses(others[0], since, time.monotonic())[-1][0] - since
+    last_pause_s = [begin for begin, end in meter.pauses(others[0], since, time.monotonic()) if end - begin > 1][-1] - since
     report.check(last_pause_s >= LIMIT_S - 1, f"the ring stopped carrying after only {last_pause_s:.1f} s")
     report.check("time_limit" in causes(lab.nodes), f"the causes are {causes(lab.nodes)}")
     report.check(not lonely.is_quorate(), f"{lonely.name} is quorate")
     for node in others:
-        report.check(meter.kept_quorum(node, since), f"{node.name} lost quorum")
+        report.check_law(meter.kept_quorum(node, since), f"{node.name} lost quorum")
         report.check(meter.new_memberships(node) == 1, f"{node.name} has entered more than one membership")
 
     report.step("the network is back")

@@ -42,6 +42,11 @@ def network_address(node_id):
     return f"10.77.0.{number_of(node_id)}"
 
 
+def second_address(node_id):
+    """A node's address on a second network."""
+    return f"10.77.2.{number_of(node_id)}"
+
+
 def ring_address(node_id):
     """A node's address on the disk link."""
     return f"{'fd77:1::' if RING_IS_IPV6 else '10.77.1.'}{number_of(node_id)}"
@@ -88,9 +93,37 @@ def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=(), realtime
         lines += device
     elif len(node_ids) == 2:
         lines += ["    two_node: 1", "    wait_for_all: 1"]
-    # Namespaces do not have their own cgroups.
-    lines += [
-        "}",
+    return "\n".join([*lines, "}", *_lab_sections(realtime)]) + "\n"
+
+
+def default_conf(node_ids, networks=1, link_mode=None):
+    """corosync.conf as `pcs cluster setup` writes it: encrypted, with Corosync's own timers, and with
+    two_node for two nodes."""
+    lines = ["totem {", "    version: 2", f"    cluster_name: {CLUSTER}", "    transport: knet",
+             "    crypto_cipher: aes256", "    crypto_hash: sha256"]
+    if link_mode:
+        lines += [f"    link_mode: {link_mode}"]
+    lines += ["}", "nodelist {"]
+    for node_id in node_ids:
+        lines += ["    node {", f"        name: n{number_of(node_id)}", f"        nodeid: {node_id}",
+                  f"        ring0_addr: {network_address(node_id)}"]
+        if networks == 2:
+            lines += [f"        ring1_addr: {second_address(node_id)}"]
+        lines += ["    }"]
+    lines += ["}", "quorum {", "    provider: corosync_votequorum"]
+    if len(node_ids) == 2:
+        lines += ["    two_node: 1"]
+    return "\n".join([*lines, "}", *_lab_sections(realtime=False)]) + "\n"
+
+
+def default_token_ms(nodes):
+    """The token timeout that Corosync derives from such a file (totemconfig.c)."""
+    return 3000 + 650 * max(0, nodes - 2)
+
+
+def _lab_sections(realtime):
+    """What nodes need that share one machine. Namespaces do not have their own cgroups."""
+    return [
         "system {",
         f"    sched_rr: {'yes' if realtime else 'no'}",
         "    move_to_root_cgroup: no",
@@ -104,7 +137,6 @@ def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=(), realtime
         "    timestamp: hires",
         "}",
     ]
-    return "\n".join(lines) + "\n"
 
 
 def diskhb_toml(volume, extra="", quorum=""):

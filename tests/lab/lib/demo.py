@@ -1,131 +1,57 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs a cluster under load, and cuts and heals its network. With --two-sites, the cluster spans
-two sites that share no disk, and the link between their arrays is then cut as well."""
+"""Cuts a node's port in a cluster with Corosync's defaults, sets diskhb up, and cuts the port again.
+With --two-sites, the cluster spans two sites that share no disk, and the link between their arrays
+is then cut as well."""
 import argparse
 import json
 import os
-import queue
 import re
-import shutil
 import subprocess
 import sys
-import textwrap
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import config
 import law
-from lab import Lab
+from installed import DefaultLab
+from live_view import Screen, Show
 from sandbox import LabError
-from scenario import BACKOFF_S, detection_ms, wait_link
+from scenario import BACKOFF_S, wait_link
 from sites import Sites
+from stalls import StallWatch
 from stream import Stream
 
 RATE = 500
 SIZE = 1024
-AFTER_S = 6
+AROUND_S = 2
+FAULTS = ("cpg_lost", "cpg_duplicated", "cpg_reordered", "cpg_corrupt")
 
 
-class Screen:
-    """Prints text for people, in colour if the output is a terminal."""
+class DefaultSites(Sites):
+    """Two sites with Corosync's defaults. `diskhb setup` needs one shared volume, so set_up() takes
+    the steps of doc/admin/two-sites.md."""
 
-    def __init__(self):
-        self.colour = sys.stdout.isatty() and "NO_COLOR" not in os.environ
+    def __init__(self, name, nodes):
+        super().__init__(name, nodes, ring=False)
 
-    def paint(self, text, code):
-        return f"\033[{code}m{text}\033[0m" if self.colour else text
+    def write_configs(self):
+        for node in self.nodes:
+            node.write_config(config.default_conf([each.id for each in self.nodes]), "")
 
-    def good(self, text):
-        return self.paint(text, "32")
-
-    def bad(self, text):
-        return self.paint(text, "31;1")
-
-    def fitted(self, text, indent):
-        """The text in lines that fit the terminal; further lines are indented."""
-        return textwrap.fill(text, max(80, shutil.get_terminal_size().columns),
-                             subsequent_indent=" " * indent, break_on_hyphens=False)
-
-    def say(self, text="", indent=4):
-        print(text if "\033" in text else self.fitted(text, indent), flush=True)
-
-    def title(self, text):
-        self.say()
-        print(self.paint(self.fitted(text, 0), "1"), flush=True)
-
-
-class Show:
-    """The live view: one line per second."""
-
-    def __init__(self, screen, lab):
-        self.screen = screen
-        self.lab = lab
-        self.began = time.monotonic()
-        self.lines = queue.Queue()
-        self.latest = {}
-        self.rates = {}
-
-    def on_line(self, line):
-        """Called by the stream's reader threads for each line of a node."""
-        if line["event"] != "second":
-            return
-        total = sum(one["received"] for one in line["senders"].values())
-        node, at = line["node"], line["t"]
-        if node in self.latest:
-            before_at, before = self.latest[node][:2]
-            self.rates[node] = (total - before) / (at - before_at)
-        self.latest[node] = (at, total, line)
-        if node == self.lab.nodes[0].id:
-            self.lines.put(line)
-
-    def header(self):
-        self.screen.say(f"{'time':>6} {'network':<8} {'ring':<8} members quorum delivered"
-                        f" latency p50 {'p99':>9} {'pause':>8}")
-
-    def run_for(self, seconds):
-        """Prints one line per second for this time."""
-        deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline:
-            try:
-                line = self.lines.get(timeout=max(0.05, deadline - time.monotonic()))
-                # Querying all nodes may take longer than a second: then some lines are skipped.
-                while not self.lines.empty():
-                    line = self.lines.get_nowait()
-            except queue.Empty:
-                continue
-            self.show(line)
-
-    def show(self, line):
-        links = {0: [], 1: []}
-        members, quorate = [], True
-        for node in self.lab.nodes:
-            members.append(len(node.members()))
-            quorate = quorate and self.latest.get(node.id, (0, 0, line))[2]["quorate"]
-            for peer in node.links().values():
-                for link, states in links.items():
-                    states.append(peer.get(link, {}).get("connected", False))
-        whole = min(members) == len(self.lab.nodes)
-        member_text = f"{min(members)} of {len(self.lab.nodes)}"
-        gap_ms = line["gap_ms"]
-        rate = f"{sum(self.rates.values()):.0f}/s" if self.rates else "-"
-        columns = [
-            f"{line['t'] - self.began:4.0f} s",
-            self.state(links[0], 8),
-            self.state(links[1], 8),
-            (self.screen.good if whole else self.screen.bad)(f"{member_text:<7}"),
-            self.screen.good(f"{'yes':<6}") if quorate else self.screen.bad(f"{'NO':<6}"),
-        ]
-        self.screen.say(" ".join(columns) + f" {rate:>9}"
-                        + f" {line['latency_us_p50'] / 1000:>8.2f} ms"
-                        + f" {line['latency_us_p99'] / 1000:>6.1f} ms"
-                        + (f" {gap_ms:>5.0f} ms" if gap_ms >= 200 else f" {'-':>8}"))
-
-    def state(self, states, width):
-        if all(states):
-            return self.screen.good(f"{'up':<{width}}")
-        text = "DOWN" if not any(states) else f"{sum(states)}/{len(states)} up"
-        return self.screen.bad(f"{text:<{width}}")
+    def set_up(self, say):
+        self.ring = True
+        say("each site formats its send volume, and the copy at the other site")
+        self._format_volumes()
+        say("each node gets diskhb.toml, a second link and its timers, and starts the daemons")
+        super().write_configs()
+        for node in self.nodes:
+            node.start_diskhbd()
+        say("n1# corosync-cfgtool -R")
+        self.nodes[0].run(["corosync-cfgtool", "-R"])
+        self.wait_whole(60)
+        for node in self.nodes:
+            node.start_process("diskhb-watch", [self.binary("bin/diskhb"), "watch", "--serve"])
 
 
 def corosync_version():
@@ -148,9 +74,6 @@ def describe(lab, screen):
     else:
         volume = f"file of {lab.volume.size_bytes >> 20} MiB on {file_system(lab.dir)}"
         screen.say(f"  the shared volume: {lab.volume.device} ({volume})")
-    screen.say(f"  link 0, network: {config.network_address(1)} ... over a switch")
-    screen.say(f"  link 1, ring:    {config.ring_address(1)} ... through the volume"
-               f"{'s' if isinstance(lab, Sites) else ''}")
     return volume
 
 
@@ -171,68 +94,111 @@ def cut_copies(lab, show):
     show.run_for(2)
 
 
+def begin_cut(lab, screen, before_s, seconds):
+    """Starts the load, and cuts the first node's port after before_s; returns the view and the stream."""
+    show = Show(screen, lab)
+    stream = Stream(lab, rate=RATE, size=SIZE, on_line=show.on_line).start()
+    screen.title(f"Every node sends {RATE} CPG messages of {SIZE} bytes a second to all")
+    show.header()
+    show.run_for(before_s)
+    screen.title(f"The port of n1 is cut now, for {seconds} s")
+    show.header()
+    lab.cut("n1")
+    return show, stream
+
+
+def heal(lab, show):
+    """Repairs the port, and waits until knet uses it."""
+    show.screen.title("The port is repaired")
+    show.header()
+    lab.heal()
+    show.run_for(AROUND_S)
+    wait_link(lab, 0, True, 30)
+
+
+def results_of(lab, stream):
+    """Ends the stream; returns the members of the JSON that both cuts have."""
+    is_whole = lab.is_whole()
+    verdict = stream.stop()
+    others = [end for node_id, end in stream.ends.items() if node_id != lab.nodes[0].id]
+    return {
+        "whole_at_the_end": is_whole,
+        "thrown_out": verdict["members_left"] > 0,
+        "others_pause_ms": round(max(end["senders"][str(end["node"])]["longest_gap_ms"] for end in others), 1),
+        **{key: verdict[key] for key in ("membership_changes", "quorum_losses", "longest_gap_ms", "latency_us_p50")},
+        **{f"cpg_{key}": verdict[key]
+           for key in ("sent", "expected", "delivered", "lost", "duplicated", "reordered", "corrupt")},
+    }
+
+
+def cut_without_diskhb(lab, screen, seconds):
+    """Returns the results of the control."""
+    show, stream = begin_cut(lab, screen, AROUND_S, seconds)
+    show.run_for(seconds)
+    heal(lab, show)
+    lab.wait_whole(60)
+    return results_of(lab, stream)
+
+
+def cut_with_diskhb(lab, screen, seconds):
+    """Returns the results."""
+    first, last = lab.nodes[0], lab.nodes[-1]
+    # knet detects a cut in the normal time only when its links have been up for this long.
+    settled_at = time.monotonic() + BACKOFF_S
+    stalls = StallWatch()
+    stalls.start()
+    idle = first.ring_ping(last.id, 5)
+    screen.say(f"  a round trip over the idle ring, n1 to {last.name}: {idle['p50_us']:.0f} us")
+    show, stream = begin_cut(lab, screen, settled_at - time.monotonic(), seconds)
+    show.run_for(seconds / 2)
+    # The pings run in another thread, so that the live view continues.
+    with ThreadPoolExecutor(1) as pool:
+        answer = pool.submit(first.ring_ping, last.id, max(1, seconds // 2 - 2))
+        show.run_for(seconds / 2)
+        busy = answer.result()
+    screen.title(f"{last.name}# diskhb status")
+    status = last.run([lab.binary("bin/diskhb"), "status"], check=False)
+    screen.quote(status.stdout + status.stderr)
+    heal(lab, show)
+    if isinstance(lab, Sites):
+        cut_copies(lab, show)
+    timeout = "runtime.config.totem.interface.0.knet_ping_timeout"
+    # Between two sites, copying takes time, and Corosync may have to send lost messages several
+    # times.
+    limit_ms = first.cmap(timeout)[timeout] + config.KNET_TICK_MS + (2000 if isinstance(lab, Sites) else 1000)
+    results = results_of(lab, stream)
+    gap_at = stream.verdict()["longest_gap_at"]
+    return {
+        **results,
+        "longest_gap_limit_ms": limit_ms,
+        "machine_stall": stalls.during(gap_at, min(gap_at + results["longest_gap_ms"] / 1000, time.monotonic())),
+        "ring_rtt_us_p50": round(busy["p50_us"], 1),
+        "ring_rtt_idle_us_p50": round(idle["p50_us"], 1),
+    }
+
+
 def demonstrate(options, screen):
-    screen.title(f"Starting {options.nodes} nodes, each with Corosync {corosync_version()} and "
-                 "diskhbd, in namespaces of this machine")
-    kind = Sites if options.two_sites else Lab
+    screen.title(f"1 of 3: without diskhb. Starting {options.nodes} nodes in namespaces of this machine, "
+                 f"with Corosync {corosync_version()} and its defaults")
+    kind = DefaultSites if options.two_sites else DefaultLab
     with kind(f"demo-{os.getpid()}", nodes=options.nodes) as lab:
-        lab.checks_json = False  # the build of the demo has no schemas
+        lab.checks_json = False  # the demo does not build the schemas
+        control = cut_without_diskhb(lab, screen, options.seconds)
+        screen.title("2 of 3: the set-up, " + ("by hand, as two sites need it" if options.two_sites else
+                                               "with the README's command. Without ssh, it is typed on each node"))
         volume = describe(lab, screen)
-        far = lab.nodes[-1]
-        idle = lab.nodes[0].ring_ping(far.id, 5)
-        screen.say(f"  a round trip over the idle ring, n1 to {far.name}: {idle['p50_us']:.0f} us")
-
-        show = Show(screen, lab)
-        stream = Stream(lab, rate=RATE, size=SIZE, on_line=show.on_line).start()
-        screen.title(f"Every node sends {RATE} CPG messages of {SIZE} bytes a second to all")
-        show.header()
-        # knet detects a cut in the normal time only when it has run for this long.
-        show.run_for(BACKOFF_S)
-
-        screen.title(f"The whole network is cut now, for {options.seconds} s")
-        show.header()
-        lab.cut("all")
-        show.run_for(options.seconds / 2)
-        # The pings run in another thread, so that the live view continues.
-        with ThreadPoolExecutor(1) as pool:
-            answer = pool.submit(lab.nodes[0].ring_ping, far.id, max(1, options.seconds // 2 - 2))
-            show.run_for(options.seconds - options.seconds / 2)
-            busy = answer.result()
-        screen.title("The network is healed")
-        show.header()
-        lab.heal()
-        show.run_for(AFTER_S)
-        wait_link(lab, 0, True, 30)
-        if options.two_sites:
-            cut_copies(lab, show)
-        is_whole = lab.is_whole()
-        verdict = stream.stop()
-        # Between two sites, copying takes time, and Corosync may have to send lost messages several
-        # times.
-        limit_ms = detection_ms(lab) + (2000 if options.two_sites else 1000)
-
+        lab.set_up(screen.quote)
+        screen.title("3 of 3: the same cut with diskhb")
+        results = cut_with_diskhb(lab, screen, options.seconds)
     return {
         "nodes": options.nodes,
         "cuts": 1,
         "cut_seconds": options.seconds,
         "sites": 2 if options.two_sites else 1,
-        "whole_at_the_end": is_whole,
-        "membership_changes": verdict["membership_changes"],
-        "quorum_losses": verdict["quorum_losses"],
-        "cpg_sent": verdict["sent"],
-        "cpg_expected": verdict["expected"],
-        "cpg_delivered": verdict["delivered"],
-        "cpg_lost": verdict["lost"],
-        "cpg_duplicated": verdict["duplicated"],
-        "cpg_reordered": verdict["reordered"],
-        "cpg_corrupt": verdict["corrupt"],
-        "longest_gap_ms": verdict["longest_gap_ms"],
-        "longest_gap_limit_ms": limit_ms,
-        "latency_us_p50": verdict["latency_us_p50"],
-        "ring_rtt_us_p50": round(busy["p50_us"], 1),
-        "ring_rtt_idle_us_p50": round(idle["p50_us"], 1),
+        **results,
         "corosync_version": corosync_version(),
         "volume": volume,
+        "control": control,
     }
 
 
@@ -242,38 +208,41 @@ def file_system(path):
                           check=False).stdout.strip() or "disk"
 
 
+def column(result):
+    """The results of one cut as text, by their titles."""
+    return {
+        "n1": "was thrown out" if result["thrown_out"] else "stayed a member",
+        "membership changes": result["membership_changes"],
+        "losses of quorum": result["quorum_losses"],
+        "longest pause of the others": f"{result['others_pause_ms'] / 1000:.1f} s",
+        "deliveries, of those due": f"{result['cpg_delivered']} of {result['cpg_expected']}",
+        "missed": result["cpg_lost"],
+        "doubled, out of order, damaged": ", ".join(str(result[key]) for key in FAULTS[1:]),
+    }
+
+
 def summary(result, screen):
-    """Prints the results; returns whether all of them are good."""
-    screen.title("What was measured")
-    zero = ["membership_changes", "quorum_losses", "cpg_lost", "cpg_duplicated", "cpg_reordered",
-            "cpg_corrupt"]
-    rows = [
-        ("nodes, sites, network cuts", f"{result['nodes']}, {result['sites']}, {result['cuts']} of "
-                                       f"{result['cut_seconds']} s"),
-        ("membership changes", result["membership_changes"]),
-        ("losses of quorum", result["quorum_losses"]),
-        ("CPG messages sent", result["cpg_sent"]),
-        ("deliveries, of those due", f"{result['cpg_delivered']} of {result['cpg_expected']}"),
-        ("lost, doubled, out of order, damaged",
-         f"{result['cpg_lost']}, {result['cpg_duplicated']}, {result['cpg_reordered']}, "
-         f"{result['cpg_corrupt']}"),
-        ("longest pause in deliveries", f"{result['longest_gap_ms']:.0f} ms (until knet sees the "
-                                        f"cut; limit {result['longest_gap_limit_ms']} ms)"),
-        ("CPG latency, median", f"{result['latency_us_p50']} us"),
-        ("ring round trip, median",
-         f"{result['ring_rtt_us_p50']:.0f} us while it carries the cluster, "
-         f"{result['ring_rtt_idle_us_p50']:.0f} us idle"),
-        ("volume", result["volume"]),
-    ]
-    for what, value in rows:
-        screen.say(f"  {what:<38} {value}", indent=41)
-    good = (result["whole_at_the_end"] and all(result[key] == 0 for key in zero)
-            and result["cpg_sent"] > 0
-            and result["longest_gap_ms"] <= result["longest_gap_limit_ms"])
+    """Prints both results side by side; returns whether all with diskhb are good."""
+    screen.title(f"The port of n1 was cut for {result['cut_seconds']} s, in a cluster of {result['nodes']} nodes")
+    before, after = {"": "without diskhb", **column(result["control"])}, {"": "with diskhb", **column(result)}
+    for what in before:
+        screen.say(f"  {what:<32}{before[what]:<22}{after[what]}")
     screen.say()
-    screen.say(screen.good("The cluster stayed whole: no change of membership, nothing lost.")
-               if good else screen.bad("The cluster did NOT stay whole."))
-    return good
+    screen.say(f"  The ring's round trip: {result['ring_rtt_us_p50']:.0f} us while it carries the cluster, "
+               f"{result['ring_rtt_idle_us_p50']:.0f} us idle.", indent=2)
+    screen.say(f"  The volume: {result['volume']}.", indent=2)
+    is_whole = (result["whole_at_the_end"] and result["cpg_sent"] > 0
+                and not any(result[key] for key in ("membership_changes", "quorum_losses", *FAULTS)))
+    screen.say()
+    screen.say(screen.good("With diskhb, the cluster stayed whole: no change of membership, nothing lost.")
+               if is_whole else screen.bad("With diskhb, the cluster did NOT stay whole."))
+    if result["longest_gap_ms"] <= result["longest_gap_limit_ms"]:
+        return is_whole
+    screen.say(screen.bad(f"It paused for {result['longest_gap_ms']:.0f} ms; the limit is "
+                          f"{result['longest_gap_limit_ms']} ms."))
+    if result["machine_stall"]:
+        screen.say(f"The machine stalled meanwhile: {result['machine_stall']}.")
+    return is_whole and bool(result["machine_stall"])
 
 
 def main():
@@ -283,7 +252,7 @@ def main():
                         help="half of the nodes at a site with an array of its own")
     parser.add_argument("--nodes", type=int, choices=range(2, 9), metavar="2..8",
                         help="3 if not given, 4 with --two-sites")
-    parser.add_argument("--seconds", type=int, default=15, help="how long the network is cut")
+    parser.add_argument("--seconds", type=int, default=15, help="how long the port is cut")
     options = parser.parse_args()
     options.nodes = options.nodes or (4 if options.two_sites else 3)
     screen = Screen()
@@ -298,7 +267,7 @@ def main():
         with open(options.json, "w", encoding="utf-8") as file:
             json.dump(result, file, indent=2)
             file.write("\n")
-    faults = {key: result[key] for key in ("cpg_lost", "cpg_duplicated", "cpg_reordered", "cpg_corrupt") if result[key]}
+    faults = {key: result[key] for key in (*FAULTS, "quorum_losses") if result[key]}
     if faults and not result["membership_changes"]:
         sys.exit(law.announce(f"within one membership: {faults}"))
     sys.exit(0 if good else 1)

@@ -137,6 +137,15 @@ class Lab:
             for node in self.nodes:
                 self.quorum.attach(node)
 
+    def add_second_network(self):
+        """Gives each node the card eth1, at the port portNb of the switch `switch1`."""
+        self.hub_run(["ip", "link", "add", "switch1", "up", "type", "bridge"])
+        for node in self.nodes:
+            self.hub_run(["ip", "link", "add", f"port{node.id}b", "master", "switch1", "up",
+                          "type", "veth", "peer", "name", "eth1", "netns", node.holder.pid])
+            node.run(["ip", "address", "add", f"{config.second_address(node.id)}/24", "dev", "eth1"])
+            node.run(["ip", "link", "set", "eth1", "up"])
+
     def write_configs(self):
         """Writes the configuration files of all nodes."""
         device = self.quorum.corosync_lines() if self.quorum else ()
@@ -280,6 +289,14 @@ class Lab:
                        + ", ".join(node.name for node in self.nodes))
 
     # -- helpers
+
+    def source(self):
+        """Folder of the source tree."""
+        return SOURCE
+
+    def build(self):
+        """Folder of the built programs."""
+        return build_dir()
 
     def environment(self):
         """Environment that marks a process as part of this lab."""

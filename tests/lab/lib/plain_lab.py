@@ -6,7 +6,7 @@ import signal
 
 import config
 import shells
-from lab import SOURCE, Lab, build_dir
+from lab import SOURCE, Lab
 from sandbox import is_running, wait_until
 
 CONF = "/etc/corosync/corosync.conf"
@@ -18,7 +18,7 @@ WITHOUT_PACEMAKER = """
 mkdir -p /run/sbin/upper /run/sbin/work
 mount -t overlay -o lowerdir=/usr/sbin,upperdir=/run/sbin/upper,workdir=/run/sbin/work overlay /usr/sbin
 rm -f /usr/sbin/pcs /usr/sbin/crm* /usr/sbin/cibadmin
-ln -s {build}/bin/diskhb /usr/sbin/diskhb
+ln -sf {build}/bin/diskhb /usr/sbin/diskhb
 """
 
 # The real sshd, with one key for all nodes and for root. /etc is the node's own.
@@ -60,20 +60,9 @@ class PlainLab(Lab):
                     node.run(["ip", "address", "add", f"2001:db8::{config.number_of(node.id)}/64", "dev", "eth0", "nodad"])
             os.unlink(os.path.join(node.dir, "etc/diskhb/diskhb.toml"))
 
-    def source(self):
-        """Folder of the source tree."""
-        return SOURCE
-
-    def build(self):
-        """Folder of the built programs."""
-        return build_dir()
-
     def install(self, has_pacemaker=False, has_ssh=True):
         """Gives the nodes the programs and units of the packages. Call after Pacemaker.start()."""
-        if not has_pacemaker:
-            for node in self.nodes:
-                node.run(["sh", "-ec", WITHOUT_PACEMAKER.format(build=self.build())])
-        shells.prepare(self, stand_ins=("systemctl",))
+        install_programs(self, has_pacemaker)
         key = os.path.join(self.dir, "ssh-key")
         self.hub_run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key])
         for node in self.nodes:
@@ -122,6 +111,14 @@ class PlainLab(Lab):
         wait_until(node.members, 60, f"Corosync on {node.name}")
         node.run(["sh", "-c", start.format("diskhb-quorumd") + "; " + start.format("diskhb-watch")])
         self.start_sshd(node)
+
+
+def install_programs(lab, has_pacemaker=False):
+    """Gives the nodes the programs and units of the packages, and a stand-in for systemctl."""
+    if not has_pacemaker:
+        for node in lab.nodes:
+            node.run(["sh", "-ec", WITHOUT_PACEMAKER.format(build=lab.build())])
+    shells.prepare(lab, stand_ins=("systemctl",))
 
 
 def diskhb(node, *words):

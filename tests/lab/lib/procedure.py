@@ -2,8 +2,18 @@
 """Reads the commands of a procedure from the documentation; tests/guests also uses this."""
 import os
 import re
+import shlex
 
 PAGE = os.path.join(os.path.dirname(__file__), "../../../diskhb/doc/admin/storage.md")
+README = os.path.join(os.path.dirname(__file__), "../../../README.md")
+
+
+def setup_words(volume):
+    """The arguments of the README's first `diskhb setup`, for this volume."""
+    with open(README, encoding="utf-8") as file:
+        words = shlex.split(re.search(r"^ {4}diskhb (setup .*)", file.read(), re.M)[1], comments=True)
+    words[words.index("--volume") + 1] = volume
+    return words
 
 
 def move_steps(nodes, volume):

@@ -42,6 +42,12 @@ def names(nodes):
     return ",".join(node.name for node in nodes)
 
 
+def is_worse_than_plain(state, nodes):
+    """Whether a membership lacks the quorum that it would have without diskhb: as a majority, or
+    by two_node."""
+    return state.runs and not state.quorate and len(state.members) > (0 if nodes == 2 else nodes / 2)
+
+
 class Case:
     """A running scenario: the lab, its watch, and the measurements of its rounds."""
 
@@ -130,8 +136,10 @@ class Case:
         for node in nodes:
             wrong = [state for state in self.watch.history(node) if state.at_ns >= since_ns and not holds(state)]
             if wrong:
-                self.report.check(False, f"{node.name} was without {what} after "
-                                         f"{(wrong[0].at_ns - since_ns) / 1e6:.0f} ms: {wrong[0]}")
+                worse = [state for state in wrong if is_worse_than_plain(state, len(self.lab.nodes))]
+                check, first = (self.report.check_law, worse[0]) if worse else (self.report.check, wrong[0])
+                check(False, f"{node.name} was without {what} after "
+                             f"{(first.at_ns - since_ns) / 1e6:.0f} ms: {first}")
 
     def check_one_quorate(self, since_ns, until_ns=None, noticed_ns=None, syncing_ms=SYNCING_MS):
         """Checks that no two partitions were quorate at one instant after the split at since_ns.

@@ -83,7 +83,8 @@ class Report:
         for key, count in faults.items():
             self.measured(f"{what}: {key}", count)
         # After a membership change, Stream.breaches() knows which nodes stayed together.
-        check = self.check if verdict["membership_changes"] else self.check_law
+        is_damage = any(count for key, count in faults.items() if key != "lost")
+        check = self.check if verdict["membership_changes"] and not is_damage else self.check_law
         check(not any(faults.values()), f"{what}: messages {faults}")
         self.check(verdict["complete"], f"{what}: not every node has ended well")
         self.check(verdict["sent"] > 0, f"{what}: nothing was sent")
@@ -93,9 +94,11 @@ class Report:
 
     def check_unshaken(self, verdict, what="CPG stream"):
         """Checks that no node saw a membership change or a loss of quorum."""
+        # Corosync alone never loses quorum within one membership.
+        check = self.check if verdict["membership_changes"] else self.check_law
         for key in ("membership_changes", "quorum_losses"):
             self.measured(f"{what}: {key.replace('_', ' ')}", verdict[key])
-            self.check(verdict[key] == 0, f"{what}: {verdict[key]} {key.replace('_', ' ')}")
+            check(verdict[key] == 0, f"{what}: {verdict[key]} {key.replace('_', ' ')}")
 
     def expect_within(self, what, took_ms, expected_ms, since=None, until=None):
         """Checks a promised time. It is slow above expected_ms, and fails above twice that, unless

@@ -99,14 +99,17 @@ SSH = """#!/bin/sh
 case "$*" in *true) ;; *) exit 255 ;; esac
 """
 SETUP = """
+mkdir /run/bin
 for program in {stand_ins}; do
-    mount --bind /run/$program /usr/bin/$program
+    ln -s /run/$program /run/bin/
 done
-mkdir -p /run/systemd/system
+# An overlay, since a minimal machine has no such programs to mount over.
+mount -t overlay -o lowerdir=/run/bin:/usr/bin overlay /usr/bin
+mkdir -p /run/systemd/system /etc/systemd/system
 for unit in diskhbd diskhb-quorumd diskhb-watch; do
     install -m 644 {units}/$unit.service /etc/systemd/system/
 done
-ln -s {build}/bin/diskhbd {build}/bin/diskhb-quorumd /usr/sbin/
+ln -sf {build}/bin/diskhbd {build}/bin/diskhb-quorumd /usr/sbin/
 """
 PCSD_SETUP = """
 mkdir -p /var/log/pcsd

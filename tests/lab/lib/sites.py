@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 import config
 from lab import Lab
 from sandbox import wait_until
+from volume import DELAY_FILTER, write_delay
 
 FAR = "10.78.0."
 PORT = 10809
@@ -54,8 +55,7 @@ class Array:
         self._wait_listening(address, port)
         if is_filtered:
             self.set_delay(0)
-            self.lab.hub_process([os.path.join(os.path.dirname(__file__), "delay_filter"),
-                                  self.address, str(PORT), str(port), self.delay_file])
+            self.lab.hub_process([DELAY_FILTER, f"{self.address}:{PORT}", f"{address}:{port}", self.delay_file])
             self._wait_listening(self.address, PORT)
 
     def _wait_listening(self, address, port):
@@ -64,9 +64,7 @@ class Array:
 
     def set_delay(self, delay_ms):
         """Sets the delay of the delay filter, if there is one, in each direction from now on."""
-        with open(self.delay_file + ".new", "w", encoding="ascii") as file:
-            file.write(str(delay_ms))
-        os.replace(self.delay_file + ".new", self.delay_file)
+        write_delay(self.delay_file, delay_ms)
 
     def end(self):
         """Takes the array down; its stored data remains."""

@@ -13,7 +13,7 @@ class Stream:
     """cpg_stream on every node (or on the given ones), from start() to stop()."""
 
     def __init__(self, lab, rate=1000, size=1024, flood=False, nodes=None, group="stream",
-                 drain_seconds=30, on_line=None, spin=False):
+                 drain_seconds=30, on_line=None, spin=False, own_times=False):
         self.lab = lab
         self.nodes = nodes or lab.nodes
         self.argv = [lab.binary("tests/lab/cpg_stream"), "--group", group,
@@ -21,6 +21,7 @@ class Stream:
                      "--drain-seconds", str(drain_seconds)]
         self.argv += ["--flood"] if flood else ["--rate", str(rate)]
         self.argv += ["--spin"] if spin else []
+        self.argv += ["--own-times"] if own_times else []
         self.drain_seconds = drain_seconds
         self.on_line = on_line
         self.seconds = {}  # by node id: the latest of the reports that arrive every second
@@ -67,7 +68,9 @@ class Stream:
             self._returned |= self._left & {(receiver, each["node"]) for each in line["joined"]}
         for sender, book in line.get("senders", {}).items():
             faults = {key: book[key] for key in ("lost", "duplicated", "reordered", "corrupt") if book[key]}
-            if faults and (receiver, int(sender)) not in self._returned:
+            if (receiver, int(sender)) in self._returned:
+                faults.pop("lost", None)
+            if faults:
                 self._faults[receiver, sender] = faults
 
     def breaches(self):

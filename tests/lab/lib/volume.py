@@ -17,17 +17,27 @@ from sandbox import Holder, LabError, wait_until
 KINDS = ("file", "tmpfs", "loop", "loop4k", "nbd", "slow")
 REMOTE = ("nbd", "slow")
 FAULTS = ("eio", "read-only", "hang", "heal")
+DELAY_FILTER = os.path.join(os.path.dirname(__file__), "delay_filter")
+
+
+def write_delay(path, delay_ms):
+    """Sets the delay in each direction of the delay filter that reads this file."""
+    with open(path + ".new", "w", encoding="ascii") as file:
+        file.write(str(delay_ms))
+    os.replace(path + ".new", path)
 
 
 class Volume:
-    """Created by Lab; path(node) is what a node opens. Each volume of a lab has its own name."""
+    """Created by Lab; path(node) is what a node opens. Each volume of a lab has its own name.
+    A remote volume that `can_lag` has set_delay(), which costs a process for each node."""
 
-    def __init__(self, lab, kind, size_bytes, name="volume"):
+    def __init__(self, lab, kind, size_bytes, name="volume", can_lag=False):
         if kind not in KINDS:
             raise LabError(f"a volume of kind '{kind}' is not known; there are: {', '.join(KINDS)}")
         self.lab = lab
         self.kind = kind
         self.name = name
+        self.can_lag = can_lag
         self.size_bytes = size_bytes
         self.image = os.path.join(lab.dir, "shared" if kind == "tmpfs" else "", name)
         self.device = self.image
@@ -54,9 +64,15 @@ class Volume:
         """Gives a node its own path to a remote volume."""
         if self.kind not in REMOTE:
             return
+        array = self._socket("array")
+        if self.can_lag:
+            array = self._socket(node.name, "delay")
+            self.set_delay(node, 0)
+            self.lab.hub_process([DELAY_FILTER, array, self._socket("array"), self._delay_file(node)])
+            wait_until(lambda: os.path.exists(array), 10, f"the delay filter of {node.name}")
         self._serve(
             self._socket(node.name), "--filter=pause", "--filter=error", "nbd",
-            f"socket={self._socket('array')}", "shared=true",
+            f"socket={array}", "shared=true",
             f"pause-control={self._socket(node.name, 'pause')}",
             "error=EIO", "error-rate=100%", f"error-file={self._error_file(node)}",
             f"error-pwrite-file={self._error_file(node)}-writes")
@@ -98,6 +114,13 @@ class Volume:
             else:
                 path.unlink(missing_ok=True)
         self._pause(node, b"p" if "hang" in faults else b"r")
+
+    def set_delay(self, node, delay_ms):
+        """Makes each request of a node take this much longer."""
+        write_delay(self._delay_file(node), delay_ms / 2)
+
+    def _delay_file(self, node):
+        return os.path.join(node.dir, self.name + "-delay-ms")
 
     def _socket(self, *words):
         return os.path.join(self.lab.dir, "-".join((self.name,) + words) + ".sock")

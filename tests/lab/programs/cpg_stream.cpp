@@ -23,6 +23,7 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "plugin/watch/stream_record.hpp"
 #include "stream_message.hpp"
@@ -95,6 +96,7 @@ class stream {
     std::optional<bool> quorate_;
     latency_histogram latency_;
     latency_histogram latency_second_;
+    std::vector<double> own_times_;  // since the last report
     std::int64_t last_delivery_ns_ = 0;
     std::int64_t longest_gap_second_ns_ = 0;
 };
@@ -178,6 +180,9 @@ void stream::deliver(std::uint32_t node_id, std::span<const unsigned char> messa
         record.accept(head->sequence, at_ns);
         if (node_id == node_id_) {
             sender_->on_own_message(head->sequence);
+            if (options_.own_times) {
+                own_times_.push_back(to_seconds(at_ns));
+            }
         }
         latency_.add(at_ns - head->sent_ns);
         latency_second_.add(at_ns - head->sent_ns);
@@ -339,10 +344,12 @@ void stream::report_second() {
            {"latency_us_p99", latency_second_.percentile_us(0.99)},
            {"latency_us_max", latency_second_.max_us()},
            {"gap_ms", to_ms(std::max(longest_gap_second_ns_, silence_ns))},
+           {"own_times", own_times_},
            {"members", members_},
            {"quorate", quorate_.value_or(false)},
            {"membership_changes", membership_changes_}});
     latency_second_.clear();
+    own_times_.clear();
     longest_gap_second_ns_ = 0;
 }
 
@@ -393,6 +400,7 @@ int main(int argc, char** argv) {
         ->check(CLI::Range(sizeof(lab::message_head), std::size_t{1} << 20));
     app.add_flag("--flood", options.flood, "send as fast as CPG takes the messages");
     app.add_flag("--spin", options.spin, "repeat a refused message at once, not after 1 ms");
+    app.add_flag("--own-times", options.own_times, "report when each own message came back");
     app.add_option("--window", options.window, "wait while this many own messages are under way");
     app.add_option("--seconds", options.seconds, "end after this time (default: at SIGTERM)");
     app.add_option("--drain-seconds", options.drain_seconds, "wait for the others at the end");

@@ -30,6 +30,7 @@ struct stream_options {
     std::uint64_t window = 0;
     double seconds = 0;         // how long to send; 0: until SIGTERM
     double drain_seconds = 30;  // maximum wait for the last messages of the other members
+    bool own_times = false;     // report when each of the node's own messages came back
 };
 
 inline double to_seconds(std::int64_t ns) { return static_cast<double>(ns) / 1e9; }

@@ -14,7 +14,9 @@ from lab import SOURCE, build_dir
 
 ZERO = {"membership_changes", "quorum_losses", "cpg_lost", "cpg_duplicated", "cpg_reordered"}
 KEYS = ZERO | {"nodes", "cuts", "cpg_sent", "longest_gap_ms", "ring_rtt_us_p50",
-               "corosync_version", "volume"}
+               "corosync_version", "volume", "cut_seconds", "sites", "whole_at_the_end", "cpg_expected",
+               "cpg_delivered", "cpg_corrupt", "longest_gap_limit_ms", "latency_us_p50",
+               "ring_rtt_idle_us_p50", "control"}
 TWO_SITES = sys.argv[1:] == ["--two-sites"]
 NODES = 4 if TWO_SITES else 3
 
@@ -25,7 +27,7 @@ def main():
         return 77
     with tempfile.TemporaryDirectory() as folder:
         report = os.path.join(folder, "demo.json")
-        with subprocess.Popen([os.path.join(SOURCE, "tests/demo"), *sys.argv[1:], "--seconds", "8",
+        with subprocess.Popen([os.path.join(SOURCE, "tests/demo"), *sys.argv[1:], "--seconds", "13",
                                "--json", report], text=True, stdout=subprocess.PIPE,
                               env={**os.environ, "DISKHB_BUILD": build_dir()}) as demo:
             shown = ""
@@ -41,7 +43,11 @@ def main():
     problems += [f"{key} is {result[key]}" for key in sorted(ZERO & result.keys()) if result[key]]
     if not re.search(rf" DOWN +up +{NODES} of {NODES} ", shown):
         problems.append("no line shows the network down and the ring up")
-    if TWO_SITES and not re.search(r" up +4/12 up +4 of 4 ", shown):
+    if not re.search(r"n1 +was thrown out +stayed a member", "\n".join(shown.splitlines()[-23:])):
+        problems.append("the last screen does not show both results")
+    if not re.search(r"# diskhb status\n +degraded", shown):
+        problems.append("the status does not show the cut")
+    if TWO_SITES and not re.search(r" up +1/3 up +4 of 4 ", shown):
         problems.append("no line shows the ring cut between the sites")
     if TWO_SITES and not re.search(r"the ring find.*\n(.*\n)+? .* up +up +4 of 4 ", shown):
         problems.append("no line shows the ring back")

@@ -4,13 +4,14 @@ begins in a healthy cluster, so a command that fails there raises Refused."""
 import asyncio
 import signal
 
+from installed import LUN
+from procedure import setup_words
 from process_events import restart_units
 from story import after_set_up
 from story_lab import REFERENCE
 from units import DISKHB, until
 from volume_sets import write_volumes
 
-LUN = "/run/lun"
 KERNEL = "nft list tables; ip -o link | grep -o 'dhb[0-9a-z]*'; for v in -4 -6; do ip $v rule | grep -v 'lookup \\(local\\|main\\|default\\)$'; ip $v route show table all proto 216; done"
 
 
@@ -26,8 +27,8 @@ async def must(stage, node, *words):
 async def on_each_node(stage, *words):
     """Without ssh: the command waits on each node, and the last one finishes the job."""
     *others, last = stage.lab.members()
-    await asyncio.gather(*(must(stage, node, *words, "--local", "--apply") for node in others))
-    await must(stage, last, *words, "--local", "--apply")
+    await asyncio.gather(*(must(stage, node, *words) for node in others))
+    await must(stage, last, *words)
 
 
 def reloading(stage):
@@ -43,10 +44,11 @@ async def set_up(stage, _):
     if lab.shape["rings"] or not can_use_new_commands(stage):
         return False
     options = ["--quorum"] * bool(lab.cluster["disk"]) + ["--no-peers"] * (not lab.cluster["peers"])
+    tuned = ["setup", "--volume", LUN, *options, "--seconds", "0", "--local", "--apply"]
     with reloading(stage):
         for node in lab.members():
             node.run(["ln", "-sf", lab.volumes["ring0"].path(node), LUN])
-        await on_each_node(stage, "setup", "--volume", LUN, *options, "--seconds", "0")
+        await on_each_node(stage, *(setup_words(LUN) if lab.cluster["installed"] else tuned))
     values = lab.nodes[0].cmap("")
     stage.change(**after_set_up(lab.cluster), avoid=lab.cluster["avoid"], two_node=len(lab.members()) == 2 and not lab.cluster["disk"],
                  wait_for_all=bool(values.get("quorum.wait_for_all")))
@@ -59,7 +61,7 @@ async def removal(stage, _):
     if not lab.shape["rings"] or not can_use_new_commands(stage):
         return False
     with reloading(stage):
-        await on_each_node(stage, "setup", "--remove", *["--keep-timers"] * (not lab.cluster["bare"]))
+        await on_each_node(stage, "setup", "--remove", *["--keep-timers"] * (not lab.cluster["bare"]), "--local", "--apply")
     stage.change(rings=[], disk=[], avoid=False, two_node=bool(lab.nodes[0].cmap("quorum.").get("quorum.two_node")))
     units = [stage.hosts[node.id].units[name] for node in lab.members() for name in DISKHB]
     await until(lambda: not any(unit.child for unit in units), 20)

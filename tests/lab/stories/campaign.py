@@ -10,13 +10,14 @@ import sys
 import time
 from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
 
+import known
 import law
-from fault_lab import reference_build
+from fault_lab import build_reference, reference_build
 from scenario import LOGS
 from story import KINDS, describe, draw
 from story_file import story_of
 from story_lab import REFERENCE
-from trial import BROKEN, LAW, OVERLOADED, PASSED, VIOLATED, Trials
+from trial import BROKEN, OVERLOADED, PASSED, VIOLATED, Trials, is_breach, unexplained
 
 # Clusters need the processors most while they start.
 START_APART_S = 4
@@ -50,7 +51,8 @@ def stories_of(parser, arguments):
     count = arguments.scenarios or (None if arguments.minutes and not arguments.list else 1)
     if not arguments.replay:
         first = random.randrange(10 ** 6, 10 ** 9) if arguments.seed is None else arguments.seed
-        return map(draw, itertools.islice(itertools.count(first), count))
+        # That release has no set-up by one command.
+        return (draw(seed, arguments.daemons == REFERENCE) for seed in itertools.islice(itertools.count(first), count))
     if arguments.seed is not None:
         parser.error("--replay and --seed both name a story; use one of them")
     path = arguments.replay / "story.json" if arguments.replay.is_dir() else arguments.replay
@@ -67,8 +69,9 @@ def say(text):
 
 def show(outcome):
     say(f"seed {outcome['seed']}: {outcome['verdict']} ({outcome['seconds']:.0f} s, {len(outcome['seen'])} events seen)")
-    for each in outcome["violations"][:6]:
-        say(f"  {each['rule']}{' (also without diskhb)' * each.get('in_control', False)}: {each['text']}")
+    for each in (unexplained(outcome["violations"]) or outcome["violations"])[:6]:
+        remark = " (also without diskhb)" if each["in_control"] else " (known)" if each["known"] else ""
+        say(f"  {each['rule']}{remark}: {each['text']}")
     if outcome["verdict"] == OVERLOADED:
         say(f"  {next(each['overload'] for each in outcome['violations'] if each['overload'])}; try fewer --jobs")
     if outcome["verdict"] != PASSED:
@@ -91,14 +94,25 @@ def jobs_of(*stories):
     return sum(1 + story["cluster"]["heavy"] for story in stories)
 
 
+def lacks_programs(story, daemons):
+    return bool(story["cluster"]["old"] or daemons == REFERENCE) and not reference_build()
+
+
 def play_all(trials, stories, jobs, minutes=None):
     """Yields each story with its outcome, as it ends."""
     deadline, running = time.monotonic() + 60 * (minutes or float("inf")), {}
     with ThreadPoolExecutor(jobs) as pool:
         try:
-            story = next(stories, None)
+            story, may_build = next(stories, None), True
             while True:
                 begins = story and time.monotonic() < deadline and (not running or jobs_of(story, *running.values()) <= jobs)
+                if begins and may_build and lacks_programs(story, trials.daemons):
+                    begins = not running  # a build would starve them
+                    if begins:
+                        say(f"seed {story['seed']} needs the programs of {REFERENCE}; building them once, which takes some minutes")
+                        began, may_build = time.monotonic(), False
+                        build_reference()
+                        deadline += time.monotonic() - began
                 if begins:
                     running[pool.submit(trials.judge, story, new_folder(story["seed"]))] = story
                     story = next(stories, None)
@@ -114,8 +128,12 @@ def play_all(trials, stories, jobs, minutes=None):
 
 def summary(outcomes):
     seen = collections.Counter(kind for each in outcomes for kind in each["seen"])
+    failures = collections.defaultdict(list)
+    for outcome in outcomes:
+        for failure in sorted({each["known"] for each in outcome["violations"] if each["known"]}):
+            failures[failure].append(outcome["seed"])
     return {"verdicts": dict(collections.Counter(each["verdict"] for each in outcomes)), "events_seen": {kind: seen[kind] for kind in KINDS},
-            "scenarios": outcomes}
+            "known_failures": failures, "scenarios": outcomes}
 
 
 def print_summary(total):
@@ -127,6 +145,8 @@ def print_summary(total):
         if each["verdict"] != PASSED:
             print(f"seed {each['seed']}: {each['verdict']}: tests/faults --replay {each['folder']}")
             print("".join(f"{line}\n" for line in describe(each["shrunk"])) if "shrunk" in each else "", end="")
+    for failure, seeds in total["known_failures"].items():
+        print(f"{known.MARK}{failure} Seeds: {', '.join(map(str, seeds))}")
 
 
 def list_stories(stories, as_json):
@@ -136,9 +156,7 @@ def list_stories(stories, as_json):
 
 def run(stories, arguments):
     """Returns the exit code."""
-    if not reference_build():
-        say(f"stories with nodes at {REFERENCE} will fail until tests/lab/ring/upgrade_build has built it")
-    trials, played = Trials(arguments.daemons), []
+    trials, played = Trials(arguments.daemons, arguments.known), []
     try:
         for each in play_all(trials, stories, arguments.jobs, arguments.minutes):
             played.append(each)
@@ -153,7 +171,7 @@ def run(stories, arguments):
             print(json.dumps(total, indent=1))
         else:
             print_summary(total)
-    breaches = [each["text"] for outcome in total["scenarios"] for each in outcome["violations"] if each["rule"] in LAW and not each.get("in_control")]
+    breaches = [each["text"] for outcome in total["scenarios"] for each in unexplained(outcome["violations"]) if is_breach(each)]
     if breaches:
         say(law.MARK + breaches[0])
         return law.EXIT_CODE

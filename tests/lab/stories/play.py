@@ -10,7 +10,6 @@ import contextlib
 import json
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 
@@ -37,6 +36,17 @@ class GivenUp(Exception):
     """The story cannot go on after a violation."""
 
 
+def entry_of(record, violation, at):
+    """A violation as result.json has it."""
+    return {**violation._asdict(), "at": at, "act": rules.act_at(record, at), "text": f"at {at:.1f} s, {violation.text}"}
+
+
+def without_quorum(record):
+    """[act, node] for each node that lacked quorum in an act."""
+    ends = [act["from"] for act in record["acts"][1:]] + [record["now"]]
+    return [[act["act"], node] for act, end in zip(record["acts"], ends) for node in rules.without_quorum(record, act["from"], end)]
+
+
 class Player:
     def __init__(self, stage, story):
         self.stage, self.story, self.record = stage, story, stage.record
@@ -49,10 +59,12 @@ class Player:
         self.is_calm = False
 
     def violated(self, found):
-        for rule, text in found:
-            self.stage.say(f"VIOLATION of '{rule}': {text}")
-            at = float(named[1]) if (named := re.match(r"at ([\d.]+) s", text)) else self.record.now()
-            self.violations.append({"rule": rule, "act": self.act, "text": text, "overload": self.overload.during(at - rules.stated_s(self.record.data), at)})
+        record = self.record.data
+        for each in found:
+            at = self.record.now() if each.at is None else each.at
+            overload = self.overload.during(at - rules.stated_s(record), at)
+            self.violations.append({**entry_of(record, each, at), "overload": overload})
+            self.stage.say(f"VIOLATION of '{each.rule}': {self.violations[-1]['text']}")
 
     async def perform(self, scene):
         await asyncio.sleep(scene.event.get("at", 0))
@@ -84,7 +96,7 @@ class Player:
                     break
             await asyncio.sleep(LOOK_S * (1 + 3 * bool(shown)))
         if before:
-            self.waits.append({"seconds": round(waited_s, 1), "for": before[0][1]})
+            self.waits.append({"seconds": round(waited_s, 1), "for": before[0].text})
         for node, each in shown.items() if found else ():
             self.stage.say(f"n{node}# diskhb status\n{each['text']}")
         self.violated(found)
@@ -130,6 +142,8 @@ class Player:
             await scene.stands.wait()
             if scene["kind"] not in ("maintenance", "drill") or scene.task.done():
                 await self.repair()
+            if scene["kind"] == "set-up":
+                await self.wait_for_knet()
         faults = [scene for scene in scenes if not scene.task]
         if not faults:
             return
@@ -150,10 +164,15 @@ class Player:
         self.stage.say(f"act {self.act} ends: " + ", ".join(
             f"n{node} {states[-1]['members']}{' quorate' * states[-1]['quorate']}" for node, states in record["states"].items()))
 
+    async def wait_for_knet(self):
+        """Before the end of its back-off, the rules would excuse a cut that the ring does not carry."""
+        await asyncio.sleep(self.record.changed_at + rules.BACKOFF_S - self.record.now())
+
     async def play_acts(self):
         await self.repair()
-        await asyncio.sleep(self.record.changed_at + rules.BACKOFF_S - self.record.now())
+        await self.wait_for_knet()
         for self.act in sorted({scene["act"] for scene in self.scenes}):
+            self.record.data["acts"].append({"act": self.act, "from": self.record.now()})
             await self.play_act([scene for scene in self.scenes if scene["act"] == self.act])
         await self.repair()
 
@@ -163,10 +182,9 @@ class Player:
             for task in (await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED))[0]:
                 task.result()
         except admin_events.Refused as refusal:
-            self.violated([(rules.RECOVERY, str(refusal))])
+            self.violated([rules.Violation(rules.RECOVERY, str(refusal))])
         except GivenUp:
             pass
-        self.act = None
         self.violated(rules.throughout(self.record.read()))
 
 
@@ -190,7 +208,8 @@ def host_state():
 def play(story, folder, is_control=False, daemons=""):
     before = host_state()
     with StoryLab(story, os.path.join(BASE, f"story-{os.getpid()}"), is_control, daemons) as lab:
-        lab.hub_process(["dumpcap", "-q", "-s", "96", "-i", "switch", "-i", "switch1", "-b", "filesize:20000", "-b", "files:2", "-w", os.path.join(lab.dir, "network.pcapng")])
+        switches = ["-iswitch", "-iswitch1"][:lab.shape["networks"]]
+        lab.hub_process(["dumpcap", "-q", "-s", "96", *switches, "-b", "filesize:20000", "-b", "files:2", "-w", os.path.join(lab.dir, "network.pcapng")])
         stage = Stage(lab)
         player = Player(stage, story)
         try:
@@ -199,9 +218,9 @@ def play(story, folder, is_control=False, daemons=""):
             (folder / "record.json").write_text(json.dumps(stage.record.data))
             keep_evidence(lab, folder)
     left = [*marked_pids(lab.dir), *filter(os.path.exists, [lab.dir]), *(host_state() - before)]
-    player.violated((rules.LEFT_BEHIND, f"on the host: {each}") for each in left)
+    player.violated(rules.Violation(rules.LEFT_BEHIND, f"on the host: {each}") for each in left)
     return {"is_sealed": lab.is_sealed, "violations": player.violations, "seconds": round(stage.record.now(), 1), "waits": player.waits, "rests": player.rests,
-            "seen": [event["kind"] for event in stage.record.data["events"] if event["seen"]]}
+            "without_quorum": without_quorum(stage.record.data), "seen": [event["kind"] for event in stage.record.data["events"] if event["seen"]]}
 
 
 def main():

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What happened in a story, as plain data for rules.py. Times are seconds since the lab began.
 
+now         when the record was last read
+acts        when each act began
 shapes      the cluster, from each change on
 events      the story's events, with `from`, `to`, and whether their effect was `seen`
 faults      a `part` (network, volume, a program, clock; knet: its links began anew) was down, shaky or frozen
@@ -59,7 +61,7 @@ class Receiver:
 class Record:
     def __init__(self, nodes):
         self.began = time.monotonic()
-        self.data = {"began_at": time.time(), "shapes": [], "events": [], "faults": [], "books": [], "exits": [], "left": [], "states": {}, "has_met": {},
+        self.data = {"began_at": time.time(), "acts": [], "shapes": [], "events": [], "faults": [], "books": [], "exits": [], "left": [], "states": {}, "has_met": {},
                      "deliveries": {str(node.id): [] for node in nodes}}
         self.changed_at = 0.0
         self._watches = {node.id: (Tail(node, "quorum_watch"), []) for node in nodes}
@@ -92,6 +94,7 @@ class Record:
 
     def read(self):
         """Takes in what the nodes have logged, and returns the record."""
+        self.data["now"] = self.now()
         for node_id, (tail, lines) in self._watches.items():
             if (new := tail.read()) or not lines:
                 lines += new
@@ -112,7 +115,8 @@ class Record:
         for state in without_doubt(states):
             at = state.at_ns / 1e9 - self.began
             rows.append({**rows[-1], "at": at, "in_doubt": True} if state.at_ns in doubts else
-                        {"at": at, "quorate": state.quorate, "ring": state.ring, "members": list(state.members), "syncing": state.is_syncing(), "votes": state.votes})
+                        {"at": at, "quorate": state.quorate, "ring": state.ring, "members": list(state.members),
+                         "syncing": state.is_syncing(), "next_ring": state.sync_ring, "votes": state.votes})
         self.data["states"][str(node_id)], self.data["has_met"][str(node_id)] = rows, has_met
 
     def _follow_stream(self, receiver, line):

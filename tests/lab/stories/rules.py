@@ -1,19 +1,26 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The rules by which a story is judged. They know only the record of the story (record.py), and import
-nothing of the product or the lab. Each rule yields (name, text) for what violates it.
+nothing of the product or the lab. Each rule yields a Violation for what violates it.
 
-LIMITS are the only exceptions. Each is stated in the manual, and applied by one call of limit().
+LIMITS are the only exceptions. Each is stated in the manual, and applied by a call of limit().
+ACTS excuse nothing: a violation names those that came before it, so that known_failures.toml can list it.
 """
-from itertools import combinations
+from itertools import combinations, pairwise, permutations
+from typing import NamedTuple
 
 TWO_VOTES, MESSAGES, NEVER_WORSE, BETTER = "two votes", "messages", "never worse", "better"
 STATUS, RECOVERY, LEFT_BEHIND = "status", "recovery", "left behind"
+# The kinds of violations of the first four rules.
+TWO_GRANTS, STALE_QUORUM = "two grants", "stale quorum"
+DAMAGE, LOST_MESSAGES = "damage", "lost messages"
+LOST_QUORUM, NO_QUORUM, STANDSTILL, THROWN_OUT = "lost quorum", "no quorum", "standstill", "thrown out"
+ACTS = (CANNOT_VOTE, SLOW, SEVERAL, PASSING, WAIT_FOR_ALL, NO_DAEMON, PARTIAL, FAULTY) = (
+    "a member cannot vote", "slow storage", "several faults", "a fault that comes and goes", "wait_for_all",
+    "a quorum daemon dies or hangs", "partial network", "faulty network")
 LIMITS = {
-    "no volume, no vote": "quorum.md: without its daemon and a majority of the volumes, a node counts for no partition, and is quorate only in a full one",
     "stands still": "quorum.md: a frozen Corosync or diskhb-quorumd leaves the last report of quorum in place",
-    "sync phase": "quorum.md: clients keep their last report of quorum until a sync phase ends",
-    "one fault at a time": "quorum.md: only through a single fault does a majority keep its quorum without a gap",
-    "wait_for_all": "diskhb-quorumd(8): with this key in corosync.conf, a node that has lost quorum waits for all nodes",
+    "sync phase": "quorum.md: clients keep their last report of quorum until a sync phase ends; stale_quorum() bounds that time",
+    "two_node": "votequorum(5): with this key, each of two nodes is quorate by itself",
     "no relay": "faulty-network.md: Corosync keeps forming memberships if the network joins only some pairs, and the ring not the others",
     "faulty network": "faulty-network.md: without avoid_faulty_network and a good ring, Corosync uses a network that half works",
     "unsteady ring": "faulty-network.md: a ring that has stalled again stands back for four times as long",
@@ -24,6 +31,20 @@ LIMITS = {
 BACKOFF_S = 10
 LINK_UP_S = 5  # knet takes a repaired ring up after three pongs
 AVOIDED_S, AVOIDED_MOST_S = 30, 960  # faulty-network.md
+STALE_SYNC_S = 2  # a loser answers no within a second of reading the winner's grant
+
+
+class Violation(NamedTuple):
+    rule: str
+    text: str
+    kind: str = ""
+    nodes: tuple = ()  # those that suffer it
+    at: float | None = None  # None: now
+    acts: tuple = ()
+
+
+def those(conditions):
+    return tuple(act for act, applies in conditions.items() if applies)
 
 
 def limit(name, applies):
@@ -108,7 +129,28 @@ class Facts:
     def waits_for_all(self, node):
         """Whether the node has the vote, and lacks only the other nodes."""
         state = self.states(node)[-1]
-        return limit("wait_for_all", self.shape.get("wait_for_all") and state["votes"] and state["members"] != self.nodes)
+        return self.shape.get("wait_for_all") and state["votes"] and state["members"] != self.nodes
+
+    def is_majority(self, members):
+        return 2 * len(members) > len(self.nodes)
+
+    def is_in_sound_majority(self, node):
+        """Whether the node, a majority with it, and the network between them had no fault."""
+        return any(node in group and all(self.network(*pair) == "ok" for pair in combinations(group, 2))
+                   for group in combinations(self.live, len(self.nodes) // 2 + 1))
+
+    def is_partial(self, side):
+        return any(self.network(*pair) == "down" for pair in combinations(side, 2))
+
+    def events(self):
+        return [event for event in self.record["events"] if event["from"] <= self.until and event["to"] > self.since]
+
+    def is_slow(self, *uses):
+        return any(event["kind"] == "volume-slow" and event["volume"] in self.shape[use] for event in self.events() for use in uses)
+
+    def uses_faulty_network(self):
+        is_faulty = any(fault["part"] == "network" and fault["how"] == "shaky" for fault in self.faults)
+        return is_faulty and not (self.shape["avoid"] and self.has_ring(*self.live))
 
     def is_joined(self, one, other):
         """Whether two nodes had a healthy network or a healthy ring all the time."""
@@ -132,48 +174,171 @@ def is_noticed_late(facts, one, other):
 
 
 def two_votes(record):
-    """Two memberships are never quorate at one instant, if each needs the quorum disk for it."""
+    """Two memberships that have left each other are never quorate at one instant."""
     for at in sorted({state["at"] for states in record["states"].values() for state in states if state["quorate"]}):
-        facts, lately = Facts(record, at, at), Facts(record, at - stated_s(record), at)
+        facts, lately = Facts(record, at, at), Facts(record, at - record["detection_s"], at)
+        # In doubt, Corosync may already have sent a newer report than the watch has read.
         voters = {node: state for node in facts.nodes for state in facts.states(node)[-1:]
-                  if facts.shape["disk"] and state["quorate"] and not facts.is_full(state["members"]) and not state.get("in_doubt")
+                  if state["quorate"] and not state.get("in_doubt")
+                  and not limit("two_node", facts.shape["two_node"])
                   and not limit("sync phase", state["syncing"])
-                  and not limit("stands still", any(fault["how"] == "frozen" and fault["to"] > at - record["detection_s"]
-                                                    for fault in lately.of("corosync", node) + lately.of("diskhb-quorumd", node)))}
+                  and not limit("stands still", any(
+                      fault["how"] == "frozen" for fault in lately.of("corosync", node) + lately.of("diskhb-quorumd", node)))}
         for (one, first), (other, second) in combinations(voters.items(), 2):
-            if other not in first["members"] or one not in second["members"]:
-                yield TWO_VOTES, f"at {at:.2f} s, n{one} is quorate in {first['members']} and n{other} in {second['members']}"
+            are_apart = other not in first["members"] or one not in second["members"]
+            need_disk = facts.shape["disk"] and not facts.is_full(first["members"]) and not facts.is_full(second["members"])
+            if are_apart and need_disk or set(first["members"]).isdisjoint(second["members"]):
+                text = f"n{one} is quorate in {first['members']} and n{other} in {second['members']}"
+                yield Violation(TWO_VOTES, text, TWO_GRANTS, (one, other), at)
                 return
+
+
+def stale_times(record, node, other):
+    """Yields each time in which `node` was quorate beside a quorate membership of `other` that had left it,
+    as (begin, end, its seconds in a sync phase)."""
+    times = {state["at"] for each in (node, other) for state in record["states"][str(each)]}
+    times |= {fault[key] for fault in record["faults"] for key in ("from", "to") if fault[key] < record["now"]}
+    found = None
+    for at, until in pairwise(sorted({*times, record["now"]})):
+        facts = Facts(record, at, at)
+        own, theirs = (next(reversed(facts.states(each)), {"quorate": False}) for each in (node, other))
+        if (own["quorate"] and theirs["quorate"] and node not in theirs["members"] and not own.get("in_doubt")
+                and not (own["syncing"] and theirs["syncing"] and own["next_ring"] == theirs["next_ring"])
+                and not limit("two_node", facts.shape["two_node"])
+                and not limit("stands still", facts.of("corosync", node) or facts.of("corosync", other))):
+            begin, _, syncing_s = found or (at, at, 0)
+            found = begin, until, syncing_s + (until - at) * own["syncing"]
+        elif found:
+            yield found
+            found = None
+    if found:
+        yield found
+
+
+def stale_quorum(record):
+    """A node that a quorate membership has left gives its quorum up in time, also in a sync phase."""
+    for node, other in permutations(map(int, record["states"]), 2):
+        for begin, end, syncing_s in stale_times(record, node, other):
+            excess_s = max(syncing_s, end - begin - steady_s(record))
+            facts = Facts(record, begin - steady_s(record), end)
+            # Whatever has happened, Corosync waits for the device no longer than this.
+            is_waiting = facts.shape["disk"] and excess_s <= record["recovery_s"]
+            if excess_s > STALE_SYNC_S and not limit("c227ce85: vote", is_waiting and node in facts.shape["old"]):
+                acts = those({NO_DAEMON: facts.of("diskhb-quorumd", node), SLOW: facts.is_slow("disk"),
+                              PARTIAL: any(map(facts.is_partial, facts.sides())), FAULTY: facts.uses_faulty_network()})
+                text = f"n{node} stays quorate for {end - begin:.1f} s beside n{other}, {syncing_s:.1f} s of it in a sync phase"
+                yield Violation(TWO_VOTES, text, STALE_QUORUM, (node,), begin, acts if is_waiting else ())
 
 
 def messages(record):
     """No message is doubled, reordered or damaged, and none is lost within a membership."""
     for book in record["books"]:
-        wrong = {key: book[key] for key in ("duplicated", "reordered", "corrupt", "lost") if book[key]}
-        if wrong:
-            yield MESSAGES, f"at {book['at']:.1f} s, from n{book['sender']} to n{book['receiver']}: {wrong}"
+        for kind, keys in ((DAMAGE, ("duplicated", "reordered", "corrupt")), (LOST_MESSAGES, ("lost",))):
+            if wrong := {key: book[key] for key in keys if book[key]}:
+                ends = book["sender"], book["receiver"]
+                yield Violation(MESSAGES, f"from n{ends[0]} to n{ends[1]}: {wrong}", kind, ends, book["at"])
 
 
-def losses(record):
-    """Judges each moment at which a node lost another one, or its quorum."""
+def changes(record):
+    """Yields each report of a running Corosync as (node, the report before, the report, when the change began)."""
     for node, states in record["states"].items():
         began = 0
-        for before, state in zip(states, states[1:]):
+        for before, state in pairwise(states):
             began = began if before["syncing"] else state["at"]
-            if not state["members"]:
+            if state["members"]:
+                yield int(node), before, state, began
+
+
+def lost_members(record):
+    """No node loses another one while all reach each other."""
+    for node, before, state, began in changes(record):
+        facts = Facts(record, began - 2 * steady_s(record), state["at"])
+        gone = [other for other in before["members"] if other not in state["members"] and other in facts.live]
+        ran = [each for each in facts.nodes
+               if not any(fault["from"] < facts.since and fault["to"] > facts.until for fault in facts.of("corosync", each))]
+        if gone and node in facts.live and all(
+                facts.is_joined(*pair) and not limit("back-off", is_noticed_late(facts, *pair)) for pair in combinations(ran, 2)):
+            text = f"n{node} has lost {gone}, although all nodes reach each other"
+            yield Violation(BETTER, text, THROWN_OUT, (node, *gone), state["at"])
+
+
+def has_lost_a_tie(record, node, at):
+    """Whether the other of two nodes goes on: it runs, and is quorate once it has noticed the split."""
+    facts = Facts(record, at, at + steady_s(record))
+    return any(state["quorate"] and not state["syncing"] and state["members"] == [other]
+               for other in Facts(record, at, at).live if other != node for state in facts.states(other))
+
+
+def acts_before_loss(facts, node):
+    """What has come before a node's loss of the disk's vote. One lasting fault of another node is none of ACTS."""
+    events = [event for event in facts.events() if event["kind"] not in ("slew", "set-up")]
+    is_passing = any(event["to"] < facts.until or event.get("form") == "pair" for event in events)
+    return those({SLOW: facts.is_slow("disk"), CANNOT_VOTE: events and not facts.can_vote(node), SEVERAL: len(events) > 1,
+                  PASSING: is_passing or any(fault["how"] == "shaky" for fault in facts.faults)})
+
+
+def lost_quorum(record):
+    """A node that would keep its quorum without diskhb does not lose it for a moment."""
+    for node, before, state, began in changes(record):
+        if not before["quorate"] or state["quorate"]:
+            continue
+        facts = Facts(record, began - stated_s(record), state["at"])
+        if facts.is_majority(state["members"]) or len(facts.nodes) == 2 and not has_lost_a_tie(record, node, state["at"]):
+            acts = acts_before_loss(facts, node) if facts.shape["disk"] else ()
+        elif Facts(record, began - 2 * steady_s(record), state["at"]).is_in_sound_majority(node):
+            acts = those({FAULTY: facts.uses_faulty_network()})
+            if limit("no relay", any(map(facts.is_partial, facts.sides()))):
                 continue
-            facts = Facts(record, began - 2 * steady_s(record), state["at"])
-            gone = [other for other in before["members"] if other not in state["members"] and other in facts.live]
-            ran = [each for each in facts.nodes if not any(fault["from"] < facts.since and fault["to"] > facts.until for fault in facts.of("corosync", each))]
-            if gone and int(node) in facts.live and all(
-                    facts.is_joined(*pair) and not limit("back-off", is_noticed_late(facts, *pair)) for pair in combinations(ran, 2)):
-                yield BETTER, f"at {state['at']:.1f} s, n{node} has lost {gone}, although all nodes reach each other"
-            events = [event for event in record["events"] if event["from"] <= state["at"] and event["to"] > began - stated_s(record) and event["kind"] != "slew"]
-            is_single = len(events) == 1 and len(events[0].get("nodes", ())) == 1 and int(node) not in events[0]["nodes"] and events[0].get("form") != "pair"
-            if before["quorate"] and not state["quorate"] and len(facts.nodes) > 2 and not (
-                    limit("one fault at a time", not is_single or events[0]["to"] < state["at"] or any(fault["how"] == "shaky" for fault in facts.faults))
-                    or limit("c227ce85: vote", facts.shape["old"])):
-                yield NEVER_WORSE, f"at {state['at']:.1f} s, n{node} has lost its quorum through the single fault {events[0]['kind']} of n{events[0]['nodes'][0]}"
+        else:
+            continue
+        if not limit("c227ce85: vote", facts.shape["old"]):
+            yield Violation(NEVER_WORSE, f"n{node} has lost its quorum in {state['members']}", LOST_QUORUM, (node,), state["at"], acts)
+
+
+def without_quorum(record, since, until):
+    """The nodes that lost their quorum in this time, or never had it there. A control shares these losses."""
+    facts = Facts(record, since, until)
+    losers = {node for node, before, state, _ in changes(record)
+              if since <= state["at"] < until and before["quorate"] and not state["quorate"]}
+    return sorted(losers | {node for node in facts.nodes if not any(state["quorate"] for state in facts.states(node))})
+
+
+def may_lack_vote(facts):
+    hangs = any(fault["how"] == "frozen" for node in facts.nodes for fault in facts.of("corosync", node))
+    return limit("c227ce85: vote", facts.shape["old"] and (hangs or not all(map(facts.can_vote, facts.live))))
+
+
+def majority_runs(facts, side):
+    """The healthy majority of one side of the network is quorate, in a steady membership."""
+    # Whether Corosync alone copes with a network that half works, only the control can tell.
+    healthy = [node for node in side if not any(fault["how"] == "shaky" for fault in facts.of("network", node))]
+    is_one_of_two = facts.shape["two_node"] and len(side) == 1 and facts.record["has_met"][str(side[0])]
+    voters = sum(map(facts.can_vote, healthy))
+    rivals = sum(facts.can_vote(node, ["down"]) for node in facts.live if node not in side)
+    for node in healthy if facts.is_majority(healthy) or is_one_of_two else ():
+        members = facts.states(node)[-1]["members"]
+        needs_disk = facts.shape["disk"] and not facts.is_full(members)
+        if not facts.is_steady(node) and not is_one_of_two:
+            acts = those({FAULTY: facts.uses_faulty_network(), SLOW: facts.is_slow("rings", "disk")})
+            yield Violation(NEVER_WORSE, f"n{node} has no steady membership that delivers messages", STANDSTILL, (node,), acts=acts)
+        elif not facts.is_quorate(node) and not (needs_disk and may_lack_vote(facts)):
+            acts = those({CANNOT_VOTE: not facts.can_vote(node) or voters <= rivals,
+                          SLOW: facts.is_slow("disk"), WAIT_FOR_ALL: facts.waits_for_all(node)})
+            yield Violation(NEVER_WORSE, f"n{node} is not quorate in {members}", NO_QUORUM, (node,), acts=acts if needs_disk else ())
+
+
+def one_goes_on(facts, is_clean):
+    """With a quorum disk, some node is quorate: one of two as with two_node, and the last that can vote."""
+    if not facts.shape["disk"] or may_lack_vote(facts) or any(map(facts.is_quorate, facts.live)):
+        return
+    able = [node for node in facts.live if facts.can_vote(node)]
+    have_met = [node for node in facts.live if len(facts.nodes) == 2 and facts.record["has_met"][str(node)]]
+    acts = those({CANNOT_VOTE: not able, SLOW: facts.is_slow("disk"), FAULTY: facts.uses_faulty_network(),
+                  WAIT_FOR_ALL: any(map(facts.waits_for_all, facts.live))})
+    if have_met:
+        yield Violation(NEVER_WORSE, "neither of two nodes is quorate", NO_QUORUM, tuple(have_met), acts=acts)
+    elif is_clean and able and (facts.shape["mode"] == "last-man-standing" or len(facts.nodes) == 2):
+        yield Violation(BETTER, f"no node is quorate, although {able} can vote", NO_QUORUM, tuple(able), acts=acts)
 
 
 def never_worse(facts):
@@ -182,31 +347,14 @@ def never_worse(facts):
     if limit("c227ce85: ring", facts.shape["old"] and any(facts.network(*pair) != "ok" for pair in pairs)
              and not all(facts.is_joined(*pair) for pair in pairs)):
         return
-    lacks_vote = limit("c227ce85: vote", facts.shape["old"] and any(
-        fault["how"] == "frozen" for node in facts.nodes for fault in facts.of("corosync", node)) or facts.shape["old"] and not all(map(facts.can_vote, facts.live)))
     for side in facts.sides():
-        if limit("no relay", any(facts.network(*pair) == "down" for pair in combinations(side, 2))):
-            continue
-        # Whether Corosync alone copes with a network that half works, only the control can tell.
-        healthy = [node for node in side if not any(fault["how"] == "shaky" for fault in facts.of("network", node))]
-        has_met = facts.shape["two_node"] and len(side) == 1 and facts.record["has_met"][str(side[0])]  # wait_for_all
-        voters = sum(map(facts.can_vote, healthy))
-        rivals = sum(facts.can_vote(node, ["down"]) for node in facts.live if node not in side)
-        for node in healthy if 2 * len(healthy) > len(facts.nodes) or has_met else ():
-            if not facts.is_steady(node) and not has_met:
-                yield NEVER_WORSE, f"n{node} has no steady membership that delivers messages"
-            elif not facts.is_quorate(node) and not (facts.shape["disk"] and not facts.is_full(facts.states(node)[-1]["members"]) and (
-                    lacks_vote or facts.waits_for_all(node) or limit("no volume, no vote", not facts.can_vote(node) or voters <= rivals))):
-                yield NEVER_WORSE, f"n{node} is not quorate in {facts.states(node)[-1]['members']}"
-    is_clean = all(facts.network(*pair) == "ok" for side in facts.sides() for pair in combinations(side, 2)) and not any(
-        fault["how"] == "shaky" for fault in facts.faults)
-    able = [node for side in facts.sides() for node in side if facts.can_vote(node)]
-    if is_clean and able and not lacks_vote and (facts.shape["mode"] == "last-man-standing" or len(facts.nodes) == 2) and not any(
-            facts.is_quorate(node) or facts.waits_for_all(node) for node in facts.live):
-        yield NEVER_WORSE if len(facts.nodes) == 2 else BETTER, f"no node is quorate, although {able} can vote"
-    rings = {tuple(facts.states(node)[-1]["members"]) for node in facts.live if facts.states(node)[-1]["quorate"]}
-    if is_clean and len(rings) > 1 and not facts.shape["two_node"]:
-        yield TWO_VOTES, f"the memberships {sorted(rings)} stay quorate"
+        if not limit("no relay", facts.is_partial(side)):
+            yield from majority_runs(facts, side)
+    is_clean = not any(map(facts.is_partial, facts.sides())) and not any(fault["how"] == "shaky" for fault in facts.faults)
+    yield from one_goes_on(facts, is_clean)
+    quorate = {tuple(facts.states(node)[-1]["members"]) for node in facts.live if facts.states(node)[-1]["quorate"]}
+    if is_clean and len(quorate) > 1 and not limit("two_node", facts.shape["two_node"]):
+        yield Violation(TWO_VOTES, f"the memberships {sorted(quorate)} stay quorate", TWO_GRANTS)
 
 
 def better(facts):
@@ -221,7 +369,8 @@ def better(facts):
     if all(facts.is_joined(*pair) for pair in combinations(facts.live, 2)):
         for node in facts.live:
             if not facts.is_steady(node) or facts.states(node)[-1]["members"] != facts.live:
-                yield BETTER, f"n{node} is not in a steady membership of {facts.live}, although all reach each other"
+                text = f"n{node} is not in a steady membership of {facts.live}, although all reach each other"
+                yield Violation(BETTER, text, STANDSTILL, (node,))
 
 
 def at_rest(record, now):
@@ -255,7 +404,7 @@ def status(record, now, asked, shown):
             lies += [f"the {column} of n{node} is {row[column]}" for column in wrong if wrong[column]]
             lies += ["protected"] * (shown["verdict"] == "protected" and bool(is_cut or is_blind or facts.shape["disk"] and True not in votes))
     if lies:
-        yield STATUS, f"n{asked} says: {'; '.join(dict.fromkeys(lies))}"
+        yield Violation(STATUS, f"n{asked} says: {'; '.join(dict.fromkeys(lies))}")
 
 
 def whole(record, now):
@@ -264,15 +413,15 @@ def whole(record, now):
     for node in facts.nodes:
         state = facts.states(node)[-1]
         if state["members"] != facts.nodes or state["syncing"] or not facts.is_quorate(node) or facts.shape["disk"] and not state["votes"]:
-            yield RECOVERY, f"n{node} is in {state['members']}, quorate: {state['quorate']}, with the vote: {state['votes']}"
+            yield Violation(RECOVERY, f"n{node} is in {state['members']}, quorate: {state['quorate']}, with the vote: {state['votes']}")
     for fault in facts.faults:
         if fault["part"] not in ("clock", "knet"):
-            yield RECOVERY, f"{fault['part']} of n{fault['nodes'][0]} is {fault['how']}"
+            yield Violation(RECOVERY, f"{fault['part']} of n{fault['nodes'][0]} is {fault['how']}")
 
 
 def protected(asked, shown):
     if shown["verdict"] != "protected":
-        yield RECOVERY, f"n{asked} says: {shown['headline']}"
+        yield Violation(RECOVERY, f"n{asked} says: {shown['headline']}")
 
 
 def exits(record):
@@ -280,9 +429,15 @@ def exits(record):
     for each in record["exits"]:
         facts = Facts(record, each["at"] - record["recovery_s"], each["at"] + 1)
         if each["code"] < 0 or each["unit"] == "corosync" or not facts.of("corosync", each["node"]) + facts.of("knet", each["node"]):
-            yield RECOVERY, f"at {each['at']:.1f} s, {each['unit']} of n{each['node']} has ended by itself, with {each['code']}"
+            yield Violation(RECOVERY, f"{each['unit']} of n{each['node']} has ended by itself, with {each['code']}", at=each["at"])
 
 
 def throughout(record):
     """The rules for every moment of the story."""
-    return [*two_votes(record), *messages(record), *losses(record), *exits(record), *((LEFT_BEHIND, text) for text in record["left"])]
+    found = [each for rule in (two_votes, stale_quorum, messages, lost_members, lost_quorum, exits) for each in rule(record)]
+    return found + [Violation(LEFT_BEHIND, text) for text in record["left"]]
+
+
+def act_at(record, at):
+    """The act to which a moment belongs; None before the first."""
+    return next((act["act"] for act in reversed(record["acts"]) if act["from"] <= at), None)

@@ -10,7 +10,7 @@ import time
 
 from plain_lab import PATH
 from record import Record
-from story_lab import DEVICE, TIMERS
+from story_lab import DEVICE
 from units import STREAM, Host, until
 
 LOADS = {False: ["--rate", "3", "--size", "1400"], True: ["--rate", "50", "--size", "4000", "--window", "250"]}
@@ -45,7 +45,7 @@ class Stage:
             node.start_process("quorum_watch", [lab.binary("tests/lab/quorum_watch"), len(lab.nodes)])
         self.record = Record(lab.nodes)
         self.record.add_shape(lab.shape)
-        self.record.set_times(TIMERS["token"], DEVICE["timeout"])
+        self.record.set_times(lab.first_token_ms(), DEVICE["timeout"])
         self.hosts = {node.id: Host(lab, node, self.record) for node in lab.nodes}
         self.causes = collections.Counter()  # how many events hold something in place
         self._streams = 0

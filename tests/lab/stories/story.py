@@ -3,8 +3,12 @@
 
 A story has acts. An event begins `at` seconds into its act. It ends after `seconds`, or else stands
 until `until` seconds into the act `last_act` + 1. The rules judge the cluster at the end of each act.
+
+An even seed begins as installed: with Corosync's defaults and the README's command. An odd one is tuned by hand.
 """
 import random
+
+from procedure import setup_words
 
 UNITS = {"corosync": "corosync", "diskhbd": "diskhbd", "quorumd": "diskhb-quorumd", "watch": "diskhb-watch"}
 NETWORK = {"cut": 6, "one-way": 1.5, "loss": 2, "flap": 2, "size": 2}
@@ -19,7 +23,8 @@ NEEDS_VOTE = (("kill-corosync", "freeze-corosync", "death", "freeze-node"),)
 THEMES = (NEEDS_RING, NEEDS_RING, NEEDS_VOTE, (), ())
 # The administrator repairs everything before these.
 PLANNED = ("set-up", "removal", "maintenance", "drill", "new-node", "change-volumes")
-KINDS = (*NETWORK, *VOLUME, *PROCESS, *NODE, "slew", "upgrade", *PLANNED)
+SLOW, SLOW_SHARE = "volume-slow", 0.2
+KINDS = (*NETWORK, *VOLUME, SLOW, *PROCESS, *NODE, "slew", "upgrade", *PLANNED)
 EVENTS_MIN, EVENTS_MAX = 3, 15
 EVENTS_IN_ACT = 4
 DRILL_LEAD_S = 5
@@ -33,13 +38,20 @@ def draw_cluster(dice):
                "disk": dice.choice(([], [], ["ring0"], ["disk0"], ["disk0"], ["ring0", "disk1", "disk2"], ["disk0", "disk1", "disk2"])),
                "mode": "tie-breaker" if dice.random() < 0.5 and nodes % 2 == 0 else "last-man-standing",
                "sealed": dice.random() < 0.4, "peers": dice.random() < 0.5, "avoid": dice.random() < 0.7,
-               "heavy": dice.random() < 0.2, "old": [], "bare": False}
+               "heavy": dice.random() < 0.2, "old": [], "bare": False, "installed": False}
     sort = dice.random()
     if sort < 0.2:  # c227ce85 refuses sealed volumes and [paths]
         cluster.update(old=sorted(dice.sample(range(1, nodes + 1), dice.randint(1, nodes - 1))), sealed=False, avoid=False)
     elif sort < 0.3:
         cluster.update(after_set_up(cluster), bare=True)
     return cluster
+
+
+def as_installed(cluster):
+    """These nodes, networks and load with nothing but the README's command."""
+    words = setup_words("")
+    return {**cluster, **after_set_up({"disk": "--quorum" in words}), "installed": True, "bare": True,
+            "sealed": True, "peers": "--no-peers" not in words, "avoid": False, "old": []}
 
 
 def after_set_up(cluster):
@@ -98,10 +110,20 @@ def changed_by(event, cluster):
                           "change-volumes": {"disk": ["spare", *cluster["disk"][1:]]}}.get(event["kind"], {})}
 
 
-def draw(seed):
+def slowed(dice, event):
+    """Turns some faults of a volume into slow I/O."""
+    if event["kind"] not in VOLUME or dice.random() >= SLOW_SHARE:
+        return event
+    common = {key: value for key, value in event.items() if key not in ("down_s", "up_s")}
+    return {**common, "kind": SLOW, "delay_s": dice.choice((0.3, 1.2, 1.2, 2.5))}
+
+
+def draw(seed, is_tuned=False):
     """The story of a seed."""
     dice = random.Random(seed)
     cluster = draw_cluster(dice)
+    if seed % 2 == 0 and not is_tuned:
+        cluster = as_installed(cluster)
     count = min(dice.randint(EVENTS_MIN, EVENTS_MAX) for _ in range(2))  # long stories cost more than they find
     acts = -(-count // EVENTS_IN_ACT)
     events = [{"kind": "set-up", "act": 0}] * cluster["bare"] + draw_planned(dice, cluster, acts)
@@ -125,7 +147,8 @@ def draw(seed):
     # Only these are remote disks, which can fail but cost more processor time.
     cluster["remote"] = sorted({event["volume"] for event in events if "volume" in event})
     long_acts = [act for act in range(acts) if dice.random() < 0.15]
-    cluster["rounds"] = dice.choice(ROUNDS)
+    cluster["rounds"] = ROUNDS[0] if cluster["installed"] else dice.choice(ROUNDS)
+    events = [slowed(dice, event) for event in events]
     return {"seed": seed, "cluster": cluster, "long_acts": long_acts, "events": events}
 
 

@@ -3,7 +3,7 @@
 import json
 import math
 
-from story import KINDS, NETWORK, PLANNED, VOLUME
+from story import KINDS, NETWORK, PLANNED, SLOW, VOLUME
 
 VOLUMES = ("ring0", "ring1", "disk0", "disk1", "disk2", "spare")
 NODES_MAX = 5
@@ -27,9 +27,9 @@ TABLE = "an object", lambda value: isinstance(value, dict)
 STORY = {"seed": ("a whole number", lambda value: type(value) is int), "cluster": TABLE, "long_acts": list_of(whole(0)), "events": list_of(TABLE)}
 CLUSTER = {"nodes": whole(2, NODES_MAX), "networks": whole(1, 2), "rings": list_of(one_of(*VOLUMES[:2]), 1), "disk": list_of(one_of(*VOLUMES)),
            "remote": list_of(one_of(*VOLUMES)), "mode": one_of("last-man-standing", "tie-breaker"), "old": list_of(whole(1, NODES_MAX)),
-           "rounds": whole(1), **dict.fromkeys(("sealed", "peers", "avoid", "heavy", "bare"), FLAG)}
+           "rounds": whole(1), **dict.fromkeys(("sealed", "peers", "avoid", "heavy", "bare", "installed"), FLAG)}
 OF_KIND = {"cut": {"form": one_of("port", "carrier", "split", "all", "pair")}, "one-way": {"inward": FLAG}, "loss": {"percent": NUMBER},
-           "slew": {"sign": one_of(1, -1)}, **{kind: {"down_s": NUMBER, "up_s": NUMBER} for kind in ("flap", "volume-stutters")}}
+           SLOW: {"delay_s": NUMBER}, "slew": {"sign": one_of(1, -1)}, **{kind: {"down_s": NUMBER, "up_s": NUMBER} for kind in ("flap", "volume-stutters")}}
 
 
 def require(place, values, fields):
@@ -47,7 +47,7 @@ def fields_of(event, cluster, nodes):
         fields.update({"seconds": NUMBER} if "seconds" in event else {"last_act": whole(0), "until": NUMBER}, at=NUMBER)
     if kind in NETWORK:
         fields.update(others=fields["nodes"], links=list_of(whole(0, cluster["networks"] - 1), 1))
-    if kind in VOLUME:
+    if kind in (*VOLUME, SLOW):
         fields["volume"] = one_of(*cluster["remote"])
     return fields
 
@@ -57,9 +57,13 @@ def story_of(text):
     story = json.loads(text)
     require("the file", {"story": story}, {"story": TABLE})
     require("the story", story, STORY)
+    story["cluster"].setdefault("installed", False)  # files of 0.2.0 lack it
     require("the cluster", story["cluster"], CLUSTER)
+    if story["cluster"]["installed"]:
+        require("an installed cluster", story["cluster"], {"bare": one_of(True), "avoid": one_of(False), "old": one_of([])})
+    kinds = [kind for kind in KINDS if kind != "new-node" or not story["cluster"]["installed"]]
     nodes = story["cluster"]["nodes"] + sum(event.get("kind") == "new-node" for event in story["events"])
     for number, event in enumerate(story["events"], 1):
-        require(f"event {number}", event, {"kind": one_of(*KINDS)})
+        require(f"event {number}", event, {"kind": one_of(*kinds)})
         require(f"event {number}", event, fields_of(event, story["cluster"], nodes))
     return story

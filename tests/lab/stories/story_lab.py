@@ -3,17 +3,17 @@
 import glob
 import os
 import pathlib
-import time
 
 import config
-import shells
-from fault_lab import AVOID, HERE as FAULTS, reference_build
-from lab import HUB, SOURCE, Lab, build_dir
-from plain_lab import WITHOUT_PACEMAKER
+from fault_lab import AVOID, reference_build, slew_clock
+from installed import LUN_BYTES
+from lab import HUB, Lab
+from plain_lab import install_programs
 from sandbox import Holder, LabError
+from story import SLOW
 from volume import Volume
 
-# The shortest timers that `diskhb setup` keeps, and with which avoid_faulty_network works.
+# For tuned clusters: the shortest timers that `diskhb setup` keeps, and with which avoid_faulty_network works.
 TIMERS = {"token": 3000, "link0_ping_interval": 200, "link0_ping_timeout": 800}
 RING_PING = (500, 2000)
 DEVICE = {"timeout": 4000, "sync_timeout": 21000}  # the ample value (timeouts.md)
@@ -39,16 +39,16 @@ class StoryLab(Lab):
         super().__init__(nodes=cluster["nodes"] + self.has("new-node"), ring=False, directory=directory, encrypted=cluster["sealed"] or not self.has("set-up"),
                          timers={**TIMERS, "knet_mtu": 1500 * cluster["avoid"]})
         names = [] if is_control else cluster["rings"] + cluster["disk"] + ["spare"] * self.has("change-volumes")
-        self.volumes = {name: Volume(self, "nbd" if name in cluster["remote"] else "tmpfs", (72 if name == "ring0" else 16) << 20, name) for name in names}
+        sizes = {"ring0": LUN_BYTES if cluster["installed"] else 72 << 20}
+        slow = [event["volume"] for event in self.events if event["kind"] == SLOW]
+        self.volumes = {name: Volume(self, "nbd" if name in cluster["remote"] else "tmpfs", sizes.get(name, 16 << 20), name, name in slow)
+                        for name in names}
+
+    def first_token_ms(self):
+        return config.default_token_ms(self.cluster["nodes"]) if self.cluster["installed"] else TIMERS["token"]
 
     def has(self, kind):
         return any(event["kind"] == kind for event in self.events)
-
-    def source(self):
-        return SOURCE
-
-    def build(self):
-        return build_dir()
 
     def members(self):
         return self.nodes[:len(self.shape["nodes"])]
@@ -56,15 +56,13 @@ class StoryLab(Lab):
     def start(self):
         """Makes everything but the daemons."""
         self._claim()
-        self.hub = Holder.start(self.dir, self.detached, HUB.format(dir=self.dir) + "ip link add switch1 up type bridge", "nm")
+        self.hub = Holder.start(self.dir, self.detached, HUB.format(dir=self.dir), "nm")
         self.save()
         for node in self.nodes:
             node.create()
-            node.run(["sh", "-ec", WITHOUT_PACEMAKER.format(build=self.build())])
-            if self.shape["networks"] == 2:
-                self.hub_run(["ip", "link", "add", self.port(node.id, 1), "master", "switch1", "up", "type", "veth", "peer", "name", "eth1", "netns", node.holder.pid])
-                node.run(["sh", "-ec", f"ip address add 10.77.2.{node.id}/24 dev eth1; ip link set eth1 up"])
-        shells.prepare(self, stand_ins=("systemctl",))
+        if self.shape["networks"] == 2:
+            self.add_second_network()
+        install_programs(self)
         self._create_volumes()
         self._choose_programs()
         self.write_configs()
@@ -102,10 +100,7 @@ class StoryLab(Lab):
             if not os.path.exists(node.build):
                 self._unpack_reference(node.build)
         for event in [event for event in self.events if event["kind"] == "slew"]:
-            library = os.path.join(self.dir, "slewed_clock.so")
-            self.hub_run(["cc", "-shared", "-fPIC", "-O1", f"-DSINCE_NS={time.monotonic_ns()}LL", f"-DPARTS={12 * event['sign']}",
-                          "-o", library, os.path.join(FAULTS, "slewed_clock.c")])
-            self.node(str(event["nodes"][0])).daemon_prefix = ["env", f"LD_PRELOAD={library}"]
+            slew_clock(self, self.node(str(event["nodes"][0])), event["sign"])
 
     def _unpack_reference(self, folder):
         if not (cache := reference_build()):
@@ -117,6 +112,8 @@ class StoryLab(Lab):
 
     def corosync_conf(self):
         shape = self.shape
+        if self.cluster["installed"]:
+            return config.default_conf(shape["nodes"], shape["networks"])
         votes = len(shape["nodes"]) - 1 if shape["mode"] == "last-man-standing" else 1
         device = ["    device {", "        model: disk", f"        votes: {votes}", *(f"        {key}: {value}" for key, value in DEVICE.items()), "    }"]
         text = config.corosync_conf(shape["nodes"], False, self.timers, self.encrypted, device * bool(shape["disk"]))

@@ -15,10 +15,11 @@ import shutil
 import signal
 import sys
 
+import known
 from campaign import play_all
 from lab import SOURCE, build_dir
 from story import draw
-from trial import VIOLATED, Trials
+from trial import VIOLATED, Trials, unexplained
 
 SEEDS = range(1, 61)
 PROGRAMS = ("diskhb", "diskhbd", "diskhb-quorumd")
@@ -43,8 +44,8 @@ def finding(mutant, programs):
     """The first outcome that shows the fault, or None."""
     first = int(mutant.fields["finder"].split()[1])
     for seeds, jobs in (([first], 1), ([seed for seed in SEEDS if seed != first], len(os.sched_getaffinity(0)))):
-        for _, outcome in play_all(Trials(str(programs)), map(draw, seeds), jobs):
-            if outcome["verdict"] == VIOLATED and any(re.fullmatch(mutant.fields["shows"], each["rule"]) and not each.get("in_control") for each in outcome["violations"]):
+        for _, outcome in play_all(Trials(str(programs), known.failures()), map(draw, seeds), jobs):
+            if outcome["verdict"] == VIOLATED and any(re.fullmatch(mutant.fields["shows"], each["rule"]) for each in unexplained(outcome["violations"])):
                 shutil.rmtree(outcome["folder"])
                 return outcome
     return None

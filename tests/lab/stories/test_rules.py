@@ -6,41 +6,21 @@ import pathlib
 import re
 import unittest
 
+import config
 import rules
 import story
+from made_up import APART, CUT, DEATH, GAP, NO_QUORUM, NO_RING, NOW, fault, record, stale, state
 from overload import starved_shares
 from play import EVENTS
-from record import OPEN, Receiver
+from record import Receiver
 from story_file import story_of
+from story_lab import StoryLab
 from trial import shrunk
-
-NOW = 200
-
-
-def state(at, members, quorate=True, **more):
-    return {"at": at, "members": members, "ring": f"{members}", "quorate": quorate, "syncing": False, "votes": quorate, **more}
-
-
-def fault(part, node, how="down", name=None, since=100, until=OPEN):
-    return {"part": part, "nodes": [node], "others": [each for each in (1, 2, 3) if each != node], "how": how, "name": name, "from": since, "to": until}
-
-
-def record(faults=(), later=None, events=(), **shape):
-    """Three nodes that were whole until the states in `later`."""
-    return {"detection_s": 6.6, "recovery_s": 21, "faults": list(faults), "events": list(events), "books": [], "exits": [], "left": [],
-            "shapes": [{"from": -OPEN, "nodes": [1, 2, 3], "networks": 1, "rings": ["ring0"], "disk": [], "mode": "last-man-standing",
-                        "two_node": False, "avoid": False, "old": [], **shape}],
-            "states": {str(node): [state(0, [1, 2, 3]), *(later or {}).get(node, ())] for node in (1, 2, 3)},
-            "deliveries": dict.fromkeys("123", range(NOW)), "has_met": dict.fromkeys("123", True)}
 
 
 def names(found):
-    return {rule for rule, _ in found}
-
-
-CUT, NO_RING = fault("network", 1, name=0), fault("volume", 3, name="ring0")
-APART = {1: [state(107, [1], False)], 2: [state(107, [2, 3])], 3: [state(107, [2, 3])]}
-NO_QUORUM = {1: [state(100, [], False)], 2: [state(107, [2, 3], False)], 3: [state(107, [2, 3], False)]}
+    """The rules that are violated, each with the acts by which a known failure could cover it."""
+    return {(each.rule, *each.acts) if each.acts else each.rule for each in found}
 
 
 class Rules(unittest.TestCase):
@@ -66,21 +46,51 @@ class Rules(unittest.TestCase):
     def test_a_membership_without_messages_is_not_steady(self):
         self.assertIn(rules.NEVER_WORSE, names(rules.at_rest({**record(), "deliveries": dict.fromkeys("123", [NOW - 7, NOW - 1])}, NOW)))
 
-    def test_a_majority_needs_quorum_if_it_can_vote(self):
-        death = [fault("corosync", 1)]
-        self.check([rules.NEVER_WORSE, rules.BETTER], [], death, NO_QUORUM, disk=["disk0"])
-        self.check([], [], death + [fault("volume", node, name="disk0") for node in (2, 3)], NO_QUORUM, disk=["disk0"])
+    def test_a_majority_needs_quorum_even_if_it_cannot_vote(self):
+        death, blind = [fault("corosync", 1)], [(rules.NEVER_WORSE, rules.CANNOT_VOTE)]
+        self.check([rules.NEVER_WORSE, rules.BETTER], [rules.NEVER_WORSE], death, NO_QUORUM, [DEATH], disk=["disk0"])
+        self.check(blind, blind, death + [fault("volume", node, name="disk0") for node in (2, 3)], NO_QUORUM, [DEATH], disk=["disk0"])
 
-    def test_wait_for_all_excuses_only_nodes_that_have_the_vote(self):
-        death = [fault("corosync", 1)]
+    def test_wait_for_all_is_named_only_for_nodes_that_have_the_vote(self):
+        death, both = [fault("corosync", 1)], [rules.NEVER_WORSE, rules.BETTER]
         voting = {node: [{**states[0], "votes": node > 1}] for node, states in NO_QUORUM.items()}
-        self.check([rules.NEVER_WORSE, rules.BETTER], [], death, voting, disk=["disk0"])
-        self.check([], [], death, voting, disk=["disk0"], wait_for_all=True)
-        self.check([rules.NEVER_WORSE, rules.BETTER], [], death, NO_QUORUM, disk=["disk0"], wait_for_all=True)
+        self.check(both, both[:1], death, voting, disk=["disk0"])
+        self.check([(rule, rules.WAIT_FOR_ALL) for rule in both], both[:1], death, voting, disk=["disk0"], wait_for_all=True)
+        self.check(both, both[:1], death, NO_QUORUM, disk=["disk0"], wait_for_all=True)
 
-    def test_a_single_fault_costs_no_quorum_for_a_moment(self):
-        gap = {node: states + [state(109, [2, 3])] * (node > 1) for node, states in NO_QUORUM.items()}
-        self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], gap, [{"kind": "death", "nodes": [1], "from": 100, "to": OPEN}], disk=["disk0"])
+    def test_no_number_of_faults_may_cost_quorum_for_a_moment(self):
+        self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], GAP, [DEATH], disk=["disk0"])
+        self.check([], [(rules.NEVER_WORSE, rules.SEVERAL)], [fault("corosync", 1)], GAP, [DEATH, DEATH], disk=["disk0"])
+        self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], GAP, [DEATH, DEATH])
+
+    def test_a_sound_majority_that_falls_apart_has_lost_its_quorum(self):
+        self.check([], [rules.NEVER_WORSE], [CUT, NO_RING], {**APART, 2: [state(106, [2], False), state(107, [2, 3])]})
+
+    def test_one_of_two_nodes_goes_on_without_a_gap(self):
+        def found(faults, first, second):
+            made = record(faults, nodes=[1, 2], disk=["disk0"], rings=[])
+            made["states"] = {"1": [state(0, [1, 2]), *first], "2": [state(0, [1, 2]), *second]}
+            return [each.kind for each in rules.throughout(made) + rules.at_rest(made, NOW)]
+        dead, lost = [state(100, [], False)], [state(107, [2], False)]
+        self.assertEqual(found([CUT], [state(107, [1])], lost), [])
+        self.assertEqual(found([fault("corosync", 1)], dead, lost + [state(109, [2])]), [rules.LOST_QUORUM])
+        self.assertEqual(found([fault("corosync", 1), fault("volume", 2, name="disk0")], dead, lost), [rules.LOST_QUORUM, rules.NO_QUORUM])
+
+    def test_an_old_quorum_ends_in_time(self):
+        for seconds, syncing, is_late in ((1.5, True, False), (2.5, True, True), (9, False, False), (10, False, True)):
+            self.check([], [rules.TWO_VOTES] * is_late, [CUT, NO_RING], stale(seconds, syncing), disk=["disk0"])
+
+    def test_an_old_quorum_without_end_is_found(self):
+        self.check([rules.TWO_VOTES], [rules.TWO_VOTES], [CUT, NO_RING], {**APART, 1: stale(0)[1][:1]}, disk=["disk0"])
+
+    def test_a_dead_daemon_is_named_only_while_corosync_waits_for_it(self):
+        faults = [CUT, NO_RING, fault("diskhb-quorumd", 1)]
+        self.check([], [(rules.TWO_VOTES, rules.NO_DAEMON)], faults, stale(20), disk=["disk0"])
+        self.check([], [rules.TWO_VOTES], faults, stale(30), disk=["disk0"])
+
+    def test_the_time_of_an_old_quorum_begins_when_a_frozen_node_goes_on(self):
+        for until, is_late in ((136, False), (130, True)):
+            self.check([], [rules.TWO_VOTES] * is_late, [CUT, NO_RING, fault("corosync", 1, "frozen", until=until)], stale(30))
 
     def test_two_votes_for_a_moment_are_found(self):
         both = {**APART, 1: [state(107, [1]), state(107.01, [1], False)]}
@@ -95,7 +105,7 @@ class Rules(unittest.TestCase):
 
     def test_they_import_nothing_and_apply_exactly_the_listed_limits(self):
         text = pathlib.Path(rules.__file__).read_text()
-        self.assertEqual(re.findall(r"^(?:from|import) (\w+)", text, re.M), ["itertools"])
+        self.assertEqual(re.findall(r"^(?:from|import) (\w+)", text, re.M), ["itertools", "typing"])
         self.assertEqual(set(re.findall(r'limit\("(.*?)"', text)), set(rules.LIMITS))
 
 
@@ -132,13 +142,26 @@ class Seeds(unittest.TestCase):
                     part[name] = "x"
                     self.assertRaisesRegex(ValueError, f"'{name}' of", story_of, json.dumps(drawn))
                     del part[name]
-                    self.assertRaisesRegex(ValueError, "is missing", story_of, json.dumps(drawn))
+                    if name != "installed":
+                        self.assertRaisesRegex(ValueError, "is missing", story_of, json.dumps(drawn))
                     part[name] = value
+
+    def test_half_of_the_stories_begin_with_the_set_up_of_the_readme(self):
+        installed = [drawn for drawn in map(story.draw, range(100)) if drawn["cluster"]["installed"]]
+        self.assertEqual([drawn["events"][0]["kind"] for drawn in installed], ["set-up"] * 50)
+        for drawn in installed:
+            conf = config.default_conf(range(1, drawn["cluster"]["nodes"] + 1), drawn["cluster"]["networks"])
+            self.assertEqual([StoryLab(drawn, "unused", is_control).corosync_conf() for is_control in (False, True)], [conf, conf])
+
+    def test_a_story_of_an_earlier_release_is_tuned(self):
+        self.assertIs(story_of(pathlib.Path(story.__file__).with_name("found").joinpath("outbid_claim.json").read_text())["cluster"]["installed"], False)
 
     def test_every_kind_can_be_played_and_is_drawn_often(self):
         self.assertEqual(set(EVENTS), set(story.KINDS))
-        drawn = collections.Counter(event["kind"] for seed in range(3000) for event in story.draw(seed)["events"])
+        drawn = collections.Counter(event["kind"] for seed in range(3000) for event in story.draw(seed, is_tuned=True)["events"])
         self.assertEqual([kind for kind in story.KINDS if drawn[kind] < 300], [])
+        drawn = collections.Counter(event["kind"] for seed in range(0, 6000, 2) for event in story.draw(seed)["events"])
+        self.assertEqual([kind for kind in story.KINDS if drawn[kind] < 200], ["upgrade", "new-node"])  # these need files by hand
 
 
 class Shrinking(unittest.TestCase):

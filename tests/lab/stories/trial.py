@@ -7,21 +7,49 @@ import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
+import known
 import rules
 from story import describe
 
 RUN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../run")
 PASSED, OWN, OVERLOADED, VIOLATED, BROKEN = "passed", "Corosync's own", "machine overloaded", "VIOLATED", "LAB FAILED"
-LAW = (rules.TWO_VOTES, rules.MESSAGES)
-# What Corosync may also do without diskhb. Without a ring, "better" applies only while the network is healthy.
-SUSPICIONS = (rules.NEVER_WORSE, rules.MESSAGES, rules.BETTER)
+KNOWN = "known failure"
+LAW = (rules.TWO_VOTES, rules.MESSAGES, rules.NEVER_WORSE)
+# What Corosync may also do without diskhb. Damage and two grants are not among these.
+SUSPICIONS = (rules.STALE_QUORUM, rules.LOST_MESSAGES, rules.LOST_QUORUM, rules.NO_QUORUM, rules.STANDSTILL, rules.THROWN_OUT)
+# The kinds within LAW that are times, which no cluster keeps on an overloaded machine.
+TIMES = (rules.STALE_QUORUM, rules.STANDSTILL)
+
+
+def is_shared(violation, control):
+    """Whether the same nodes of the control suffer the same kind of violation in the same act."""
+    if violation["kind"] not in SUSPICIONS:
+        return False
+    if violation["kind"] == rules.LOST_QUORUM:
+        return [violation["act"], *violation["nodes"]] in control["without_quorum"]
+    return any(all(each[key] == violation[key] for key in ("kind", "act", "nodes")) for each in control["violations"])
+
+
+def unexplained(violations):
+    """Those that the control does not share, and that are no known failure."""
+    return [each for each in violations if not each["in_control"] and not each["known"]]
+
+
+def is_breach(violation):
+    return violation["rule"] in LAW and not (violation["overload"] and violation["kind"] in TIMES)
+
+
+def verdict_of(violations):
+    if ours := unexplained(violations):
+        return OVERLOADED if all(each["overload"] and not is_breach(each) for each in ours) else VIOLATED
+    return KNOWN if any(each["known"] for each in violations) else OWN
 
 
 class Trials:
-    """`daemons` is the build under test, as for StoryLab."""
+    """`daemons` is the build under test, as for StoryLab. `listed` are the known failures."""
 
-    def __init__(self, daemons=""):
-        self.daemons = daemons
+    def __init__(self, daemons, listed):
+        self.daemons, self.listed = daemons, listed
         self._children, self._lock, self._is_stopped = [], threading.Lock(), False
 
     def stop(self):
@@ -54,24 +82,24 @@ class Trials:
         if not violations:
             shutil.rmtree(folder)
             return {"seed": story["seed"], "verdict": PASSED, **result}
-        if any(each["rule"] in SUSPICIONS for each in violations):
+        control = None
+        if any(each["kind"] in SUSPICIONS for each in violations):
             control = self.play({**story, "rests": result["rests"]}, folder / "control", "--control")
-            shared = {(each["rule"], each["act"]) for each in control["violations"] if each["rule"] in SUSPICIONS} if control else ()
-            violations = [{**each, "in_control": (each["rule"], each["act"]) in shared} for each in violations]
-        ours = [each for each in violations if not each.get("in_control")]
-        verdict = OWN if not ours else OVERLOADED if all(each["overload"] and each["rule"] not in LAW for each in ours) else VIOLATED
-        outcome = {"seed": story["seed"], "verdict": verdict, **result, "violations": violations, "folder": str(folder)}
+        for each in violations:
+            each["in_control"] = control is not None and is_shared(each, control)
+            each["known"] = None if each["in_control"] else known.find(self.listed, each["kind"], each["acts"])
+        outcome = {"seed": story["seed"], "verdict": verdict_of(violations), **result, "folder": str(folder)}
         (folder / "result.json").write_text(json.dumps(outcome, indent=1))
         return outcome
 
     def shrink(self, story, outcome, folder, jobs, say):
         """Drops events while the story still violates the same rule; the shortest one is left in folder/shrunk."""
-        rule = next(each["rule"] for each in outcome["violations"] if not each.get("in_control"))
+        rule = unexplained(outcome["violations"])[0]["rule"]
 
         def fails(numbered):
             place = folder / f"try-{numbered[0]}"
             found = self.judge({**story, "events": numbered[1]}, place)
-            return found["verdict"] == VIOLATED and any(each["rule"] == rule and not each.get("in_control") for each in found["violations"]) and place
+            return found["verdict"] == VIOLATED and any(each["rule"] == rule for each in unexplained(found["violations"])) and place
 
         def first_failing(candidates):
             with ThreadPoolExecutor(jobs) as pool:

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Faults of the volumes. Each returns whether its effect was seen: a daemon of such a node has logged something about the volume."""
+import asyncio
 import contextlib
 import signal
+import time
 
 LOGS = ("/var/log/diskhbd.log", "/var/log/diskhb-quorumd.log")
 
@@ -60,5 +62,30 @@ def event(fault, stutters=False):
     return play
 
 
+async def slow(stage, scene):
+    """Each I/O takes longer. The effect is seen if a read of the test does too. Delays of overlapping events add up."""
+    def turn(step):
+        for node in nodes:
+            stage.causes[volume.name, node.id, "delay"] += step * round(scene["delay_s"] * 1000)
+            volume.set_delay(node, stage.causes[volume.name, node.id, "delay"])
+
+    async def is_slow(node):
+        await asyncio.sleep(0.1)  # until the filter has read its file
+        began = time.monotonic()
+        await stage.run(node, ["dd", f"if={volume.path(node)}", "of=/dev/null", "iflag=direct", "bs=4096", "count=1"], scene["delay_s"])
+        return time.monotonic() - began >= scene["delay_s"] / 2
+    volume, nodes = stage.lab.volumes.get(scene["volume"]), [host.node for host in stage.hosts_of(scene)]
+    if not volume or not nodes:
+        await scene.lasts()
+        return False
+    with stage.fault("volume", scene["nodes"], "shaky", [scene["volume"]]):
+        turn(1)
+        probe = asyncio.create_task(is_slow(nodes[0]))
+        await scene.lasts()
+        turn(-1)
+        await asyncio.sleep(scene["delay_s"])  # for the requests that are under way
+    return await probe
+
+
 EVENTS = {"volume-fails": event("eio"), "volume-hangs": event("hang"), "volume-stutters": event("hang", stutters=True),
-          "volume-read-only": event("read-only"), "volume-outage": event("gone")}
+          "volume-read-only": event("read-only"), "volume-outage": event("gone"), "volume-slow": slow}

@@ -10,9 +10,11 @@ import unittest
 
 import law
 from lab import SOURCE
+from quorum_scenario import Case
 from scenario import Report
 from stalls import StallWatch, Tick
 from stream import Stream
+from watch import State
 
 FAULTS = ("lost", "duplicated", "reordered", "corrupt")
 NO_FAULTS = dict.fromkeys(FAULTS, 0)
@@ -70,6 +72,10 @@ class Messages(Quiet):
     def test_a_sender_that_was_away_may_have_gaps(self):
         self.assertFalse(self.breaches(members(joined=[2]), members(left=[2]), members(joined=[2]), second(lost=5)))
 
+    def test_no_absence_excuses_damage(self):
+        for key in FAULTS[1:]:
+            self.assertTrue(self.breaches(members(left=[2]), members(joined=[2]), second(**{key: 1})), key)
+
     def test_no_other_change_excuses_a_gap(self):
         self.assertTrue(self.breaches(members(joined=[2]), second(lost=5), members(left=[2]), members(joined=[2])))
         self.assertTrue(self.breaches(members(left=[3]), members(joined=[3]), second(lost=5)))
@@ -81,6 +87,26 @@ class Messages(Quiet):
         report = Report("test")
         report.check_exact({**verdict, "membership_changes": 1})
         self.assertEqual((len(report.problems), report.breaches), (1, []))
+        self.assertRaises(law.Breach, Report("test").check_exact, {**verdict, "membership_changes": 1, "corrupt": 1})
+
+
+class Quorum(Quiet):
+    def problems(self, nodes, *remaining):
+        """The problems if a node has no quorum among the remaining ones."""
+        case = Case.__new__(Case)
+        case.lab, case.report = types.SimpleNamespace(nodes=range(nodes)), Report("test")
+        case.watch = types.SimpleNamespace(history=lambda _: [State(1, True, False, "1.2", remaining)])
+        case.check_always_quorate([types.SimpleNamespace(name="n1")], 0)
+        return case.report.problems
+
+    def test_a_loss_is_a_breach_where_corosync_alone_keeps_it(self):
+        self.assertRaises(law.Breach, self.problems, 3, 1, 2)
+        self.assertRaises(law.Breach, self.problems, 2, 1)
+        self.assertRaises(law.Breach, Report("test").check_unshaken, {"membership_changes": 0, "quorum_losses": 1})
+
+    def test_any_other_loss_is_a_failure(self):
+        self.assertTrue(self.problems(3, 1))
+        self.assertTrue(self.problems(4, 1, 2))
 
 
 class Shell(unittest.TestCase):

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The product as users get it: a cluster with Corosync's defaults, and the README's command. Before that
+command, the same cluster is the control."""
+import os
+
+import config
+from lab import Lab
+from plain_lab import PATH, install_programs
+from procedure import setup_words
+from sandbox import LabError, wait_until
+
+LUN = "/run/lun"  # the set-up needs one path for all nodes
+LUN_BYTES = 300 << 20
+UNITS = ("diskhbd", "diskhb-quorumd", "diskhb-watch")
+
+
+class DefaultLab(Lab):
+    """With `second_card`, one of knet's link modes, each node also has a second network."""
+
+    def __init__(self, name, second_card=None, **options):
+        super().__init__(name, ring=False, volume_bytes=LUN_BYTES, **options)
+        self.second_card = second_card
+        self.timers = {}
+
+    def start(self):
+        super().start()
+        if self.second_card:
+            wait_until(lambda: all(self.is_connected(node, 1) for node in self.nodes), 30, "the second network")
+        return self
+
+    def write_configs(self):
+        if self.second_card:
+            self.add_second_network()
+        conf = config.default_conf([node.id for node in self.nodes], 2 if self.second_card else 1, self.second_card)
+        for node in self.nodes:
+            node.write_config(conf, "")
+            os.unlink(os.path.join(node.dir, "etc/diskhb/diskhb.toml"))
+
+    def set_up(self, say=print):
+        """Types the README's command. No ssh joins the nodes, so it is typed on each."""
+        install_programs(self)
+        argv = ["diskhb", *setup_words(LUN)]
+        for node in self.nodes:
+            node.run(["ln", "-s", self.volume.path(node), LUN])
+            say(f"{node.name}# {' '.join(argv)}")
+            done = node.run([*node.daemon_prefix, "env", PATH, *argv], check=False, timeout_s=300)
+            say((done.stdout + done.stderr).rstrip())
+            if done.returncode != 0:
+                raise LabError(f"the README's command ends with {done.returncode} on {node.name}")
+        self.ring = True
+        for node in self.nodes:
+            self._adopt_daemons(node)
+        self.wait_whole(60)
+
+    def start_diskhbd(self, node):
+        node.run([*node.daemon_prefix, "systemctl", "start", "diskhbd"])
+        self._adopt_daemons(node)
+
+    @staticmethod
+    def _adopt_daemons(node):
+        node.pids.update({unit: int(pid) for unit in UNITS if (pid := node.log_text(f"/run/{unit}.pid"))})
