@@ -32,6 +32,8 @@ REPEATABLE = {"lab", "admin"}
 REPEATS_MAX = 5
 CLEANUP_S = 90
 REASON = re.compile(r"WRONG: |: FAILED: |^FAILED |^FAIL: |^ERROR: |^\[  FAILED  \]|the machine stalled: |SUMMARY: ")
+# How a test that passes says that it has left a part out: our scripts, unittest and GoogleTest.
+SKIPPED_PART = re.compile(r"skipped: |OK \(.*skipped=|\[  SKIPPED \]")
 
 
 @dataclass(frozen=True)
@@ -44,7 +46,7 @@ class Result:
 
     def describe(self):
         """The name, and the lines that most likely say why the test has not passed."""
-        reasons = [line for line in self.lines if REASON.search(line)][:5] or self.lines[-2:]
+        reasons = [line for line in self.lines if REASON.search(line) or SKIPPED_PART.match(line)][:5] or self.lines[-2:]
         return [self.name, *("    " + line.strip()[:300] for line in reasons)]
 
 
@@ -157,8 +159,17 @@ def with_outcome(results, outcome):
     return [each for each in results if each.outcome == outcome]
 
 
-def judge(suite):
-    """Runs the tests; returns the exit code and the lines of the summary."""
+def read_skips(path):
+    """The names in a file, without its comments."""
+    try:
+        return set(re.sub("#.*", "", pathlib.Path(path).read_text(encoding="utf-8-sig")).split())
+    except (OSError, ValueError) as error:
+        raise argparse.ArgumentTypeError(f"cannot read {path}: {error}") from None
+
+
+def judge(suite, skips):
+    """Runs the tests; returns the exit code and the lines of the summary. `skips` are the tests that
+    may be skipped, or None for all."""
     if not suite.labels:
         return 1, ["FAILED: no test is selected"]
     try:
@@ -170,13 +181,16 @@ def judge(suite):
     flaky = [each for each in with_outcome(first, "failed") if each.name in recovered]
     failed = [each for each in with_outcome(first, "failed") if each.name not in recovered]
     skipped = with_outcome(first, "skipped")
+    partly = [each for each in with_outcome(first + second, "passed") if any(map(SKIPPED_PART.match, each.lines))]
+    unlisted = [each.name for each in skipped + partly if skips is not None and each.name not in skips]
     lines = [f"{len(with_outcome(first, 'passed'))} passed, {len(skipped)} skipped, {len(flaky)} flaky, {len(failed)} failed"]
     slowest = sorted(first, key=lambda each: -each.seconds)[:10]
     lines += ["longest: " + ", ".join(f"{each.name} {each.seconds:.0f} s" for each in slowest)]
     lines += [line.strip() for each in first + second for line in each.lines if line.startswith("  SLOW: ")]
-    for word, results in ("SKIPPED", skipped), ("FLAKY", flaky), ("FAILED", failed):
+    for word, results in ("SKIPPED", skipped), ("PARTLY SKIPPED", partly), ("FLAKY", flaky), ("FAILED", failed):
         lines += [f"{word}: " + "\n".join(each.describe()) for each in results]
-    return 1 if failed else 0, lines
+    lines += [f"FAILED: {name} may not be skipped here; install what it needs, or list it" for name in unlisted]
+    return 1 if failed or unlisted else 0, lines
 
 
 def main():
@@ -185,11 +199,12 @@ def main():
     parser.add_argument("--label", help="only tests with one of these labels, such as 'unit|sim'")
     parser.add_argument("--without", help="no tests with one of these labels")
     parser.add_argument("--exclude", metavar="REGEX", help="no tests with such a name")
+    parser.add_argument("--skips", type=read_skips, metavar="FILE", help="a skip fails, unless this file names the test")
     parser.add_argument("--summary", type=pathlib.Path, help="append the summary to this file instead of printing it")
     options = parser.parse_args()
     for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
         signal.signal(number, lambda received, _: sys.exit(128 + received))
-    code, lines = judge(Suite(options.folder.resolve(), options.label, options.without, options.exclude))
+    code, lines = judge(Suite(options.folder.resolve(), options.label, options.without, options.exclude), options.skips)
     with open(options.summary, "a", encoding="utf-8") if options.summary else contextlib.nullcontext(sys.stdout) as file:
         print(f"{options.folder}:", "\n".join(lines), file=file)
     return code

@@ -87,6 +87,16 @@ class Rules(SuiteTest):
         self.expect(0, ["absent"])
         self.assert_summary_has("SKIPPED: absent\n    needs root")
 
+    def test_a_skip_fails_unless_it_is_listed(self):
+        scripts = {"whole": "exit 77", "part": "echo skipped: a part", "case": "echo 'OK (skipped=1)'"}
+        for name, script in scripts.items():
+            self.add(name, "admin", script)
+        for missing in None, *scripts:
+            (self.folder / "attempts").write_text("")
+            (self.folder / "skips").write_text("".join(f"{'# ' * (name == missing)}{name}  # why\n" for name in scripts))
+            self.expect(1 if missing else 0, scripts, "--skips", self.folder / "skips")
+            self.assert_summary_has(f"FAILED: {missing} may not" if missing else "PARTLY SKIPPED: part")
+
     def test_fails_if_a_program_is_missing(self):
         self.text = "add_test(unbuilt ./unbuilt)\n"
         self.expect(1, [])
