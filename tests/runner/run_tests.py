@@ -33,7 +33,7 @@ REPEATS_MAX = 5
 CLEANUP_S = 90
 REASON = re.compile(r"WRONG: |: FAILED: |^FAILED |^FAIL: |^ERROR: |^\[  FAILED  \]|the machine stalled: |SUMMARY: ")
 # How a test that passes says that it has left a part out: our scripts, unittest and GoogleTest.
-SKIPPED_PART = re.compile(r"skipped: |OK \(.*skipped=|\[  SKIPPED \]")
+SKIPPED_PART = re.compile(r" *skipped: |OK \(.*skipped=|\[  SKIPPED \]")
 
 
 @dataclass(frozen=True)

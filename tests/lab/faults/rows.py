@@ -85,6 +85,11 @@ class Row:
         return not (self.is_tuned or self.ring or self.slew)
 
 
+def plain_control(standstill_s):
+    """Stands for a control that has not run, and so excuses nothing."""
+    return {"standstill_s": standstill_s, "lost_quorum": [], "stale_quorum_s": 0}
+
+
 def once(name, step, at_s=0):
     return Fault(name, ((at_s, step),))
 

@@ -26,7 +26,8 @@ import law
 from clusters import Cluster, run_all
 from measure import CARD_MODES, CONTROL
 from meter import PAUSE_S
-from rows import BREACHES, ROWS
+from rows import BREACHES, ROWS, plain_control
+from rules import ACTS
 
 SECONDS_MIN = 20
 COLUMNS = {CONTROL: "control", **{mode: f"card, {mode}" for mode in CARD_MODES}, "diskhb": "diskhb"}
@@ -52,7 +53,7 @@ def parse_arguments():
     if arguments.jobs < 1:
         parser.error(f"--jobs {arguments.jobs} runs nothing; use 1 or more")
     try:
-        arguments.known = known.failures()
+        arguments.known = known.failures(acts=[*ACTS, *(f"row {name}" for name in ROWS)])
     except ValueError as error:
         parser.error(str(error))
     return arguments
@@ -73,8 +74,8 @@ def judge(row, results, listed):
     verdict = {**describe(row), **results, "misses": [], "known": [], "breach": None}
     if not all(results.values()):
         verdict["misses"].append("a cluster failed; see above")
-    if results["diskhb"] and results[CONTROL]:
-        for rule, text in row.goal.misses(results["diskhb"], results[CONTROL]).items():
+    if results["diskhb"]:
+        for rule, text in row.goal.misses(results["diskhb"], results[CONTROL] or plain_control(0)).items():
             if failure := known.find(listed, rule, [f"row {row.name}"]):
                 verdict["known"].append({"text": text, "failure": failure})
                 continue

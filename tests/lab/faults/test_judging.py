@@ -74,6 +74,10 @@ class ExitCode(unittest.TestCase):
 
     def test_a_row_without_its_control_fails(self):
         self.assertEqual(self.code("cut", control=None), 1)
+        self.assertEqual(self.code("cut", control=None, lost_quorum=["n3"]), law.EXIT_CODE)
+
+    def test_the_control_excuses_no_longer_stale_quorum_than_its_own(self):
+        self.assertEqual([self.code("cut", control={**CONTROL, "stale_quorum_s": 3}, stale_quorum_s=each) for each in (3, 4)], [0, law.EXIT_CODE])
 
 
 class Goals(unittest.TestCase):

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from measure import lab_options, measure
 from quorum_scenario import detection_ms
-from rows import BREACHES, ROWS
+from rows import BREACHES, ROWS, plain_control
 from scenario import SOAK, run
 
 # How long the fault must last to show its harm, and the cause.
@@ -22,7 +22,7 @@ def check_row(lab, report):
     result = measure(lab, report, row, 60 if SOAK else seconds)
     for key, value in result.items():
         report.measured(key, value)
-    control = {"standstill_s": detection_ms(lab) / 1000, "lost_quorum": [], "stale_quorum_s": 0}
+    control = plain_control(detection_ms(lab) / 1000)
     for rule, text in replace(row.goal, median_ms=None).misses(result, control).items():
         (report.check_law if rule in BREACHES else report.check)(False, text)
     if row.goal.median_ms:  # a promised time, which the speed of the machine affects

@@ -25,7 +25,8 @@ from stream import Stream
 RATE = 500
 SIZE = 1024
 AROUND_S = 2
-FAULTS = ("cpg_lost", "cpg_duplicated", "cpg_reordered", "cpg_corrupt")
+DAMAGE = ("cpg_duplicated", "cpg_reordered", "cpg_corrupt")
+FAULTS = ("cpg_lost", *DAMAGE)
 
 
 class DefaultSites(Sites):
@@ -217,7 +218,7 @@ def column(result):
         "longest pause of the others": f"{result['others_pause_ms'] / 1000:.1f} s",
         "deliveries, of those due": f"{result['cpg_delivered']} of {result['cpg_expected']}",
         "missed": result["cpg_lost"],
-        "doubled, out of order, damaged": ", ".join(str(result[key]) for key in FAULTS[1:]),
+        "doubled, out of order, damaged": ", ".join(str(result[key]) for key in DAMAGE),
     }
 
 
@@ -253,7 +254,14 @@ def main():
     parser.add_argument("--nodes", type=int, choices=range(2, 9), metavar="2..8",
                         help="3 if not given, 4 with --two-sites")
     parser.add_argument("--seconds", type=int, default=15, help="how long the port is cut")
+    parser.add_argument("--only-options", action="store_true", help=argparse.SUPPRESS)  # before the build
     options = parser.parse_args()
+    if options.seconds < 0:
+        parser.error(f"--seconds {options.seconds} is no time; 15 is enough for Corosync to give a node up")
+    if options.json and (os.path.isdir(options.json) or not os.path.isdir(os.path.dirname(options.json) or ".")):
+        parser.error(f"--json {options.json} cannot be written; name a file in a folder that exists")
+    if options.only_options:
+        return
     options.nodes = options.nodes or (4 if options.two_sites else 3)
     screen = Screen()
     try:
@@ -267,10 +275,11 @@ def main():
         with open(options.json, "w", encoding="utf-8") as file:
             json.dump(result, file, indent=2)
             file.write("\n")
-    faults = {key: result[key] for key in (*FAULTS, "quorum_losses") if result[key]}
-    if faults and not result["membership_changes"]:
-        sys.exit(law.announce(f"within one membership: {faults}"))
+    forbidden = DAMAGE if result["membership_changes"] else (*FAULTS, "quorum_losses")
+    if faults := {key: result[key] for key in forbidden if result[key]}:
+        sys.exit(law.announce(f"with diskhb: {faults}"))
     sys.exit(0 if good else 1)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 PATH = pathlib.Path(__file__).resolve().parents[1] / "known_failures.toml"
 MARK = "KNOWN FAILURE: "
-# Damage, lost messages and two votes are not among these, so no entry can cover them.
+# Damage, lost messages and two grants are not among these, so no entry can cover them.
 LISTABLE = ("lost quorum", "no quorum", "stale quorum", "standstill", "slow delivery", "new membership", "thrown out")
 
 
@@ -47,9 +47,13 @@ def entries(path=PATH):
     return listed
 
 
-def failures(path=PATH):
-    """A Failure for each rule and each act of each entry."""
-    return [Failure(rule, act, entry["cause"]) for entry in entries(path) for rule in entry["rules"] for act in entry["acts"]]
+def failures(path=PATH, acts=None):
+    """A Failure for each rule and each act of each entry. `acts`, if given, are all that exist."""
+    listed = [Failure(rule, act, entry["cause"]) for entry in entries(path) for rule in entry["rules"] for act in entry["acts"]]
+    for each in listed:
+        if acts is not None and each.act not in acts:
+            raise ValueError(f"{path}: there is no act '{each.act}'; the head of the file says which there are")
+    return listed
 
 
 def find(listed, rule, acts):

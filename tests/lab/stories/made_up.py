@@ -15,7 +15,7 @@ def fault(part, node, how="down", name=None, since=100, until=OPEN):
 
 def record(faults=(), later=None, events=(), **shape):
     """Three nodes that were whole until the states in `later`."""
-    return {"now": NOW, "acts": [{"act": 0, "from": 10}, {"act": 1, "from": 90}],
+    return {"now": NOW, "acts": [{"act": 0, "from": 10, "faults_from": 10}, {"act": 1, "from": 90, "faults_from": 100}],
             "detection_s": 6.6, "recovery_s": 21, "faults": list(faults), "events": list(events), "books": [], "exits": [], "left": [],
             "shapes": [{"from": -OPEN, "nodes": [1, 2, 3], "networks": 1, "rings": ["ring0"], "disk": [], "mode": "last-man-standing",
                         "two_node": False, "avoid": False, "old": [], **shape}],

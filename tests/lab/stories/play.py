@@ -12,6 +12,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import traceback
 
 import admin_events
 import network_events
@@ -37,14 +38,18 @@ class GivenUp(Exception):
 
 
 def entry_of(record, violation, at):
-    """A violation as result.json has it."""
-    return {**violation._asdict(), "at": at, "act": rules.act_at(record, at), "text": f"at {at:.1f} s, {violation.text}"}
+    """A violation as result.json has it. `after_s` counts from the faults of its act, so that a control can be compared."""
+    act = next((act for act in reversed(record["acts"]) if act["from"] <= at), {"act": None, "faults_from": 0})
+    return {**violation._asdict(), "at": at, "act": act["act"], "after_s": at - act["faults_from"], "text": f"at {at:.1f} s, {violation.text}"}
 
 
 def without_quorum(record):
-    """[act, node] for each node that lacked quorum in an act."""
-    ends = [act["from"] for act in record["acts"][1:]] + [record["now"]]
-    return [[act["act"], node] for act, end in zip(record["acts"], ends) for node in rules.without_quorum(record, act["from"], end)]
+    """[act, node, from, to] for each time without quorum, counted like `after_s`. Two clusters do not notice a fault
+    at the same instant, so each time is widened by Corosync's detection."""
+    ends, slack_s = [act["from"] for act in record["acts"][1:]] + [OPEN], record["detection_s"]
+    return [[act["act"], node, since - act["faults_from"] - slack_s, until - act["faults_from"] + slack_s]
+            for act, end in zip(record["acts"], ends) for node, since, until in rules.without_quorum(record)
+            if since < end and until > act["from"]]
 
 
 class Player:
@@ -56,6 +61,7 @@ class Player:
         self.rests = {}  # for how long the faults of each act stood; in a control, they stand no shorter
         self.overload = Overload(stage)
         self.act = 0
+        self.is_complete = True
         self.is_calm = False
 
     def violated(self, found):
@@ -147,6 +153,7 @@ class Player:
         faults = [scene for scene in scenes if not scene.task]
         if not faults:
             return
+        self.record.data["acts"][-1]["faults_from"] = self.record.now()
         self.stage.renew_streams()
         ending = [scene for scene in self.scenes if scene.task and scene.event.get("last_act", OPEN) < self.act]
         for scene in ending:
@@ -172,7 +179,7 @@ class Player:
         await self.repair()
         await self.wait_for_knet()
         for self.act in sorted({scene["act"] for scene in self.scenes}):
-            self.record.data["acts"].append({"act": self.act, "from": self.record.now()})
+            self.record.data["acts"].append({"act": self.act, "from": self.record.now(), "faults_from": self.record.now()})
             await self.play_act([scene for scene in self.scenes if scene["act"] == self.act])
         await self.repair()
 
@@ -185,6 +192,9 @@ class Player:
             self.violated([rules.Violation(rules.RECOVERY, str(refusal))])
         except GivenUp:
             pass
+        except Exception:  # a failure of the lab must not hide what came before it
+            traceback.print_exc()
+            self.is_complete = False
         self.violated(rules.throughout(self.record.read()))
 
 
@@ -220,7 +230,8 @@ def play(story, folder, is_control=False, daemons=""):
     left = [*marked_pids(lab.dir), *filter(os.path.exists, [lab.dir]), *(host_state() - before)]
     player.violated(rules.Violation(rules.LEFT_BEHIND, f"on the host: {each}") for each in left)
     return {"is_sealed": lab.is_sealed, "violations": player.violations, "seconds": round(stage.record.now(), 1), "waits": player.waits, "rests": player.rests,
-            "without_quorum": without_quorum(stage.record.data), "seen": [event["kind"] for event in stage.record.data["events"] if event["seen"]]}
+            "is_complete": player.is_complete, "without_quorum": without_quorum(stage.record.data),
+            "seen": [event["kind"] for event in stage.record.data["events"] if event["seen"]]}
 
 
 def main():

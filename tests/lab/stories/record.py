@@ -2,7 +2,7 @@
 """What happened in a story, as plain data for rules.py. Times are seconds since the lab began.
 
 now         when the record was last read
-acts        when each act began
+acts        when each act began, and when its faults did, after the planned work
 shapes      the cluster, from each change on
 events      the story's events, with `from`, `to`, and whether their effect was `seen`
 faults      a `part` (network, volume, a program, clock; knet: its links began anew) was down, shaky or frozen

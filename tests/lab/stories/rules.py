@@ -41,6 +41,7 @@ class Violation(NamedTuple):
     nodes: tuple = ()  # those that suffer it
     at: float | None = None  # None: now
     acts: tuple = ()
+    size: float = 0  # seconds or messages
 
 
 def those(conditions):
@@ -227,7 +228,7 @@ def stale_quorum(record):
                 acts = those({NO_DAEMON: facts.of("diskhb-quorumd", node), SLOW: facts.is_slow("disk"),
                               PARTIAL: any(map(facts.is_partial, facts.sides())), FAULTY: facts.uses_faulty_network()})
                 text = f"n{node} stays quorate for {end - begin:.1f} s beside n{other}, {syncing_s:.1f} s of it in a sync phase"
-                yield Violation(TWO_VOTES, text, STALE_QUORUM, (node,), begin, acts if is_waiting else ())
+                yield Violation(TWO_VOTES, text, STALE_QUORUM, (node,), begin, acts if is_waiting else (), excess_s)
 
 
 def messages(record):
@@ -236,7 +237,7 @@ def messages(record):
         for kind, keys in ((DAMAGE, ("duplicated", "reordered", "corrupt")), (LOST_MESSAGES, ("lost",))):
             if wrong := {key: book[key] for key in keys if book[key]}:
                 ends = book["sender"], book["receiver"]
-                yield Violation(MESSAGES, f"from n{ends[0]} to n{ends[1]}: {wrong}", kind, ends, book["at"])
+                yield Violation(MESSAGES, f"from n{ends[0]} to n{ends[1]}: {wrong}", kind, ends, book["at"], size=sum(wrong.values()))
 
 
 def changes(record):
@@ -271,36 +272,42 @@ def has_lost_a_tie(record, node, at):
 
 def acts_before_loss(facts, node):
     """What has come before a node's loss of the disk's vote. One lasting fault of another node is none of ACTS."""
-    events = [event for event in facts.events() if event["kind"] not in ("slew", "set-up")]
+    events = [event for event in facts.events() if event["kind"] not in ("slew", "set-up") and not event["kind"].endswith("-watch")]
     is_passing = any(event["to"] < facts.until or event.get("form") == "pair" for event in events)
     return those({SLOW: facts.is_slow("disk"), CANNOT_VOTE: events and not facts.can_vote(node), SEVERAL: len(events) > 1,
                   PASSING: is_passing or any(fault["how"] == "shaky" for fault in facts.faults)})
 
 
 def lost_quorum(record):
-    """A node that would keep its quorum without diskhb does not lose it for a moment."""
+    """A node of a majority, or the one of two that goes on, does not lose its quorum for a moment."""
     for node, before, state, began in changes(record):
         if not before["quorate"] or state["quorate"]:
             continue
         facts = Facts(record, began - stated_s(record), state["at"])
         if facts.is_majority(state["members"]) or len(facts.nodes) == 2 and not has_lost_a_tie(record, node, state["at"]):
             acts = acts_before_loss(facts, node) if facts.shape["disk"] else ()
+            is_excused = limit("c227ce85: vote", facts.shape["old"] and facts.shape["disk"] and facts.faults)
         elif Facts(record, began - 2 * steady_s(record), state["at"]).is_in_sound_majority(node):
             acts = those({FAULTY: facts.uses_faulty_network()})
-            if limit("no relay", any(map(facts.is_partial, facts.sides()))):
-                continue
+            is_excused = limit("no relay", any(map(facts.is_partial, facts.sides()))) or may_lack_ring(facts)
         else:
             continue
-        if not limit("c227ce85: vote", facts.shape["old"]):
+        if not is_excused:
             yield Violation(NEVER_WORSE, f"n{node} has lost its quorum in {state['members']}", LOST_QUORUM, (node,), state["at"], acts)
 
 
-def without_quorum(record, since, until):
-    """The nodes that lost their quorum in this time, or never had it there. A control shares these losses."""
-    facts = Facts(record, since, until)
-    losers = {node for node, before, state, _ in changes(record)
-              if since <= state["at"] < until and before["quorate"] and not state["quorate"]}
-    return sorted(losers | {node for node in facts.nodes if not any(state["quorate"] for state in facts.states(node))})
+def without_quorum(record):
+    """Yields (node, from, to) for each time in which a running Corosync had no quorum."""
+    for node, states in record["states"].items():
+        for state, until in zip(states, [each["at"] for each in states[1:]] + [record["now"]]):
+            if state["members"] and not state["quorate"]:
+                yield int(node), state["at"], until
+
+
+def may_lack_ring(facts):
+    pairs = list(combinations(facts.live, 2))
+    return limit("c227ce85: ring", facts.shape["old"] and any(facts.network(*pair) != "ok" for pair in pairs)
+                 and not all(facts.is_joined(*pair) for pair in pairs))
 
 
 def may_lack_vote(facts):
@@ -343,9 +350,7 @@ def one_goes_on(facts, is_clean):
 
 def never_worse(facts):
     """The nodes that would be quorate without diskhb are quorate, in a steady membership."""
-    pairs = list(combinations(facts.live, 2))
-    if limit("c227ce85: ring", facts.shape["old"] and any(facts.network(*pair) != "ok" for pair in pairs)
-             and not all(facts.is_joined(*pair) for pair in pairs)):
+    if may_lack_ring(facts):
         return
     for side in facts.sides():
         if not limit("no relay", facts.is_partial(side)):
@@ -436,8 +441,3 @@ def throughout(record):
     """The rules for every moment of the story."""
     found = [each for rule in (two_votes, stale_quorum, messages, lost_members, lost_quorum, exits) for each in rule(record)]
     return found + [Violation(LEFT_BEHIND, text) for text in record["left"]]
-
-
-def act_at(record, at):
-    """The act to which a moment belongs; None before the first."""
-    return next((act["act"] for act in reversed(record["acts"]) if act["from"] <= at), None)

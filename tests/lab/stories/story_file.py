@@ -24,7 +24,8 @@ def list_of(item, least=0):
 NUMBER = "a number from 0", lambda value: type(value) in (int, float) and 0 <= value < math.inf
 FLAG = one_of(True, False)
 TABLE = "an object", lambda value: isinstance(value, dict)
-STORY = {"seed": ("a whole number", lambda value: type(value) is int), "cluster": TABLE, "long_acts": list_of(whole(0)), "events": list_of(TABLE)}
+STORY = {"seed": ("a whole number", lambda value: type(value) is int), "cluster": TABLE, "long_acts": list_of(whole(0)), "events": list_of(TABLE, 1)}
+RESTS = "an object of seconds", lambda value: isinstance(value, dict) and all(map(NUMBER[1], value.values()))
 CLUSTER = {"nodes": whole(2, NODES_MAX), "networks": whole(1, 2), "rings": list_of(one_of(*VOLUMES[:2]), 1), "disk": list_of(one_of(*VOLUMES)),
            "remote": list_of(one_of(*VOLUMES)), "mode": one_of("last-man-standing", "tie-breaker"), "old": list_of(whole(1, NODES_MAX)),
            "rounds": whole(1), **dict.fromkeys(("sealed", "peers", "avoid", "heavy", "bare", "installed"), FLAG)}
@@ -56,14 +57,17 @@ def story_of(text):
     """Raises ValueError, which names the first wrong member."""
     story = json.loads(text)
     require("the file", {"story": story}, {"story": TABLE})
-    require("the story", story, STORY)
+    require("the story", {"rests": {}, **story}, {**STORY, "rests": RESTS})
     story["cluster"].setdefault("installed", False)  # files of 0.2.0 lack it
     require("the cluster", story["cluster"], CLUSTER)
+    if unknown := sorted(story["cluster"].keys() - CLUSTER.keys()):
+        raise ValueError(f"the cluster has no member '{unknown[0]}'; it has {', '.join(CLUSTER)}")
     if story["cluster"]["installed"]:
+        require("the first event of an installed cluster", story["events"][0], {"kind": one_of("set-up")})
         require("an installed cluster", story["cluster"], {"bare": one_of(True), "avoid": one_of(False), "old": one_of([])})
     kinds = [kind for kind in KINDS if kind != "new-node" or not story["cluster"]["installed"]]
     nodes = story["cluster"]["nodes"] + sum(event.get("kind") == "new-node" for event in story["events"])
     for number, event in enumerate(story["events"], 1):
-        require(f"event {number}", event, {"kind": one_of(*kinds)})
+        require(f"event {number}", {"at": 0, **event}, {"kind": one_of(*kinds), "at": NUMBER})
         require(f"event {number}", event, fields_of(event, story["cluster"], nodes))
     return story

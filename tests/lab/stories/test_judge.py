@@ -20,10 +20,10 @@ import law
 import rules
 import story
 from lab import SOURCE
-from made_up import APART, CUT, DEATH, GAP, NO_RING, fault, record, stale, state
+from made_up import APART, CUT, DEATH, GAP, NO_QUORUM, NO_RING, NOW, fault, record, stale, state
 from play import entry_of, without_quorum
 from record import WRONG
-from rows import ROWS
+from rows import ROWS, TWO_QUORATE
 from trial import RUN, Trials
 
 
@@ -35,18 +35,24 @@ def gap(*events):
     return record([fault("corosync", 1)], GAP, events, disk=["disk0"])
 
 
+def stale_for(seconds):
+    return record([CUT, NO_RING], stale(seconds), disk=["disk0"])
+
+
+GRANTS = record([CUT, NO_RING], {**APART, 1: [state(107, [1]), state(107.01, [1], False)]}, disk=["disk0"])
 # What the cluster and its control have recorded.
 CASES = {"a majority loses quorum": (gap(DEATH), record()),
          "damage beside an unrelated loss": (wrong_messages(12, 1, corrupt=500), wrong_messages(95, 3, lost=1)),
-         "quorate in a sync phase for 30 s": (record([CUT, NO_RING], stale(30), disk=["disk0"]), record([CUT], APART, rings=[]))}
+         "quorate in a sync phase for 30 s": (stale_for(30), record([CUT], APART, rings=[]))}
 
 
 def exit_code(ours, control, listed, overload=None):
     def play(_trials, _story, _folder, *options):
         made = control if "--control" in options else ours
         return made and json.loads(json.dumps({
-            "violations": [{**entry_of(made, each, each.at), "overload": overload} for each in rules.throughout(made)],
-            "without_quorum": without_quorum(made), "rests": {}, "seen": [], "seconds": 0}))
+            "violations": [{**entry_of(made, each, each.at or NOW), "overload": overload}
+                           for each in rules.throughout(made) + rules.at_rest(made, NOW)],
+            "without_quorum": without_quorum(made), "is_complete": "broken" not in made, "rests": {}, "seen": [], "seconds": 0}))
     arguments = argparse.Namespace(daemons="", known=listed, jobs=1, minutes=None, shrink=False, json=False)
     with tempfile.TemporaryDirectory() as folder, mock.patch.object(Trials, "play", play), mock.patch("campaign.LOGS", folder):
         return campaign.run(iter([story.draw(0)]), arguments)
@@ -77,20 +83,36 @@ class Judge(unittest.TestCase):
             self.expect(law.EXIT_CODE, ours, control)
 
     def test_the_control_excuses_neither_damage_nor_two_grants(self):
-        grants = record([CUT, NO_RING], {**APART, 1: [state(107, [1]), state(107.01, [1], False)]}, disk=["disk0"])
-        for made in grants, *(wrong_messages(12, 1, lost=1, **{key: 1}) for key in ("corrupt", "duplicated", "reordered")):
+        for made in GRANTS, *(wrong_messages(12, 1, lost=1, **{key: 1}) for key in ("corrupt", "duplicated", "reordered")):
             self.expect(law.EXIT_CODE, made, made)
 
-    def test_a_loss_of_quorum_is_shared_only_by_the_same_nodes_in_the_same_act(self):
+    def test_a_loss_of_quorum_is_shared_only_by_the_same_nodes_at_that_time(self):
         def control(at, *nodes):
             return record(later={node: [state(at, [node], False), state(at + 1, [1, 2, 3])] for node in nodes})
         self.expect(0, gap(DEATH), control(107, 2, 3))
         self.expect(law.EXIT_CODE, gap(DEATH), control(107, 2))
         self.expect(law.EXIT_CODE, gap(DEATH), control(20, 2, 3))
+        self.expect(law.EXIT_CODE, gap(DEATH), control(130, 2, 3))
 
     def test_an_overload_explains_only_a_time_and_still_fails(self):
-        self.expect(law.EXIT_CODE, *CASES["a majority loses quorum"], overload="a stall")
-        self.expect(1, *CASES["quorate in a sync phase for 30 s"], overload="a stall")
+        never = record([fault("corosync", 1)], disk=["disk0"]) | {"states": {str(node): states for node, states in NO_QUORUM.items()}}
+        for made in gap(DEATH), never, stale_for(30), GRANTS, wrong_messages(12, 1, lost=1), wrong_messages(12, 1, corrupt=1):
+            self.expect(law.EXIT_CODE, made, record(), overload="a stall")
+        self.expect(1, stale_for(3), record(), overload="a stall")
+
+    def test_a_little_in_the_control_does_not_excuse_much(self):
+        self.expect(0, stale_for(4), stale_for(3))
+        self.expect(law.EXIT_CODE, stale_for(80), stale_for(3))
+        self.expect(law.EXIT_CODE, wrong_messages(12, 1, lost=5000), wrong_messages(12, 1, lost=1))
+
+    def test_a_violation_that_is_no_breach_fails(self):
+        self.expect(1, record([CUT], APART), record([CUT], APART, rings=[]))
+
+    def test_a_lab_that_breaks_fails_and_hides_no_breach(self):
+        self.expect(1, None, None)
+        self.expect(1, record() | {"broken": True}, None)
+        self.expect(1, gap(DEATH, DEATH), None, [known.Failure(rules.LOST_QUORUM, rules.SEVERAL, "a cause")])
+        self.expect(law.EXIT_CODE, GRANTS | {"broken": True}, None)
 
     def test_a_known_failure_is_printed_and_covers_only_its_rule_and_its_act(self):
         listed = [known.Failure(rules.LOST_QUORUM, rules.SEVERAL, "a cause")]
@@ -105,13 +127,14 @@ class KnownFailures(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             path = pathlib.Path(folder, "known.toml")
             path.write_text(text)
-            return known.failures(path)
+            return known.failures(path, ["a"])
 
     def test_each_listed_act_exists(self):
-        self.assertLessEqual({each.act for each in known.failures()}, {*rules.ACTS, *(f"row {name}" for name in ROWS)})
+        known.failures(acts=[*rules.ACTS, *(f"row {name}" for name in ROWS)])
+        self.assertRaisesRegex(ValueError, "no act 'b'", self.read, '[[failure]]\nrules = ["standstill"]\nacts = ["b"]\ncause = "c"')
 
     def test_damage_and_two_grants_cannot_be_listed(self):
-        for rule in rules.DAMAGE, rules.LOST_MESSAGES, rules.TWO_GRANTS, rules.TWO_VOTES, rules.MESSAGES:
+        for rule in rules.DAMAGE, rules.LOST_MESSAGES, rules.TWO_GRANTS, rules.TWO_VOTES, rules.MESSAGES, TWO_QUORATE:
             self.assertRaisesRegex(ValueError, f"lists '{rule}'", self.read, f'[[failure]]\nrules = ["{rule}"]\nacts = ["a"]\ncause = "c"')
 
     def test_an_entry_needs_rule_act_and_cause(self):

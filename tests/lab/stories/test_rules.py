@@ -92,6 +92,24 @@ class Rules(unittest.TestCase):
         for until, is_late in ((136, False), (130, True)):
             self.check([], [rules.TWO_VOTES] * is_late, [CUT, NO_RING, fault("corosync", 1, "frozen", until=until)], stale(30))
 
+    def test_a_sync_phase_excuses_only_nodes_that_enter_one_membership(self):
+        for next_ring, is_late in (("[1]", False), ("other", True)):
+            waiting = [state(107, [2, 3], syncing=True, next_ring=next_ring), state(117, [2, 3])]
+            self.check([], [rules.TWO_VOTES] * is_late, [CUT, NO_RING], {**stale(10), 2: waiting, 3: waiting}, disk=["disk0"])
+
+    def test_an_old_node_excuses_only_what_its_quorum_daemon_causes(self):
+        for seconds, is_late in ((20, False), (30, True)):
+            self.check([], [rules.TWO_VOTES] * is_late, [CUT, NO_RING], stale(seconds), disk=["disk0"], old=[1])
+        self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], GAP, [DEATH], old=[1])
+
+    def test_no_act_is_named_that_cannot_be_the_cause(self):
+        self.check([rules.NEVER_WORSE], [rules.NEVER_WORSE], [fault("corosync", 1)], NO_QUORUM, [DEATH])
+        self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], GAP, [DEATH, {**DEATH, "kind": "restart-watch", "to": 101}], disk=["disk0"])
+
+    def test_two_memberships_are_found_if_they_overlap_or_need_no_disk(self):
+        for members, disk in (([1, 2], ["disk0"]), ([1], [])):
+            self.check([], [rules.TWO_VOTES], [CUT, NO_RING], {**APART, 1: [state(107, members), state(107.01, [1], False)]}, disk=disk)
+
     def test_two_votes_for_a_moment_are_found(self):
         both = {**APART, 1: [state(107, [1]), state(107.01, [1], False)]}
         self.check([], [rules.TWO_VOTES], [CUT, NO_RING], both, disk=["disk0"])
@@ -145,6 +163,11 @@ class Seeds(unittest.TestCase):
                     if name != "installed":
                         self.assertRaisesRegex(ValueError, "is missing", story_of, json.dumps(drawn))
                     part[name] = value
+
+    def test_a_story_that_would_not_be_played_as_installed_is_refused(self):
+        text = json.dumps(story.draw(0))
+        self.assertRaisesRegex(ValueError, "no member 'instaled'", story_of, text.replace("installed", "instaled"))
+        self.assertRaisesRegex(ValueError, "first event", story_of, text.replace("set-up", "removal"))
 
     def test_half_of_the_stories_begin_with_the_set_up_of_the_readme(self):
         installed = [drawn for drawn in map(story.draw, range(100)) if drawn["cluster"]["installed"]]

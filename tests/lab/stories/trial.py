@@ -19,15 +19,18 @@ LAW = (rules.TWO_VOTES, rules.MESSAGES, rules.NEVER_WORSE)
 SUSPICIONS = (rules.STALE_QUORUM, rules.LOST_MESSAGES, rules.LOST_QUORUM, rules.NO_QUORUM, rules.STANDSTILL, rules.THROWN_OUT)
 # The kinds within LAW that are times, which no cluster keeps on an overloaded machine.
 TIMES = (rules.STALE_QUORUM, rules.STANDSTILL)
+OVERLOAD_MOST_S = 10
 
 
 def is_shared(violation, control):
-    """Whether the same nodes of the control suffer the same kind of violation in the same act."""
+    """Whether the same nodes of the control suffer the same kind of violation in the same act, and about as much."""
     if violation["kind"] not in SUSPICIONS:
         return False
     if violation["kind"] == rules.LOST_QUORUM:
-        return [violation["act"], *violation["nodes"]] in control["without_quorum"]
-    return any(all(each[key] == violation[key] for key in ("kind", "act", "nodes")) for each in control["violations"])
+        return any(act == violation["act"] and [node] == violation["nodes"] and since <= violation["after_s"] <= until
+                   for act, node, since, until in control["without_quorum"])
+    return any(all(each[key] == violation[key] for key in ("kind", "act", "nodes")) and violation["size"] <= 2 * each["size"]
+               for each in control["violations"])
 
 
 def unexplained(violations):
@@ -36,12 +39,14 @@ def unexplained(violations):
 
 
 def is_breach(violation):
-    return violation["rule"] in LAW and not (violation["overload"] and violation["kind"] in TIMES)
+    return violation["rule"] in LAW and not (violation["overload"] and violation["kind"] in TIMES and violation["size"] <= OVERLOAD_MOST_S)
 
 
-def verdict_of(violations):
+def verdict_of(violations, is_complete):
     if ours := unexplained(violations):
         return OVERLOADED if all(each["overload"] and not is_breach(each) for each in ours) else VIOLATED
+    if not is_complete:
+        return BROKEN
     return KNOWN if any(each["known"] for each in violations) else OWN
 
 
@@ -79,26 +84,28 @@ class Trials:
         if result is None:
             return {"seed": story["seed"], "verdict": BROKEN, "violations": [], "seen": [], "seconds": 0, "folder": str(folder)}
         violations = result["violations"]
-        if not violations:
+        if not violations and result["is_complete"]:
             shutil.rmtree(folder)
             return {"seed": story["seed"], "verdict": PASSED, **result}
-        control = None
+        control, is_complete = None, result["is_complete"]
         if any(each["kind"] in SUSPICIONS for each in violations):
             control = self.play({**story, "rests": result["rests"]}, folder / "control", "--control")
+            is_complete = is_complete and control is not None and control["is_complete"]
         for each in violations:
             each["in_control"] = control is not None and is_shared(each, control)
             each["known"] = None if each["in_control"] else known.find(self.listed, each["kind"], each["acts"])
-        outcome = {"seed": story["seed"], "verdict": verdict_of(violations), **result, "folder": str(folder)}
+        outcome = {"seed": story["seed"], "verdict": verdict_of(violations, is_complete), **result, "folder": str(folder)}
         (folder / "result.json").write_text(json.dumps(outcome, indent=1))
         return outcome
 
     def shrink(self, story, outcome, folder, jobs, say):
         """Drops events while the story still violates the same rule; the shortest one is left in folder/shrunk."""
         rule = unexplained(outcome["violations"])[0]["rule"]
+        kept = story["events"][:1] if story["cluster"]["installed"] else []  # its set-up
 
         def fails(numbered):
             place = folder / f"try-{numbered[0]}"
-            found = self.judge({**story, "events": numbered[1]}, place)
+            found = self.judge({**story, "events": kept + numbered[1]}, place)
             return found["verdict"] == VIOLATED and any(each["rule"] == rule for each in unexplained(found["violations"])) and place
 
         def first_failing(candidates):
@@ -112,7 +119,7 @@ class Trials:
             for number in range(len(candidates)):
                 shutil.rmtree(folder / f"try-{number}", ignore_errors=True)
             return found and found[0]
-        return {**story, "events": shrunk(story["events"], first_failing, jobs)}
+        return {**story, "events": kept + shrunk(story["events"][len(kept):], first_failing, jobs)}
 
 
 def shrunk(events, first_failing, jobs):
