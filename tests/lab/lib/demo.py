@@ -22,7 +22,7 @@ from sites import Sites
 from stalls import StallWatch
 from stream import Stream
 
-RATE = 500
+RATE = 100  # all nodes share the processors: a heavier load would show their speed, not the cut
 SIZE = 1024
 AROUND_S = 2
 DAMAGE = ("cpg_duplicated", "cpg_reordered", "cpg_corrupt")
