@@ -364,13 +364,13 @@ set(quick
     # Always one.
     quorum_change_refusals
     # Never worse off than without diskhb.
-    faults_installed story_92 setup_refusals setup_interrupted refused_requests
+    story_92 setup_refusals setup_interrupted refused_requests
     # No message lost, doubled, reordered or damaged.
     cuts_3_nodes node_death
     # No write outside a node's own blocks.
     volume_replaced daemon io_errors
     # Nothing is accepted from a writer without the key.
-    seal_packets seal_votes
+    seal_votes
     # The lab can see a breach, and cleans up.
     quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules stories_judge
     stories_planted_apply cleanup)
@@ -378,7 +378,7 @@ set(quick
 set(slow
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
     quorum_survivors_3 ${half_broken} story_4 story_29 story_39 faults_stutter faults_loss-30 faults_large
-    guest channel setup_pcs pacemaker_drill)
+    faults_installed guest channel seal_packets setup_pcs pacemaker_drill)
 foreach(label quick slow)
     list(TRANSFORM ${label} PREPEND lab.)
     set_property(TEST ${${label}} APPEND PROPERTY LABELS ${label})
