@@ -152,9 +152,10 @@ setup_plan plan_removal(const plan_facts& input) {
                  input.record.has_value(), version_of(planned)};
     const auto guard = reloads && has_config ? precondition::independent : precondition::none;
 
-    auto write = writes && reloads
-                     ? std::vector<setup_action>{{{}, false, input.conf.path, plan.new_conf}}
-                     : std::vector<setup_action>();
+    std::vector<setup_action> write;
+    if (writes && reloads) {
+        write.push_back({{}, false, input.conf.path, plan.new_conf});
+    }
     std::ranges::copy(reloads ? push : std::vector<setup_action>(), std::back_inserter(write));
     plan.undo = write;
     if (writes && reloads) {
