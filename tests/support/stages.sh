@@ -31,7 +31,4 @@ sanitized() {
     tests/build "$1" "${@:3}" && run_tests "$1" --label "$2" --exclude "_deterministic_${left_out:+|$left_out}"
 }
 
-# The unit tests that start threads, those of the engine among them.
-threads_sanitized() { left_out='^single_threaded_tests$' sanitized tsan unit unit_tests; }
-
 finish() { exit "$failed"; }

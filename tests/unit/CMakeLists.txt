@@ -64,6 +64,9 @@ foreach(source ${single_threaded})
         message(FATAL_ERROR "tests/unit/${source} uses threads: take it out of single_threaded")
     endif()
 endforeach()
+set(threaded_engine
+    engine/node_sites_test.cpp engine/node_test.cpp engine/receive_queue_test.cpp
+    engine/receiver_test.cpp engine/send_queue_test.cpp)
 set(threaded
     base/realtime_thread_test.cpp
     channel/channel_test.cpp channel/greeting_test.cpp
@@ -74,8 +77,7 @@ set(threaded
     corosync/corosync_library_test.cpp
     host/child_process_test.cpp host/service_account_test.cpp daemon/startup_wait_test.cpp
     device/block_device_test.cpp device/io_error_test.cpp device/volume_test.cpp
-    engine/node_sites_test.cpp engine/node_test.cpp engine/receive_queue_test.cpp
-    engine/receiver_test.cpp engine/send_queue_test.cpp
+    ${threaded_engine}
     log/beat_log_test.cpp
     net/datagram_inbox_test.cpp net/netlink_thread_test.cpp
     quorumd/heuristics_test.cpp
@@ -138,6 +140,17 @@ if(DISKHB_SANITIZE)
     set_tests_properties(single_threaded_tests PROPERTIES ${properties} TIMEOUT 1800)
 else()
     gtest_discover_tests(single_threaded_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+endif()
+
+# The engine's part of unit_tests, for which ThreadSanitizer needs half of the build.
+if(DISKHB_SANITIZE MATCHES "thread")
+    add_executable(engine_tests ${threaded_engine})
+    set_target_properties(engine_tests PROPERTIES UNITY_BUILD OFF)
+    target_link_libraries(engine_tests PRIVATE diskhb_test_support diskhb_tools GTest::gmock GTest::gtest_main)
+    use_headers(diskhb_test_headers engine_tests)
+    target_compile_options(engine_tests PRIVATE -Og -Wno-restrict)
+    gtest_discover_tests(engine_tests TEST_PREFIX engine. PROPERTIES ${DISKHB_COMPUTES} LABELS engine
+        ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
 endif()
 
 # A separate program, since a process that has read a key can no longer be traced or dumped.
