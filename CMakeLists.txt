@@ -148,6 +148,7 @@ if(DISKHB_LIBRARY_ONLY)
 endif()
 
 add_headers(diskhb_plugin_headers ${plugin_headers})
+optimize_less(-O1 diskhb_plugin_headers)  # GCC 14 shares no precompiled header between -O2 and less
 add_subdirectory(plugin)
 include(ha-configs/install-paths.cmake)
 add_subdirectory(resource-agents)

@@ -15,4 +15,4 @@ find_package(benchmark REQUIRED)
 add_executable(codec_bench codec_bench.cpp)
 target_link_libraries(codec_bench PRIVATE diskhb_internal benchmark::benchmark)
 
-use_headers(diskhb_plugin_headers channel_bench diskhb_bench)
+use_headers(diskhb_library_headers channel_bench diskhb_bench)

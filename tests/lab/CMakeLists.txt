@@ -63,7 +63,8 @@ use_headers(diskhb_plugin_headers always_yes channel_stream cmap_probe quorum_wa
 
 set_source_files_properties(programs/stream_message.cpp PROPERTIES COMPILE_OPTIONS -O2
     SKIP_PRECOMPILE_HEADERS ON)  # touches each byte
-optimize_less(-Og always_yes cmap_probe cpg_stream quorum_watch stop_program vote_probe)
+optimize_less(-Og always_yes cmap_probe cpg_stream quorum_watch stop_program vote_probe
+    diskhbd_with_test_feature diskhb-quorumd_with_test_feature)
 
 # add_lab_test(NAME TIMEOUT_S SCRIPT [ARGUMENT...])
 function(add_lab_test name timeout_s script)
