@@ -11,6 +11,10 @@ std::uint64_t understood_by(const feature_voice& node) noexcept {
     return node.program_version == 0 ? 0 : node.features;
 }
 
+std::uint64_t test_features() noexcept {
+    return has_test_feature() ? bit_of(node_feature::test) : 0;
+}
+
 }  // namespace
 
 // DISKHB_TEST_FEATURE is checked only here, so that the two builds for the upgrade tests differ in
@@ -25,11 +29,11 @@ bool has_test_feature() noexcept {
 
 std::uint64_t ring_features() noexcept {
     return bit_of(node_feature::set_datagrams) | bit_of(node_feature::daemon_messages) |
-           bit_of(node_feature::notes) | quorum_features();
+           bit_of(node_feature::notes) | test_features();
 }
 
 std::uint64_t quorum_features() noexcept {
-    return has_test_feature() ? bit_of(node_feature::test) : 0;
+    return bit_of(node_feature::succession) | test_features();
 }
 
 std::string feature_name(unsigned bit) {
@@ -40,6 +44,8 @@ std::string feature_name(unsigned bit) {
             return "daemon_messages";
         case node_feature::notes:
             return "notes";
+        case node_feature::succession:
+            return "succession";
         case node_feature::test:
             return "test";
     }

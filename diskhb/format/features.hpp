@@ -17,6 +17,7 @@ enum class node_feature : unsigned {
     set_datagrams = 0,    // the node reads frames of kind set_datagram
     daemon_messages = 1,  // the node reads frames of kind daemon_message
     notes = 2,            // the node reads the record `note`
+    succession = 3,       // the node keeps and obeys the record of the last quorum
     test = 63,            // known only to programs built with DISKHB_TEST_FEATURE
 };
 constexpr std::uint64_t bit_of(node_feature feature) noexcept {

@@ -41,7 +41,13 @@ constexpr std::size_t device_value_at = 264;
 constexpr std::size_t statement_at = 272;
 constexpr std::size_t extension_bytes_at = 304;
 constexpr std::size_t brief_take_at = 308;
-constexpr std::size_t reserved_at = 312;
+constexpr std::size_t record_epoch_at = 312;
+constexpr std::size_t record_sequence_at = 320;
+constexpr std::size_t heirs_at = 328;
+constexpr std::size_t was_quorate_at = 344;
+constexpr std::size_t resting_at = 346;
+constexpr std::size_t starting_at = 348;
+constexpr std::size_t reserved_at = 352;
 constexpr std::size_t echoes_at = quorum_fixed_bytes;
 static_assert(statement_at + node_statement_bytes == extension_bytes_at);
 static_assert(echoes_at + slots_max * quorum_echo_bytes + record_bytes(volume_set_bytes) +
@@ -82,7 +88,8 @@ bool within(std::span<const std::byte> block, std::size_t offset, std::uint16_t 
 bool enumerations_are_known(std::span<const std::byte> block) noexcept {
     return within(block, state_at, 1, 3) && within(block, heuristics_at, 0, 2) &&
            within(block, granting_at, 0, 4) && within(block, vote_at, 0, 2) &&
-           within(block, ready_at, 0, 1);
+           within(block, ready_at, 0, 1) && within(block, was_quorate_at, 0, 1) &&
+           within(block, resting_at, 0, 1);
 }
 
 bool grant_is_sound(const quorum_block& content, slot_index slot) noexcept {
@@ -102,6 +109,7 @@ bool is_sound(const quorum_block& content, const geometry& geometry, slot_index 
     return content.node_id != 0 && content.incarnation != 0 && content.sequence != 0 &&
            content.ring_members.fits(geometry.slots) &&
            content.value.members.fits(geometry.slots) &&
+           content.record.heirs.fits(geometry.slots) &&
            (content.joined.number == 0) == (content.joined.incarnation == 0) &&
            grant_is_sound(content, slot);
 }
@@ -115,7 +123,7 @@ constexpr std::uint32_t linger_ms_max = 3 * 24 * 3600 * 1000;
 bool numbers_are_in_range(const quorum_block& content) noexcept {
     return content.linger_ms <= linger_ms_max && content.joined.number <= ballot_number_max &&
            content.accepted <= ballot_number_max && content.value.epoch <= ballot_number_max &&
-           content.vote_epoch <= ballot_number_max;
+           content.vote_epoch <= ballot_number_max && content.record.epoch <= ballot_number_max;
 }
 
 std::array<std::byte, record_bytes(volume_set_bytes)> encode_volume_set(
@@ -205,6 +213,11 @@ void load_fields(quorum_block& content, std::span<const std::byte> block) noexce
     content.device = {load<std::uint64_t>(block, device_domain_at),
                       load<std::uint64_t>(block, device_value_at)};
     content.statement = load_statement(block, statement_at);
+    content.record = {load<std::uint64_t>(block, record_epoch_at),
+                      load<std::uint64_t>(block, record_sequence_at),
+                      load<std::uint16_t>(block, was_quorate_at) != 0, load_set(block, heirs_at)};
+    content.is_resting = load<std::uint16_t>(block, resting_at) != 0;
+    content.starting_ms = load<std::uint32_t>(block, starting_at);
 }
 
 void store_fields(std::span<std::byte> block, const quorum_block& content) noexcept {
@@ -238,6 +251,12 @@ void store_fields(std::span<std::byte> block, const quorum_block& content) noexc
     store(block, device_domain_at, content.device.domain);
     store(block, device_value_at, content.device.value);
     store_statement(block, statement_at, content.statement);
+    store(block, record_epoch_at, content.record.epoch);
+    store(block, record_sequence_at, content.record.ring_sequence);
+    store_set(block, heirs_at, content.record.heirs);
+    store_enum(block, was_quorate_at, content.record.was_quorate);
+    store_enum(block, resting_at, content.is_resting);
+    store(block, starting_at, content.starting_ms);
     store_zeros(block, reserved_at, echoes_at - reserved_at);
 }
 

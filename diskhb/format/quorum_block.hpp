@@ -44,6 +44,13 @@ struct slot_set {
     unsigned count() const noexcept {
         return static_cast<unsigned>(std::popcount(words[0]) + std::popcount(words[1]));
     }
+    bool empty() const noexcept { return (words[0] | words[1]) == 0; }
+    slot_set operator&(const slot_set& other) const noexcept {
+        return {{words[0] & other.words[0], words[1] & other.words[1]}};
+    }
+    slot_set operator|(const slot_set& other) const noexcept {
+        return {{words[0] | other.words[0], words[1] | other.words[1]}};
+    }
     // Whether all slots in the set are below `slots`.
     bool fits(std::uint16_t slots) const noexcept;
     // The set without the slots that a volume with this number of slots does not have.
@@ -117,6 +124,16 @@ struct grant {
     bool operator==(const grant&) const = default;
 };
 
+// Which nodes had quorum last (doc/design/quorum.md, "Succession"). The first three fields order
+// the records.
+struct quorum_record {
+    std::uint64_t epoch = 0;
+    std::uint64_t ring_sequence = 0;
+    bool was_quorate = false;  // if not, the membership has only won a ballot so far
+    slot_set heirs;            // the next grant needs one of them; empty: it needs none
+    bool operator==(const quorum_record&) const = default;
+};
+
 // The newest block that a node has read from another node; all zero if it has read none.
 struct quorum_echo {
     std::uint64_t incarnation = 0;
@@ -132,8 +149,10 @@ inline constexpr std::size_t quorum_echo_bytes = 16;
 // sequence u64, 192 grant members (16 bytes), 208 renewal u64, 216 successor ring node u32, 220
 // linger_ms u32, 224 successor ring sequence u64, 232 vote epoch u64, 240 clock_ns u64, 248
 // granted_at_ns u64, 256 device domain u64, 264 device value u64, 272 node statement
-// (node_statement.hpp), 304 extension bytes u32, 308 brief_take_ms u32, 312 reserved (72 bytes),
-// 384 echoes (one per slot), then the extension (records, see extension.hpp) and zeros.
+// (node_statement.hpp), 304 extension bytes u32, 308 brief_take_ms u32, 312 record epoch u64, 320
+// record ring sequence u64, 328 heirs (16 bytes), 344 was_quorate u16, 346 is_resting u16, 348
+// starting_ms u32, 352 reserved (32 bytes), 384 echoes (one per slot), then the extension (records,
+// see extension.hpp) and zeros.
 inline constexpr std::size_t quorum_fixed_bytes = 384;
 
 struct quorum_block {
@@ -168,6 +187,10 @@ struct quorum_block {
     volume_set volumes{};
     bool has_test_record = false;       // whether there is a record_type::test record
     std::uint32_t unknown_records = 0;  // number of records skipped when decoding; not written
+    quorum_record record{};             // the newest that the node knows
+    // The node's I/O is too slow for a vote. It has none, and gets none under this block.
+    bool is_resting = false;
+    std::uint32_t starting_ms = 0;  // how much longer the state `starting` lasts; informational
     bool operator==(const quorum_block&) const = default;
 };
 

@@ -26,8 +26,11 @@ _timeouts.md_ describes all times, with a timeline for each kind of failure.
 
 In short:
 
+- As a tie-breaker, it answers more than half of the nodes, and fewer than half, at once and without a volume.
+- Otherwise a partition gets the vote only if it holds a node of the last one that had quorum. *diskhb quorum override* lifts that rule.
 - A node begins to cast the device's vote when the volumes hold a fresh grant that names its current
-  membership and the node itself. The vote lasts while the node's own blocks reach the volumes.
+  membership and the node itself. The vote lasts while the node's own blocks reach the volumes, and for
+  30 s on a lone survivor.
 - If exactly one partition has working nodes that reach the volumes, it gets the vote within the time that
   *diskhb quorum check* prints. A majority of such nodes keeps its quorum meanwhile.
 - A node whose Corosync has not answered for _quorum.device.timeout_ leaves grant and vote to the others.
@@ -36,7 +39,7 @@ In short:
   _quorum.device.timeout_.
 - Another partition gets the vote when the nodes of the first have released it on the volume, or have been
   silent for so long that none of their votes can still matter.
-- The partition with more nodes wins, then the one with the higher score, then the one that the
+- A majority wins, then the partition with more nodes, then the one with the higher score, then the one that the
   tie-breaker selects. Only nodes that reach the volumes count.
 - A quorum device does not replace fencing. See *LIMITS*.
 
@@ -55,8 +58,8 @@ quorum {
 ```
 
 *votes*
-	With N nodes: N - 1 in mode _last-man-standing_, 1 in mode _tie-breaker_ (N must be even). Other values
-	are refused. Corosync's default is N - 1.
+	1 in mode _tie-breaker_. Leave it out in mode _last-man-standing_: Corosync then uses the number of nodes minus one.
+	With another value the daemon warns, and gives no vote to a partition beside which the others could be quorate.
 
 *timeout*
 	In ms; default 10000. How long Corosync keeps the last vote of a daemon that has stopped responding. If it is
@@ -71,10 +74,10 @@ quorum {
 	*diskhb quorum check* compares it.
 
 _two_node_, _auto_tie_breaker_, _last_man_standing_ and _allow_downscale_ must not be set, nor a
-_quorum_votes_ other than 1, nor a _quorum.expected_votes_ that differs from the sum. Every node needs the same slot
+_quorum_votes_ other than 1, nor a _quorum.expected_votes_ below the number of nodes. Every node needs the same slot
 on all volumes (*diskhb slot list*). *diskhb quorum check* reports all errors at once.
 
-At its start and after each reload the daemon compares the active settings of the device with those
+At its start and after each reload the daemon compares the active model and timeouts of the device with those
 in the file, and ends if they differ. A device that Corosync does not count yet is no difference. So to add the device,
 start the daemons on all nodes, and then run *corosync-cfgtool -R* on one. *corosync-quorumtool* shows the device under the name _disk_.
 Let no node reboot between the change of its file and that reload: it could be quorate by the device, beside a majority that does not
@@ -87,7 +90,7 @@ with fewer than half of the nodes gets no vote.
 _take_ms_ is calculated from _token_ and _consensus_. If *corosync-cfgtool -R* or a new node raises them in a running
 cluster, the daemon uses the longer times at once, and logs this. It uses shorter times only after a restart.
 
-Without _wait_for_all_ a node that starts alone and reaches the volumes becomes quorate, and Pacemaker then fences
+Without _wait_for_all_ a node that ran last, starts alone and reaches the volumes becomes quorate, and Pacemaker then fences
 the nodes that it has not seen. With _wait_for_all_, a node that has lost quorum for a moment waits for all nodes, so
 the last node may not be able to continue alone.
 
@@ -110,7 +113,7 @@ the last node may not be able to continue alone.
 The daemon casts no vote, and ends with a one-line error and an exit code, if it finds:
 
 - a configuration that violates one of the relations in _timeouts.md_ (but a _take_ms_ that is too short is raised),
-  votes that do not fit the mode, or an even number of volumes;
+  or an even number of volumes;
 - a volume of another cluster or without a slot for this node, a device that is not a diskhb volume, a read-only
   device;
 - a sealed volume whose key is missing or wrong, or whose superblock is forged; an unsealed one, if *[seal]* requires a seal;
@@ -135,7 +138,7 @@ lost.
 A volume that is missing, does not answer or fails does not end the daemon. Without a majority of the volumes it
 has no vote, logs that, and retries at every interval. The log and *diskhb quorum status* show the error of the device (a
 SCSI reservation, no space, read-only ...) and what to do; the metrics show the error. A volume that can be read but fails
-every write also counts as lost. The daemon registers its device only after its first block has reached the volumes.
+every write also counts as lost. In mode _last-man-standing_, the daemon registers its device only after its first block has reached the volumes.
 
 # HEURISTICS
 
@@ -153,13 +156,13 @@ change that started it, and the previous result counts.
 	Withdraws the vote, releases the grant, writes a farewell block to the volumes when Corosync no longer counts the
 	vote, unregisters the device, and ends: at once if all respond, after 13 s at the latest. After a farewell block the
 	other nodes need not wait for this one; on a sealed volume, that holds only for those that have exchanged blocks with
-	this run of the daemon, and its own next start waits as after a crash. While Corosync has lost its token, it drops the vote only in
+	this run of the daemon. While Corosync has lost its token, it drops the vote only in
 	its next membership.
 
 *SIGHUP*
 	Reads the nodes in corosync.conf again and uses them. The daemon does the same when Corosync reloads the file
 	(*corosync-cfgtool -R*) and when an unknown node joins. Logs whether other changes need a restart. If a node joins
-	that is not in the file, the daemon writes its farewell block and ends.
+	that is not in the file, the daemon logs an error, and does not count it.
 	While _/etc/diskhb/maintenance_ exists, the daemon releases its volumes instead, and waits: see *maintenance* in diskhb(8).
 
 # CONTROL SOCKET
@@ -173,6 +176,10 @@ A unix stream socket, by default _/run/diskhb/diskhb-quorumd.sock_, with the sam
 *{"verb":"volumes","step":"begin","new_volumes":["*_PATH_*", ...]}*, or the step "finish" or "take-back"
 	As *diskhb quorum volumes*, but answered at once, like a status request.
 
+*{"verb":"override","powered_off":[*_ID_*, ...]}*
+	As *diskhb quorum override*, but answered at once. A daemon that has just started takes no action yet, so repeat the request
+	until the reply shows _succession.overridden_ or the vote.
+
 *{"verb":"version"}*
 	*{"ok":true,"version":"..."}*
 
@@ -181,7 +188,9 @@ A unix stream socket, by default _/run/diskhb/diskhb-quorumd.sock_, with the sam
 The unit has Type=notify. It is ready when Corosync has accepted the first vote, or as soon as it has to wait for
 Corosync, for a majority of the volumes, or for an address of this node, and after 10 s in any
 case, so Pacemaker does not wait for a volume. If the main loop does not respond for WatchdogSec, systemd kills the
-daemon with SIGKILL, which works even if the daemon hangs. *systemctl status* shows vote and grant.
+daemon with SIGKILL, which works even if the daemon hangs. With a token above 5 s, the daemon raises WatchdogSec to the token,
+but not beyond _quorum.device.timeout_. The unit stops after Pacemaker, DLM, lvmlockd and the guests of Proxmox VE. Order any other user of
+quorum after it. *systemctl status* shows vote and grant.
 
 After exit codes 2 and 3 the daemon stays down until it is started manually; after any other error systemd restarts it
 every second. If Corosync ends, the daemon also ends, is restarted, and waits for Corosync.
@@ -210,14 +219,14 @@ but *crm cluster join* and *remove* set _two_node_: remove it again.
   another partition may be quorate. Only fencing protects against this.
 - A daemon that hangs exactly when the membership changes delays Corosync's sync phase by up to _sync_timeout_, and
   Corosync reports its partition as quorate meanwhile. systemd's watchdog ends this after WatchdogSec + RestartSec +
-  _drop_ms_. Another partition can be quorate before that, for example if the daemon had already given way to it.
+  _drop_ms_. Another partition can be quorate before that, such as the majority of a tie-breaker.
 - Applications on a frozen node continue when the node resumes. Only fencing protects against this.
 - A volume that returns old data for longer than _margin_ms_, such as a replicated copy that shows the
   WWID of the original, can give the vote to two partitions. Never put a quorum volume on replicated storage.
 - Whoever can write to a sealed volume can still deny the vote, also from one of three volumes, and hide blocks. If it is the
   only volume, only fencing protects against this.
 - A node that boots during an interrupted *diskhb setup --remove* has no vote until that is run again.
-- A partition that does not reach a majority of the volumes gets no vote, regardless of its size.
+- A partition that does not reach a majority of the volumes gets no vote, unless it is the majority of a tie-breaker.
 
 # EXIT STATUS
 
@@ -271,6 +280,9 @@ _/run/diskhb/diskhb-quorumd.sock.grant_
 _/var/lib/diskhb/quorum-mismatch_
 	The nodes that were found to use other volumes: a digest of this node's volumes, then their ids. Exists only
 	while there are any.
+
+_/var/lib/diskhb/quorum-farewells_
+	The proof of a clean stop, which spares the next daemon a wait on a sealed volume. Exists only while no daemon runs.
 
 # SEE ALSO
 

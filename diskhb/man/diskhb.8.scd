@@ -6,7 +6,7 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
 # SYNOPSIS
 
-*diskhb setup* --volume _VOLUME_ [--quorum] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--network _NETWORK_] [--link _N_] [--json]
+*diskhb setup* --volume _VOLUME_ [--quorum[=_MODE_]] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--network _NETWORK_] [--link _N_] [--json]
 
 *diskhb setup* --remove [--all | --local] [--pcs | --crm] [--apply] [--keep-timers] [--json]
 
@@ -53,6 +53,8 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 *diskhb quorum dump* _VOLUME_... [--key _FILE_] [--json]
 
 *diskhb quorum check* [--config _FILE_] [--json]
+
+*diskhb quorum override* --powered-off _NODE_,... [--apply] [--local] [--config _FILE_] [--socket _PATH_] [--timeout _SECONDS_] [--json]
 
 *diskhb quorum volumes* change [--config _FILE_] | finish | take-back [--socket _PATH_] [--timeout _SECONDS_] [--json]
 
@@ -642,8 +644,9 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 		Link number of the ring in corosync.conf. Default: the link in diskhb.toml, or the ring that another node has added, or
 		else the first number above all links in use.
 
-	*--quorum*
-		Also sets up a quorum device on the volume, in mode last-man-standing: see diskhb-quorumd(8). Refused if *quorum check*
+	*--quorum*[=_MODE_]
+		Also sets up a quorum device on the volume: see diskhb-quorumd(8). _MODE_ is _tie-breaker_, for an even number of nodes, or
+		_last-man-standing_, the default. A mode in diskhb.toml is never changed. Refused if *quorum check*
 		would find an error in the result, for example a watchdog timeout of SBD below 15 s, or if _auto_tie_breaker_,
 		_last_man_standing_ or _allow_downscale_ is set: a running Corosync cannot turn these off.
 
@@ -696,6 +699,18 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 	*--attributes*
 		Prints a line NAME=VALUE for each node attribute that ocf_diskhb_quorum(7) sets, and exits with 0.
+
+*quorum override* *--powered-off* _NODE_,...
+	Gives the running nodes quorum, on your word that the named ones are powered off. Name every node that is not a member, by name or id.
+	Use it when the disk waits for a node that ran last and cannot return, or when the volumes are lost; _emergency.md_ has the steps.
+	What the named nodes wrote alone may be lost. Exits with 10 if one of them is a member or writes to the volumes, or if one is left out;
+	with 1 if there is no quorum after *--timeout* (default 300 s), or if another member still needs the command.
+
+	*--apply*
+		Without it, the command only prints the risk.
+
+	*--local*
+		Does not use ssh. While the volumes are lost, each member needs the command.
 
 *quorum dump* _VOLUME_...
 	Shows the last quorum block of each node on each volume, or the error of the block: see *ERRORS OF BLOCKS*. Needs no
@@ -860,7 +875,7 @@ _/etc/diskhb/diskhb.toml_
 Protect a running cluster, and prove it:
 
 ```
-diskhb setup --volume /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 --quorum --apply
+diskhb setup --volume /dev/disk/by-id/wwn-0x5000c500a1b2c3d4 --apply
 diskhb drill
 ```
 

@@ -294,7 +294,7 @@ The quorum disk. diskhb-quorumd(8) describes the settings that corosync.conf nee
 
 *mode* = "last-man-standing" | "tie-breaker"
 	Whether a partition of any size, down to one node, can be quorate, or whether the device only decides between two
-	halves. Default: "last-man-standing". _quorum.device.votes_ must match: the number of nodes minus one, or 1.
+	halves. Default: "last-man-standing". Leave _quorum.device.votes_ out for the first, and set it to 1 for the second.
 
 *tie_breaker* = "lowest" | "highest" | [_ID_, ...]
 	Decides between partitions with the same number of nodes and the same score. The partition wins that has the lowest node

@@ -12,7 +12,7 @@ target_sources(diskhb_cli PRIVATE
 add_executable(diskhb_command main.cpp verbs.cpp
     cluster/check_verb.cpp
     cluster/drill_verb.cpp cluster/setup_verb.cpp cluster/verdict_verb.cpp cluster/watch_verb.cpp
-    quorum/quorum_verb.cpp report/report_verb.cpp ring/copy_verb.cpp
+    quorum/override_verb.cpp quorum/quorum_verb.cpp report/report_verb.cpp ring/copy_verb.cpp
     ring/maintenance_verb.cpp ring/metrics_verb.cpp ring/ping_verb.cpp ring/status_verb.cpp
     ring/top_verb.cpp volume/capture_verb.cpp volume/dump_verb.cpp volume/format_verb.cpp
     volume/info_verb.cpp volume/measure_verb.cpp volume/slot_verb.cpp)

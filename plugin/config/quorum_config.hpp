@@ -112,6 +112,9 @@ std::vector<finding> check(const quorum_config& config);
 // and how its timeouts are related.
 std::string describe(const quorum_config& config);
 
+// Such as "n1, n2". A node without a name is "node 3".
+std::string node_names(const quorum_config& config, const std::vector<std::uint32_t>& node_ids);
+
 control::quorum_timings status_of(const timings& times);
 
 }  // namespace diskhb::quorumd

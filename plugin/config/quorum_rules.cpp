@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "plugin/config/quorum_config.hpp"
 
 namespace diskhb::quorumd {
@@ -10,7 +12,7 @@ namespace diskhb::quorumd {
 namespace {
 
 // What corosync.conf must say about the device.
-std::vector<std::string> device_errors(const quorum_config& config) {
+std::vector<finding> device_findings(const quorum_config& config) {
     const device_config& device = config.device;
     std::vector<std::string> errors;
     if (device.provider != "corosync_votequorum") {
@@ -42,15 +44,24 @@ std::vector<std::string> device_errors(const quorum_config& config) {
     }
     const auto nodes = static_cast<unsigned>(config.nodes.size());
     const unsigned expected = nodes + device.votes;
-    if (const auto error = check_votes(config.how, nodes, device.votes)) {
-        errors.push_back(*error);
-    } else if (device.expected_votes.value_or(expected) != expected) {
-        errors.push_back(
+    std::vector<finding> found;
+    const auto add = [&](finding::severity how_bad, const std::string& text) {
+        found.push_back({how_bad, config.corosync_conf_path + ": " + text});
+    };
+    for (const auto& error : errors) {
+        add(finding::severity::error, error);
+    }
+    if (const auto misfit = check_votes(config.how, nodes, device.votes)) {
+        add(finding::severity::advice, *misfit);
+    }
+    // Below the number of nodes, a minority could be quorate without the disk.
+    if (const unsigned given = device.expected_votes.value_or(expected); given != expected) {
+        add(given < nodes ? finding::severity::error : finding::severity::advice,
             fmt::format("quorum.expected_votes is {}, but {} nodes and a device with {} votes make "
                         "{}; remove expected_votes",
-                        *device.expected_votes, nodes, device.votes, expected));
+                        given, nodes, device.votes, expected));
     }
-    return errors;
+    return found;
 }
 
 std::string ties_text(const tie_breaker& ties) {
@@ -85,14 +96,21 @@ std::string heuristics_text(const heuristics_config& heuristics) {
 }  // namespace
 
 std::vector<finding> check(const quorum_config& config) {
-    std::vector<finding> found;
-    for (const auto& error : device_errors(config)) {
-        found.push_back({finding::severity::error, config.corosync_conf_path + ": " + error});
-    }
+    std::vector<finding> found = device_findings(config);
     for (const auto& each : check(config.times)) {
         found.push_back({each.how_bad, config.path + ": [quorum] " + each.text});
     }
     return found;
+}
+
+std::string node_names(const quorum_config& config, const std::vector<std::uint32_t>& node_ids) {
+    std::vector<std::string> names;
+    for (const std::uint32_t node_id : node_ids) {
+        const auto node = std::ranges::find(config.nodes, node_id, &cluster_node::node_id);
+        const bool has_name = node != config.nodes.end() && !node->name.empty();
+        names.push_back(has_name ? node->name : fmt::format("node {}", node_id));
+    }
+    return fmt::format("{}", fmt::join(names, ", "));
 }
 
 std::string describe(const quorum_config& config) {

@@ -17,14 +17,29 @@ struct volumes_request {
 };
 BOOST_DESCRIBE_STRUCT(volumes_request, (), (verb, step, new_volumes))
 
+struct override_request {
+    std::string verb = "override";
+    std::vector<std::uint32_t> powered_off;
+};
+BOOST_DESCRIBE_STRUCT(override_request, (), (verb, powered_off))
+
+struct quorum_succession {
+    std::vector<std::uint32_t> ran_last;   // the next grant needs one of them; empty: no record
+    std::vector<std::uint32_t> waits_for;  // what this membership lacks for a grant
+    bool overridden = false;
+};
+BOOST_DESCRIBE_STRUCT(quorum_succession, (), (ran_last, waits_for, overridden))
+
 struct quorum_vote {
-    std::string state;  // "yes", "no", "undecided"
+    std::string state;  // what the disk says: "yes", "no", "undecided"
     std::uint64_t since_ms = 0;
     std::uint64_t valid_for_ms = 0;  // 0 unless `state` is "yes"
     std::string ring;
     std::uint64_t epoch = 0;  // epoch of the grant; 0 unless `state` is "yes"
+    // Why Corosync gets the vote: "grant", "count", "word" (an override), or "none" if it does not.
+    std::optional<std::string> basis{};
 };
-BOOST_DESCRIBE_STRUCT(quorum_vote, (), (state, since_ms, valid_for_ms, ring, epoch))
+BOOST_DESCRIBE_STRUCT(quorum_vote, (), (state, since_ms, valid_for_ms, ring, epoch, basis))
 
 struct quorum_grant {
     std::uint32_t holder = 0;  // node id
@@ -104,10 +119,12 @@ struct quorum_node {
     std::optional<stated_volumes> volume_set;
     std::optional<nullable<std::string>> program_version;  // null: the node does not report one
     std::vector<std::string> features;
+    std::optional<std::uint64_t> starting_for_ms{};  // until the node may ask for a grant
 };
 BOOST_DESCRIBE_STRUCT(quorum_node, (),
                       (node, name, state, ring, members, vote, score, heuristics, ready, granting,
-                       seen_ago_ms, hears_us, volume_set, program_version, features))
+                       seen_ago_ms, hears_us, volume_set, program_version, features,
+                       starting_for_ms))
 
 struct quorum_volume_set {
     std::string state;             // "agreed", "waiting" (no vote yet), "refused" (no vote)
@@ -167,11 +184,20 @@ struct quorum_daemon_status : daemon_status {
     std::optional<quorum_volume_set> volume_set;
     quorum_timings timings;
     std::optional<quorum_faults> faults;
+    std::optional<quorum_succession> succession;
 };
 BOOST_DESCRIBE_STRUCT(quorum_daemon_status, (daemon_status),
                       (program_version, features, features_in_use, features_waiting, mode,
                        device_votes, score, incarnation, state, ready, vote, grant, corosync,
-                       volumes, nodes, volume_set, timings, faults))
+                       volumes, nodes, volume_set, timings, faults, succession))
+
+// The output of `diskhb quorum override --json`.
+struct override_outcome : command_output {
+    bool applied = false;
+    std::string risk;
+    std::vector<std::string> waiting_for;  // the members on which the command has yet to run
+};
+BOOST_DESCRIBE_STRUCT(override_outcome, (command_output), (applied, risk, waiting_for))
 
 // The output of `diskhb quorum volumes --json`.
 struct volumes_outcome : command_output {

@@ -55,6 +55,7 @@ int main(int count, char** words) {
     write_schema<quorum_check_output>(folder, "quorum check");
     write_schema<quorum_dump_output>(folder, "quorum dump");
     write_schema<quorum_daemon_status>(folder, "quorum status");
+    write_schema<override_outcome>(folder, "quorum override");
     write_schema<volumes_outcome>(folder, "quorum volumes");
     write_schema<report_output>(folder, "report");
     write_schema<check_output>(folder, "setup");

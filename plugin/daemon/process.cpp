@@ -157,6 +157,12 @@ void notify_stopping() {
 }
 void notify_watchdog() { (void)sd_notify(0, "WATCHDOG=1"); }
 
+void extend_watchdog(std::chrono::microseconds timeout) {
+    if (const auto interval = watchdog_interval(); interval && 2 * *interval < timeout) {
+        (void)sd_notify(0, ("WATCHDOG_USEC=" + std::to_string(timeout.count())).c_str());
+    }
+}
+
 std::optional<std::chrono::microseconds> watchdog_interval() {
     std::uint64_t timeout_us = 0;
     if (sd_watchdog_enabled(0, &timeout_us) <= 0 || timeout_us < 2) {

@@ -53,6 +53,8 @@ void notify_status(const std::string& status);
 // units have short timeouts, since systemd waits four of them for a thread that hangs in I/O.
 void notify_stopping();
 void notify_watchdog();
+// Raises the WatchdogSec of a unit that has one.
+void extend_watchdog(std::chrono::microseconds timeout);
 // The interval at which to call notify_watchdog(): half of systemd's timeout. nullopt if the
 // watchdog is disabled.
 std::optional<std::chrono::microseconds> watchdog_interval();

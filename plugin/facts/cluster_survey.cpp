@@ -34,6 +34,12 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
                            problem.what(), "", "quorum"};
     }
     picture.wants_vote |= conf.nodes.empty() && picture.votes && picture.votes->has_device;
+    if (picture.wants_vote && config.has_quorum) {
+        const auto path =
+            config.root["quorum"]["socket"].value_or(std::string(quorumd::quorum_socket_default));
+        picture.quorum =
+            ask_status_if_any<control::quorum_daemon_status>(path, std::chrono::seconds(1)).status;
+    }
     add_own_sight(picture, found.daemon, found.links.value_or(corosync::link_report()),
                   config.links());
     return found;

@@ -5,6 +5,7 @@
 
 #include "control/ring_status.hpp"
 #include "plugin/control/finding.hpp"
+#include "plugin/control/quorum_status.hpp"
 #include "plugin/control/setup_output.hpp"
 #include "plugin/drill/group_message.hpp"
 #include "plugin/host/corosync_answer.hpp"
@@ -22,6 +23,7 @@ struct cluster_picture {
     std::map<std::uint32_t, control::node_note> notes;
     std::map<std::uint32_t, drill::dlm_protocols> dlm;
     std::optional<vote_count> votes;
+    std::optional<control::quorum_daemon_status> quorum;  // of this node
     std::optional<finding> silence;  // why Corosync has not answered, or diskhbd was not asked
     std::vector<std::uint32_t> in_maintenance;
     std::vector<std::uint32_t> unseen;  // this node cannot read the volume that they write to

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "plugin/health/quorum_waits.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 
@@ -131,12 +132,18 @@ class cluster_judge {
             add(protection::none, {error, "a set-up or a removal has not finished",
                                    "run the same diskhb setup again", "configuration"});
         }
+        for (const auto& wait :
+             picture_.quorum ? quorum_waits(*picture_.quorum) : std::vector<finding>()) {
+            add(picture_.quorum->corosync.quorate ? protection::degraded : protection::none, wait);
+        }
         if (picture_.silence) {
             add(picture_.silence->how_bad == error ? protection::none : protection::unknown,
                 *picture_.silence);
         } else if (picture_.votes && !picture_.votes->is_quorate) {
             add(protection::none, {error, picture_.name(picture_.local_node_id) + " has no quorum",
-                                   "see corosync-quorumtool", "quorum"});
+                                   picture_.wants_vote ? "see /usr/share/doc/diskhb/emergency.md"
+                                                       : "see corosync-quorumtool",
+                                   "quorum"});
         } else if (picture_.votes && picture_.wants_vote && !picture_.votes->has_device) {
             add(protection::degraded,
                 {error, "the running Corosync lacks the quorum device of corosync.conf",
@@ -219,7 +226,7 @@ class cluster_judge {
         }
         if (picture_.votes && picture_.wants_vote) {
             row.vote = picture_.votes->has_device && picture_.votes->voters.contains(node_id)
-                           ? "yes"
+                           ? disk_vote(node_id)
                            : "no";
         }
         if (row.vote == "no" && !is_in_maintenance(node_id)) {
@@ -227,6 +234,20 @@ class cluster_judge {
                                        "run diskhb quorum status there", "quorum"});
         }
         return row;
+    }
+
+    // Corosync also has the vote by count or by an override, which says nothing about the disk.
+    std::string disk_vote(std::uint32_t node_id) const {
+        const auto& own = picture_.quorum;
+        if (!own || (own->mode != "tie-breaker" && own->vote.basis != "word")) {
+            return "yes";
+        }
+        if (!own->ready && node_id != picture_.local_node_id) {
+            return not_known;
+        }
+        const auto node = std::ranges::find(own->nodes, node_id, &control::quorum_node::node);
+        return node != own->nodes.end() && node->vote == "yes" && node->state != "silent" ? "yes"
+                                                                                          : "no";
     }
 
     std::string volume_word(std::uint32_t node_id) const {

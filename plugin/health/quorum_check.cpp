@@ -124,6 +124,9 @@ class checker {
     // device (exec/votequorum.c, are_we_quorate).
     void wait_for_all_check() {
         const auto given = input_.conf.find("quorum.wait_for_all").value_or("");
+        if (input_.config.how == quorumd::mode::tie_breaker && input_.config.nodes.size() > 2) {
+            return;
+        }
         if (given == "1") {
             add(severity::advice,
                 "quorum.wait_for_all = 1: a node that loses quorum briefly, for example until a "
@@ -131,7 +134,8 @@ class checker {
                 "stays without quorum; remove this setting unless you need it");
         } else {
             add(severity::note,
-                "quorum.wait_for_all is not set: a node that starts alone and reaches the volume "
+                "quorum.wait_for_all is not set: a node that ran last, starts alone and reaches "
+                "the volume "
                 "becomes quorate, and Pacemaker then fences the nodes that it has not seen");
         }
     }
@@ -237,7 +241,8 @@ class checker {
                             volume.device.identity.value, volume.device.identity.text));
         }
         const auto ours = quorumd::linger(input_.config.times).count();
-        if (slot.block.linger_ms != ours) {
+        if (slot.block.linger_ms != ours &&
+            slot.block.linger_ms != quorumd::lone_linger(input_.config.times).count()) {
             add(severity::advice,
                 fmt::format("{}: node {}'s vote may outlive its block by {} ms, but drop, "
                             "quorum.device.timeout, token and consensus result in {} ms on this "

@@ -7,6 +7,7 @@ add_library(diskhb_quorumd_lease STATIC
     lease/lease_features.cpp lease/lease_policy.cpp lease/lease_safety.cpp lease/majority.cpp
     lease/neighbour.cpp lease/neighbourhood.cpp lease/node_slots.cpp lease/own_blocks.cpp
     lease/own_grant.cpp lease/partition.cpp lease/poll_plan.cpp lease/standing_vote.cpp
+    lease/succession.cpp
     lease/table_reader.cpp lease/timing.cpp lease/volume_agreement.cpp lease/volume_change.cpp
     lease/volume_relation.cpp lease/vote_right.cpp lease/withdrawal.cpp
     volume/volume_claims.cpp volume/volume_guard.cpp)
@@ -19,7 +20,8 @@ target_sources(diskhb_common PRIVATE quorum_log.cpp quorum_status.cpp volume/dev
 # Access to Corosync, the volumes and the host. A library, so that tests
 # can use all code except main().
 add_library(diskhb_quorumd STATIC
-    heuristics.cpp quorum_daemon.cpp quorum_daemon_reload.cpp volume_check.cpp
+    heuristics.cpp quorum_daemon.cpp quorum_daemon_override.cpp quorum_daemon_reload.cpp
+    volume_check.cpp volume/state_file.cpp
     volume/disk_thread.cpp volume/disk_volume.cpp volume/grant_memory.cpp volume/mismatch_file.cpp
     vote/process_watch.cpp vote/settings_watch.cpp vote/vote_session.cpp vote/vote_thread.cpp
     vote/word_exchange.cpp)

@@ -19,6 +19,7 @@
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/quorumd/quorum_log.hpp"
+#include "plugin/quorumd/volume/state_file.hpp"
 #include "plugin/quorumd/volume_check.hpp"
 
 namespace diskhb::quorumd {
@@ -53,6 +54,7 @@ lease_options options_of(const quorum_config& config, std::uint64_t incarnation,
     options.statement.poll_interval_us = options.statement.write_interval_us / 2;
     options.how = config.how;
     options.former = former;
+    options.farewells = take_farewells(farewells_path);
     options.mismatch.digest = mismatch.digest;
     for (const cluster_node& node : config.nodes) {
         // A node that has left the nodelist cannot vote in this cluster.
@@ -64,7 +66,9 @@ lease_options options_of(const quorum_config& config, std::uint64_t incarnation,
 }
 
 // Total time that startup waits for all volumes. A volume that hangs longer is opened later.
-constexpr std::chrono::seconds open_timeout{5};
+constexpr std::chrono::milliseconds open_timeout{5000};
+// A majority may be waiting for the answer of a tie-breaker.
+constexpr std::chrono::milliseconds open_timeout_counting{300};
 constexpr std::chrono::milliseconds open_check{50};
 
 // Why this node cannot finish a change; empty if it can, or has: the command may be repeated.
@@ -137,7 +141,13 @@ int quorum_daemon::run() {
     daemon::repeat(loop_, watch_interval, [this] { watch(); });
     daemon::feed_watchdog(loop_);
     heuristics_.start();
+    if (const auto watchdog = unit_watchdog(config_.times); watchdog > unit_watchdog_min) {
+        daemon::extend_watchdog(watchdog);
+    }
     update_slots();
+    if (config_.how == mode::tie_breaker) {
+        register_device();
+    }
     loop_.run();
     return exit_code_;
 }
@@ -163,20 +173,20 @@ void quorum_daemon::step(const lease_input& input) {
 void quorum_daemon::carry_out(const lease_actions& actions, std::uint64_t now_ns) {
     // Update the vote first, because it is the most urgent.
     if (const vote_order& order = lease_.vote(); order != last_order_) {
-        if (order.vote != last_order_.vote) {
-            vote_since_ns_ = now_ns;
-        }
         last_order_ = order;
         if (is_registered_) {
             votes_->follow(order);
         }
     }
-    // Register the quorum device only when our blocks reach the volumes. Then no other daemon is
-    // writing to this node's slot, and the other members do not miss the blocks of a live device.
-    if (!is_registered_ && actions.can_write) {
-        is_registered_ = true;
-        votes_->start();
-        votes_->follow(last_order_);
+    if (std::exchange(disk_vote_, lease_.rules().disk_vote()) != lease_.rules().disk_vote()) {
+        vote_since_ns_ = now_ns;
+    }
+    // A device that needs the disk for every vote is registered only when our blocks reach the
+    // volumes. Then no other daemon is writing to this node's slot, and the other members do not
+    // miss the blocks of a live device.
+    if (actions.can_write) {
+        has_written_ = true;
+        register_device();
     }
     if (is_registered_) {
         votes_->tell(lease_.volumes().word());
@@ -199,6 +209,11 @@ void quorum_daemon::carry_out(const lease_actions& actions, std::uint64_t now_ns
         exit_code_ = exit_in_use;
         end("stopped");
     } else if (actions.has_stopped) {
+        if (const std::error_code error = store_farewells(farewells_path, lease_.farewells())) {
+            log_.warn(
+                "cannot write {}: {}; on a sealed volume, the next start waits as after a crash",
+                farewells_path, error.message());
+        }
         end(lease_.block().sequence != 0 ? "stopped: the grant and the vote have been released"
                                          : "stopped: nothing was written");
     } else if (actions.must_end && !is_stopping_) {
@@ -246,6 +261,9 @@ void quorum_daemon::handle_request(const std::string& line,
             return;
         case quorum_verb::volumes:
             answer(handle_change(request));
+            return;
+        case quorum_verb::override_word:
+            answer(handle_override(request));
             return;
         case quorum_verb::version:
             answer(daemon::version_reply());
@@ -302,6 +320,13 @@ void quorum_daemon::end(const char* how) {
 
 // --- Startup.
 
+void quorum_daemon::register_device() {
+    if (!std::exchange(is_registered_, true)) {
+        votes_->start();
+        votes_->follow(last_order_);
+    }
+}
+
 void quorum_daemon::start_disk(std::size_t index, const std::string& path) {
     // The number distinguishes results for this volume from queued results for a
     // previous volume with the same index.
@@ -327,7 +352,8 @@ void quorum_daemon::open_volumes() {
     for (std::size_t index = 0; index < paths.size(); ++index) {
         start_disk(index, paths[index]);
     }
-    const auto deadline = std::chrono::steady_clock::now() + open_timeout;
+    const auto deadline = std::chrono::steady_clock::now() +
+                          (config_.how == mode::tie_breaker ? open_timeout_counting : open_timeout);
     // With a kept grant, votequorum still counts the last vote, but not for long.
     const std::size_t needed = memory_.former() ? paths.size() / 2 + 1 : paths.size();
     const auto is_open = [](const auto& disk) {
@@ -356,7 +382,7 @@ void quorum_daemon::open_volumes() {
 std::string quorum_daemon::handle_change(const quorum_request& request) {
     const volume_set_phase phase = lease_.volumes().statement().phase;
     std::string refusal;
-    if (is_stopping_ || phase == volume_set_phase::not_stated || !is_registered_) {
+    if (is_stopping_ || phase == volume_set_phase::not_stated || !has_written_) {
         refusal = "diskhb-quorumd is still starting, or is stopping";
     } else if (request.step == change_step::begin) {
         refusal = begin_change(request.volumes);
@@ -427,7 +453,7 @@ std::string quorum_daemon::begin_change(const std::vector<std::string>& paths) {
 void quorum_daemon::drop_disks() {
     for (unsigned index = 0; index < disks_.size(); ++index) {
         if (disks_[index] != nullptr && !has_volume(lease_.volumes_in_use(), index) &&
-            !has_volume(lease_.volumes().to_come(), index) && is_registered_) {
+            !has_volume(lease_.volumes().to_come(), index) && has_written_) {
             log_.info("{}: no longer used", disks_[index]->snapshot().path);
             disks_[index].reset();
             claims_->release(index);
@@ -484,17 +510,8 @@ void quorum_daemon::handle_ring(const membership_id& ring,
         log_.warn("no vote for a minority: diskhb setup has not finished; run it again");
     }
     step(ring_has_changed{ring, slots_of(members, lease_.slots()), is_waiting, is_barred_});
-    if (!know_all(members)) {
+    if (!know_all(members) || are_nodes_outdated_) {
         read_nodes();
-    }
-    // quorum.device.votes must match the number of nodes. If the membership has a node that is not
-    // in the nodelist, the number is wrong, and this node must not vote any longer.
-    if (!know_all(members)) {
-        log_.error(
-            "a node in ring {} is not listed in {}: exiting; add all nodes of the running cluster "
-            "to the file",
-            ring_text(ring), config_.corosync_conf_path);
-        begin_stop(exit_failed);
     }
 }
 
@@ -506,7 +523,8 @@ void quorum_daemon::handle_quorum(const quorum_news& news) {
     }
     corosync_.is_quorate = news.is_quorate;
     last_news_ = news;
-    step(votes_were_counted{news.ring, news.nodes_suffice});
+    count_nodes();
+    step(votes_were_counted{news.ring, news.nodes_suffice, news.has_reported_quorum});
     count_devices();
 }
 

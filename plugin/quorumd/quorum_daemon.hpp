@@ -55,7 +55,12 @@ class quorum_daemon {
     void wait_for_farewell(milliseconds timeout);
     void end(const char* how);
 
+    // quorum_daemon_override.cpp.
+    std::string handle_override(const quorum_request& request);
+    std::string why_no_override(const std::vector<std::uint32_t>& powered_off) const;
+
     // Startup.
+    void register_device();
     void open_volumes();
     void start_disk(std::size_t index, const std::string& path);
 
@@ -71,6 +76,7 @@ class quorum_daemon {
     void compare_with_file();
     bool know_all(const std::vector<std::uint32_t>& members) const;
     void update_slots();
+    void count_nodes();
     std::vector<std::string> slot_warnings() const;
     void reload();
 
@@ -125,7 +131,11 @@ class quorum_daemon {
     std::unique_ptr<vote_thread> votes_;
 
     vote_order last_order_;
-    bool is_registered_ = false;  // the vote thread has been started
+    bool is_registered_ = false;       // the vote thread has been started
+    bool has_written_ = false;         // a block of ours was confirmed
+    bool are_nodes_outdated_ = false;  // corosync.conf lacked a member
+    unsigned votes_in_file_ = config_.device.votes;
+    format::vote_state disk_vote_ = format::vote_state::no;
     bool is_stopping_ = false;
     bool is_barred_ = false;  // see ring_has_changed
     int exit_code_ = 0;

@@ -98,7 +98,8 @@ void quorum_daemon::read_nodes() {
                    error.what());
         return;
     }
-    if (!has_all(fresh.nodes, corosync_.members)) {
+    are_nodes_outdated_ = !has_all(fresh.nodes, corosync_.members);
+    if (are_nodes_outdated_) {
         log_.error(
             "still using nodes {}: {} does not list all members of the ring (nodes {}); add the "
             "missing ones",
@@ -106,6 +107,7 @@ void quorum_daemon::read_nodes() {
             fmt::join(corosync_.members, ", "));
         return;
     }
+    votes_in_file_ = fresh.device.votes;
     const unsigned votes = votes_in_force_.value_or(fresh.device.votes);
     if (votes != fresh.device.votes) {
         log_.warn(
@@ -127,6 +129,8 @@ void quorum_daemon::read_nodes() {
     for (const auto& each : check(config_)) {
         if (each.how_bad == finding::severity::error) {
             log_.error("diskhb-quorumd keeps running, but a restart would fail: {}", each.text);
+        } else {
+            log_.warn("{}", each.text);
         }
     }
 }
@@ -136,13 +140,23 @@ void quorum_daemon::update_slots() {
     const auto slots =
         combine_slots(volume_slots_, ids_of(config_.nodes), config_.node_id, claims_->slot());
     if (slots == lease_.slots()) {
+        count_nodes();
         return;
     }
     step(slots_have_changed{&slots});
+    count_nodes();
     if (corosync_.ring.known() && !is_stopping_) {
         step(ring_has_changed{corosync_.ring, slots_of(corosync_.members, slots), false,
                               is_barred_});
         count_devices();
+    }
+}
+
+void quorum_daemon::count_nodes() {
+    const electorate voters{config_.how, slots_of(ids_of(config_.nodes), lease_.slots()),
+                            votes_in_file_, last_news_.expected_votes, last_news_.device_votes};
+    if (voters != lease_.rules().voters()) {
+        step(voters);
     }
 }
 

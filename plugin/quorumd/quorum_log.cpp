@@ -57,6 +57,13 @@ std::string why_no_vote(const lease& state, std::uint64_t now_ns) {
     if (!state.is_ready(now_ns)) {
         return "this node's blocks are not reaching a majority of the volumes in time";
     }
+    const lease_safety& rules = state.rules();
+    if (rules.voters().loses_by_count(rules.corosync().members())) {
+        return "the nodes that are not members could have quorum without the disk";
+    }
+    if (const slot_set awaited = rules.awaited(); !awaited.empty()) {
+        return fmt::format("waits for {}, which ran last", node_words(awaited, state));
+    }
     const auto holder = state.holder(now_ns);
     const auto* const block = holder ? state.seen(*holder).newest() : nullptr;
     if (block != nullptr && state.slots().node_of(*holder) != state.block().node_id &&
@@ -65,6 +72,13 @@ std::string why_no_vote(const lease& state, std::uint64_t now_ns) {
                            state.slots().node_of(*holder));
     }
     return grant_words(state, now_ns);
+}
+
+std::string basis_words(const lease& state, std::uint64_t now_ns) {
+    const vote_basis basis = state.rules().basis();
+    return basis == vote_basis::count  ? "more than half of the nodes are members"
+           : basis == vote_basis::word ? "by the administrator's override, without the volumes"
+                                       : grant_words(state, now_ns);
 }
 
 std::string withdrawn_words(const lease& state, std::uint64_t now_ns) {
@@ -202,7 +216,7 @@ log_line describe(lease_event event, const lease& state, std::uint64_t now_ns) {
             return {false, "grant released"};
         case lease_event::vote_cast:
             return {false, fmt::format("voting yes in {}: {}", ring_words(order.ring),
-                                       grant_words(state, now_ns))};
+                                       basis_words(state, now_ns))};
         case lease_event::vote_withdrawn:
             return {order.vote == vote_state::no, withdrawn_words(state, now_ns)};
         case lease_event::said_no_in_time:
@@ -239,6 +253,8 @@ log_line describe(lease_event event, const lease& state, std::uint64_t now_ns) {
                     "and vote to the other nodes; find out why it hangs, or fence this node"};
         case lease_event::corosync_answers:
             return {false, "Corosync answers again"};
+        case lease_event::override_ended:
+            return {false, "the override has ended; " + summary(state, now_ns)};
     }
     return {true, "unknown event"};
 }
@@ -248,7 +264,7 @@ std::string summary(const lease& state, std::uint64_t now_ns) {
     switch (order.vote) {
         case vote_state::yes:
             return fmt::format("voting yes in {}; {}", ring_words(order.ring),
-                               grant_words(state, now_ns));
+                               basis_words(state, now_ns));
         case vote_state::undecided:
             return fmt::format("no decision yet in {}", ring_words(order.ring));
         case vote_state::no:

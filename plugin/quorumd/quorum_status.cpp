@@ -18,6 +18,7 @@
 namespace diskhb::quorumd {
 
 BOOST_DESCRIBE_ENUM(volume_relation, unstated, same, outdated, changed, other);
+BOOST_DESCRIBE_ENUM(vote_basis, none, grant, count, word);
 
 namespace {
 
@@ -69,21 +70,25 @@ control::quorum_volume_set volume_set_of(const lease& state, const quorum_snapsh
     return status;
 }
 
-// The vote that votequorum currently gets: the one ordered by the lease, or "no" once a "yes" has
-// expired.
+// The vote of the disk: the one ordered by the lease, or "no" once a "yes" has expired.
 vote_state effective_vote(const lease& state, std::uint64_t now_ns) {
     const vote_order& order = state.vote();
-    return order.vote == vote_state::yes && now_ns >= order.valid_until_ns ? vote_state::no
-                                                                           : order.vote;
+    return order.vote == vote_state::yes && now_ns >= order.valid_until_ns
+               ? vote_state::no
+               : state.rules().disk_vote();
 }
 
 control::quorum_vote vote_of(const lease& state, const quorum_snapshot& snapshot) {
     const vote_order& order = state.vote();
     const vote_state said = effective_vote(state, snapshot.now_ns);
     const bool is_yes = said == vote_state::yes;
-    return {name_of(said), to_ms(since(snapshot.vote_since_ns, snapshot.now_ns)),
-            is_yes ? to_ms(order.valid_until_ns - snapshot.now_ns) : 0, ring_text(order.ring),
-            is_yes ? state.block().vote_epoch : 0};
+    return {name_of(said),
+            to_ms(since(snapshot.vote_since_ns, snapshot.now_ns)),
+            is_yes ? to_ms(order.valid_until_ns - snapshot.now_ns) : 0,
+            ring_text(order.ring),
+            is_yes ? state.block().vote_epoch : 0,
+            format::name_of(snapshot.now_ns < order.valid_until_ns ? state.rules().basis()
+                                                                   : vote_basis::none)};
 }
 
 // The newest block read from the slot; for this node's own slot, the last block that this node
@@ -188,6 +193,7 @@ control::quorum_node status_of(const quorum_config& config, const lease& state,
     status.score = shown.score;
     status.heuristics = name_of(shown.heuristics);
     status.ready = shown.ready;
+    status.starting_for_ms = status.state == "starting" ? shown.starting_ms : 0;
     status.granting = name_of(shown.granting);
     if (block != nullptr) {
         status.seen_ago_ms = is_ours ? 0 : to_ms(since(state.seen(slot).sighted_ns(), now_ns));
@@ -245,6 +251,19 @@ quorum_request parse_change_request(const json& object) {
     return request;
 }
 
+quorum_request parse_override_request(const json& object) {
+    const auto ids = object.value("powered_off", json());
+    const auto is_id = [](const json& each) {
+        return each.is_number_unsigned() && each.get<std::uint64_t>() <= UINT32_MAX;
+    };
+    if (!ids.is_array() || ids.empty() || !std::all_of(ids.begin(), ids.end(), is_id)) {
+        return {quorum_verb::invalid, "\"powered_off\" must be a list of node ids"};
+    }
+    quorum_request request{quorum_verb::override_word, {}};
+    ids.get_to(request.powered_off);
+    return request;
+}
+
 }  // namespace
 
 quorum_request parse_quorum_request(std::string_view line) {
@@ -265,7 +284,11 @@ quorum_request parse_quorum_request(std::string_view line) {
     if (*verb == "volumes") {
         return parse_change_request(object);
     }
-    return {quorum_verb::invalid, "unknown verb; valid verbs are status, version and volumes"};
+    if (*verb == "override") {
+        return parse_override_request(object);
+    }
+    return {quorum_verb::invalid,
+            "unknown verb; valid verbs are status, version, volumes and override"};
 }
 
 std::string quorum_status_reply(const quorum_config& config, const lease& state,
@@ -291,6 +314,9 @@ std::string quorum_status_reply(const quorum_config& config, const lease& state,
         status.nodes.push_back(status_of(config, state, node, snapshot.now_ns));
     }
     status.volume_set = volume_set_of(state, snapshot);
+    const lease_safety& rules = state.rules();
+    status.succession = {nodes_of(rules.record().heirs, state.slots()),
+                         nodes_of(rules.awaited(), state.slots()), rules.word().holds()};
     status.timings = status_of(config.times);
     const lease_counters& counters = state.counters();
     status.faults = {counters.blocks_disappeared, counters.clock_standstills,

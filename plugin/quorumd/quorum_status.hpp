@@ -3,9 +3,10 @@
 // (diskhb-quorumd(8), "CONTROL SOCKET"). Pure functions; thread-safe.
 //
 // Requests: {"verb":"status"}, {"verb":"version"}, and {"verb":"volumes"} with "step": "begin" (and
-// "new_volumes": [paths]), "finish" or "take-back". A volumes request gets the same reply as a
-// status request. plugin/control/quorum_status.hpp describes the members of that reply. An error
-// is reported as {"ok": false, "error": "...", "exit_code": 2}.
+// "new_volumes": [paths]), "finish" or "take-back"; {"verb":"override"} with "powered_off": [node
+// ids]. These two get the same reply as a status request. plugin/control/quorum_status.hpp
+// describes the members of that reply. An error is reported as {"ok": false, "error": "...",
+// "exit_code": 2}.
 #pragma once
 
 #include <cstdint>
@@ -19,13 +20,14 @@
 
 namespace diskhb::quorumd {
 
-enum class quorum_verb { invalid, status, version, volumes };
+enum class quorum_verb { invalid, status, version, volumes, override_word };
 enum class change_step { begin, finish, take_back };
 struct quorum_request {
     quorum_verb verb = quorum_verb::invalid;
-    std::string error;                      // why the request is invalid
-    change_step step = change_step::begin;  // only for the verb `volumes`
-    std::vector<std::string> volumes{};     // only for the step `begin`
+    std::string error;                         // why the request is invalid
+    change_step step = change_step::begin;     // only for the verb `volumes`
+    std::vector<std::string> volumes{};        // only for the step `begin`
+    std::vector<std::uint32_t> powered_off{};  // only for the verb `override`
 };
 quorum_request parse_quorum_request(std::string_view line);
 

@@ -232,7 +232,9 @@ void add_device(line_editor& file, const device_values& device) {
     }
     file.add_after(provider, "device {");
     file.add_after(provider, "    model: disk");
-    file.add_after(provider, fmt::format("    votes: {}", device.votes));
+    if (device.votes != 0) {
+        file.add_after(provider, fmt::format("    votes: {}", device.votes));
+    }
     file.add_after(provider, fmt::format("    timeout: {}", device.timeout_ms));
     file.add_after(provider, fmt::format("    sync_timeout: {}", device.sync_timeout_ms));
     file.add_after(provider, "}");

@@ -17,7 +17,7 @@
 namespace diskhb::cli {
 
 struct device_values {
-    unsigned votes = 0;
+    unsigned votes = 0;  // 0: Corosync computes them, and follows the nodelist
     std::uint32_t timeout_ms = 0;
     std::uint32_t sync_timeout_ms = 0;
 };

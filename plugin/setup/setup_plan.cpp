@@ -74,10 +74,12 @@ class planner {
         add_price();
         add_notes();
         const auto& wish = input_.wish;
-        plan_.request =
-            fmt::format("--interface {} --link {}{}{}{}", wish.interface, plan_.link,
-                        with_quorum_ ? " --quorum" : "", wish.without_peers ? " --no-peers" : "",
-                        wish.without_agents ? " --no-agents" : "");
+        plan_.request = fmt::format("--interface {} --link {}{}{}{}", wish.interface, plan_.link,
+                                    !with_quorum_                       ? ""
+                                    : mode_in(config_) == "tie-breaker" ? " --quorum=tie-breaker"
+                                                                        : " --quorum",
+                                    wish.without_peers ? " --no-peers" : "",
+                                    wish.without_agents ? " --no-agents" : "");
         // A file that an earlier run has written wins, since daemons may run with it.
         plan_.rank = {!adds_link(), !adds_device(), !wish.network.empty(), version_of(conf_),
                       conf_.totem.token_ms};
@@ -114,11 +116,14 @@ class planner {
         auto& text = plan_.new_config;
         text = input_.config.text ? *input_.config.text : new_config(input_, plan_.link);
         if (with_quorum_ && !input_.config.has_quorum) {
-            text += fmt::format("{}\n[quorum]\nmode = \"last-man-standing\"\nvolumes = [{}]\n",
-                                text.ends_with('\n') ? "" : "\n", toml_string(input_.wish.volume));
+            text += fmt::format(
+                "{}\n[quorum]\nmode = \"{}\"\nvolumes = [{}]\n", text.ends_with('\n') ? "" : "\n",
+                input_.wish.quorum_mode.empty() ? "last-man-standing" : input_.wish.quorum_mode,
+                toml_string(input_.wish.volume));
         }
         config_ = text == input_.config.text ? input_.config
                                              : parse_host_config(text, input_.config.path);
+        refuse_other_mode(input_, config_);
         auto wanted = input_.conf_text;
         if (adds_link()) {
             if (input_.has_dlm_on_tcp) {
@@ -314,20 +319,13 @@ class planner {
                         adds_link() && !input_.measured ? ", unless the volume is slow" : ""));
         const auto nodes = conf_.nodes.size();
         if (adds_device()) {
-            const auto quorum = planned_quorum(input_, conf_, config_).config;
-            const auto all = nodes + quorum.device.votes;
-            const auto before = input_.conf.find("quorum.two_node") == "1" ? 1 : nodes / 2 + 1;
-            plan_.price.push_back(
-                fmt::format("Quorum needs {} of {} votes, and the disk has {} (before: {} of {}).",
-                            all / 2 + 1, all, quorum.device.votes, before, nodes));
-            if (input_.conf.find("quorum.wait_for_all") == "1") {
-                plan_.price.emplace_back(
-                    "With wait_for_all, a node that boots or loses quorum for a moment waits for "
-                    "all nodes and the disk. To avoid that, remove the key and restart Corosync.");
-            } else if (quorum.how == quorumd::mode::last_man_standing) {
-                plan_.price.emplace_back(
-                    "One node is quorate with the disk, even at boot; without it, only all are.");
-            }
+            std::ranges::move(
+                quorum_price(input_.conf, planned_quorum(input_, conf_, config_).config),
+                std::back_inserter(plan_.price));
+        } else if (suits_tie_breaker(conf_)) {
+            plan_.price.emplace_back(
+                "Quorum stays as it is. With --quorum=tie-breaker, half of the nodes could go on "
+                "too.");
         }
         const auto daemon = ringd::config_in(config_.root, config_.path, host_with(input_, conf_));
         const bool has_peers = !daemon.peers.ring.empty();

@@ -33,6 +33,7 @@ struct setup_wish {
     std::optional<unsigned> link;
     std::string network;  // "10.9.1.0/24"; empty: choose a free one
     bool with_quorum = false;
+    std::string quorum_mode;  // empty: that of diskhb.toml, or else last-man-standing
     bool without_agents = false;
     bool without_peers = false;
     bool keep_timers = false;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "plugin/text/text.hpp"
 
@@ -24,9 +25,11 @@ void refuse_other_device(const plan_facts& input) {
 
 // Corosync reads these options only when it starts. After a reload it would expect the votes of the
 // device, but would not let the device register (exec/votequorum.c, votequorum_readconfig).
+constexpr std::array startup_options{"quorum.auto_tie_breaker", "quorum.last_man_standing",
+                                     "quorum.allow_downscale"};
+
 void refuse_startup_options(const corosync::corosync_conf& conf) {
-    for (const auto* const key :
-         {"quorum.auto_tie_breaker", "quorum.last_man_standing", "quorum.allow_downscale"}) {
+    for (const auto* const key : startup_options) {
         if (conf.find(key).value_or("0") != "0") {
             throw setup_error(
                 exit_config,
@@ -54,6 +57,68 @@ std::chrono::milliseconds best_sync_timeout(const quorumd::quorum_config& draft,
 
 }  // namespace
 
+std::string mode_in(const host_config& config) {
+    return config.root["quorum"]["mode"].value_or(std::string("last-man-standing"));
+}
+
+void refuse_other_mode(const plan_facts& input, const host_config& config) {
+    const auto& wanted = input.wish.quorum_mode;
+    if (!wanted.empty() && wanted != mode_in(config)) {
+        throw setup_error(exit_config,
+                          fmt::format("{}: the quorum disk has the mode {}, not {}; to change "
+                                      "that, run diskhb setup --remove --all --apply first",
+                                      config.path, printable(mode_in(config)), wanted));
+    }
+}
+
+bool suits_tie_breaker(const corosync::corosync_conf& conf) {
+    const auto is_set = [&](const char* key) { return conf.find(key).value_or("0") != "0"; };
+    return conf.nodes.size() % 2 == 0 && !is_set("quorum.device.model") &&
+           !is_set("quorum.two_node") && std::ranges::none_of(startup_options, is_set) &&
+           std::ranges::all_of(conf.nodes, [](const auto& node) { return node.votes == 1; });
+}
+
+word_list quorum_price(const corosync::corosync_conf& before,
+                       const quorumd::quorum_config& quorum) {
+    const auto seconds = [](std::chrono::duration<double> time) { return time.count(); };
+    const auto nodes = quorum.nodes.size();
+    const auto all = nodes + quorum.device.votes;
+    const bool had_two_node = before.find("quorum.two_node") == "1";
+    const bool has_survivor = nodes == 2 || quorum.how == quorumd::mode::last_man_standing;
+    word_list price{fmt::format(
+        "Quorum needs {} of {} votes, and the disk has {} (before: {} of {}).", all / 2 + 1, all,
+        quorum.device.votes, had_two_node ? 1 : nodes / 2 + 1, nodes)};
+    if (quorumd::majority_needs_device(quorum.how, nodes)) {
+        price.emplace_back(
+            "While a node is down, a majority needs the volume and diskhb-quorumd (before: "
+            "neither).");
+        price.emplace_back("After a shutdown, even a majority waits for the node that ran last.");
+    } else if (had_two_node) {
+        price.emplace_back(
+            "This replaces two_node: a node alone needs the volume (before: it did not).");
+    }
+    if (before.find("quorum.wait_for_all") == "1") {
+        price.emplace_back(
+            "With wait_for_all, a node that boots or loses quorum for a moment waits for "
+            "all nodes and the disk. To avoid that, remove the key and restart Corosync.");
+    } else {
+        price.push_back(fmt::format(
+            "{} that ran last can boot alone, and fence the others (before: it waited).",
+            has_survivor ? "A node" : "A half"));
+    }
+    const auto& times = quorum.times;
+    price.push_back(fmt::format(
+        "The disk's vote outlasts a pause of the machine of {:.1f} s, and of the storage of {:.0f} "
+        "s{}.",
+        seconds((nodes == 2 ? std::min(times.device_timeout, quorumd::unit_watchdog(times)) / 2
+                            : std::min(times.device_timeout / 2, times.drop - 2 * times.interval))),
+        seconds((nodes == 2 ? times.hold : times.drop) - 4 * times.interval),
+        has_survivor && nodes > 2
+            ? fmt::format(" (last node: {:.0f} s)", seconds(times.hold - 4 * times.interval))
+            : ""));
+    return price;
+}
+
 daemon::host_questions host_with(const plan_facts& input, const corosync::corosync_conf& conf) {
     auto host = daemon::real_host();
     host.corosync_conf = [conf](const std::string&) { return conf; };
@@ -78,14 +143,26 @@ std::string with_device(const plan_facts& input, const std::string& text,
     const auto conf = corosync::parse_corosync_conf(text, input.conf.path);
     const auto nodes = static_cast<unsigned>(conf.nodes.size());
     conf_change change;
-    auto& device = change.device.emplace(device_values{nodes - 1, 5000, 15000});
+    // Corosync survives a pause of the machine for a token, and so should the vote.
+    constexpr std::uint32_t usual_timeout_ms = 5000;
+    auto& device = change.device.emplace(device_values{
+        0, std::clamp<std::uint32_t>(conf.totem.token_ms, usual_timeout_ms, 60000), 15000});
     const auto draft = [&] {
         return planned_quorum(input,
                               corosync::parse_corosync_conf(edited(text, conf, change), conf.path),
                               config)
             .config;
     };
-    device.votes = quorumd::device_votes(draft().how, nodes);
+    if (quorumd::device_votes(draft().how, nodes) == 0) {
+        throw setup_error(
+            exit_config,
+            nodes < 2 ? "a quorum device needs at least 2 nodes; run this without --quorum"
+                      : fmt::format("a tie-breaker needs an even number of nodes, not {}: they "
+                                    "cannot split into halves, and its vote would raise the votes "
+                                    "that quorum needs; run this without --quorum",
+                                    nodes));
+    }
+    device.votes = draft().how == quorumd::mode::tie_breaker ? 1 : 0;
     // With a longer timeout, the survivors of a death would wait for `take`.
     if (const auto longest = quorumd::device_timeout_max(draft().times);
         longest >= milliseconds(2000)) {
@@ -93,9 +170,9 @@ std::string with_device(const plan_facts& input, const std::string& text,
             std::min(device.timeout_ms, static_cast<std::uint32_t>(longest.count() / 100 * 100));
     }
     const auto sync_timeout = best_sync_timeout(draft(), input.sbd_devices);
-    if (sync_timeout < quorumd::sync_timeout_min(draft().times)) {
-        device.timeout_ms =
-            std::min(device.timeout_ms, 4000U);  // shortens the waits that sync_timeout must cover
+    // Within SBD's limit: this shortens the waits that sync_timeout must cover.
+    while (device.timeout_ms > 4000 && sync_timeout < quorumd::sync_timeout_min(draft().times)) {
+        device.timeout_ms = std::max(device.timeout_ms - 1000, 4000U);
     }
     device.sync_timeout_ms = static_cast<std::uint32_t>(sync_timeout.count());
     return edited(text, conf, change);

@@ -11,6 +11,15 @@ namespace diskhb::cli {
 std::string with_device(const plan_facts& input, const std::string& text,
                         const host_config& config);
 
+// The value of `mode` in [quorum].
+std::string mode_in(const host_config& config);
+// Throws setup_error(exit_config) if the wish names another mode than `config`.
+void refuse_other_mode(const plan_facts& input, const host_config& config);
+// Whether a tie-breaker would only add to this cluster's quorum.
+bool suits_tie_breaker(const corosync::corosync_conf& conf);
+// What the device gives and takes, in sentences.
+word_list quorum_price(const corosync::corosync_conf& before, const quorumd::quorum_config& quorum);
+
 // The answers of a host with this corosync.conf, whether or not this host is one of its nodes.
 daemon::host_questions host_with(const plan_facts& input, const corosync::corosync_conf& conf);
 

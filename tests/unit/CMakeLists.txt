@@ -41,7 +41,7 @@ set(single_threaded
     quorumd/lease/lease_times_test.cpp quorumd/lease/lease_volumes_test.cpp
     quorumd/lease/lease_repair_test.cpp quorumd/lease/lease_survivor_test.cpp
     quorumd/lease/neighbourhood_test.cpp quorumd/lease/node_slots_test.cpp
-    quorumd/lease/timing_test.cpp
+    quorumd/lease/succession_test.cpp quorumd/lease/timing_test.cpp
     quorumd/lease/poll_plan_test.cpp quorumd/lease/timeouts_doc_test.cpp
     quorumd/lease/volume_agreement_test.cpp quorumd/lease/withdrawal_test.cpp
     quorumd/volume/mismatch_file_test.cpp quorumd/vote/word_exchange_test.cpp
@@ -111,7 +111,7 @@ each_by_itself(
     quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
     quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
     quorumd/lease/lease_repair_test.cpp quorumd/lease/lease_survivor_test.cpp
-    quorumd/lease/neighbourhood_test.cpp quorumd/lease/timing_test.cpp
+    quorumd/lease/neighbourhood_test.cpp quorumd/lease/succession_test.cpp quorumd/lease/timing_test.cpp
     quorumd/volume/mismatch_file_test.cpp config/path_config_test.cpp
     quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp host/firewall_test.cpp)
 # -Og compiles gtest's macros fastest.

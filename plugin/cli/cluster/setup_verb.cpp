@@ -42,7 +42,7 @@ word_list arguments_of(const setup_wish& wish) {
     add(wish.interface != usual.interface, {"--interface", wish.interface});
     add(wish.link.has_value(), {"--link", std::to_string(wish.link.value_or(0))});
     add(!wish.network.empty(), {"--network", wish.network});
-    add(wish.with_quorum, {"--quorum"});
+    add(wish.with_quorum, {wish.quorum_mode.empty() ? "--quorum" : "--quorum=" + wish.quorum_mode});
     add(wish.without_agents, {"--no-agents"});
     add(wish.without_peers, {"--no-peers"});
     add(wish.keep_timers, {"--keep-timers"});
@@ -347,6 +347,17 @@ int run_setup(setup_command command) {
     }
 }
 
+// A flag also takes such values as true and false.
+void read_quorum_flag(const std::string& value, setup_wish& wish) {
+    const bool is_mode = value == "tie-breaker" || value == "last-man-standing";
+    wish.quorum_mode = is_mode ? value : "";
+    wish.with_quorum = true;
+    if (!is_mode && !CLI::detail::lexical_cast(value, wish.with_quorum)) {
+        throw CLI::ValidationError(
+            fmt::format("'{}' is no mode; use tie-breaker or last-man-standing", printable(value)));
+    }
+}
+
 }  // namespace
 
 verb add_setup(CLI::App& app) {
@@ -355,8 +366,10 @@ verb add_setup(CLI::App& app) {
     CLI::App* const command = app.add_subcommand(
         "setup", "Add a ring and a quorum disk to a running cluster, or remove them");
     command->add_option("--volume", options->volume, "the shared block device");
-    command->add_flag("--quorum", options->with_quorum,
-                      "also set up a quorum device on the volume");
+    command->add_flag("--quorum")
+        ->description("add a quorum disk: --quorum=tie-breaker, or else last-man-standing")
+        ->each(
+            [wish = options.get()](const std::string& value) { read_quorum_flag(value, *wish); });
     command->add_flag("--apply", options->apply, "take the steps; without it, only print the plan");
     command->add_flag("--no-agents", options->without_agents, "do not set up resource agents");
     command->add_flag("--no-peers", options->without_peers,

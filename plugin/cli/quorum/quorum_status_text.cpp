@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/health/quorum_waits.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
@@ -36,7 +37,11 @@ double to_seconds(std::uint64_t value_ms) { return static_cast<double>(value_ms)
 std::string vote_line(const control::quorum_vote& vote) {
     const auto since = duration_text(to_seconds(vote.since_ms));
     if (vote.state != "yes") {
-        return fmt::format("vote {} for {}\n", in_colour(colour::bad, vote.state), since);
+        return fmt::format("vote {} for {}{}\n", in_colour(colour::bad, vote.state), since,
+                           vote.basis == "count"
+                               ? "; Corosync gets it anyway, since a majority of the nodes is here"
+                           : vote.basis == "word" ? "; Corosync gets it anyway, by an override"
+                                                  : "");
     }
     return fmt::format("vote {} for {}, under grant {}, valid for another {} ms\n",
                        in_colour(colour::good, "yes"), since, vote.epoch, vote.valid_for_ms);
@@ -186,6 +191,9 @@ std::string quorum_status_text(const control::quorum_daemon_status& status) {
         status.ready ? "" : in_colour(colour::bad, ", cannot reach enough volumes in time"),
         status.mode, status.device_votes, status.score);
     text += vote_line(status.vote) + grant_line(status) + corosync_line(status.corosync);
+    for (const auto& wait : quorum_waits(status)) {
+        text += in_colour(colour::bad, wait.line()) + "\n";
+    }
     for (const auto& volume : status.volumes) {
         text += volume_lines(volume);
     }

@@ -9,6 +9,7 @@
 #include "base/printable.hpp"
 #include "control/control_client.hpp"
 #include "plugin/cli/common/daemon_sockets.hpp"
+#include "plugin/cli/quorum/override_verb.hpp"
 #include "plugin/cli/quorum/quorum_status_text.hpp"
 #include "plugin/cli/quorum/volume_change.hpp"
 #include "plugin/config/host_config.hpp"
@@ -180,7 +181,7 @@ int run_end(const quorum_command& command, change_end end) {
 }
 
 // The options of the subcommands that read diskhb.toml.
-void add_config_options(CLI::App& command, quorum_command& options, bool asks_daemon) {
+void add_config_options(CLI::App& command, auto& options, bool asks_daemon) {
     command.add_option("--config", options.config, "the configuration file of diskhb-quorumd")
         ->capture_default_str();
     if (asks_daemon) {
@@ -191,6 +192,22 @@ void add_config_options(CLI::App& command, quorum_command& options, bool asks_da
             ->capture_default_str();
     }
     command.add_flag("--json", options.json, "print JSON");
+}
+
+verb add_override(CLI::App& parent) {
+    auto options = std::make_shared<override_command>(
+        override_command{daemon::config_path_default, quorumd::quorum_socket_default, {}, 300});
+    CLI::App* const command = parent.add_subcommand(
+        "override", "Give the running nodes quorum, on your word that all others are off");
+    command
+        ->add_option("--powered-off", options->powered_off,
+                     "all nodes that are not members, such as n1,n2")
+        ->delimiter(',')
+        ->required();
+    command->add_flag("--apply", options->apply, "do it; without this, only print the risk");
+    command->add_flag("--local", options->local, "do not use ssh; run this on each member");
+    add_config_options(*command, *options, true);
+    return {command, [options] { return run_override(*options); }};
 }
 
 }  // namespace
@@ -226,13 +243,15 @@ verb add_quorum(CLI::App& app) {
     for (CLI::App* const each : {begin, finish, take_back}) {
         add_config_options(*each, *options, true);
     }
+    const verb rescue = add_override(*command);
     return {command, [=] {
-                return dump->parsed()        ? run_quorum_dump(*options)
-                       : check->parsed()     ? run_quorum_check(*options)
-                       : begin->parsed()     ? run_change(*options)
-                       : finish->parsed()    ? run_end(*options, change_end::finish)
-                       : take_back->parsed() ? run_end(*options, change_end::take_back)
-                                             : status.run();
+                return dump->parsed()             ? run_quorum_dump(*options)
+                       : check->parsed()          ? run_quorum_check(*options)
+                       : rescue.command->parsed() ? rescue.run()
+                       : begin->parsed()          ? run_change(*options)
+                       : finish->parsed()         ? run_end(*options, change_end::finish)
+                       : take_back->parsed()      ? run_end(*options, change_end::take_back)
+                                                  : status.run();
             }};
 }
 

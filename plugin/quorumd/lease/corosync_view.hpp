@@ -26,6 +26,7 @@ class corosync_view {
     bool hangs() const noexcept { return hangs_; }
     // Whether the reported membership is quorate by its nodes alone.
     bool is_full() const noexcept { return is_full_; }
+    bool is_quorate() const noexcept { return is_quorate_ && !hangs_; }
     // Call before change_ring(): when the nodes that have left may have begun their sync phase.
     std::uint64_t end_ns() const noexcept { return std::min(context_.now_ns, due_ns_); }
 
@@ -37,6 +38,7 @@ class corosync_view {
             since_ns_ = context_.now_ns;
             due_ns_ = never_ns;
             is_full_ = false;
+            is_quorate_ = false;
             hangs_ = false;
             hear_answer();
         }
@@ -44,6 +46,7 @@ class corosync_view {
     void count_votes(const votes_were_counted& votes) noexcept {
         if (votes.ring == reported_ && reported_.known()) {
             is_full_ = votes.nodes_suffice;
+            is_quorate_ = votes.is_quorate;
         }
     }
     void begin_gather(const gather_has_begun& gather) noexcept {
@@ -69,6 +72,7 @@ class corosync_view {
     std::uint64_t answered_ns_ = 0;  // when Corosync last accepted a poll or reported a membership
     bool hangs_ = false;
     bool is_full_ = false;
+    bool is_quorate_ = false;
 };
 
 }  // namespace diskhb::quorumd

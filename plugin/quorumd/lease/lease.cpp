@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/assert.hpp"
 #include "plugin/quorumd/lease/block_names.hpp"
 
 namespace diskhb::quorumd {
@@ -38,7 +37,7 @@ BOOST_DESCRIBE_ENUM(lease_event, joined_table, ballot_started, ballot_lost, gran
                     grant_continued, grant_lost, grant_revoked, vote_cast, vote_withdrawn,
                     said_no_in_time, block_disappeared, clock_stood_still, grant_overruled,
                     volumes_joint, volumes_leaving, volumes_changed, corosync_hangs,
-                    corosync_answers);
+                    corosync_answers, override_ended);
 
 const char* name_of(lease_event event) noexcept { return format::name_of(event); }
 
@@ -56,6 +55,11 @@ const lease_actions& lease::step(const lease_input& input, std::uint64_t now_ns)
     safety_->judge_volumes();
     if (phase_ == phase::watching) {
         watch();
+    }
+    safety_->judge_members();
+    if (phase_ == phase::watching) {
+        // A daemon without its volumes must not hold up a sync phase.
+        safety_->order_vote(now_ns < safety_->started_ns() + 2 * safety_->times().drop_ns);
     }
     if (phase_ == phase::taking_part || phase_ == phase::stopping) {
         safety_->end_quarantine();
@@ -101,10 +105,24 @@ void lease::decide() {
 }
 
 std::optional<slot_index> lease::holder(std::uint64_t now_ns) const noexcept {
-    if (safety_->granting() == grant_state::granted && is_ready(now_ns)) {
+    if (safety_->granting() == grant_state::granted && now_ns < safety_->chain().right_end_ns()) {
         return safety_->options().slot;
     }
     return incumbent(*safety_);
+}
+
+std::set<std::uint64_t> lease::farewells() const {
+    if (block().sequence == 0) {
+        return safety_->options().farewells;
+    }
+    std::set<std::uint64_t> stopped{block().incarnation};
+    for (slot_index slot = 0; slot < safety_->options().slots; ++slot) {
+        if (slot != safety_->options().slot && seen(slot).has_said_farewell() &&
+            seen(slot).has_left()) {
+            stopped.insert(seen(slot).heard().incarnation);
+        }
+    }
+    return stopped;
 }
 
 void lease::handle(const volume_was_read& done) {
@@ -172,16 +190,8 @@ void lease::handle(const score_has_changed& change) {
 }
 
 void lease::handle(const slots_have_changed& change) {
+    safety_->name_slots(slots_, *change.slots);
     slots_ = *change.slots;
-    lease_options options = safety_->options();
-    options.slot = slots_.slot_of(options.node_id);
-    if (options.slot != safety_->options().slot) {
-        DISKHB_ASSERT(safety_->block().sequence == 0);
-        const std::uint64_t now_ns = safety_->now_ns();
-        safety_ = std::make_unique<lease_safety>(options);
-        safety_->pass_time(now_ns);
-    }
-    safety_->name_slots(slots_);
 }
 
 void lease::handle(const stop_was_asked&) {
@@ -251,7 +261,10 @@ void lease::finish() {
 }
 
 void lease::publish() {
-    const bool is_due = safety_->has_news() || safety_->now_ns() >= next_block_ns_;
+    // A later block on only some volumes would hide the farewell from our next incarnation.
+    const bool has_said_all = block().state == quorum_state::stopped;
+    const bool is_due =
+        (safety_->has_news() && !has_said_all) || safety_->now_ns() >= next_block_ns_;
     bool any_idle = false;
     for (unsigned index = 0; index < volumes_.size(); ++index) {
         any_idle = any_idle ||

@@ -57,6 +57,10 @@ class lease {
     const slot_set& change_waits_for() const noexcept { return safety_->change().waits_for(); }
     // Whether the other nodes use the same volumes as this node.
     const volume_agreement& volumes() const noexcept { return safety_->volumes(); }
+    // The state that the rules of safety go by.
+    const lease_safety& rules() const noexcept { return *safety_; }
+    // The incarnations that are proven to have stopped, for lease_options::farewells.
+    std::set<std::uint64_t> farewells() const;
 
   private:
     enum class phase { watching, taking_part, stopping, stopped, excluded };
@@ -88,6 +92,8 @@ class lease {
     void handle(const score_has_changed& change);
     void handle(const times_were_raised& change) { safety_->raise_times(change.times); }
     void handle(const slots_have_changed& change);
+    void handle(const electorate& voters) { safety_->count_nodes(voters); }
+    void handle(const override_was_given&) { safety_->take_word(); }
     void handle(const stop_was_asked&);
     void look_at_own_slot(const volume_was_read& done);
     void watch();
@@ -99,7 +105,7 @@ class lease {
     std::uint64_t wake_time() const noexcept;
     bool is_hot() const noexcept;
 
-    std::unique_ptr<lease_safety> safety_;  // made anew when our slot becomes known
+    std::unique_ptr<lease_safety> safety_;  // its parts refer to each other, so it cannot move
     lease_policy policy_;
     format::slot_map slots_;
     lease_actions actions_;

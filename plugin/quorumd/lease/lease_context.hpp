@@ -21,7 +21,8 @@ struct lease_times {
           answer_ns(to_ns(times.answer)),
           message_ns(to_ns(slewed(times.detection) + times.margin)),
           poll_ns(to_ns(slewed(times.device_timeout)) + message_ns),
-          device_timeout_ns(to_ns(times.device_timeout)) {}
+          device_timeout_ns(to_ns(times.device_timeout)),
+          hold_ns(to_ns(times.hold)) {}
 
     std::uint64_t interval_ns, drop_ns, take_ns, brief_take_ns, settle_ns, margin_ns, answer_ns;
     // Maximum time until a votequorum message has gone around the token ring, or the membership has
@@ -30,6 +31,7 @@ struct lease_times {
     // How long votequorum may continue to count a vote after the last poll that included it.
     std::uint64_t poll_ns;
     std::uint64_t device_timeout_ns;
+    std::uint64_t hold_ns;
 };
 
 struct lease_counters {
@@ -53,6 +55,7 @@ struct lease_context {
     lease_options options;
     lease_times times;
     volume_majority majority;
+    electorate voters;
     std::uint64_t now_ns = 0;
     std::vector<lease_event> events;
     bool has_news = false;  // the next block is due immediately

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "plugin/quorumd/lease/lease_features.hpp"
+
 namespace diskhb::quorumd {
 
 using format::grant_state;
@@ -79,7 +81,10 @@ std::optional<slot_index> highest_ballot(const lease_safety& safety) noexcept {
     std::optional<slot_index> highest;
     for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
         const quorum_block* const block = newest(safety, slot);
-        if (slot == safety.options().slot || block == nullptr || !is_live(safety, slot)) {
+        // With slow reads, no node is ever seen to be alive.
+        const bool may_live =
+            is_live(safety, slot) || (safety.rests() && is_living(safety, slot, safety.now_ns()));
+        if (slot == safety.options().slot || block == nullptr || !may_live) {
             continue;
         }
         const bool is_open = block->granting == grant_state::claimed ||
@@ -143,6 +148,46 @@ bool is_decided_against(const lease_safety& safety) noexcept {
         }
     }
     return false;
+}
+
+// Whether more than half of the nodes are in this membership, and none is seen in a later one.
+bool is_whole_majority(const lease_safety& safety, const membership_id& ring,
+                       const slot_set& members) noexcept {
+    for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
+        if (members.test(slot) && is_live(safety, slot)) {
+            const membership_id its =
+                slot == safety.options().slot ? safety.ring() : newest(safety, slot)->ring;
+            if (its.sequence > ring.sequence) {
+                return false;
+            }
+        }
+    }
+    return safety.voters().is_majority(members);
+}
+
+// Whether another member could start a ballot.
+bool has_able_member(const lease_safety& safety) noexcept {
+    for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
+        if (slot != safety.options().slot && safety.corosync().members().test(slot) &&
+            is_live(safety, slot) && newest(safety, slot)->ready &&
+            newest(safety, slot)->state == quorum_state::running) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Under a slow holder, no other member's vote could begin.
+bool lets_others_hold(const lease_safety& safety) noexcept {
+    return safety.chain().is_slow() && has_able_member(safety);
+}
+
+// Whether our membership has had its grant for `drop`, and only our slow I/O holds it up.
+bool is_straggler(const lease_safety& safety) noexcept {
+    const auto holder = safety.chain().is_slow() ? incumbent(safety) : std::nullopt;
+    const quorum_block* const block = holder ? newest(safety, *holder) : nullptr;
+    return block != nullptr && block->value.ring == safety.ring() &&
+           block->clock_ns - block->granted_at_ns >= safety.times().drop_ns;
 }
 
 }  // namespace
@@ -235,8 +280,33 @@ std::optional<std::uint64_t> lease_policy::check_concession_timeout(const lease_
                : std::nullopt;
 }
 
-bool lease_policy::waits_in_sync(const lease_safety& safety) const noexcept {
-    return safety.is_ready() && !is_decided_against(safety);
+bool lease_policy::waits_in_sync(const lease_safety& safety) const {
+    if (!safety.is_answer_due()) {
+        return false;
+    }
+    const bool is_new = safety.now_ns() < safety.chain().first_ns() + safety.times().drop_ns;
+    return (safety.is_ready() || is_new) && safety.volumes().may_wait() && safety.may_we_win() &&
+           !is_decided_against(safety) && !is_beaten(safety) && !is_straggler(safety);
+}
+
+// Whether a better partition has claimed the grant. We can join it only after our "no". A worse one
+// has to wait until we outbid it.
+bool lease_policy::is_beaten(const lease_safety& safety) const {
+    const auto challenger = highest_ballot(safety);
+    if (!challenger || safety.corosync().members().test(*challenger)) {
+        return false;
+    }
+    const format::grant& claim = newest(safety, *challenger)->value;
+    if (claim.members.test(safety.options().slot)) {
+        return false;  // one of us has yet to notice the last change
+    }
+    auto both = live_partitions(safety);
+    std::erase_if(both, [&](const partition& each) {
+        return each.ring != safety.ring() && each.ring != claim.ring;
+    });
+    const auto best = best_partition(both, ties_);
+    return best && (best->ring == claim.ring ||
+                    !(best->is_majority || safety.may_ballot() || has_able_member(safety)));
 }
 
 std::vector<partition> lease_policy::live_partitions(const lease_safety& safety) const {
@@ -244,13 +314,17 @@ std::vector<partition> lease_policy::live_partitions(const lease_safety& safety)
     for (slot_index slot = 0; slot < safety.options().slots; ++slot) {
         if (slot == safety.options().slot) {
             if (safety.is_ready() && safety.ring().known()) {
-                live.push_back({slot, safety.ring(), score_, safety.options().node_id});
+                live.push_back(
+                    {slot, safety.ring(), score_, safety.options().node_id,
+                     is_whole_majority(safety, safety.ring(), safety.corosync().members())});
             }
             continue;
         }
         const quorum_block* const block = newest(safety, slot);
-        if (is_live(safety, slot) && block->ready && block->ring_members.test(slot)) {
-            live.push_back({slot, block->ring, block->score, block->node_id});
+        if (is_live(safety, slot) && block->ready && block->ring_members.test(slot) &&
+            safety.may_win(block->ring, block->ring_members)) {
+            live.push_back({slot, block->ring, block->score, block->node_id,
+                            is_whole_majority(safety, block->ring, block->ring_members)});
         }
     }
     return partitions_of(live);
@@ -259,7 +333,11 @@ std::vector<partition> lease_policy::live_partitions(const lease_safety& safety)
 lease_decision lease_policy::choose(const lease_safety& safety) {
     forget_outdated(safety);
     if (!safety.may_ballot()) {
-        return {};
+        // The others would wait for us to name a successor.
+        const bool is_in_the_way = safety.granting() == grant_state::revoked &&
+                                   !safety.grant().successor().known() &&
+                                   (safety.chain().is_sick() || !safety.may_we_win());
+        return is_in_the_way ? lease_decision(grant_is_abandoned{}) : lease_decision();
     }
     if (must_bid_higher(safety)) {
         return ballot_is_wanted{};
@@ -301,7 +379,8 @@ lease_decision lease_policy::choose_as_holder(const lease_safety& safety) {
     const auto mine = std::find_if(
         all.begin(), all.end(), [&](const partition& each) { return each.ring == safety.ring(); });
     const bool is_better = best && mine != all.end() && best->ring != safety.ring() &&
-                           (best->nodes.count() > mine->nodes.count() || best->score > mine->score);
+                           (best->is_majority || best->nodes.count() > mine->nodes.count() ||
+                            best->score > mine->score);
     if (!is_better) {
         better_since_ns_ = 0;
     } else if (better_since_ns_ == 0) {
@@ -330,7 +409,7 @@ lease_decision lease_policy::choose_after_holding(const lease_safety& safety) {
         return {};
     }
     const auto best = best_partition(live_partitions(safety), ties_);
-    if (!best || best->ring == safety.ring()) {
+    if (!best || (best->ring == safety.ring() && !lets_others_hold(safety))) {
         return ballot_is_wanted{};
     }
     handing_since_ns_ = now_ns;
@@ -361,7 +440,7 @@ lease_decision lease_policy::choose_without_holder(const lease_safety& safety) {
     if (mine == all.end() || now_ns < retry_ns_) {
         return {};
     }
-    const unsigned rank = rank_in(safety, *mine);
+    const unsigned rank = rank_in(safety, *mine) + (lets_others_hold(safety) ? 2 : 0);
     if (const auto holder = incumbent(safety)) {
         free_since_ns_ = 0;
         return choose_beside(safety, *holder, rank);

@@ -39,7 +39,7 @@ class lease_policy {
     // Decides whether to request, keep or give up a grant.
     lease_decision choose(const lease_safety& safety);
     // Whether to keep Corosync's sync phase waiting for our vote.
-    bool waits_in_sync(const lease_safety& safety) const noexcept;
+    bool waits_in_sync(const lease_safety& safety) const;
 
     void set_score(std::uint32_t score) noexcept { score_ = score; }
 
@@ -47,6 +47,7 @@ class lease_policy {
     void forget_outdated(const lease_safety& safety) noexcept;
     std::optional<std::uint64_t> check_concession_timeout(const lease_safety& safety,
                                                           slot_index slot);
+    bool is_beaten(const lease_safety& safety) const;
     bool must_bid_higher(const lease_safety& safety);
     lease_decision choose_as_holder(const lease_safety& safety);
     lease_decision choose_after_holding(const lease_safety& safety);

@@ -80,6 +80,20 @@ void lease_safety::pass_time(std::uint64_t now_ns) {
     lapse();
 }
 
+void lease_safety::name_slots(const format::slot_map& before, const format::slot_map& slots) {
+    const slot_index own = slots.slot_of(options().node_id);
+    DISKHB_ASSERT(own == options().slot || (block_.sequence == 0 && own < options().slots));
+    context_.options.slot = own;
+    agreement_.name_slots(slots);
+    agreement_.move_to(own);
+    const auto moved = [&](const slot_set& nodes) {
+        return slots_of(nodes_of(nodes, before), slots);
+    };
+    context_.voters.listed = moved(voters().listed);
+    corosync_.change_ring(corosync_.reported(), moved(corosync_.reported_members()));
+    word_.rename(corosync_.reported_members());
+}
+
 void lease_safety::raise_times(const timings& times) {
     const lease_times raised(times);
     const lease_times before = std::exchange(context_.times, raised);
@@ -88,14 +102,16 @@ void lease_safety::raise_times(const timings& times) {
     quarantine_end_ns_ += raised.take_ns - before.take_ns;
     standing_.prolong(raised.poll_ns - before.poll_ns);
     agreement_.raise_take(raised.take_ns);
-    block_.linger_ms = static_cast<std::uint32_t>(linger(times).count());
+    context_.options.times = times;
     note_news();
 }
 
 void lease_safety::begin(bool was_clean) {
     takes_part_ = true;
     if (was_clean) {
-        standing_.clear();  // leave() writes the farewell only when no vote stands
+        if (order().vote == vote_state::no) {
+            standing_.clear();  // leave() writes the farewell only when no vote stands
+        }
         state_ = quorum_state::running;
     }
     if (const quorum_block* const former = others_[options().slot].newest()) {
@@ -125,6 +141,7 @@ void lease_safety::end_quarantine() {
 
 void lease_safety::stop() {
     takes_part_ = false;
+    has_ended_ = true;
     vote_.end();
     if (grant_.is_in_force()) {
         revoke(ring());
@@ -144,6 +161,7 @@ bool lease_safety::leave() {
 
 void lease_safety::give_up() {
     takes_part_ = false;
+    has_ended_ = true;
     former_.forget();
     abandon(lease_event::grant_revoked);
     standing_.give_up();
@@ -170,6 +188,7 @@ bool lease_safety::show(const volume_was_read& done) {
         follow_chain();
     }
     yield_to_later_grants(done.table);
+    succession_.show(done.table);
     if (!former_.show(done)) {
         give_up_former();
     }
@@ -200,7 +219,7 @@ void lease_safety::judge_volumes() {
         context_.majority = volume_majority(agreement_.in_force());
     }
     const bool may_become_clear = now_ns() < silent_until_ns_ && agreement_.may_wait();
-    if (is_barred_ || (!agreement_.may_vote() && !may_become_clear)) {
+    if (!agreement_.may_vote() && !may_become_clear) {
         vote_.end();
         abandon(lease_event::grant_revoked);
     }
@@ -214,6 +233,60 @@ std::vector<unsigned> lease_safety::begin_change(volume_mask new_volumes) {
         others_.forget_volume(volume);
     }
     return added;
+}
+
+// --- Which partitions may have the vote.
+
+bool lease_safety::is_barred() const noexcept {
+    const bool is_too_small = ring().known() && voters().loses_by_count(corosync_.members());
+    return (is_barred_ || is_too_small) && !word_.holds();
+}
+
+// A Corosync that has stood still lists heirs that have gone on without it. But a membership also
+// seems older than the record if Corosync has lost its state folder.
+slot_set lease_safety::present_in(const membership_id& ring,
+                                  const slot_set& members) const noexcept {
+    if (ring.sequence >= record().ring_sequence) {
+        return members;
+    }
+    slot_set present;
+    for (slot_index slot = 0; slot < options().slots; ++slot) {
+        const neighbour& other = others_[slot];
+        if (slot == options().slot
+                ? corosync_.ring() == ring
+                : other.is_alive(now_ns(), times().drop_ns) && other.newest()->ring == ring) {
+            present.set(slot);
+        }
+    }
+    return present;
+}
+
+bool lease_safety::may_win(const membership_id& ring, const slot_set& members) const noexcept {
+    return !voters().loses_by_count(members) &&
+           succession_.awaited_by(present_in(ring, members)).empty();
+}
+
+bool lease_safety::may_we_win() const noexcept {
+    return word_.holds() || (!is_barred() && may_win(ring(), corosync_.members()));
+}
+
+void lease_safety::judge_members() {
+    const slot_set members = corosync_.members();
+    word_.follow(corosync_.reported_members(), vote_.is_valid());
+    const bool is_counted = corosync_.is_full() || voters().wins_by_count(members);
+    if (takes_part_ && corosync_.is_quorate() && (vote_.is_valid() || is_counted)) {
+        succession_.note_quorum(ring(), members);
+    }
+    if (is_barred()) {
+        vote_.end();
+        abandon(lease_event::grant_revoked);
+    } else if (granting() == grant_state::claimed && !may_we_win()) {
+        abandon(lease_event::ballot_lost);
+    }
+    // Nobody else can get a grant then, so a longer vote delays nobody.
+    chain_.set_lone(grant_.is_in_force() && members.count() == 1 &&
+                    succession_.record().heirs == members);
+    follow_chain();
 }
 
 // --- What Corosync reports.
@@ -237,6 +310,9 @@ void lease_safety::change_ring(const ring_has_changed& change) {
         return;
     }
     standing_.confine_to(next);
+    if (change.is_waiting) {
+        standing_.hold_up_sync();
+    }
     // Our first membership may have no sync phase, and then the device soon times out.
     const std::uint64_t wait_ns =
         before.known() ? times().answer_ns : std::min(times().answer_ns, times().drop_ns);
@@ -302,8 +378,8 @@ void lease_safety::withdrawal_took_effect(const quorumd::withdrawal_took_effect&
 // grant or ballot that has ended must not be resumed, because another node may have started a
 // ballot on the assumption that it has ended.
 void lease_safety::lapse() {
-    if (granting() == grant_state::none || granting() == grant_state::revoked || is_ready() ||
-        is_going_on()) {
+    if (granting() == grant_state::none || granting() == grant_state::revoked ||
+        now_ns() < chain_.right_end_ns() || is_going_on()) {
         return;
     }
     abandon(grant_.is_in_force() ? lease_event::grant_lost : lease_event::ballot_lost);
@@ -361,15 +437,16 @@ void lease_safety::yield_to(const quorum_block& block) {
 }
 
 std::uint64_t lease_safety::last_number() const noexcept {
-    return std::max({others_.highest_number(), joined_number(), grant_.accepted()});
+    return std::max(
+        {others_.highest_number(), joined_number(), grant_.accepted(), succession_.record().epoch});
 }
 
 bool lease_safety::may_ballot() const noexcept {
     // The highest ballot number seen may come from a faulty block, and may be so high that no
     // higher one is left for our ballot.
     const bool has_number = last_number() < format::ballot_number_max - format::slots_max;
-    return takes_part_ && state_ == quorum_state::running && ring().known() && is_ready() &&
-           has_number && agreement_.may_vote() && !is_barred_;
+    return takes_part_ && state_ == quorum_state::running && ring().known() && !chain_.is_sick() &&
+           has_number && agreement_.may_vote() && may_we_win();
 }
 
 void lease_safety::start_ballot() {
@@ -387,6 +464,9 @@ void lease_safety::start_ballot() {
 void lease_safety::advance_ballot() {
     if (granting() == grant_state::claimed) {
         grant_.try_to_accept();
+        if (granting() == grant_state::accepted) {
+            succession_.note_acceptance(grant_.value());
+        }
     } else if (!grant_.is_acceptance_confirmed()) {
         return;
     } else if (!is_going_on()) {
@@ -457,8 +537,31 @@ bool lease_safety::may_have_vote_outside(const membership_id& ring) const noexce
     return !adds_nothing && standing_.may_count_outside(ring);
 }
 
+// A vote by count gives a majority only the quorum that it has without a device.
+bool lease_safety::rests() const noexcept {
+    return takes_part_ && chain_.is_sick() && !vote_.is_valid() && !grant_.is_ballot() &&
+           !grant_.is_in_force() && (basis() == vote_basis::count || !may_have_vote_outside({}));
+}
+
+vote_state lease_safety::disk_vote() const noexcept {
+    return order().vote == vote_state::yes && !vote_.is_valid() ? vote_state::no : order().vote;
+}
+
+vote_basis lease_safety::basis() const noexcept {
+    if (has_ended_ || !ring().known() || is_barred()) {
+        return vote_basis::none;
+    }
+    if (vote_.is_valid()) {
+        return vote_basis::grant;
+    }
+    if (voters().wins_by_count(corosync_.members())) {
+        return vote_basis::count;
+    }
+    return word_.replaces_grant() ? vote_basis::word : vote_basis::none;
+}
+
 void lease_safety::extend_vote() {
-    if (!ring().known() || !takes_part_ || !agreement_.may_vote() || is_barred_) {
+    if (!ring().known() || !takes_part_ || !agreement_.may_vote() || is_barred()) {
         return;
     }
     if (grant_.is_in_force() && grant_.value().ring == ring()) {
@@ -478,14 +581,15 @@ void lease_safety::extend_vote() {
 }
 
 void lease_safety::order_vote(bool waits) {
-    const bool may_vote = takes_part_ && ring().known() && !is_barred_;
-    const bool may_wait =
-        now_ns() < silent_until_ns_ || (waits && agreement_.may_wait() && now_ns() < answer_by_ns_);
+    const bool may_vote = !has_ended_ && ring().known() && !is_barred();
+    const bool may_wait = now_ns() < silent_until_ns_ || (waits && now_ns() < answer_by_ns_);
     vote_state wanted = vote_state::no;
-    if (may_vote && vote_.is_valid()) {
+    if (basis() == vote_basis::grant) {
         wanted = vote_state::yes;
         silent_until_ns_ = 0;
         agreement_.note_vote();
+    } else if (basis() != vote_basis::none) {
+        wanted = vote_state::yes;
     } else if (may_vote && may_wait) {
         wanted = vote_state::undecided;
     } else if (may_vote && answer_by_ns_ != 0 && now_ns() >= answer_by_ns_) {
@@ -495,7 +599,18 @@ void lease_safety::order_vote(bool waits) {
         // Our vote ends Corosync's sync phase, so there is no deadline any more.
         answer_by_ns_ = 0;
     }
-    standing_.give(wanted, corosync_.reported(), vote_.end_ns());
+    if (wanted == vote_state::undecided && answer_by_ns_ != 0) {
+        standing_.hold_up_sync();
+    }
+    // A vote without a grant expires too, in case this thread hangs.
+    const bool needs_grant =
+        !voters().wins_by_count(corosync_.members()) && !word_.replaces_grant();
+    const std::uint64_t renewed_ns = now_ns() - now_ns() % times().interval_ns;
+    standing_.give(wanted, corosync_.reported(),
+                   needs_grant ? vote_.end_ns() : renewed_ns + times().drop_ns);
+    if (rests() != block_.is_resting) {
+        note_news();
+    }
 }
 
 // --- The grant of our previous incarnation, and ours for the next.
@@ -535,13 +650,7 @@ bool lease_safety::may_go_on() const noexcept {
 // Other nodes may still vote under a grant of our previous incarnation. The block with its
 // acceptance was on a majority of the volumes, so we have read its number unless our slot is torn.
 void lease_safety::recall_acceptance() {
-    const neighbour& own = others_[options().slot];
-    std::array<std::uint64_t, volumes_max> is_readable{};
-    for (unsigned volume = 0; volume < volumes_max; ++volume) {
-        is_readable[volume] =
-            own.was_shown(volume) && own.shown(volume).what != sighting::kind::unreadable ? 1 : 0;
-    }
-    if (majority().reached(is_readable) == 0) {
+    if (!others_[options().slot].is_readable(majority())) {
         grant_.set_accepted(format::ballot_number_max);
     }
 }
@@ -570,9 +679,18 @@ void lease_safety::make_block(std::uint32_t score, format::heuristics_result heu
     chain_.add(block_, others_.all());
     grant_.publish(block_);
     block_.state = state_;
+    block_.starting_ms = static_cast<std::uint32_t>(
+        state_ == quorum_state::starting ? (quarantine_end_ns_ - now_ns()) / 1'000'000 : 0);
     block_.volumes = agreement_.statement();
     block_.statement.digest = block_.volumes.digest;
-    block_.ready = is_ready();
+    block_.ready = !chain_.is_sick();
+    block_.is_resting = rests();
+    if (block_.is_resting) {
+        vote_.rest();
+    }
+    block_.record = succession_.record();
+    block_.linger_ms = static_cast<std::uint32_t>(
+        (chain_.is_lone() ? lone_linger : linger)(options().times).count());
     block_.score = score;
     block_.heuristics = heuristics;
     block_.ring = ring();
@@ -582,8 +700,8 @@ void lease_safety::make_block(std::uint32_t score, format::heuristics_result heu
     block_.brief_take_ms =
         is_full ? static_cast<std::uint32_t>(times().brief_take_ns / 1'000'000) : 0;
     block_.joined = promises_.joined();
-    block_.vote = order().vote;
-    block_.vote_epoch = order().vote == vote_state::yes ? vote_.epoch() : 0;
+    block_.vote = disk_vote();
+    block_.vote_epoch = block_.vote == vote_state::yes ? vote_.epoch() : 0;
     block_.clock_ns = now_ns();
     block_.has_test_record = (usable_features(block_.statement.features, *this, now_ns()) &
                               format::bit_of(format::node_feature::test)) != 0;

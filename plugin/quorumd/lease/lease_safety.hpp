@@ -14,8 +14,10 @@
 
 #include "plugin/quorumd/lease/corosync_view.hpp"
 #include "plugin/quorumd/lease/former_grant.hpp"
+#include "plugin/quorumd/lease/override_word.hpp"
 #include "plugin/quorumd/lease/own_grant.hpp"
 #include "plugin/quorumd/lease/standing_vote.hpp"
+#include "plugin/quorumd/lease/succession.hpp"
 #include "plugin/quorumd/lease/volume_change.hpp"
 
 namespace diskhb::quorumd {
@@ -36,6 +38,23 @@ class lease_safety {
     const corosync_view& corosync() const noexcept { return corosync_; }
     const own_grant& grant() const noexcept { return grant_; }
     const vote_right& vote() const noexcept { return vote_; }
+    const electorate& voters() const noexcept { return context_.voters; }
+    const format::quorum_record& record() const noexcept { return succession_.record(); }
+    // The nodes that ran last, if our membership has none of them.
+    slot_set awaited() const noexcept {
+        return ring().known() && !word_.holds()
+                   ? succession_.awaited_by(present_in(ring(), corosync_.members()))
+                   : slot_set{};
+    }
+    const override_word& word() const noexcept { return word_; }
+    vote_basis basis() const noexcept;
+    // Like order(), but "yes" only under a grant.
+    format::vote_state disk_vote() const noexcept;
+    // Whether count and succession allow a grant for these members, and for ours.
+    bool may_win(const membership_id& ring, const slot_set& members) const noexcept;
+    bool may_we_win() const noexcept;
+    // Whether ballots need not wait for us (doc/design/quorum.md, "A node with slow storage").
+    bool rests() const noexcept;
     std::uint64_t now_ns() const noexcept { return context_.now_ns; }
     std::uint64_t started_ns() const noexcept { return started_ns_; }
     format::quorum_state state() const noexcept { return state_; }
@@ -54,6 +73,8 @@ class lease_safety {
     // How long the node in `slot` must be silent before we can be sure that none of its votes
     // counts any longer.
     std::uint64_t take_ns(slot_index slot) const noexcept { return others_.take_ns(slot); }
+    // Whether Corosync's sync phase waits for us.
+    bool is_answer_due() const noexcept { return answer_by_ns_ != 0; }
     // Whether we could start a ballot now.
     bool may_ballot() const noexcept;
     // Whether we could join the open ballot of the node in `slot` now.
@@ -80,10 +101,15 @@ class lease_safety {
     // one of ours; the caller must then ignore the data.
     bool show(const volume_was_read& done);
     void count_devices(const devices_were_counted& devices) { agreement_.count_devices(devices); }
-    void name_slots(const format::slot_map& slots) { agreement_.name_slots(slots); }
+    // A vote by count or by word may have begun while the nodes had only placeholders.
+    void name_slots(const format::slot_map& before, const format::slot_map& slots);
     // Compares our volumes with those reported by other nodes, and ends our
     // vote and grant if they differ.
     void judge_volumes();
+    // Applies count, succession and the administrator's word to our membership.
+    void judge_members();
+    void count_nodes(const electorate& voters) noexcept { context_.voters = voters; }
+    void take_word() { word_.give(corosync_.reported_members(), !chain_.is_sick()); }
     void change_ring(const ring_has_changed& change);
     void see_early_ring(const membership_id& ring);
     void count_votes(const votes_were_counted& votes);
@@ -141,6 +167,8 @@ class lease_safety {
     std::vector<lease_event> take_events();
 
   private:
+    slot_set present_in(const membership_id& ring, const slot_set& members) const noexcept;
+    bool is_barred() const noexcept;
     void speak_for_ring();
     void follow_chain();
     void lapse();
@@ -164,11 +192,14 @@ class lease_safety {
     standing_vote standing_{context_};
     own_grant grant_{context_, chain_, others_, vote_};
     former_grant former_{context_, chain_};
+    succession succession_{context_, others_};
+    override_word word_{context_, others_};
 
     format::quorum_block block_;
     format::quorum_state state_ = format::quorum_state::starting;
     bool takes_part_ = false;  // true between begin() and stop()
     bool is_barred_ = false;
+    bool has_ended_ = false;  // true after stop() or give_up()
     std::uint64_t started_ns_ = 0;
     std::uint64_t quarantine_end_ns_ = 0;
     // Until this time we do not poll votequorum, so that the last poll of the previous incarnation

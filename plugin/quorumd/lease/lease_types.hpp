@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "plugin/quorumd/lease/electorate.hpp"
 #include "plugin/quorumd/lease/majority.hpp"
 #include "plugin/quorumd/lease/node_slots.hpp"
 #include "plugin/quorumd/lease/partition.hpp"
@@ -69,6 +70,8 @@ struct lease_options {
     std::optional<mode> how;
     std::optional<kept_grant> former;  // the grant stored by the previous incarnation
     volume_mismatch mismatch;          // as stored by previous incarnations
+    // lease::farewells() of the previous incarnation, if it has stopped cleanly.
+    std::set<std::uint64_t> farewells;
 };
 
 // Events. Their times must be from the same clock as the `now_ns` passed to lease::step().
@@ -131,6 +134,7 @@ struct devices_were_counted {
 struct votes_were_counted {
     membership_id ring;
     bool nodes_suffice = false;
+    bool is_quorate = false;  // Corosync has told its clients so, after the sync phase
 };
 // Sent about every interval: since when a call to Corosync has been pending; 0 if none is.
 struct corosync_was_checked {
@@ -165,6 +169,8 @@ struct times_were_raised {
 struct slots_have_changed {
     const format::slot_map* slots = nullptr;
 };
+// The administrator has given the word that all nodes outside our membership are powered off.
+struct override_was_given {};
 struct stop_was_asked {};
 struct time_has_passed {};
 using lease_input =
@@ -172,7 +178,8 @@ using lease_input =
                  early_ring_was_seen, poll_was_accepted, withdrawal_took_effect,
                  devices_were_counted, votes_were_counted, corosync_was_checked, gather_has_begun,
                  change_was_begun, change_was_finished, change_was_taken_back, score_has_changed,
-                 times_were_raised, slots_have_changed, stop_was_asked>;
+                 times_were_raised, slots_have_changed, electorate, override_was_given,
+                 stop_was_asked>;
 
 // What to report to votequorum until the next order. yes: poll with the vote until valid_until_ns,
 // and without the vote after that, even if the lease gives no further order. no: poll without the
@@ -185,6 +192,9 @@ struct vote_order {
     std::uint64_t valid_until_ns = 0;  // used only if `vote` is yes
     bool operator==(const vote_order&) const = default;
 };
+
+// What a "yes" rests on.
+enum class vote_basis { none, grant, count, word };
 
 // Events to be logged.
 enum class lease_event {
@@ -206,6 +216,7 @@ enum class lease_event {
     volumes_changed,    // the change is complete: only one set is still in use
     corosync_hangs,     // Corosync does not answer: this node speaks for no membership
     corosync_answers,
+    override_ended,
 };
 const char* name_of(lease_event event) noexcept;
 

@@ -23,7 +23,8 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
         const bool is_full =
             shown.what == sighting::kind::intact && shown.block->brief_take_ms != 0;
         at.full_ring = is_full ? shown.block->ring : membership_id{};
-        at.linger_ms = proof ? shown.block->linger_ms : at.linger_ms;  // damage must not shorten it
+        // Damage must not shorten it.
+        at.linger_ms = shown.block != nullptr ? shown.block->linger_ms : at.linger_ms;
         sighted_ns_ = completed_ns;
     }
     if (shown.what != sighting::kind::intact) {
@@ -42,6 +43,10 @@ bool neighbour::show(unsigned volume, const sighting& shown, std::uint64_t issue
                                    : at.intact_ns != 0 && at.intact_ns >= other_incarnation_ns_;
         if (goes_on || other_incarnation_ == shown.block->incarnation) {
             other_incarnation_ = 0;
+        }
+        // Otherwise a lost volume would keep the linger of a lone survivor for ever.
+        for (display& each : displays_) {
+            each.linger_ms = goes_on && proven_from_ != 0 ? at.linger_ms : each.linger_ms;
         }
     } else if (has_changed && newest_->incarnation != shown.block->incarnation) {
         hint_at(shown.block->incarnation, completed_ns);
@@ -80,6 +85,7 @@ void neighbour::take(const format::quorum_block& block, const std::optional<bloc
         proven_from_ = block.sequence;
     }
     newest_ = block;
+    is_known_farewell_ = proof && proof->is_known_farewell;
     taken_ns_ = now_ns;
 }
 
@@ -121,7 +127,8 @@ void neighbour::hint_at(std::uint64_t incarnation, std::uint64_t now_ns) noexcep
 }
 
 bool neighbour::has_said_farewell() const noexcept {
-    return proven_from_ != 0 && newest_ && newest_->state == format::quorum_state::stopped;
+    return (proven_from_ != 0 || is_known_farewell_) && newest_ &&
+           newest_->state == format::quorum_state::stopped;
 }
 
 bool neighbour::is_fresh(const format::quorum_echo& echo) const noexcept {
@@ -142,18 +149,40 @@ bool neighbour::has_left() const noexcept {
 
 bool neighbour::ended_in_full(const membership_id& ring,
                               const volume_majority& majority) const noexcept {
-    if (!newest_ || newest_->brief_take_ms == 0 || newest_->ring != ring || may_start_again()) {
+    if (!newest_ || newest_->brief_take_ms == 0 || newest_->ring != ring ||
+        may_have_later_block()) {
         return false;
     }
-    const auto is_ahead = [&block = *newest_](const past_incarnation& each) {
-        return each.incarnation == block.incarnation && each.heard > block.sequence;
-    };
     // A torn block may hide any other, so only intact blocks count.
     std::array<std::uint64_t, volumes_max> says_so{};
     for (unsigned volume = 0; volume < volumes_max; ++volume) {
         says_so[volume] = displays_[volume].full_ring == ring ? 1 : 0;
     }
-    return majority.reached(says_so) != 0 && std::ranges::none_of(incarnations_, is_ahead);
+    return majority.reached(says_so) != 0;
+}
+
+bool neighbour::may_have_later_block() const noexcept {
+    const auto is_ahead = [last = heard()](const past_incarnation& each) {
+        return each.incarnation == last.incarnation && each.heard > last.sequence;
+    };
+    return may_start_again() || std::ranges::any_of(incarnations_, is_ahead);
+}
+
+bool neighbour::is_resting(const volume_majority& majority) const noexcept {
+    return newest_ && newest_->is_resting && proven_from_ != 0 && !may_have_later_block() &&
+           is_readable(majority);
+}
+
+bool neighbour::is_readable(const volume_majority& majority) const noexcept {
+    std::array<std::uint64_t, volumes_max> is_so{};
+    std::ranges::transform(displays_, is_so.begin(), [](const display& at) {
+        return at.known && at.last.what != sighting::kind::unreadable ? 1U : 0U;
+    });
+    return majority.reached(is_so) != 0;
+}
+
+std::uint64_t neighbour::intact_ns() const noexcept {
+    return std::ranges::max_element(displays_, {}, &display::intact_ns)->intact_ns;
 }
 
 std::uint64_t neighbour::unchanged_ns(unsigned volume) const noexcept {

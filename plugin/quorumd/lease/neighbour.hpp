@@ -25,6 +25,7 @@ struct block_proof {
     // After this silence of a proven incarnation, we follow another one without a proof. Otherwise
     // two nodes could wait for each other's acknowledgement for ever.
     std::uint64_t silence_ns = 0;
+    bool is_known_farewell = false;  // our previous incarnation has proven that its writer stopped
 };
 
 class neighbour {
@@ -90,6 +91,12 @@ class neighbour {
     // Whether the node's last blocks say that `ring` was quorate by its nodes alone, and no block
     // that says otherwise can have been confirmed after them.
     bool ended_in_full(const membership_id& ring, const volume_majority& majority) const noexcept;
+    // Whether the node's last block says that it rests, and is known to be no replay.
+    bool is_resting(const volume_majority& majority) const noexcept;
+    // Whether a majority of the volumes shows an intact block or an empty slot.
+    bool is_readable(const volume_majority& majority) const noexcept;
+    // When a read last returned an intact block; 0 if none has.
+    std::uint64_t intact_ns() const noexcept;
     // Whether the slot has been read, and is empty on every volume read so far.
     bool is_empty() const noexcept;
 
@@ -106,7 +113,7 @@ class neighbour {
         unsigned repeats = 0;
         std::uint64_t intact_ns = 0;  // issue time of the last read that returned an intact block
         membership_id full_ring;      // the membership in `last`, if it states a brief_take_ms
-        std::uint32_t linger_ms = 0;  // in `last`, if it needs a proof
+        std::uint32_t linger_ms = 0;  // in the last intact block, until a later one is proven
     };
     struct past_incarnation {
         std::uint64_t incarnation = 0;
@@ -118,6 +125,7 @@ class neighbour {
                  std::uint64_t now_ns);
     void take(const format::quorum_block& block, const std::optional<block_proof>& proof,
               std::uint64_t now_ns);
+    bool may_have_later_block() const noexcept;
     void hint_at(std::uint64_t incarnation, std::uint64_t now_ns) noexcept;
     past_incarnation& past_of(std::uint64_t incarnation);
 
@@ -127,6 +135,7 @@ class neighbour {
     std::uint64_t floor_ns_ = 0;     // the same for the incarnation that we followed before
     std::uint64_t proven_from_ = 0;  // the first proven sequence of its incarnation; 0: none
     bool was_sealed_ = false;        // the slot has shown a block that needs a proof
+    bool is_known_farewell_ = false;
     std::uint64_t written_ns_ = 0;
     std::uint64_t newest_base_ns_ = 0;
     std::uint64_t sighted_ns_ = 0;

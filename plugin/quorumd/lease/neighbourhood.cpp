@@ -26,15 +26,26 @@ std::uint64_t neighbourhood::newest_epoch() const noexcept {
 std::uint64_t neighbourhood::take_ns(slot_index slot) const noexcept {
     const lease_times& times = context_.times;
     const format::quorum_block* const block = neighbours_[slot].newest();
+    const timings& own = context_.options.times;
+    const milliseconds stated(neighbours_[slot].linger_ms());
+    const milliseconds lingering =
+        !members_.test(slot) && may_hide_grant(slot) ? std::max(stated, lone_linger(own)) : stated;
+    const std::uint64_t full_ns = std::max(times.take_ns, to_ns(take_min(lingering, own.margin)));
     if (block == nullptr) {
-        return times.take_ns;
+        return full_ns;
     }
-    const std::uint64_t theirs_ns =
-        to_ns(take_min(milliseconds(neighbours_[slot].linger_ms()), context_.options.times.margin));
-    const std::uint64_t full_ns = std::max(times.take_ns, theirs_ns);
     const std::uint64_t brief_ns =
         std::max(times.brief_take_ns, to_ns(milliseconds(block->brief_take_ms)));
     return has_died(slot, brief_ns) ? std::min(brief_ns, full_ns) : full_ns;
+}
+
+// While our blocks go on, every ballot needs our consent, so we have read its claim.
+bool neighbourhood::may_hide_grant(slot_index slot) const noexcept {
+    const neighbour& other = neighbours_[slot];
+    const format::quorum_block* const block = other.newest();
+    const bool was_watched = block != nullptr && other.intact_ns() >= watched_since_ns_ &&
+                             block->granting != format::grant_state::claimed;
+    return !was_watched && !other.is_readable(context_.majority);
 }
 
 // Whether the node fell silent in a membership in which its vote added nothing, and so early that
@@ -59,11 +70,13 @@ std::uint64_t neighbourhood::show(const volume_was_read& done, const block_chain
     const slot_index own = context_.options.slot;
     const std::uint64_t now_ns = context_.now_ns;
     std::uint64_t missing_ns = 0;
+    watched_since_ns_ = chain.holds() ? chain.since_ns() : now_ns;
     for (slot_index slot = 0; slot < context_.options.slots; ++slot) {
         const sighting& shown = done.table[slot];
         std::optional<block_proof> proof;
         if (shown.is_sealed && shown.stamp.incarnation != context_.options.incarnation) {
-            proof = {chain.made_ns(shown.block->echoes[own]), context_.times.drop_ns};
+            proof = {chain.once_made_ns(shown.block->echoes[own]), context_.times.drop_ns,
+                     context_.options.farewells.contains(shown.stamp.incarnation)};
         }
         const bool is_news =
             neighbours_[slot].show(done.volume, shown, done.issued_ns, now_ns, proof);
@@ -93,6 +106,7 @@ std::uint64_t neighbourhood::show(const volume_was_read& done, const block_chain
 
 void neighbourhood::change_ring(const membership_id& before, const slot_set& were,
                                 const slot_set& are, std::uint64_t at_ns) {
+    members_ = are;
     for (slot_index slot = 0; slot < context_.options.slots; ++slot) {
         if (are.test(slot)) {
             partings_[slot] = {};

@@ -27,6 +27,8 @@ class neighbourhood {
     std::uint64_t newest_epoch() const noexcept;
     // How long the node in `slot` must be silent before none of its votes can matter.
     std::uint64_t take_ns(slot_index slot) const noexcept;
+    // Whether the slot is damaged, and its node may have got a grant that we have never read.
+    bool may_hide_grant(slot_index slot) const noexcept;
     // The latest time at which a majority of the volumes still had nothing new in `slot`, by the
     // reads behind the fence; 0 if this is not yet known for a majority.
     std::uint64_t unchanged_ns(slot_index slot, const read_fence& fence) const noexcept;
@@ -54,7 +56,9 @@ class neighbourhood {
     std::vector<neighbour> neighbours_;
     std::vector<clock_witness> witnesses_;
     std::vector<parting> partings_;
+    slot_set members_;
     std::uint64_t highest_number_ = 0;
+    std::uint64_t watched_since_ns_ = 0;  // block_chain::since_ns() at the last read
 };
 
 }  // namespace diskhb::quorumd

@@ -80,7 +80,9 @@ bool own_grant::has_joined(slot_index slot) const noexcept {
 bool own_grant::is_gone(slot_index slot) const noexcept {
     // Other nodes may still vote under a later grant of the node, although they have joined us.
     const quorum_block* const block = others_[slot].newest();
-    return others_[slot].has_left() && others_.unchanged_ns(slot, fence_) != 0 &&
+    const bool has_no_vote =
+        others_[slot].has_left() || others_[slot].is_resting(context_.majority);
+    return has_no_vote && others_.unchanged_ns(slot, fence_) != 0 &&
            (block == nullptr || block->accepted < value_.epoch);
 }
 

@@ -37,6 +37,9 @@ bool wins_tie(const partition& left, const partition& right, const tie_breaker& 
 }
 
 bool is_better(const partition& left, const partition& right, const tie_breaker& ties) noexcept {
+    if (left.is_majority != right.is_majority) {
+        return left.is_majority;
+    }
     if (left.nodes.count() != right.nodes.count()) {
         return left.nodes.count() > right.nodes.count();
     }
@@ -65,6 +68,7 @@ std::vector<partition> partitions_of(std::span<const candidate> live) {
         }
         found->nodes.set(node.slot);
         found->node_ids.push_back(node.node_id);
+        found->is_majority = node.is_in_majority;
         found->score += node.score;
     }
     return all;

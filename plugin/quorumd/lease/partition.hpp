@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Decides which partition should get the vote: the one with the most nodes, then the highest score,
-// then the tie-breaker's choice. Pure functions; thread-safe.
+// Decides which partition should get the vote: a majority, then the one with the most nodes, then
+// the highest score, then the tie-breaker's choice. Pure functions; thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +26,7 @@ struct candidate {
     membership_id ring;
     std::uint32_t score = 0;
     std::uint32_t node_id = 0;
+    bool is_in_majority = false;  // its membership would be quorate without a quorum device
 };
 
 struct tie_breaker {
@@ -41,6 +42,7 @@ struct partition {
     slot_set nodes;
     std::uint64_t score = 0;  // sum of its nodes' scores
     std::vector<std::uint32_t> node_ids;
+    bool is_majority = false;
 };
 
 // Returns one partition per membership, in no particular order. Ignores nodes without a membership.

@@ -22,6 +22,9 @@ class standing_vote {
 
     // A vote of our previous incarnation may count, in any membership.
     void inherit() noexcept { end_ns_ = context_.now_ns + context_.times.poll_ns; }
+    // Corosync's clients keep their old quorum while its sync phase waits for us. That is as good
+    // as a vote, until our "no" is in force.
+    void hold_up_sync() noexcept { end_ns_ = context_.now_ns + context_.times.poll_ns; }
     // Our previous incarnation has left no vote.
     void clear() noexcept { end_ns_ = 0; }
     void prolong(std::uint64_t by_ns) noexcept { end_ns_ += end_ns_ == 0 ? 0 : by_ns; }

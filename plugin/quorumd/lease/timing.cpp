@@ -156,6 +156,15 @@ milliseconds linger(const timings& times) noexcept {
     return times.drop + times.device_timeout + times.detection;
 }
 
+milliseconds lone_linger(const timings& times) noexcept {
+    return linger(times) - times.drop + std::max(times.drop, times.hold);
+}
+
+// By default, consensus is 1.2 tokens.
+milliseconds unit_watchdog(const timings& times) noexcept {
+    return std::max(unit_watchdog_min, std::min(times.device_timeout, times.detection * 5 / 11));
+}
+
 milliseconds take_min(milliseconds lingering, milliseconds margin) noexcept {
     return slewed(lingering) + margin;
 }
@@ -257,22 +266,25 @@ unsigned device_votes(mode which, unsigned nodes) noexcept {
 
 std::optional<std::string> check_votes(mode which, unsigned nodes, unsigned votes) {
     const unsigned right = device_votes(which, nodes);
-    if (right == 0) {
-        return which == mode::tie_breaker && nodes >= 2
-                   ? fmt::format(
-                         "mode tie-breaker needs an even number of nodes, not {}: an odd "
-                         "number has no ties; use last-man-standing with "
-                         "quorum.device.votes = {}",
-                         nodes, nodes - 1)
-                   : fmt::format("a quorum device needs at least 2 nodes, not {}", nodes);
+    if (nodes < 2) {
+        return fmt::format("a quorum device needs at least 2 nodes, not {}; remove it", nodes);
     }
-    if (votes == right) {
+    if (right == 0 && votes == 1) {
+        return fmt::format(
+            "mode tie-breaker needs an even number of nodes, not {}: the disk decides nothing, and "
+            "the smallest majority needs diskhb-quorumd; remove the device if the number stays odd",
+            nodes);
+    }
+    if (votes == right && right != 0) {
         return std::nullopt;
     }
-    return fmt::format(
-        "mode {} with {} nodes needs quorum.device.votes = {}, not {}: expected "
-        "votes {}, quorum {}",
-        name_of(which), nodes, right, votes, nodes + right, (nodes + right) / 2 + 1);
+    const bool breaks_ties = which == mode::tie_breaker;
+    return fmt::format("mode {} with {} nodes needs quorum.device.votes = {}, not {}: {}; {}",
+                       name_of(which), nodes, breaks_ties ? 1 : right, votes,
+                       votes >= nodes  ? "even all nodes together need the disk"
+                       : votes > right ? "a majority needs the disk"
+                                       : "fewer nodes may fail than in this mode",
+                       breaks_ties ? "correct it" : "remove the key, so that Corosync computes it");
 }
 
 }  // namespace diskhb::quorumd

@@ -56,6 +56,9 @@ struct timings {
     std::optional<milliseconds> watchdog;
     // The configured `take`, if complete() had to raise it; otherwise 0.
     milliseconds short_take{0};
+    // Replaces `drop` for a lone survivor. It covers the default path failovers of FC, iSCSI and
+    // NVMe.
+    milliseconds hold{30000};
 };
 
 // Valid range for `interval`.
@@ -63,6 +66,8 @@ inline constexpr milliseconds interval_min{100};
 inline constexpr milliseconds interval_max{10000};
 // Minimum `drop` in intervals, so that a few lost or late blocks do not end a vote.
 inline constexpr int intervals_in_drop_min = 4;
+// WatchdogSec of diskhb-quorumd.service.
+inline constexpr milliseconds unit_watchdog_min{5000};
 // Upper limit for each time in `timings`.
 inline constexpr milliseconds time_max = std::chrono::hours(24);
 // Minimum time between `answer` and the end of the sync phase, so that the answer arrives in time.
@@ -73,6 +78,11 @@ inline constexpr milliseconds answer_reserve_min{200};
 // without that vote. For the recount, a message must go around the token ring, and the token may
 // just have been lost.
 milliseconds linger(const timings& times) noexcept;
+// The same for the vote of a lone survivor.
+milliseconds lone_linger(const timings& times) noexcept;
+// How long the daemon may stand still before systemd ends it: like Corosync for about one token,
+// but not beyond its vote.
+milliseconds unit_watchdog(const timings& times) noexcept;
 // The minimum `take` if no vote outlives its block by more than `lingering`. `take`, measured by
 // the fastest clock, must cover `lingering`, measured by the slowest clock, plus `margin`.
 milliseconds take_min(milliseconds lingering, milliseconds margin) noexcept;
@@ -116,7 +126,8 @@ unsigned device_votes(mode which, unsigned nodes) noexcept;
 constexpr bool majority_needs_device(mode which, std::size_t nodes) noexcept {
     return which == mode::last_man_standing && nodes > 2;
 }
-// nullopt if `votes` is correct, otherwise one line with the correct value.
+// nullopt if `votes` suits the mode, otherwise one line with its effect and the remedy. Any number
+// is safe: see electorate.hpp.
 std::optional<std::string> check_votes(mode which, unsigned nodes, unsigned votes);
 
 }  // namespace diskhb::quorumd

@@ -430,6 +430,7 @@ void volume_agreement::hear(node_view& node, slot_index slot, bool has_device) c
     const bool has_told = word != devices_.words.end();
     node.told =
         has_told ? relation_of(statement_, word->second.volumes) : volume_relation::unstated;
+    node.has_no_volumes = has_told && word->second.volumes.phase == volume_set_phase::not_stated;
     node.has_voted = has_told && word->second.has_voted;
 }
 
@@ -459,7 +460,8 @@ void volume_agreement::meet(const situation& now) {
             without_device_.set(slot);
         }
         hear(node, slot, has_device);
-        if (!has_device || node.has_met_us || node.told != volume_relation::unstated) {
+        if (!has_device || node.has_met_us || node.has_no_volumes ||
+            node.told != volume_relation::unstated) {
             node.missed_since_ns = 0;
         } else if (node.missed_since_ns == 0) {
             node.missed_since_ns = now.now_ns;
@@ -531,7 +533,8 @@ volume_objection volume_agreement::find_device_objection(const situation& now) c
         if (is_rival(node)) {
             return {reason::device_elsewhere, slot};
         }
-        if (node.told == volume_relation::same || node.told == volume_relation::other) {
+        if (node.has_no_volumes || node.told == volume_relation::same ||
+            node.told == volume_relation::other) {
             continue;
         }
         const bool is_missed = has_voted_ ? node.missed_since_ns != 0 : !is_beside_us(slot, now);

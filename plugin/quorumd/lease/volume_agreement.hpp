@@ -74,6 +74,7 @@ class volume_agreement {
     // Records which members have a live quorum device, and what their daemons have told us.
     void count_devices(const devices_were_counted& devices) { devices_ = devices; }
     void name_slots(const format::slot_map& slots) noexcept { slots_ = slots; }
+    void move_to(slot_index own) noexcept { options_.slot = own; }
     void judge(const situation& now);
     // Sets how long a node must show no sign of life to count as silent.
     void raise_take(std::uint64_t take_ns) noexcept { options_.take_ns = take_ns; }
@@ -158,6 +159,7 @@ class volume_agreement {
         // What the node, if it is a member with a device, has told us through Corosync.
         volume_relation told = volume_relation::unstated;
         bool has_voted = false;
+        bool has_no_volumes = false;  // it has not read them yet, and votes only by count
     };
 
     std::uint64_t digest_of(volume_mask volumes) const;

@@ -11,6 +11,10 @@ std::uint64_t vote_right::offered_by(const neighbour& holder,
         block->value.ring != ring || !block->value.members.test(own)) {
         return 0;
     }
+    // A ballot that has read that we rest learns otherwise from the holder, whose consent it needs.
+    if (block->echoes[own].sequence <= rested_sequence_) {
+        return 0;
+    }
     // `block` renews the grant. It was written after the block of ours that it acknowledges, and
     // after our last read that still returned an older block.
     const std::uint64_t not_before_ns =
@@ -42,7 +46,7 @@ bool vote_right::take(std::uint64_t epoch, const membership_id& ring,
 void vote_right::carry_on(const membership_id& ring) noexcept {
     if (is_valid() && chain_.confirmed_sequence() >= vote_sequence_ &&
         promises_.allows(epoch_, ring)) {
-        end_ns_ = chain_.end_ns();
+        end_ns_ = chain_.right_end_ns();
     }
 }
 

@@ -31,8 +31,10 @@ class vote_right {
     // Extends a vote that has not ended to the end of our chain of blocks.
     void carry_on(const membership_id& ring) noexcept;
     // Call when our chain of blocks may have become shorter.
-    void follow_chain() noexcept { end_ns_ = std::min(end_ns_, chain_.end_ns()); }
+    void follow_chain() noexcept { end_ns_ = std::min(end_ns_, chain_.right_end_ns()); }
     void end() noexcept { end_ns_ = 0; }
+    // Call when we have made a block that says that we rest.
+    void rest() noexcept { rested_sequence_ = chain_.last_sequence(); }
     // Call when we speak for another membership.
     void change_ring() noexcept;
     // Ends our vote. Until resume(), we do not vote under an epoch below `epoch`. This is not a
@@ -48,6 +50,7 @@ class vote_right {
     std::uint64_t renewed_until_ns_ = 0;
     std::uint64_t epoch_ = 0;
     std::uint64_t withheld_below_ = 0;
+    std::uint64_t rested_sequence_ = 0;
     std::uint64_t ring_sequence_ = 0;  // our first block in the present membership
     std::uint64_t vote_sequence_ = 0;  // our first block since the present vote began
 };

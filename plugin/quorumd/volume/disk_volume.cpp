@@ -132,6 +132,7 @@ volume_step disk_volume::write_block(const format::quorum_block& block) {
     // A member may have no slot on this volume.
     content.ring_members = block.ring_members.within(superblock.geometry.slots);
     content.value.members = block.value.members.within(superblock.geometry.slots);
+    content.record.heirs = block.record.heirs.within(superblock.geometry.slots);
     format::encode_quorum(block_bytes_->span(), superblock.geometry, reader_->sealer(), content, {},
                           guard_.slot());
     const auto error = device::transfer(

@@ -56,8 +56,7 @@ std::string difference(const device_options& in_force, const device_options& exp
     if (in_force.sync_timeout != expected.sync_timeout) {
         return text("sync_timeout", in_force.sync_timeout.count(), expected.sync_timeout.count());
     }
-    return in_force.votes != expected.votes ? text("votes", in_force.votes, expected.votes)
-                                            : std::string();
+    return {};
 }
 
 vote_session::vote_session(boost::asio::io_context& context, const vote_thread_options& options,
@@ -69,10 +68,14 @@ vote_session::vote_session(boost::asio::io_context& context, const vote_thread_o
                   {[this, on_nodelist = call.on_nodelist](const corosync::membership_id& ring,
                                                           std::span<const std::uint32_t> node_ids) {
                        ring_ = {ring.node_id, ring.sequence};
+                       has_reported_quorum_ = false;
                        members_.assign(node_ids.begin(), node_ids.end());
                        on_nodelist({ring.node_id, ring.sequence}, node_ids);
                    },
-                   [on_quorum = call.on_quorum](bool) { on_quorum(); },
+                   [this, on_quorum = call.on_quorum](bool is_quorate) {
+                       has_reported_quorum_ = is_quorate;
+                       on_quorum();
+                   },
                    [on_lost = call.on_lost](const error_code&) { on_lost(lost_text); }}),
       cpg_(context, {[this, on_words = call.on_words](const corosync::group_member& from,
                                                       std::span<const std::byte> message) {
@@ -129,12 +132,9 @@ std::optional<session_failure> vote_session::check_settings() {
         return cannot_connect("votequorum and cmap", found.error());
     }
     // A device that Corosync does not count yet may register. So it votes from the moment of the
-    // reload that adds it, and the cluster never expects votes that nobody casts. A node that joins
-    // before that reload has the device's settings, and either side may take the other's votes.
-    device_options expected = options_.expected;
-    expected.votes = found->votes == 0 ? 0 : expected.votes;
-    const std::string differs = difference(*found, expected);
-    if (differs.empty() || (found->model.empty() && found->votes == expected.votes)) {
+    // reload that adds it, and the cluster never expects votes that nobody casts.
+    const std::string differs = difference(*found, options_.expected);
+    if (differs.empty() || found->model.empty()) {
         return std::nullopt;
     }
     return session_failure{
@@ -277,6 +277,8 @@ result<quorum_news> vote_session::news() {
     news.ring = ring_;
     news.with_device = *with_device;
     news.nodes_suffice = members_.size() >= info->quorum;
+    news.has_reported_quorum = has_reported_quorum_;
+    news.device_votes = info->qdevice_votes;
     news.words = words_.by_node();
     return news;
 }

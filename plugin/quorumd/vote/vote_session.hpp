@@ -118,6 +118,7 @@ class vote_session {
     word_exchange words_;
     membership_id ring_;  // the last membership reported by Corosync
     std::vector<std::uint32_t> members_;
+    bool has_reported_quorum_ = false;
     bool is_registered_ = false;
     // Members seen before registration; unchanged since joined_since_ns_.
     std::vector<std::uint32_t> joined_;

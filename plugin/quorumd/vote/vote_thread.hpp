@@ -60,6 +60,10 @@ struct quorum_news {
     std::vector<std::uint32_t> with_device;
     std::map<std::uint32_t, volume_word> words;  // by node id
     bool nodes_suffice = false;                  // `ring` is quorate without the device
+    // The last notification has reported quorum for `ring`. is_quorate also changes in a sync
+    // phase.
+    bool has_reported_quorum = false;
+    unsigned device_votes = 0;
 };
 
 // The functions are called on the vote thread, and never after stop() has returned. They must only

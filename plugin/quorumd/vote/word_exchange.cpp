@@ -19,7 +19,7 @@ void word_exchange::set_own(const volume_word& word) noexcept {
 }
 
 std::optional<word_exchange::message> word_exchange::due() const noexcept {
-    if (!is_due_ || !is_stated(own_.volumes)) {
+    if (!is_due_) {
         return std::nullopt;
     }
     message bytes{};

@@ -33,7 +33,7 @@ class word_exchange {
 
   private:
     volume_word own_;
-    bool is_due_ = false;
+    bool is_due_ = true;
     std::map<corosync::group_member, volume_word> words_;
 };
 

@@ -199,7 +199,7 @@ class Lab:
                 return False
             if not all(self.is_connected(node, link) for link in links):
                 return False
-            if self.quorum and not node.device().votes:
+            if self.quorum and not (node.device().votes and self.quorum.has_granted(node)):
                 return False
         return True
 

@@ -64,6 +64,10 @@ class QuorumDisk:
             for node in nodes or self.lab.nodes:
                 volume.fault(node, fault)
 
+    def has_granted(self, node):
+        """Whether the device's vote on this node is the disk's. A tie-breaker first votes by count."""
+        return (self.mode, self.program) != ("tie-breaker", PROGRAM) or node.quorumd_status().get("vote", {}).get("state") == "yes"
+
     def arguments(self, _node):
         """Arguments of the program that each node runs."""
         return ["--config", "/etc/diskhb/diskhb.toml"] if self.program == PROGRAM else []

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Kills or freezes diskhb-quorumd of the quorate partition: its node loses the vote within
-quorum.device.timeout, and the other partition gets it only after that.
+quorum.device.timeout, and the other partition gets it only after that, and by an override.
 
     test_daemon.py           the network is already split
     test_daemon.py at-once   the network splits at the same moment. Then Corosync waits for
@@ -57,6 +57,9 @@ def without_daemon(case, number):
     case.report.check(took_ms <= timeout_ms + SLACK_MS,
                       f"{one.name} had the vote for {took_ms:.0f} ms after its daemon, longer than "
                       f"quorum.device.timeout = {timeout_ms} ms")
+    hold(case.take_ms / 1000)
+    case.report.check_law(not case.watch.state(other).quorate, f"{other.name} has quorum, although {one.name} ran last")
+    other.run([case.lab.binary("bin/diskhb"), "quorum", "override", "--powered-off", one.name, "--apply", "--json"], timeout_s=120)
     gained = case.watch.wait(other, lambda state: state.quorate, since_ns,
                              patience_s(case.limit_ms), "quorate")
     left = case.watch.wait(one, lambda state: not state.quorate, since_ns, 1, "inquorate")

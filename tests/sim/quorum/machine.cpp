@@ -7,6 +7,8 @@
 #include <bit>
 #include <utility>
 
+#include "format/features.hpp"
+
 namespace diskhb::quorum_sim {
 
 using format::vote_state;
@@ -118,8 +120,9 @@ void machine::step(const quorumd::lease_input& input, std::uint64_t local_ns) {
         grants_continued_ += event == quorumd::lease_event::grant_continued ? 1 : 0;
         trace(quorumd::name_of(event), daemon_->logic.block().joined.number);
     }
-    if (actions.can_write && !std::exchange(daemon_->is_registered, true) &&
-        corosync_.ring().known()) {
+    daemon_->has_written = actions.can_write;
+    if ((actions.can_write || own_.how == quorumd::mode::tie_breaker) &&
+        !std::exchange(daemon_->is_registered, true) && corosync_.ring().known()) {
         // The daemon registers with Corosync, which reports the ring.
         daemon_->inbox.push_back(quorumd::early_ring_was_seen{corosync_.ring()});
         daemon_->news =
@@ -142,6 +145,9 @@ void machine::step(const quorumd::lease_input& input, std::uint64_t local_ns) {
     }
     if (actions.slot_is_taken || actions.has_stopped) {
         trace(actions.has_stopped ? "daemon has stopped" : "slot is taken", 0);
+        if (actions.has_stopped) {
+            farewells_ = daemon_->logic.farewells();
+        }
         corosync_.unregister(local_ns, rotation_ns());
         end_daemon();
     } else if (actions.must_end && !daemon_->stops) {
@@ -255,6 +261,7 @@ void machine::end_call(std::uint64_t local_ns) {
         trace(has_vote() ? "has the vote" : "has no vote", corosync_.ring().sequence);
     }
     const quorumd::poll_was_answered answer{request, each.call_issued_ns, accepted};
+    each.plan.step(each.order, local_ns);  // it may have come during the call
     const quorumd::poll_actions next = each.plan.step(answer, local_ns);
     each.next_poll_ns = next.poll || next.needs_token ? local_ns : next.wake_ns;
     if (accepted && request.generation) {
@@ -274,7 +281,33 @@ bool machine::may_vote(std::uint64_t now_ns) const noexcept {
     }
     const quorumd::vote_order& order = daemon_->logic.vote();
     return order.vote == vote_state::yes && order.ring == corosync_.ring() &&
-           clock_.local(now_ns) < order.valid_until_ns;
+           clock_.local(now_ns) < daemon_->logic.rules().vote().end_ns();
+}
+
+bool machine::see_quorum(bool is_quorate, std::uint64_t now_ns) {
+    if (std::exchange(is_quorate_, is_quorate) == is_quorate) {
+        return false;
+    }
+    trace(is_quorate ? "quorate with" : "inquorate with", members_.words[0]);
+    if (daemon_) {
+        daemon_->devices_ns = clock_.local(now_ns) + 1'000'000;
+    }
+    return true;
+}
+
+bool machine::give_word(std::uint64_t now_ns) {
+    if (!is_running() || !takes_commands()) {
+        return false;
+    }
+    const quorumd::lease_safety& rules = daemon_->logic.rules();
+    if (rules.awaited().empty() || rules.chain().is_sick() ||
+        !daemon_->logic.is_ready(clock_.local(now_ns)) ||
+        !rules.word().writers_outside(members_).empty()) {
+        return false;
+    }
+    trace("override", members_.words[0]);
+    step(quorumd::override_was_given{}, clock_.local(now_ns));
+    return true;
 }
 
 bool machine::is_blind_to(const machine& other) const noexcept {
@@ -298,9 +331,10 @@ bool machine::is_blind_to(const machine& other) const noexcept {
 }
 
 bool machine::may_have_old_vote(std::uint64_t now_ns) const noexcept {
-    return has_old_vote_ && clock_.local(now_ns) < resumed_ns_ + in_ns(own_.times.drop) +
-                                                       in_ns(own_.device_timeout) +
-                                                       own_.token_loss_ns + own_.poll_slow_ns;
+    return has_old_vote_ &&
+           clock_.local(now_ns) <
+               resumed_ns_ + in_ns(members_.count() == 1 ? own_.times.hold : own_.times.drop) +
+                   in_ns(own_.device_timeout) + own_.token_loss_ns + own_.poll_slow_ns;
 }
 
 void machine::change_ring(const quorumd::membership_id& ring, const quorumd::slot_set& members,
@@ -308,6 +342,7 @@ void machine::change_ring(const quorumd::membership_id& ring, const quorumd::slo
     const std::uint64_t local_ns = clock_.local(now_ns);
     corosync_.change_ring(ring, local_ns, random_.chance(0.5));
     members_ = members;
+    is_quorate_ = false;
     trace("ring", ring.sequence);
     // If the daemons do not compare their volumes, a daemon that has not registered with Corosync
     // gets this report too, which is harmless.
@@ -338,8 +373,9 @@ std::string machine::describe() const {
         static_cast<int>(block.granting), block.value.epoch, static_cast<int>(daemon_->order.vote),
         block.accepted, volumes().in_force, volumes().to_come,
         static_cast<int>(block.volumes.phase), block.volumes.generation);
-    text +=
-        fmt::format(" objection {}", static_cast<int>(daemon_->logic.volumes().objection().why));
+    text += fmt::format(" objection {} heirs {:b}",
+                        static_cast<int>(daemon_->logic.volumes().objection().why),
+                        block.record.heirs.words[0]);
     for (format::slot_index slot = 0; slot < own_.slots; ++slot) {
         const quorumd::neighbour& other = daemon_->logic.seen(slot);
         if (slot != index_ && other.newest() != nullptr) {
@@ -437,6 +473,8 @@ void machine::start_daemon(std::uint64_t now_ns) {
     options.score = 1;
     options.former = kept_;
     options.mismatch = mismatch_;
+    options.farewells = std::exchange(farewells_, {});
+    options.statement.features = is_older_ ? 0 : format::quorum_features();
     std::vector<unsigned> places;
     for (const quorumd::volume_mask named : {file_.in_force, file_.to_come & ~file_.in_force}) {
         for (unsigned place = 0; place < ports_.size(); ++place) {
@@ -449,7 +487,7 @@ void machine::start_daemon(std::uint64_t now_ns) {
         }
     }
     if (own_.compares_volumes) {
-        options.how = quorumd::mode::last_man_standing;
+        options.how = own_.how;
     }
     const std::uint64_t answer_ns = in_ns(own_.times.answer);
     const quorumd::poll_plan_options polls{
@@ -457,6 +495,9 @@ void machine::start_daemon(std::uint64_t now_ns) {
         answer_ns + (in_ns(own_.times.sync_timeout) - answer_ns) / 2};
     daemon_ = std::make_unique<daemon>(
         options, polls, quorumd::withdrawal_options{marker_retry_ns, marker_resend_ns});
+    const quorumd::slot_set all{{(std::uint64_t{1} << own_.slots) - 1, 0}};
+    daemon_->inbox.push_back(
+        quorumd::electorate{own_.how, all, device_votes(), expected_votes(), device_votes()});
     corosync_.forget_markers();
     for (unsigned index = 0; index < places.size(); ++index) {
         add_volume(index, places[index]);

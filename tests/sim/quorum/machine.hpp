@@ -37,6 +37,7 @@ struct settings {
     std::uint16_t slots = 0;
     quorumd::timings times;          // as configured for the lease
     milliseconds device_timeout{0};  // as configured for votequorum
+    quorumd::mode how = quorumd::mode::last_man_standing;
     quorumd::tie_breaker ties;
     std::uint64_t poll_slow_ns = 0;     // longest call to votequorum while nothing hangs
     std::uint64_t token_loss_ns = 0;    // longest loss of the token without a new membership
@@ -78,10 +79,16 @@ class machine {
     bool has_corosync() const noexcept { return is_running() && !corosync_hangs_; }
     bool has_vote() const noexcept { return has_corosync() && corosync_.counts_vote(); }
     // Whether the node's ring is quorate by its nodes alone.
-    bool is_in_full_ring() const noexcept { return members_.count() == own_.slots; }
+    bool is_in_full_ring() const noexcept { return 2 * members_.count() > expected_votes(); }
+    bool has_enough_votes() const noexcept {
+        return has_corosync() &&
+               2 * (members_.count() + (has_vote() ? device_votes() : 0)) > expected_votes();
+    }
+    // Sets what Corosync reports to its clients. Returns whether that has changed.
+    bool see_quorum(bool is_quorate, std::uint64_t now_ns);
     // Whether Corosync's sync phase waits for this node's device.
     bool is_waiting() const noexcept { return corosync_.is_waiting(); }
-    // Whether the lease allows a vote in the current ring now.
+    // Whether a grant allows a vote in the current ring now.
     bool may_vote(std::uint64_t now_ns) const noexcept;
     // Number of withdrawn votes that still counted for a while because the token was lost.
     std::uint64_t late_withdrawals() const noexcept { return late_withdrawals_; }
@@ -125,6 +132,10 @@ class machine {
     void kill_daemon(std::uint64_t now_ns);
     void start_daemon(std::uint64_t now_ns);
     void stop_daemon(std::uint64_t now_ns);
+    // The next daemon knows nothing of succession, like version 0.2.0.
+    void install_older(bool is_older) noexcept { is_older_ = is_older; }
+    // `diskhb quorum override` on a node that has its volumes. Returns whether it was accepted.
+    bool give_word(std::uint64_t now_ns);
     void hang_main(bool hangs) noexcept;
     void hang_votes(bool hangs) noexcept;
     // Stops or continues Corosync alone, like SIGSTOP and SIGCONT.
@@ -139,8 +150,8 @@ class machine {
     // Whether the node's daemon is changing its volumes, so that its votes need majorities of both
     // the old and the new set.
     bool is_changing() const;
-    // Whether the node's daemon has registered with Corosync.
-    bool takes_part() const noexcept { return daemon_ && daemon_->is_registered; }
+    // Whether the node's daemon has had a block confirmed.
+    bool takes_part() const noexcept { return daemon_ && daemon_->has_written; }
     // The commands of `diskhb quorum volumes`.
     void begin_change(quorumd::volume_mask to_come, std::uint64_t now_ns);
     void finish_change(std::uint64_t now_ns);
@@ -193,9 +204,10 @@ class machine {
         std::vector<std::unique_ptr<volume_io>> volumes;  // by the lease's index
         std::shared_ptr<quorumd::volume_claims> claims =
             std::make_shared<quorumd::volume_claims>(quorumd::volumes_max);
-        bool is_registered = false;  // its first block is confirmed, and it has registered
-        bool is_voting = false;      // the last accepted poll included the vote
-        std::uint64_t wake_ns = 0;   // by the node's clock
+        bool is_registered = false;
+        bool has_written = false;
+        bool is_voting = false;     // the last accepted poll included the vote
+        std::uint64_t wake_ns = 0;  // by the node's clock
         bool main_hangs = false;
         bool votes_hang = false;
         bool stops = false;
@@ -225,6 +237,10 @@ class machine {
     void follow_withdrawal(const quorumd::withdrawal_input& input, std::uint64_t local_ns);
     void end_call(std::uint64_t local_ns);
     void end_daemon();
+    unsigned device_votes() const noexcept {
+        return own_.how == quorumd::mode::tie_breaker ? 1 : own_.slots - 1U;
+    }
+    unsigned expected_votes() const noexcept { return own_.slots + device_votes(); }
     bool is_undone() const noexcept { return daemon_->is_voting && !corosync_.is_vote_set(); }
     votequorum_stand_in fresh_corosync() const;
     void step(const quorumd::lease_input& input, std::uint64_t local_ns);
@@ -267,6 +283,9 @@ class machine {
     // Survives the end of the daemon, but not a crash of the node.
     std::optional<quorumd::kept_grant> kept_;
     quorumd::volume_mismatch mismatch_;  // survives a crash as well
+    std::set<std::uint64_t> farewells_;  // likewise
+    bool is_older_ = false;
+    bool is_quorate_ = false;
     std::uint64_t grants_continued_ = 0;
     bool stop_is_pending_ = false;
     std::uint64_t late_withdrawals_ = 0;

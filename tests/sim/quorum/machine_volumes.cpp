@@ -124,7 +124,7 @@ void machine::take_back_change(std::uint64_t now_ns) {
 }
 
 void machine::add_word(words& told) const {
-    if (takes_part() && is_running()) {
+    if (daemon_ && daemon_->is_registered && is_running()) {
         told[index_ + 1] = daemon_->logic.volumes().word();
     }
 }
@@ -148,7 +148,8 @@ void machine::tell_devices(std::uint64_t local_ns) {
     if (!daemon_->is_registered || daemon_->news || !daemon_->plan.is_announced()) {
         return;
     }
-    daemon_->inbox.push_back(quorumd::votes_were_counted{corosync_.ring(), is_in_full_ring()});
+    daemon_->inbox.push_back(
+        quorumd::votes_were_counted{corosync_.ring(), is_in_full_ring(), is_quorate_});
     if (own_.compares_volumes) {
         daemon_->inbox.push_back(
             quorumd::devices_were_counted{corosync_.ring(), with_device_, told_});

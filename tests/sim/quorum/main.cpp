@@ -126,7 +126,8 @@ struct totals {
                 all = all && 3 * seeds_on[i] >= runs;
             }
         }
-        fmt::print("single faults after which one partition had the vote in time:\n");
+        fmt::print(
+            "single faults after which one partition had the vote in time, and other counts:\n");
         for (const auto& [name, times] : trial_faults) {
             line(name.c_str(), times);
         }

@@ -44,7 +44,19 @@ class trial {
     void restart_daemon(unsigned node);
     void restart_beside_lost_path(unsigned node);
     void restart_with_other_volume(unsigned node);
+    void lose_beside_slow_node(unsigned node);
+    void start_cold(unsigned node);
+    void restart_in_turn(unsigned node);
+    void pause_storage(unsigned node);
 
+    bool breaks_ties() const { return common_.how == quorumd::mode::tie_breaker; }
+    // The smallest partition that can be quorate.
+    std::size_t fewest() const { return breaks_ties() ? common_.slots / 2U : 1; }
+    std::uint64_t ballot_ns() const {
+        return in_ns(common_.times.settle + common_.times.margin + 2 * common_.times.interval);
+    }
+    void shut_down(unsigned node);
+    void set_latency(unsigned node, const test::sim_latency& latency);
     void set_path(unsigned node, unsigned volume, double read_errors, double write_errors);
     void lose(unsigned node);
     void excuse_late_silence();
@@ -69,6 +81,9 @@ class trial {
     std::vector<std::unique_ptr<machine>> machines_;
     std::vector<node_state> nodes_;
     std::vector<bool> live_devices_;
+    quorum_history history_;
+    test::sim_latency latency_;
+    std::optional<unsigned> slow_;  // the node that cannot be expected to vote
     std::uint64_t ring_sequence_ = 0;
     std::uint64_t detection_ns_ = 0;  // in true time, which differs if the clocks are slewed
     std::uint64_t sync_max_ns_ = never_ns;
@@ -82,6 +97,7 @@ trial::trial(const run_options& options, run_result& result)
     quorumd::timings& times = common_.times;
     times.interval = milliseconds(200);
     times.drop = milliseconds(1200);
+    times.hold = milliseconds(12000);
     times.settle = milliseconds(400);
     times.margin = milliseconds(200);
     times.detection = milliseconds(random_.between(2400, 5000));
@@ -96,6 +112,10 @@ trial::trial(const run_options& options, run_result& result)
     common_.compares_volumes = true;
     common_.key = options.is_sealed ? test::key_from() : nullptr;
     common_.ties.by = static_cast<quorumd::tie_breaker::rule>(random_.below(2));
+    if (common_.slots % 2 == 0 && random_.chance(0.5)) {
+        common_.how = quorumd::mode::tie_breaker;
+    }
+    result_.trial_faults["tie-breaker"] += breaks_ties() ? 1 : 0;
     detection_ns_ = in_ns(times.detection);
     build();
 }
@@ -108,7 +128,7 @@ void trial::build() {
         write_superblocks(*volumes_.back(), common_, static_cast<std::uint8_t>(volume + 1),
                           cluster_name);
     }
-    test::sim_latency latency;
+    test::sim_latency& latency = latency_;
     latency.read_ns_max = latency.write_ns_max = random_.between(1, 10) * ms;
     // A slow clock makes everything late; a fast one would only shorten sync_timeout.
     const bool is_slewed = random_.chance(0.3);
@@ -148,13 +168,17 @@ void trial::run() {
                                        fault{"cannot write", &trial::join_read_only},
                                        fault{"daemon restarts", &trial::restart_daemon},
                                        fault{"path and restart", &trial::restart_beside_lost_path},
-                                       fault{"other volume", &trial::restart_with_other_volume}};
+                                       fault{"other volume", &trial::restart_with_other_volume},
+                                       fault{"slow storage", &trial::lose_beside_slow_node},
+                                       fault{"cold start", &trial::start_cold},
+                                       fault{"rolling restart", &trial::restart_in_turn},
+                                       fault{"storage pauses", &trial::pause_storage}};
     for (const fault& each : faults) {
         result_.trial_faults[each.name] += 0;
     }
     repair();
     std::uint64_t choices = faults.size();
-    for (unsigned round = 0; round < 3 && choices != 0 && working().size() > 1; ++round) {
+    for (unsigned round = 0; round < 3 && choices != 0 && working().size() > fewest(); ++round) {
         const std::uint64_t drawn = random_.below(choices);
         const std::vector<unsigned> candidates = working();
         const unsigned node = candidates[random_.below(candidates.size())];
@@ -175,7 +199,10 @@ void trial::die(unsigned node) {
     const quorumd::timings& times = common_.times;
     if (machines_[node]->is_in_full_ring() &&
         times.device_timeout <= quorumd::device_timeout_max(times)) {
-        sync_max_ns_ = in_ns(times.settle + times.margin + 2 * times.interval);
+        sync_max_ns_ = ballot_ns();
+    }
+    if (breaks_ties() && working().size() > fewest() + 1) {
+        sync_max_ns_ = 100 * ms;
     }
     machines_[node]->crash(now_ns());
     lose(node);
@@ -243,6 +270,14 @@ void trial::die_slowly(unsigned node) {
         pass(early_ns);
         form_rings();
     }
+    // One of two nodes may have won just before. The other one then needs an override.
+    machine& other = *machines_[(node + 1) % common_.slots];
+    pass(in_ns(times.drop + times.interval));
+    if (common_.slots == 2 && other.give_word(now_ns())) {
+        history_.excuse();
+        expect_vote(since_ns + in_ns(quorumd::slewed(times.hold)));
+        return;
+    }
     expect_vote(since_ns);
 }
 
@@ -271,7 +306,7 @@ void trial::die_with_volume(unsigned node) {
     // Half of the time, all but one of the others die as well, so that the dead are the majority.
     const bool do_all_die = random_.chance(0.5);
     die(node);
-    while (do_all_die && working().size() > 1) {
+    while (do_all_die && working().size() > fewest()) {
         const unsigned next = working().back();
         set_path(next, 0, 0, 0);
         pass(1000 * ms);
@@ -367,6 +402,118 @@ void trial::restart_with_other_volume(unsigned node) {
     expect_vote(0);
 }
 
+// One node's I/O takes up to 5 s. Then it, or another node, is cut off or shut down.
+void trial::lose_beside_slow_node(unsigned node) {
+    const std::uint64_t io_ns = random_.between(20, random_.chance(0.5) ? 500 : 5000) * ms;
+    if (options_.prints_trace) {
+        fmt::print("I/O takes {} ms\n", io_ns / ms);
+    }
+    set_latency(node, latency_of(io_ns));
+    slow_ = node;
+    nodes_[node].works = false;
+    // Otherwise it would be a node that falls silent late.
+    pass(in_ns(common_.times.take) + 4 * io_ns + random_.below(4 * io_ns));
+    const unsigned lost =
+        common_.slots > 2 && random_.chance(0.5) ? (node + 1) % common_.slots : node;
+    if (lost == node || random_.chance(0.5)) {
+        nodes_[lost].part = lost + 1;
+        lose(lost);
+    } else {
+        shut_down(lost);
+        expect_vote(now_ns());
+    }
+    if (common_.slots > 2 && !machines_[working().front()]->has_vote()) {
+        fail("the healthy nodes have no vote");
+    }
+    set_latency(node, latency_);
+    slow_.reset();
+    pass(io_ns);
+}
+
+// Some nodes leave in turn, and the rest stops at once. They boot in any order.
+void trial::start_cold(unsigned node) {
+    for (; working().size() > fewest() && random_.chance(0.8); node = (node + 1) % common_.slots) {
+        random_.chance(0.5) ? die(node) : shut_down(node);
+        expect_vote(now_ns());
+    }
+    std::vector<unsigned> order;
+    for (unsigned each = 0; each < common_.slots; ++each) {
+        machines_[each]->crash(now_ns());
+        nodes_[each] = {.works = false};
+        order.insert(order.begin() + static_cast<std::ptrdiff_t>(random_.below(each + 1)), each);
+    }
+    const quorumd::slot_set last = history_.last();
+    for (const unsigned each : order) {
+        machines_[each]->boot(now_ns());
+        form_rings();
+        pass(in_ns(2 * common_.times.drop + quorumd::recovery_max(common_.times)));
+        const quorumd::slot_set& members = machines_[each]->members();
+        const bool is_due = !(members & last).empty() && members.count() >= fewest();
+        if (nodes_[each].is_quorate != is_due) {
+            fail(is_due ? "an heir has no quorum" : "stale nodes have quorum");
+        }
+    }
+}
+
+// As soon as a node votes again, the next one stops.
+void trial::restart_in_turn(unsigned node) {
+    sync_max_ns_ = 2 * ballot_ns();
+    for (unsigned count = 0; count < 3; ++count, node = (node + 1) % common_.slots) {
+        shut_down(node);
+        pass(sync_max_ns_ + 100 * ms);
+        repair();
+    }
+    sync_max_ns_ = never_ns;
+}
+
+// Neither a lone survivor nor the majority of a tie-breaker loses quorum.
+void trial::pause_storage(unsigned node) {
+    for (; fewest() == 1 && working().size() > 1; node = (node + 1) % common_.slots) {
+        shut_down(node);
+        expect_vote(now_ns());
+    }
+    const bool hangs = random_.chance(0.5);
+    const auto set_paused = [&](bool is_paused) {
+        for (unsigned each = 0; each < common_.slots; ++each) {
+            for (unsigned volume = 0; volume < volume_count_; ++volume) {
+                const double errors = is_paused && !hangs ? 1 : 0;
+                ports_[each][volume]->set_hanging(is_paused && hangs);
+                set_path(each, volume, errors, errors);
+            }
+        }
+    };
+    set_paused(true);
+    if (fewest() > 1) {
+        machine& other = *machines_[(node + 1) % common_.slots];
+        other.kill_daemon(now_ns());
+        other.start_daemon(now_ns());
+        die(node);
+    }
+    const std::uint64_t back_ns =
+        now_ns() + random_.below(in_ns(common_.times.hold - 4 * common_.times.interval));
+    while (now_ns() < back_ns + in_ns(common_.times.drop)) {
+        pass(20 * ms);
+        set_paused(now_ns() < back_ns);
+        if (!machines_[working().front()]->has_vote()) {
+            fail("the vote was lost");
+        }
+    }
+}
+
+void trial::shut_down(unsigned node) {
+    nodes_[node].works = false;
+    machines_[node]->stop_daemon(now_ns());
+    pass(in_ns(common_.times.interval));
+    machines_[node]->crash(now_ns());
+    form_rings();
+}
+
+void trial::set_latency(unsigned node, const test::sim_latency& latency) {
+    for (const auto& port : ports_[node]) {
+        port->set_latency(latency);
+    }
+}
+
 void trial::set_path(unsigned node, unsigned volume, double read_errors, double write_errors) {
     ports_[node][volume]->set_rate(sim_fault::read_error, read_errors);
     ports_[node][volume]->set_rate(sim_fault::write_error, write_errors);
@@ -433,7 +580,9 @@ void trial::repair() {
     }
     form_rings();
     const auto all_vote = [this] {
-        return std::ranges::all_of(machines_, [](const auto& each) { return each->has_vote(); });
+        return std::ranges::all_of(machines_, [this](const auto& each) {
+            return each->has_vote() && each->may_vote(now_ns());
+        });
     };
     const std::uint64_t end_ns =
         now_ns() + in_ns(common_.times.drop + quorumd::recovery_max(common_.times));
@@ -456,7 +605,7 @@ void trial::expect_vote(std::uint64_t since_ns) {
     const auto has_won = [this](const std::unique_ptr<machine>& first) {
         for (format::slot_index node = 0; node < common_.slots; ++node) {
             const bool votes = machines_[node]->has_vote() && !nodes_[node].is_syncing;
-            if (first->members().test(node) && !votes) {
+            if (first->members().test(node) && !votes && node != slow_) {
                 return false;
             }
         }
@@ -501,6 +650,9 @@ void trial::pass(std::uint64_t duration_ns) {
 
 // Corosync reports the quorum of a new ring when no member waits for its device any longer.
 void trial::follow_quorum() {
+    if (const auto violation = history_.follow(machines_, now_ns()); !violation.empty()) {
+        fail(violation);
+    }
     const auto workers = std::ranges::count(nodes_, true, &node_state::works);
     for (unsigned node = 0; node < nodes_.size(); ++node) {
         const machine& each = *machines_[node];
@@ -515,8 +667,7 @@ void trial::follow_quorum() {
         if (!each.has_corosync() || state.is_syncing) {
             continue;
         }
-        const bool was_quorate =
-            std::exchange(state.is_quorate, each.is_in_full_ring() || each.has_vote());
+        const bool was_quorate = std::exchange(state.is_quorate, each.has_enough_votes());
         if (was_quorate && !state.is_quorate && state.works && 2 * workers > common_.slots) {
             fail(fmt::format("node {} of the majority has lost quorum", node + 1));
         }
@@ -528,8 +679,9 @@ void trial::follow_quorum() {
     }
 }
 
-// `node` is quorate in a new ring. `other` may then still be quorate only in its sync phase, and if
-// its daemon is frozen, only once that has been silent for as long as a vote can last.
+// `node` is quorate in a new ring. `other` may then still be quorate only in its sync phase: if its
+// daemon has been frozen for as long as a vote can last, or beside a majority that waits for
+// nobody.
 void trial::check_overlap(unsigned node, unsigned other) {
     const node_state& ours = nodes_[node];
     const node_state& theirs = nodes_[other];
@@ -538,7 +690,9 @@ void trial::check_overlap(unsigned node, unsigned other) {
         return;
     }
     const std::uint64_t silent_ns = in_ns(quorumd::linger(common_.times));
-    if (!theirs.is_syncing || (theirs.frozen_ns != 0 && now_ns() < theirs.frozen_ns + silent_ns)) {
+    const bool is_excused = (breaks_ties() && machines_[node]->is_in_full_ring()) ||
+                            (theirs.frozen_ns != 0 && now_ns() >= theirs.frozen_ns + silent_ns);
+    if (!theirs.is_syncing || !is_excused) {
         fail(fmt::format("nodes {} and {} are quorate in two rings", node + 1, other + 1));
     }
 }

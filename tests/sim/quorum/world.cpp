@@ -22,7 +22,8 @@ world::world(const run_options& options)
     : options_(options),
       random_(options.seed),
       last_random_(~options.seed),
-      volume_random_(test::mix(~options.seed)) {
+      volume_random_(test::mix(~options.seed)),
+      heir_random_(test::mix(options.seed + 2)) {
     choose_settings();
     build();
 }
@@ -50,6 +51,7 @@ void world::choose_settings() {
     quorumd::timings& times = common_.times;
     times.interval = milliseconds(200);
     times.drop = milliseconds(1000);
+    times.hold = milliseconds(5000);
     times.settle = milliseconds(random_.between(200, 600));
     times.margin = milliseconds(300);
     times.device_timeout = milliseconds(random_.between(800, 2000));
@@ -63,6 +65,12 @@ void world::choose_settings() {
     common_.ties.by = static_cast<quorumd::tie_breaker::rule>(random_.below(3));
     common_.ties.list = {2, 1};
     slowest_ = times;
+    if (nodes_ % 2 == 0 && !options_.has_intruder && heir_random_.chance(0.4)) {
+        common_.how = quorumd::mode::tie_breaker;
+    }
+    has_older_versions_ = heir_random_.chance(0.25);
+    has_overrides_ = heir_random_.chance(0.4);
+    has_slow_storage_ = !options_.has_intruder && heir_random_.chance(0.4);
 }
 
 // Draws the configuration of one node. Its times may differ from those of others, within the
@@ -114,7 +122,7 @@ void world::build() {
     if (options_.has_intruder) {
         add_intruder();
     }
-    test::sim_latency latency;
+    test::sim_latency& latency = latency_;
     latency.read_ns_max = random_.between(1, 20) * ms;
     latency.write_ns_max = random_.between(1, 20) * ms;
     latency.slow_ns = random_.between(100, 3000) * ms;
@@ -207,12 +215,16 @@ run_result world::run() {
     std::uint64_t stable_ns = healed_ns;
     while (result_.violation.empty() && clock_.now_ns() < end_ns) {
         start_daemons();
+        if (intruder_) {
+            give_words();  // the node that ran last may stay down
+        }
         run_until(clock_.now_ns() + 10 * ms);
         if (clock_.now_ns() < healed_ns + 5000 * ms) {
             repair_superblocks();  // slow or hanging writes may still damage the superblocks
         }
         stable_ns = has_healed() ? stable_ns : clock_.now_ns();
     }
+    result_.trial_faults["successions"] += history_.successions();
     result_.healed_after_ns = stable_ns - healed_ns;
     if (result_.violation.empty() && result_.healed_after_ns > result_.heal_bound_ns) {
         result_.violation =
@@ -275,6 +287,9 @@ void world::run_until(std::uint64_t end_ns) {
 // Checks that at any instant, all nodes that have the vote are in the same ring, and so are all
 // nodes that may vote.
 void world::check_votes() {
+    if (const auto violation = history_.follow(machines_, clock_.now_ns()); !wants_two_votes()) {
+        fail(violation);
+    }
     bool has_blind_votes = false;
     const bool had_formatted_votes = std::exchange(has_formatted_votes_, false);
     for (unsigned node = 0; node < nodes_; ++node) {
@@ -304,7 +319,7 @@ void world::check_votes() {
 // that was reformatted after the daemon had accepted it (doc/design/quorum.md, "What it cannot
 // do").
 bool world::was_majority_formatted(const machine& first, const machine& other) const {
-    const std::uint64_t linger_ns = (in_ns(quorumd::linger(slowest_)) + common_.poll_slow_ns) *
+    const std::uint64_t linger_ns = (in_ns(quorumd::lone_linger(slowest_)) + common_.poll_slow_ns) *
                                     quorumd::clock_ratio_numerator /
                                     quorumd::clock_ratio_denominator;
     const std::uint64_t taken_ns = std::max(first.took_volume_ns(), other.took_volume_ns());
@@ -329,7 +344,7 @@ bool world::check_pair(const machine& first, const machine& other) {
         return false;
     }
     const bool is_left_over = first.may_have_old_vote(now_ns) || other.may_have_old_vote(now_ns);
-    // A ring of all nodes is quorate without the device, so a vote there adds nothing.
+    // A full ring is quorate without the device, so a vote there adds nothing.
     const bool do_both_count = first.has_vote() && !first.is_in_full_ring() && other.has_vote() &&
                                !other.is_in_full_ring();
     if (do_both_count && !is_left_over) {

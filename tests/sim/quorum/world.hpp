@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "machine.hpp"
+#include "quorum_history.hpp"
 
 namespace diskhb::quorum_sim {
 
@@ -26,6 +27,11 @@ inline constexpr std::uint64_t late_ring_ns = 2 * 600 * ms;
 
 constexpr std::uint64_t in_ns(milliseconds duration) noexcept {
     return static_cast<std::uint64_t>(duration.count()) * ms;
+}
+
+// Each read and write takes about this long.
+inline test::sim_latency latency_of(std::uint64_t io_ns) noexcept {
+    return {io_ns * 9 / 10, io_ns, io_ns * 9 / 10, io_ns};
 }
 
 // Faults of the simulated world; those of the devices are test::sim_fault.
@@ -155,6 +161,9 @@ class world {
     void handle(const event& what);
     void chaos();
     void strike(world_fault which);
+    void strike_succession();
+    void give_words();
+    void slow_down(unsigned node, std::uint64_t io_ns);
     void strike_node(world_fault which, event later, std::uint64_t long_ns);
     void strike_clock(world_fault which, event later);
     void strike_daemon(world_fault which, event later, std::uint64_t long_ns);
@@ -245,6 +254,12 @@ class world {
     test::sim_random random_;
     test::sim_random last_random_;    // only for last_killed, so that other draws stay the same
     test::sim_random volume_random_;  // only for volumes_differ and volumes_changed
+    test::sim_random heir_random_;    // only for the mode and strike_succession()
+    quorum_history history_;
+    test::sim_latency latency_;
+    bool has_older_versions_ = false;
+    bool has_overrides_ = false;
+    bool has_slow_storage_ = false;
     test::sim_clock clock_;
     settings common_;
     quorumd::timings slowest_;  // the maximum of each time over all nodes

@@ -43,11 +43,47 @@ void world::chaos() {
         }
         drawn -= rates_[kind];
     }
+    strike_succession();
     schedule(random_.between(20, 2000) * ms, {});
     if (random_.chance(0.2)) {
         event release;
         release.kind = event_kind::release;
         schedule(random_.between(100, 4000) * ms, release);
+    }
+}
+
+// Slow storage, and what lets a partition without an heir win: an older version, an override.
+void world::strike_succession() {
+    const auto node = static_cast<unsigned>(heir_random_.below(nodes_));
+    if (has_slow_storage_ && heir_random_.chance(0.2)) {
+        const std::uint64_t most_ms = std::array{0U, 400U, 5000U}[heir_random_.below(3)];
+        slow_down(node, heir_random_.between(most_ms / 10, most_ms) * ms);
+    }
+    if (has_older_versions_ && heir_random_.chance(0.5)) {
+        ++result_.trial_faults["other version"];
+        history_.excuse();
+        machines_[node]->install_older(heir_random_.chance(0.6));
+    }
+    if (has_overrides_) {
+        give_words();
+    }
+}
+
+// The word may be false. That must never give two votes.
+void world::give_words() {
+    for (const auto& each : machines_) {
+        if (each->give_word(clock_.now_ns())) {
+            ++result_.trial_faults["override"];
+            history_.excuse();
+        }
+    }
+}
+
+// 0 restores the usual latency.
+void world::slow_down(unsigned node, std::uint64_t io_ns) {
+    trace(node, "I/O takes", io_ns);
+    for (const auto& port : ports_[node]) {
+        port->set_latency(io_ns == 0 ? latency_ : latency_of(io_ns));
     }
 }
 
@@ -366,6 +402,7 @@ void world::kill_holder(event later) {
 
 void world::revert_blocks(std::uint64_t number) {
     count(world_fault::block_reverted);
+    history_.excuse();
     for (const saved_blocks& each : saved_[number]) {
         trace(0, "blocks revert on volume", each.volume);
         volumes_[each.volume]->settle();
@@ -380,6 +417,7 @@ void world::revert_blocks(std::uint64_t number) {
 void world::format_volume(unsigned volume) {
     count(world_fault::volume_formatted);
     was_formatted_ = true;
+    history_.excuse();
     formatted_ns_[volume] = clock_.now_ns();
     trace(0, "volume formatted", volume);
     volumes_[volume]->settle();

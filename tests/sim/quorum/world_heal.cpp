@@ -26,7 +26,8 @@ void world::heal() {
     events_ = {};
     still_until_ns_ = 0;
     // The network either heals or stays split. Either way, one partition must get the vote.
-    if (random_.chance(0.5)) {
+    // A tie-breaker needs half of the nodes for that, and an override all that run.
+    if (random_.chance(0.5) || common_.how == quorumd::mode::tie_breaker || intruder_) {
         component_.assign(nodes_, 0);
     } else {
         split_network();
@@ -35,6 +36,7 @@ void world::heal() {
     repair_superblocks();
     for (unsigned node = 0; node < nodes_; ++node) {
         is_absent_[node] = false;
+        slow_down(node, 0);
         token_lost_ns_[node] = 0;
         machines_[node]->set_token(true, clock_.now_ns());
         for (unsigned volume = 0; volume < volume_count_; ++volume) {
@@ -108,7 +110,7 @@ void world::start_daemons() {
 bool world::has_healed() const {
     const quorumd::membership_id* holder = nullptr;
     for (const auto& each : machines_) {
-        if (each->has_vote()) {
+        if (each->has_vote() && each->may_vote(clock_.now_ns())) {
             holder = &each->ring();
         }
     }
@@ -120,8 +122,9 @@ bool world::has_healed() const {
 
 std::uint64_t world::heal_bound_ns() const {
     const quorumd::timings times = quorumd::complete(slowest_);
-    return detection_ns() + in_ns(times.drop) + in_ns(times.take) * 103 / 100 +
-           in_ns(quorumd::recovery_max(times));
+    // A lone survivor that stays down has stated a longer linger.
+    return (intruder_ ? in_ns(times.hold) : 0) + detection_ns() + in_ns(times.drop) +
+           in_ns(times.take) * 103 / 100 + in_ns(quorumd::recovery_max(times));
 }
 
 }  // namespace diskhb::quorum_sim

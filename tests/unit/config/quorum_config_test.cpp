@@ -237,18 +237,23 @@ TEST(quorum_config, refuses_nodes_without_exactly_one_vote) {
                 HasSubstr("quorum_votes for node 2 is not 1"));
 }
 
-TEST(quorum_config, refuses_votes_that_do_not_fit_the_mode_and_suggests_valid_ones) {
-    EXPECT_THAT(refusal_with("votes: 3", "votes: 1"),
-                HasSubstr("mode last-man-standing with 4 nodes needs quorum.device.votes = 3, not "
-                          "1: expected votes 7, quorum 4"));
-    EXPECT_THAT(refusal_of(four_nodes, std::string(smallest) + "mode = \"tie-breaker\"\n"),
+TEST(quorum_config, starts_with_votes_that_do_not_fit_the_mode_and_suggests_valid_ones) {
+    const auto warning = [](const std::string& conf, const std::string& text) {
+        EXPECT_EQ(refusal_of(conf, text), "no error");
+        return check(parse(text, conf, "")).at(0).text;
+    };
+    EXPECT_THAT(
+        warning(replaced(four_nodes, "votes: 3", "votes: 1"), smallest),
+        HasSubstr("mode last-man-standing with 4 nodes needs quorum.device.votes = 3, not 1"));
+    EXPECT_THAT(warning(four_nodes, std::string(smallest) + "mode = \"tie-breaker\"\n"),
                 HasSubstr("needs quorum.device.votes = 1, not 3"));
 }
 
-TEST(quorum_config, refuses_expected_votes_that_do_not_add_up) {
-    EXPECT_THAT(refusal_with("    device {", "    expected_votes: 5\n    device {"),
-                HasSubstr("quorum.expected_votes is 5, but 4 nodes and a device with 3 votes make "
-                          "7"));
+TEST(quorum_config, refuses_expected_votes_that_make_a_minority_quorate) {
+    EXPECT_THAT(
+        refusal_with("    device {", "    expected_votes: 3\n    device {"),
+        HasSubstr("quorum.expected_votes is 3, but 4 nodes and a device with 3 votes make 7"));
+    EXPECT_EQ(refusal_with("    device {", "    expected_votes: 5\n    device {"), "no error");
 }
 
 TEST(quorum_config, raises_a_take_that_is_too_short_with_a_warning) {

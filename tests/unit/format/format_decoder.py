@@ -307,6 +307,9 @@ def decode_quorum(data, geometry, cluster, slot):
     require((joined == 0) == (joined_incarnation == 0), "malformed")
     require(max(joined, accepted, epoch, vote_epoch) <= BALLOT_MAX, "malformed")
     require(linger <= LINGER_MS_MAX, "malformed")
+    record_epoch, _, heirs, was_quorate, rests = struct.unpack_from("<QQ16sHH", data, 312)
+    require(record_epoch <= BALLOT_MAX and max(was_quorate, rests) <= 1, "malformed")
+    members_of(heirs, geometry.slots)
     start = ECHOES_AT + geometry.slots * ECHO.size
     require(start + extension <= len(data), "malformed")
     records = records_of(data[start:start + extension])

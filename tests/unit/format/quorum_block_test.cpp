@@ -145,9 +145,16 @@ TEST(quorum_block, refuses_inconsistent_fields) {
     EXPECT_EQ(with(144, std::uint64_t{641 + slots_max}), "malformed");  // joined a higher ballot
 }
 
+TEST(quorum_block, checks_the_record_of_the_last_quorum) {
+    for (const std::size_t at : {319U, 343U, 344U, 346U}) {
+        EXPECT_EQ(decoded(samples::with(sample_block(), at, std::uint8_t{0xff})), "malformed")
+            << at;
+    }
+}
+
 TEST(quorum_block, ignores_reserved_bytes_and_accepts_any_advertised_value) {
     for (std::size_t at = 272; at < 384; ++at) {
-        if (at < 304 || at >= 308) {
+        if (at < 304 || (at >= 308 && at < 312) || at >= 348) {
             EXPECT_EQ(decoded(samples::with(sample_block(), at, std::uint8_t{0xff})), "accepted")
                 << at;
         }

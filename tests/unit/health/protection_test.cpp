@@ -70,6 +70,27 @@ class protection_test : public testing::Test {
     vote_count votes_;
 };
 
+TEST_F(protection_test, names_what_the_quorum_disk_waits_for) {
+    auto& disk = picture_.quorum.emplace();
+    disk.corosync.quorate = disk.ready = true;
+    disk.corosync.members = {1, 2};
+    for (const auto& [id, name] : picture_.names) {
+        auto& node = disk.nodes.emplace_back();
+        node.node = id;
+        node.name = name;
+        node.state = "running";
+        node.vote = "yes";
+    }
+    EXPECT_THAT(first_line(), StartsWith("protected"));
+    disk.mode = "tie-breaker";
+    disk.nodes[2].vote = "no";
+    EXPECT_THAT(first_line(), StartsWith("degraded: n3 has no vote of the quorum disk"));
+    disk.nodes[1].starting_for_ms = 11500;
+    EXPECT_THAT(first_line(), HasSubstr("stop no other node for 12 s"));
+    disk.succession = {{5}, {5}, false};
+    EXPECT_THAT(first_line(), HasSubstr("waits for n5, which ran last"));
+}
+
 TEST_F(protection_test, calls_a_healthy_cluster_protected) {
     EXPECT_THAT(first_line(), StartsWith("protected: cluster tide"));
     EXPECT_EQ(row(3), "ok ok ok yes");

@@ -136,7 +136,8 @@ TEST_F(quorum_check_of, options_that_conflict_with_a_device_names_each_key) {
 
 TEST_F(quorum_check_of, wrong_votes_reports_the_correct_number) {
     conf_text = replaced(conf_text, "votes: 1", "votes: 2");
-    EXPECT_THAT(told(severity::error), Contains(HasSubstr("needs quorum.device.votes = 1, not 2")));
+    EXPECT_THAT(told(severity::advice),
+                Contains(HasSubstr("needs quorum.device.votes = 1, not 2")));
 }
 
 TEST_F(quorum_check_of, a_missing_device_asks_for_its_model) {

@@ -14,8 +14,12 @@ constexpr milliseconds a_while(5000);
 
 class lonely_holder : public testing::Test {
   protected:
-    // Each node is in a ring of its own; the first one holds the grant.
+    // Each node is in a ring of its own; the first one holds the grant. Without a record, the other
+    // one may take it.
     void SetUp() override {
+        cluster_.set_features(0);
+        cluster_.start(0);
+        cluster_.start(1);
         cluster_.form_ring({0}, false);
         ASSERT_TRUE(cluster_.run_until(milliseconds(60000), [&] { return cluster_.votes(0); }));
         cluster_.form_ring({1}, false);

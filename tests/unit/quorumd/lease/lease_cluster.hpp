@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "format/features.hpp"
 #include "plugin/quorumd/lease/lease.hpp"
 
 namespace diskhb::quorumd {
@@ -19,11 +20,12 @@ inline const format::uuid small_cluster_uuid{1};
 
 class small_cluster {
   public:
-    explicit small_cluster(unsigned nodes, const timings& times = {})
+    explicit small_cluster(unsigned nodes, const timings& times = {}, const electorate& voters = {})
         : geometry_(*format::make_geometry(4096, 16, 256 * 1024, 16 << 20)),
           table_(geometry_.table_bytes()),
           nodes_(nodes),
-          times_(times) {
+          times_(times),
+          voters_(voters) {
         times_.detection = milliseconds(6600);
         times_ = complete(times_);
         for (unsigned index = 0; index < nodes; ++index) {
@@ -47,12 +49,13 @@ class small_cluster {
         options.incarnation = ++incarnations_;
         options.times = times_;
         options.former = former;
+        options.statement.features = features_;
         const membership_id ring = each.ring;
         const slot_set members = each.members;
         each = {};
         each.decides = std::make_unique<lease>(options);
         each.reader = std::make_unique<table_reader>(geometry_, small_cluster_uuid);
-        step(index, time_has_passed{});
+        step(index, voters_);
         if (ring.known()) {
             notify_ring(index, ring, members, false);
         }
@@ -80,6 +83,9 @@ class small_cluster {
         nodes_[index].members = members;
         nodes_[index].registers = true;
     }
+    // For the daemons that start from now on; 0 is a version without succession.
+    void set_features(std::uint64_t features) { features_ = features; }
+    void slow_disk(unsigned index, milliseconds io) { nodes_[index].latency_ns = to_ns(io); }
     void hang_disk(unsigned index, bool is_hung) { nodes_[index].disk_hangs = is_hung; }
     // The volume can be read, but refuses every write.
     void fail_writes(unsigned index, bool do_fail) { nodes_[index].writes_fail = do_fail; }
@@ -179,6 +185,22 @@ class small_cluster {
         return std::nullopt;
     }
 
+    void step(unsigned index, const lease_input& input) {
+        node& each = nodes_[index];
+        const lease_actions& actions = each.decides->step(input, local_ns(index));
+        each.kept = each.decides->kept();
+        each.can_write = actions.can_write;
+        events_.insert(events_.end(), actions.events.begin(), actions.events.end());
+        if (!actions.writes.empty() || !actions.reads.empty()) {
+            each.issued_ns = local_ns(index);
+        }
+        if (!actions.writes.empty()) {
+            each.writing = each.decides->block();
+        }
+        each.reading = each.reading || !actions.reads.empty();
+        each.wake_ns = actions.wake_ns;
+    }
+
   private:
     std::size_t block_bytes() const { return geometry_.block_bytes; }
 
@@ -190,6 +212,7 @@ class small_cluster {
         slot_set members;
         bool registers = false;
         bool disk_hangs = false;
+        std::uint64_t latency_ns = io_ns;
         bool writes_fail = false;
         bool can_write = false;
         std::uint64_t in_call_since_ns = 0;  // not 0 while Corosync hangs
@@ -218,7 +241,8 @@ class small_cluster {
             if (!each.decides || each.is_paused) {
                 continue;
             }
-            const bool is_done = !each.disk_hangs && local_ns(index) >= each.issued_ns + io_ns;
+            const bool is_done =
+                !each.disk_hangs && local_ns(index) >= each.issued_ns + each.latency_ns;
             if (each.writing && is_done && each.writes_fail) {
                 each.writing.reset();
                 step(index, volume_was_written{0, false});
@@ -259,27 +283,13 @@ class small_cluster {
         }
     }
 
-    void step(unsigned index, const lease_input& input) {
-        node& each = nodes_[index];
-        const lease_actions& actions = each.decides->step(input, local_ns(index));
-        each.kept = each.decides->kept();
-        each.can_write = actions.can_write;
-        events_.insert(events_.end(), actions.events.begin(), actions.events.end());
-        if (!actions.writes.empty() || !actions.reads.empty()) {
-            each.issued_ns = local_ns(index);
-        }
-        if (!actions.writes.empty()) {
-            each.writing = each.decides->block();
-        }
-        each.reading = each.reading || !actions.reads.empty();
-        each.wake_ns = actions.wake_ns;
-    }
-
     format::geometry geometry_;
     std::vector<std::byte> table_;
     std::vector<node> nodes_;
     std::vector<lease_event> events_;
     timings times_;
+    electorate voters_;
+    std::uint64_t features_ = format::quorum_features();
     std::uint64_t now_ns_ = 1000 * ms;
     std::uint64_t incarnations_ = 0;
     std::uint64_t rings_ = 0;

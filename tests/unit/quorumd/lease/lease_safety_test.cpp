@@ -186,6 +186,8 @@ TEST_F(lease_safety_test, assumes_the_previous_incarnation_has_voted_in_the_firs
     read();
     EXPECT_FALSE(lease_->may_join(other));
     lease_->change_ring({{1, 11}, only(own), true});
+    EXPECT_FALSE(lease_->may_join(other));  // the sync phase keeps the old quorum
+    lease_->change_ring({{1, 12}, only(own), false});
     EXPECT_TRUE(lease_->may_join(other));
 }
 

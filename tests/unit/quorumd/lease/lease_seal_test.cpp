@@ -29,6 +29,7 @@ class sealed_lease : public testing::Test {
         chosen.slots = 2;
         chosen.volumes = 3;
         chosen.incarnation = 1000;
+        chosen.farewells = {99};
         chosen.times = complete(timings{});
         chosen.how = mode::last_man_standing;
         return chosen;
@@ -144,6 +145,24 @@ TEST_F(sealed_lease, does_not_wait_after_a_proven_farewell) {
 TEST_F(sealed_lease, waits_for_take_after_an_unproven_farewell) {
     auto other = life(8);
     end(other, everywhere);
+    run(times_.take - 1000ms);
+    EXPECT_FALSE(votes());
+    run(times_.drop);
+    EXPECT_TRUE(votes());
+}
+
+TEST_F(sealed_lease, trusts_a_farewell_that_its_previous_incarnation_has_proven) {
+    auto other = life(99);
+    end(other, everywhere);
+    run(times_.drop);
+    EXPECT_TRUE(votes());
+    EXPECT_EQ(lease_.farewells(), (std::set<std::uint64_t>{99, 1000}));
+}
+
+TEST_F(sealed_lease, waits_for_take_after_an_unproven_rest) {
+    auto other = life(8);
+    other.is_resting = true;
+    write(other, everywhere);
     run(times_.take - 1000ms);
     EXPECT_FALSE(votes());
     run(times_.drop);

@@ -218,6 +218,9 @@ TEST(grant_for_the_last_membership, does_not_end_the_wait_in_the_sync_phase) {
     small_cluster cluster(3);
     form_and_vote(cluster, {0, 1, 2});
     cluster.kill(0);
+    ASSERT_TRUE(cluster.run_until(cluster.times().drop, [&] {
+        return cluster.at(1).block().granting == format::grant_state::accepted;
+    }));
     cluster.form_ring({2}, true);
     EXPECT_FALSE(cluster.run_until(2 * cluster.times().drop, [&] { return cluster.says_no(2); }));
     EXPECT_EQ(cluster.at(1).block().granting, format::grant_state::granted);

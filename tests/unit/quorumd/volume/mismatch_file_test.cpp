@@ -8,6 +8,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "plugin/quorumd/volume/state_file.hpp"
+
 namespace diskhb::quorumd {
 namespace {
 
@@ -32,6 +34,13 @@ class mismatch_file_test : public testing::Test {
     std::string path_;
     volume_mismatch mismatch_{0xfedcba9876543210, {2, 10, 0xffffffff}};
 };
+
+TEST_F(mismatch_file_test, farewells_reach_only_the_next_daemon) {
+    const std::set<std::uint64_t> stopped{7, 0xfedcba9876543210};
+    EXPECT_FALSE(store_farewells(path_, stopped));
+    EXPECT_EQ(take_farewells(path_), stopped);
+    EXPECT_TRUE(take_farewells(path_).empty());
+}
 
 TEST_F(mismatch_file_test, outlives_the_daemon) {
     mismatch_file first(path_);

@@ -110,6 +110,8 @@ TEST_F(word_exchange_test, forgets_the_word_of_a_process_that_has_left_the_group
 
 TEST_F(word_exchange_test, sends_a_known_set_when_it_or_the_group_changes) {
     ours_.change_members({});
+    EXPECT_TRUE(ours_.due());  // that it has no volumes yet
+    ours_.was_sent();
     EXPECT_FALSE(ours_.due());
     ours_.set_own(word_);
     EXPECT_TRUE(ours_.due());
