@@ -81,14 +81,7 @@ def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=(), realtime
             "        knet_pong_count: 2",
             "    }",
         ]
-    lines += ["}", "nodelist {"]
-    for node_id in node_ids:
-        lines += ["    node {", f"        name: n{number_of(node_id)}", f"        nodeid: {node_id}",
-                  f"        ring0_addr: {network_address(node_id)}"]
-        if ring:
-            lines += [f"        ring1_addr: {ring_address(node_id)}"]
-        lines += ["    }"]
-    lines += ["}", "quorum {", "    provider: corosync_votequorum"]
+    lines += ["}", *_nodelist(node_ids, ring_address if ring else None), "quorum {", "    provider: corosync_votequorum"]
     if device:
         lines += device
     elif len(node_ids) == 2:
@@ -96,22 +89,17 @@ def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=(), realtime
     return "\n".join([*lines, "}", *_lab_sections(realtime)]) + "\n"
 
 
-def default_conf(node_ids, networks=1, link_mode=None):
+def default_conf(node_ids, networks=1, link_mode=None, two_node=True, token_ms=0):
     """corosync.conf as `pcs cluster setup` writes it: encrypted, with Corosync's own timers, and with
     two_node for two nodes."""
     lines = ["totem {", "    version: 2", f"    cluster_name: {CLUSTER}", "    transport: knet",
              "    crypto_cipher: aes256", "    crypto_hash: sha256"]
     if link_mode:
         lines += [f"    link_mode: {link_mode}"]
-    lines += ["}", "nodelist {"]
-    for node_id in node_ids:
-        lines += ["    node {", f"        name: n{number_of(node_id)}", f"        nodeid: {node_id}",
-                  f"        ring0_addr: {network_address(node_id)}"]
-        if networks == 2:
-            lines += [f"        ring1_addr: {second_address(node_id)}"]
-        lines += ["    }"]
-    lines += ["}", "quorum {", "    provider: corosync_votequorum"]
-    if len(node_ids) == 2:
+    if token_ms:
+        lines += [f"    token: {token_ms}"]
+    lines += ["}", *_nodelist(node_ids, second_address if networks == 2 else None), "quorum {", "    provider: corosync_votequorum"]
+    if len(node_ids) == 2 and two_node:
         lines += ["    two_node: 1"]
     return "\n".join([*lines, "}", *_lab_sections(realtime=False)]) + "\n"
 
@@ -119,6 +107,17 @@ def default_conf(node_ids, networks=1, link_mode=None):
 def default_token_ms(nodes):
     """The token timeout that Corosync derives from such a file (totemconfig.c)."""
     return 3000 + 650 * max(0, nodes - 2)
+
+
+def _nodelist(node_ids, address_on_link_1):
+    lines = ["nodelist {"]
+    for node_id in node_ids:
+        lines += ["    node {", f"        name: n{number_of(node_id)}", f"        nodeid: {node_id}",
+                  f"        ring0_addr: {network_address(node_id)}"]
+        if address_on_link_1:
+            lines += [f"        ring1_addr: {address_on_link_1(node_id)}"]
+        lines += ["    }"]
+    return [*lines, "}"]
 
 
 def _lab_sections(realtime):

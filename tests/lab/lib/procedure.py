@@ -6,6 +6,7 @@ import shlex
 
 PAGE = os.path.join(os.path.dirname(__file__), "../../../diskhb/doc/admin/storage.md")
 README = os.path.join(os.path.dirname(__file__), "../../../README.md")
+TIE_BREAKER = "--quorum=tie-breaker"  # what the README adds for an even cluster without two_node
 
 
 def setup_words(volume):

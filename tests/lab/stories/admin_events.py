@@ -5,7 +5,7 @@ import asyncio
 import signal
 
 from installed import LUN
-from procedure import setup_words
+from procedure import TIE_BREAKER, setup_words
 from process_events import restart_units
 from story import after_set_up
 from story_lab import REFERENCE
@@ -48,7 +48,7 @@ async def set_up(stage, _):
     with reloading(stage):
         for node in lab.members():
             node.run(["ln", "-sf", lab.volumes["ring0"].path(node), LUN])
-        await on_each_node(stage, *(setup_words(LUN) if lab.cluster["installed"] else tuned))
+        await on_each_node(stage, *(setup_words(LUN) + [TIE_BREAKER] * bool(lab.cluster["disk"]) if lab.cluster["installed"] else tuned))
     values = lab.nodes[0].cmap("")
     stage.change(**after_set_up(lab.cluster), avoid=lab.cluster["avoid"], two_node=len(lab.members()) == 2 and not lab.cluster["disk"],
                  wait_for_all=bool(values.get("quorum.wait_for_all")))

@@ -14,12 +14,14 @@ STATUS, RECOVERY, LEFT_BEHIND = "status", "recovery", "left behind"
 TWO_GRANTS, STALE_QUORUM = "two grants", "stale quorum"
 DAMAGE, LOST_MESSAGES = "damage", "lost messages"
 LOST_QUORUM, NO_QUORUM, STANDSTILL, THROWN_OUT = "lost quorum", "no quorum", "standstill", "thrown out"
-ACTS = (CANNOT_VOTE, SLOW, SEVERAL, PASSING, WAIT_FOR_ALL, NO_DAEMON, PARTIAL, FAULTY) = (
-    "a member cannot vote", "slow storage", "several faults", "a fault that comes and goes", "wait_for_all",
-    "a quorum daemon dies or hangs", "partial network", "faulty network")
+ACTS = (SLOW, NO_DAEMON, PARTIAL, FAULTY) = ("slow storage", "a quorum daemon dies or hangs", "partial network", "faulty network")
 LIMITS = {
     "stands still": "quorum.md: a frozen Corosync or diskhb-quorumd leaves the last report of quorum in place",
     "sync phase": "quorum.md: clients keep their last report of quorum until a sync phase ends; stale_quorum() bounds that time",
+    "no volume, no vote": "quorum.md: with last-man-standing, or in place of two_node, a node needs the volume and its daemon",
+    "one fault at a time": "quorum.md: with these, each further fault begins the wait for the vote again",
+    "wait_for_all": "diskhb-quorumd(8): with these and that key, a gap in the vote makes Corosync wait for all nodes",
+    "ran last": "quorum.md: the disk votes only for a partition with a node of the last quorate one",
     "two_node": "votequorum(5): with this key, each of two nodes is quorate by itself",
     "no relay": "faulty-network.md: Corosync keeps forming memberships if the network joins only some pairs, and the ring not the others",
     "faulty network": "faulty-network.md: without avoid_faulty_network and a good ring, Corosync uses a network that half works",
@@ -96,14 +98,32 @@ class Facts:
     def has_ring(self, *nodes):
         return any(not self.of_ring(ring, *nodes) for ring in self.shape["rings"])
 
-    def can_vote(self, node, hows=("down", "shaky")):
-        good = [name for name in self.shape["disk"] if not any(fault["how"] in hows for fault in self.of("volume", node, name))]
+    def can_vote(self, node):
+        good = [name for name in self.shape["disk"] if not self.of("volume", node, name)]
         return 2 * len(good) > len(self.shape["disk"]) and not self.of("diskhb-quorumd", node)
 
     def is_full(self, members):
         """Whether these nodes are quorate without the quorum disk."""
         needs_all = self.shape["disk"] and self.shape["mode"] == "last-man-standing"
         return len(members) == len(self.nodes) if needs_all else 2 * len(members) > len(self.nodes) or self.shape["two_node"]
+
+    def is_one_enough(self):
+        """Whether one node would be quorate without diskhb."""
+        return len(self.nodes) == 2 and not self.shape.get("needs_both")
+
+    def is_trade(self):
+        """Whether the quorum disk raises the number of nodes that quorum needs. No command of the README does."""
+        return self.shape["disk"] and (self.shape["mode"] == "last-man-standing" or self.is_one_enough())
+
+    def lacks_heir(self, members):
+        """Whether none of these nodes was in the last quorate membership that could write to the quorum disk."""
+        began = {}
+        for node, states in self.record["states"].items():
+            for state in states:
+                if state["at"] <= self.until and state["quorate"] and not state["syncing"] and (
+                        not self.is_full(state["members"]) or Facts(self.record, state["at"], state["at"]).can_vote(int(node))):
+                    began[state["ring"]] = min(began.get(state["ring"], (self.until, [])), (state["at"], state["members"]))
+        return bool(began) and set(max(began.values())[1]).isdisjoint(members)
 
     def sides(self):
         sides = []
@@ -270,12 +290,13 @@ def has_lost_a_tie(record, node, at):
                for other in Facts(record, at, at).live if other != node for state in facts.states(other))
 
 
-def acts_before_loss(facts, node):
-    """What has come before a node's loss of the disk's vote. One lasting fault of another node is none of ACTS."""
+def is_priced_loss(facts, node):
+    """Whether the set-up has named this loss of the disk's vote. One lasting fault of another node causes none."""
     events = [event for event in facts.events() if event["kind"] not in ("slew", "set-up") and not event["kind"].endswith("-watch")]
     is_passing = any(event["to"] < facts.until or event.get("form") == "pair" for event in events)
-    return those({SLOW: facts.is_slow("disk"), CANNOT_VOTE: events and not facts.can_vote(node), SEVERAL: len(events) > 1,
-                  PASSING: is_passing or any(fault["how"] == "shaky" for fault in facts.faults)})
+    return facts.is_trade() and (
+        limit("no volume, no vote", events and not facts.can_vote(node))
+        or limit("one fault at a time", len(events) > 1 or is_passing or any(fault["how"] == "shaky" for fault in facts.faults)))
 
 
 def lost_quorum(record):
@@ -284,9 +305,9 @@ def lost_quorum(record):
         if not before["quorate"] or state["quorate"]:
             continue
         facts = Facts(record, began - stated_s(record), state["at"])
-        if facts.is_majority(state["members"]) or len(facts.nodes) == 2 and not has_lost_a_tie(record, node, state["at"]):
-            acts = acts_before_loss(facts, node) if facts.shape["disk"] else ()
-            is_excused = limit("c227ce85: vote", facts.shape["old"] and facts.shape["disk"] and facts.faults)
+        if facts.is_majority(state["members"]) or facts.is_one_enough() and not has_lost_a_tie(record, node, state["at"]):
+            acts = ()
+            is_excused = is_priced_loss(facts, node) or limit("c227ce85: vote", facts.shape["old"] and facts.shape["disk"] and facts.faults)
         elif Facts(record, began - 2 * steady_s(record), state["at"]).is_in_sound_majority(node):
             acts = those({FAULTY: facts.uses_faulty_network()})
             is_excused = limit("no relay", any(map(facts.is_partial, facts.sides()))) or may_lack_ring(facts)
@@ -320,8 +341,6 @@ def majority_runs(facts, side):
     # Whether Corosync alone copes with a network that half works, only the control can tell.
     healthy = [node for node in side if not any(fault["how"] == "shaky" for fault in facts.of("network", node))]
     is_one_of_two = facts.shape["two_node"] and len(side) == 1 and facts.record["has_met"][str(side[0])]
-    voters = sum(map(facts.can_vote, healthy))
-    rivals = sum(facts.can_vote(node, ["down"]) for node in facts.live if node not in side)
     for node in healthy if facts.is_majority(healthy) or is_one_of_two else ():
         members = facts.states(node)[-1]["members"]
         needs_disk = facts.shape["disk"] and not facts.is_full(members)
@@ -329,19 +348,21 @@ def majority_runs(facts, side):
             acts = those({FAULTY: facts.uses_faulty_network(), SLOW: facts.is_slow("rings", "disk")})
             yield Violation(NEVER_WORSE, f"n{node} has no steady membership that delivers messages", STANDSTILL, (node,), acts=acts)
         elif not facts.is_quorate(node) and not (needs_disk and may_lack_vote(facts)):
-            acts = those({CANNOT_VOTE: not facts.can_vote(node) or voters <= rivals,
-                          SLOW: facts.is_slow("disk"), WAIT_FOR_ALL: facts.waits_for_all(node)})
-            yield Violation(NEVER_WORSE, f"n{node} is not quorate in {members}", NO_QUORUM, (node,), acts=acts if needs_disk else ())
+            is_priced = (limit("no volume, no vote", not facts.can_vote(node)) or limit("wait_for_all", facts.waits_for_all(node))
+                         or limit("ran last", facts.lacks_heir(members)))
+            if not (is_priced and needs_disk and facts.is_trade()):
+                yield Violation(NEVER_WORSE, f"n{node} is not quorate in {members}", NO_QUORUM, (node,))
 
 
 def one_goes_on(facts, is_clean):
     """With a quorum disk, some node is quorate: one of two as with two_node, and the last that can vote."""
     if not facts.shape["disk"] or may_lack_vote(facts) or any(map(facts.is_quorate, facts.live)):
         return
-    able = [node for node in facts.live if facts.can_vote(node)]
-    have_met = [node for node in facts.live if len(facts.nodes) == 2 and facts.record["has_met"][str(node)]]
-    acts = those({CANNOT_VOTE: not able, SLOW: facts.is_slow("disk"), FAULTY: facts.uses_faulty_network(),
-                  WAIT_FOR_ALL: any(map(facts.waits_for_all, facts.live))})
+    able = [node for node in facts.live if facts.can_vote(node) and not limit("ran last", facts.lacks_heir(facts.states(node)[-1]["members"]))]
+    have_met = [node for node in facts.live if facts.is_one_enough() and facts.record["has_met"][str(node)]]
+    if facts.is_trade() and (limit("no volume, no vote", not able) or limit("wait_for_all", any(map(facts.waits_for_all, facts.live)))):
+        return
+    acts = those({FAULTY: facts.uses_faulty_network()})
     if have_met:
         yield Violation(NEVER_WORSE, "neither of two nodes is quorate", NO_QUORUM, tuple(have_met), acts=acts)
     elif is_clean and able and (facts.shape["mode"] == "last-man-standing" or len(facts.nodes) == 2):
@@ -399,6 +420,9 @@ def status(record, now, asked, shown):
             is_cut = any(facts.network(node, other) == "down" for other in others)
             is_blind = all(any(fault["how"] == "down" for fault in facts.of_ring(ring, node)) for ring in facts.shape["rings"])
             votes = {state["votes"] for state in facts.states(node)}
+            # The column shows the disk's vote, which a tie-breaker's majority need not have.
+            if facts.shape["mode"] == "tie-breaker" and facts.shape["disk"] and not facts.can_vote(node):
+                votes = {False}
             wrong = {
                 "network": row["network"] == "ok" and all(facts.network(node, other) == "down" for other in others)
                 or row["network"] in ("lost", "partial") and not any(fault["part"] == "network" for fault in ever.faults),

@@ -48,15 +48,15 @@ def draw_cluster(dice):
 
 
 def as_installed(cluster):
-    """These nodes, networks and load with nothing but the README's command."""
-    words = setup_words("")
-    return {**cluster, **after_set_up({"disk": "--quorum" in words}), "installed": True, "bare": True,
-            "sealed": True, "peers": "--no-peers" not in words, "avoid": False, "old": []}
+    """These nodes, networks and load with nothing but the README's commands. Two nodes with a disk have no two_node."""
+    has_disk = cluster["nodes"] == 4 or cluster["nodes"] == 2 and cluster["disk"]
+    return {**cluster, **after_set_up({"disk": has_disk, "installed": True}), "installed": True, "bare": True,
+            "sealed": True, "peers": "--no-peers" not in setup_words(""), "avoid": False, "old": []}
 
 
 def after_set_up(cluster):
     """What `diskhb setup` makes of a cluster."""
-    return {"rings": ["ring0"], "disk": ["ring0"] if cluster["disk"] else [], "mode": "last-man-standing"}
+    return {"rings": ["ring0"], "disk": ["ring0"] if cluster["disk"] else [], "mode": "tie-breaker" if cluster["installed"] else "last-man-standing"}
 
 
 def draw_network(dice, kind, cluster):
@@ -73,7 +73,8 @@ def draw_network(dice, kind, cluster):
 
 def draw_fault(dice, cluster, theme=None):
     kinds = [kind for kind in theme or ANY if cluster["disk"] or not kind.endswith("quorumd")]
-    kind = dice.choices(kinds, [1 if theme in NEEDS_VOTE else ANY[each] for each in kinds])[0]
+    factor = {each: 3 for each in kinds if cluster["installed"] and each.endswith("quorumd")}  # few such clusters have a disk
+    kind = dice.choices(kinds, [1 if theme in NEEDS_VOTE else ANY[each] * factor.get(each, 1) for each in kinds])[0]
     nodes = list(range(1, cluster["nodes"] + 1))
     event = {"kind": kind, "nodes": [dice.choice(nodes)]}
     if kind in NETWORK:

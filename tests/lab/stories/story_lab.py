@@ -33,7 +33,8 @@ class StoryLab(Lab):
         self.shape = {"nodes": list(range(1, cluster["nodes"] + 1)), "networks": cluster["networks"], "mode": cluster["mode"],
                       "rings": cluster["rings"] * has_diskhb, "disk": cluster["disk"] * has_diskhb,
                       "avoid": cluster["avoid"] and has_diskhb and not is_reference, "old": [] if is_control or is_reference else cluster["old"]}
-        self.shape["two_node"] = cluster["nodes"] == 2 and not self.shape["disk"]
+        self.shape["needs_both"] = cluster["installed"] and bool(cluster["disk"])  # without diskhb, if there are two nodes
+        self.shape["two_node"] = cluster["nodes"] == 2 and not self.shape["disk"] and not self.shape["needs_both"]
         self.is_sealed = cluster["sealed"] and not is_reference
         # `diskhb setup` seals a volume if Corosync has a key.
         super().__init__(nodes=cluster["nodes"] + self.has("new-node"), ring=False, directory=directory, encrypted=cluster["sealed"] or not self.has("set-up"),
@@ -113,7 +114,7 @@ class StoryLab(Lab):
     def corosync_conf(self):
         shape = self.shape
         if self.cluster["installed"]:
-            return config.default_conf(shape["nodes"], shape["networks"])
+            return config.default_conf(shape["nodes"], shape["networks"], two_node=not shape["needs_both"])
         votes = len(shape["nodes"]) - 1 if shape["mode"] == "last-man-standing" else 1
         device = ["    device {", "        model: disk", f"        votes: {votes}", *(f"        {key}: {value}" for key, value in DEVICE.items()), "    }"]
         text = config.corosync_conf(shape["nodes"], False, self.timers, self.encrypted, device * bool(shape["disk"]))

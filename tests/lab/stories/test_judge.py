@@ -40,6 +40,7 @@ def stale_for(seconds):
 
 
 GRANTS = record([CUT, NO_RING], {**APART, 1: [state(107, [1]), state(107.01, [1], False)]}, disk=["disk0"])
+DEAD_DAEMON = record([CUT, NO_RING, fault("diskhb-quorumd", 1)], stale(20), disk=["disk0"])
 # What the cluster and its control have recorded.
 CASES = {"a majority loses quorum": (gap(DEATH), record()),
          "damage beside an unrelated loss": (wrong_messages(12, 1, corrupt=500), wrong_messages(95, 3, lost=1)),
@@ -111,15 +112,15 @@ class Judge(unittest.TestCase):
     def test_a_lab_that_breaks_fails_and_hides_no_breach(self):
         self.expect(1, None, None)
         self.expect(1, record() | {"broken": True}, None)
-        self.expect(1, gap(DEATH, DEATH), None, [known.Failure(rules.LOST_QUORUM, rules.SEVERAL, "a cause")])
+        self.expect(1, DEAD_DAEMON, None, [known.Failure(rules.STALE_QUORUM, rules.NO_DAEMON, "a cause")])
         self.expect(law.EXIT_CODE, GRANTS | {"broken": True}, None)
 
     def test_a_known_failure_is_printed_and_covers_only_its_rule_and_its_act(self):
-        listed = [known.Failure(rules.LOST_QUORUM, rules.SEVERAL, "a cause")]
-        self.expect(0, gap(DEATH, DEATH), record(), listed)
-        self.assertIn("KNOWN FAILURE: lost quorum; several faults: a cause", self.printed.getvalue())
-        self.expect(law.EXIT_CODE, gap(DEATH), record(), listed)
-        self.expect(law.EXIT_CODE, gap(DEATH, DEATH), record(), [known.Failure(rules.NO_QUORUM, rules.SEVERAL, "a cause")])
+        listed = [known.Failure(rules.STALE_QUORUM, rules.NO_DAEMON, "a cause")]
+        self.expect(0, DEAD_DAEMON, record(), listed)
+        self.assertIn("KNOWN FAILURE: stale quorum; a quorum daemon dies or hangs: a cause", self.printed.getvalue())
+        self.expect(law.EXIT_CODE, stale_for(20), record(), listed)
+        self.expect(law.EXIT_CODE, DEAD_DAEMON, record(), [known.Failure(rules.NO_QUORUM, rules.NO_DAEMON, "a cause")])
 
 
 class KnownFailures(unittest.TestCase):

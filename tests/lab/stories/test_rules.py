@@ -46,21 +46,31 @@ class Rules(unittest.TestCase):
     def test_a_membership_without_messages_is_not_steady(self):
         self.assertIn(rules.NEVER_WORSE, names(rules.at_rest({**record(), "deliveries": dict.fromkeys("123", [NOW - 7, NOW - 1])}, NOW)))
 
-    def test_a_majority_needs_quorum_even_if_it_cannot_vote(self):
-        death, blind = [fault("corosync", 1)], [(rules.NEVER_WORSE, rules.CANNOT_VOTE)]
+    def test_a_majority_needs_quorum_unless_it_has_traded_it_for_the_disk(self):
+        death = [fault("corosync", 1)]
+        blind = death + [fault("volume", node, name="disk0") for node in (2, 3)]
         self.check([rules.NEVER_WORSE, rules.BETTER], [rules.NEVER_WORSE], death, NO_QUORUM, [DEATH], disk=["disk0"])
-        self.check(blind, blind, death + [fault("volume", node, name="disk0") for node in (2, 3)], NO_QUORUM, [DEATH], disk=["disk0"])
+        self.check([], [], blind, NO_QUORUM, [DEATH], disk=["disk0"])
+        self.check([rules.NEVER_WORSE], [rules.NEVER_WORSE], blind, NO_QUORUM, [DEATH], disk=["disk0"], mode="tie-breaker")
+
+    def test_only_with_last_man_standing_a_majority_waits_for_the_node_that_ran_last(self):
+        returned = [state(50, [], False), state(107, [2, 3], False)]
+        later = {1: [state(60, [1]), state(100, [], False)], 2: returned, 3: returned}
+        for mode, due in (("last-man-standing", set()), ("tie-breaker", {rules.NEVER_WORSE})):
+            self.assertEqual(names(rules.at_rest(record([fault("corosync", 1)], later, disk=["disk0"], mode=mode), NOW)), due)
 
     def test_wait_for_all_is_named_only_for_nodes_that_have_the_vote(self):
         death, both = [fault("corosync", 1)], [rules.NEVER_WORSE, rules.BETTER]
         voting = {node: [{**states[0], "votes": node > 1}] for node, states in NO_QUORUM.items()}
         self.check(both, both[:1], death, voting, disk=["disk0"])
-        self.check([(rule, rules.WAIT_FOR_ALL) for rule in both], both[:1], death, voting, disk=["disk0"], wait_for_all=True)
+        self.check([], both[:1], death, voting, disk=["disk0"], wait_for_all=True)
+        self.check(both[:1], both[:1], death, voting, disk=["disk0"], wait_for_all=True, mode="tie-breaker")
         self.check(both, both[:1], death, NO_QUORUM, disk=["disk0"], wait_for_all=True)
 
-    def test_no_number_of_faults_may_cost_quorum_for_a_moment(self):
+    def test_only_with_last_man_standing_a_second_fault_may_cost_quorum_for_a_moment(self):
         self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], GAP, [DEATH], disk=["disk0"])
-        self.check([], [(rules.NEVER_WORSE, rules.SEVERAL)], [fault("corosync", 1)], GAP, [DEATH, DEATH], disk=["disk0"])
+        self.check([], [], [fault("corosync", 1)], GAP, [DEATH, DEATH], disk=["disk0"])
+        self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], GAP, [DEATH, DEATH], disk=["disk0"], mode="tie-breaker")
         self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], GAP, [DEATH, DEATH])
 
     def test_a_sound_majority_that_falls_apart_has_lost_its_quorum(self):
@@ -74,7 +84,7 @@ class Rules(unittest.TestCase):
         dead, lost = [state(100, [], False)], [state(107, [2], False)]
         self.assertEqual(found([CUT], [state(107, [1])], lost), [])
         self.assertEqual(found([fault("corosync", 1)], dead, lost + [state(109, [2])]), [rules.LOST_QUORUM])
-        self.assertEqual(found([fault("corosync", 1), fault("volume", 2, name="disk0")], dead, lost), [rules.LOST_QUORUM, rules.NO_QUORUM])
+        self.assertEqual(found([fault("corosync", 1)], dead, lost), [rules.LOST_QUORUM, rules.NO_QUORUM])
 
     def test_an_old_quorum_ends_in_time(self):
         for seconds, syncing, is_late in ((1.5, True, False), (2.5, True, True), (9, False, False), (10, False, True)):
@@ -173,7 +183,7 @@ class Seeds(unittest.TestCase):
         installed = [drawn for drawn in map(story.draw, range(100)) if drawn["cluster"]["installed"]]
         self.assertEqual([drawn["events"][0]["kind"] for drawn in installed], ["set-up"] * 50)
         for drawn in installed:
-            conf = config.default_conf(range(1, drawn["cluster"]["nodes"] + 1), drawn["cluster"]["networks"])
+            conf = config.default_conf(range(1, drawn["cluster"]["nodes"] + 1), drawn["cluster"]["networks"], two_node=not drawn["cluster"]["disk"])
             self.assertEqual([StoryLab(drawn, "unused", is_control).corosync_conf() for is_control in (False, True)], [conf, conf])
 
     def test_a_story_of_an_earlier_release_is_tuned(self):
