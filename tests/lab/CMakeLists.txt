@@ -123,6 +123,8 @@ add_lab_test(refused_requests 120 ring/test_refused_requests.py)
 add_lab_test(volume_faults 400 ring/test_volume_faults.py)
 add_lab_test(upgrade 900 ring/test_upgrade.py feature)
 add_lab_test(upgrade_reference 3600 ring/test_upgrade.py reference)
+add_lab_test(upgrade_release 3600 ring/test_upgrade.py release)
+long_run_only(upgrade_release)
 add_lab_test(volume_replaced 400 ring/test_volume_replaced.py)
 add_lab_test(ring_stall 300 ring/test_ring_stall.py)
 add_lab_test(slewed_clock 300 ring/test_host_faults.py slewed_clock)
@@ -172,6 +174,13 @@ add_lab_test(quorum_freeze 1200 quorum/test_freeze.py)
 add_lab_test(quorum_ring_apart 900 quorum/test_ring.py apart)
 add_lab_test(quorum_ring_same 900 quorum/test_ring.py same)
 add_lab_test(quorum_partly_connected 300 quorum/test_partly_connected.py)
+add_lab_test(quorum_installed 3600 quorum/test_installed.py)
+add_lab_test(quorum_succession 600 quorum/test_installed.py --clusters 3 2-slow --set-ups last-man-standing
+    --rows slow-stop pause-last override restart removed)
+add_lab_test(quorum_tie_breaker 600 quorum/test_installed.py --clusters 4 --set-ups tie-breaker
+    --rows death-hung halves rescue removed)
+side_by_side(STREAMS quorum_succession quorum_tie_breaker)
+long_run_only(quorum_installed)
 add_lab_test(quorum_change_refusals 300 quorum/test_change.py refusals)
 foreach(nodes 2 3 5)
     add_lab_test(quorum_survivors_${nodes} 1500 quorum/test_survivors.py ${nodes})
@@ -378,6 +387,7 @@ set(quick
 # CI runs the others after it, and two tests with Pacemaker.
 set(slow
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
+    quorum_succession quorum_tie_breaker
     quorum_survivors_3 ${half_broken} story_4 story_29 story_39 faults_stutter faults_loss-30 faults_large
     faults_installed guest channel seal_packets setup_pcs pacemaker_drill)
 foreach(label quick slow)

@@ -8,6 +8,7 @@ from lab import Lab
 from plain_lab import PATH, install_programs
 from procedure import setup_words
 from sandbox import LabError, wait_until
+from volume import Volume
 
 LUN = "/run/lun"  # the set-up needs one path for all nodes
 LUN_BYTES = 300 << 20
@@ -15,12 +16,16 @@ UNITS = ("diskhbd", "diskhb-quorumd", "diskhb-watch")
 
 
 class DefaultLab(Lab):
-    """With `second_card`, one of knet's link modes, each node also has a second network."""
+    """With `second_card`, one of knet's link modes, each node also has a second network. With `has_faults`,
+    the volume can fail, hang and be slow."""
 
-    def __init__(self, name, second_card=None, **options):
+    def __init__(self, name, second_card=None, two_node=True, token_ms=0, has_faults=False, **options):
         super().__init__(name, ring=False, volume_bytes=LUN_BYTES, **options)
         self.second_card = second_card
+        self.two_node, self.token_ms = two_node and len(self.nodes) == 2, token_ms
         self.timers = {}
+        if has_faults:
+            self.volume = Volume(self, "nbd", LUN_BYTES, can_lag=True)
 
     def start(self):
         super().start()
@@ -31,15 +36,16 @@ class DefaultLab(Lab):
     def write_configs(self):
         if self.second_card:
             self.add_second_network()
-        conf = config.default_conf([node.id for node in self.nodes], 2 if self.second_card else 1, self.second_card)
+        conf = config.default_conf([node.id for node in self.nodes], 2 if self.second_card else 1, self.second_card,
+                                   self.two_node, self.token_ms)
         for node in self.nodes:
             node.write_config(conf, "")
             os.unlink(os.path.join(node.dir, "etc/diskhb/diskhb.toml"))
 
-    def set_up(self, say=print):
+    def set_up(self, say=print, options=()):
         """Types the README's command. No ssh joins the nodes, so it is typed on each."""
         install_programs(self)
-        argv = ["diskhb", *setup_words(LUN)]
+        argv = ["diskhb", *setup_words(LUN), *options]
         for node in self.nodes:
             node.run(["ln", "-s", self.volume.path(node), LUN])
             say(f"{node.name}# {' '.join(argv)}")
@@ -55,6 +61,24 @@ class DefaultLab(Lab):
     def start_diskhbd(self, node):
         node.run([*node.daemon_prefix, "systemctl", "start", "diskhbd"])
         self._adopt_daemons(node)
+
+    def shut_down(self, node):
+        """Stops the daemons in the order of their units."""
+        if self.ring:
+            node.run(["systemctl", "stop", "diskhb-watch", "diskhb-quorumd"])
+        if node.is_up("corosync"):
+            node.end_process("corosync")
+        if self.ring:
+            node.run(["sh", "-c", "systemctl stop diskhbd; ip link delete dhb0; rm -rf /run/diskhb*.pid /run/diskhb/*"])
+
+    def boot(self, node):
+        if self.ring:
+            self.start_diskhbd(node)
+        node.start_corosync()
+        wait_until(node.members, 60, f"Corosync on {node.name}")
+        if self.ring:
+            node.run(["sh", "-c", "! systemctl is-enabled diskhb-quorumd || systemctl start diskhb-quorumd; systemctl start diskhb-watch"])
+            self._adopt_daemons(node)
 
     @staticmethod
     def _adopt_daemons(node):

@@ -142,12 +142,12 @@ def overlaps(histories, begin_ns, end_ns):
 class Watch:
     """quorum_watch on every node of a lab; it continues when the node's Corosync ends."""
 
-    def __init__(self, lab):
+    def __init__(self, lab, is_sparing=False):
         self.lab = lab
         self.judged_since_ns = time.monotonic_ns()  # a control, which breaks the law on purpose, moves it
         lab.witnesses.append(self)
         for node in lab.nodes:
-            node.start_process("quorum_watch", [lab.binary(PROGRAM)])
+            node.start_process("quorum_watch", [lab.binary(PROGRAM), *[str(len(lab.nodes))] * is_sparing])
         # Waits for the states that quorum_watch reports at its start, so that they do not count as
         # changes later.
         wait_until(lambda: all(self.state(node).quorate and (self.state(node).alive or not lab.quorum)

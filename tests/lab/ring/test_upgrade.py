@@ -4,6 +4,7 @@
     test_upgrade.py feature     the newer programs understand one more feature (DISKHB_TEST_FEATURE)
     test_upgrade.py reference   from the programs of the reference commit (upgrade_reference), if
                                 they are in the cache; with DISKHB_SOAK=1 they are built
+    test_upgrade.py release     the same from version 0.2.0, on a sealed volume
 
 Meanwhile a CPG stream runs. While the versions are mixed, the network is cut, so that the ring
 carries the stream, and a node leaves the membership and returns. No message may be lost, all nodes
@@ -27,6 +28,8 @@ from stream import Stream
 FEATURE = "test"
 REFERENCE_RING = ["set_datagrams", "daemon_messages"]
 RING = [*REFERENCE_RING, "notes"]
+QUORUM = ["succession"]
+RELEASE = "1ae713054de9d1d2e80db7f1b0f7a6c017230f02"
 HERE = os.path.dirname(os.path.abspath(__file__))
 CUT_S = 3
 # Time until every node has read and acknowledged the first block of a restarted node.
@@ -95,6 +98,9 @@ class Upgrade:
         for node in newer:
             wait_until(lambda at=node: self.features_in_use(at) == wanted, 20,
                        f"{node.name} to use the features {wanted}", 0.2)
+            ran_last = [each.id for each in self.lab.nodes] * bool(wanted[1])
+            wait_until(lambda at=node: self.status(at, ("quorum",))["succession"]["ran_last"] == ran_last, 20,
+                       f"{node.name} to have the record {ran_last}", 0.2)
         if not is_whole:
             self.check_nothing_unknown()
 
@@ -164,7 +170,7 @@ def scenario(older, newer, features):
     """Returns the scenario for these two builds."""
     def body(case):
         upgrade = Upgrade(case, older, newer, features)
-        case.lab.has_earlier_daemons = which == "reference"
+        case.lab.has_earlier_daemons = which != "feature"
         for node in upgrade.lab.nodes:
             node.build = older
             if older:
@@ -183,21 +189,21 @@ def scenario(older, newer, features):
 
 def reference():
     """Folder of the reference commit's programs; None if they are neither cached nor built."""
-    argv = [os.path.join(HERE, "upgrade_build"), *([] if SOAK else ["--if-cached"])]
+    argv = [os.path.join(HERE, "upgrade_build"), *([] if SOAK else ["--if-cached"]), *[RELEASE] * (which == "release")]
     done = subprocess.run(argv, capture_output=True, text=True, check=False)
     return done.stdout.strip() if done.returncode == 0 else None
 
 
 which = sys.argv[1] if len(sys.argv) > 1 else "feature"
 if which == "feature":
-    parts = "", os.path.join(build_dir(), "test_feature"), ((RING, []),
-                                                            ([*RING, FEATURE], [FEATURE]))
+    parts = "", os.path.join(build_dir(), "test_feature"), ((RING, QUORUM),
+                                                            ([*RING, FEATURE], [*QUORUM, FEATURE]))
 else:
-    parts = reference(), build_dir(), ((REFERENCE_RING, []), (RING, []))
+    parts = reference(), build_dir(), ((RING if which == "release" else REFERENCE_RING, []), (RING, QUORUM))
     if parts[0] is None:
         print("the programs of the reference commit are not in the cache: skipped")
         sys.exit(77)
-run_quorum(f"upgrade_{which}", scenario(*parts), nodes=3, ring=True, volume="tmpfs",
+run_quorum(f"upgrade_{which}", scenario(*parts), nodes=3, ring=True, volume="tmpfs", sealed=which == "release",
            # Uses the default timings: when a holder stops, another node must get the grant within
            # `drop`. The lab's short timings leave too little time for that.
            quorum={"mode": "last-man-standing", "kind": "ring", "timings": {}})
