@@ -704,7 +704,8 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	Gives the running nodes quorum, on your word that the named ones are powered off. Name every node that is not a member, by name or id.
 	Use it when the disk waits for a node that ran last and cannot return, or when the volumes are lost; _emergency.md_ has the steps.
 	What the named nodes wrote alone may be lost. Exits with 10 if one of them is a member or writes to the volumes, or if one is left out;
-	with 1 if there is no quorum after *--timeout* (default 300 s), or if another member still needs the command.
+	with 1 if there is no quorum after *--timeout* (default 300 s), if ssh did not reach another member that needs the command,
+	or if the members are too few for the vote of a tie-breaker; it then names a further step.
 
 	*--apply*
 		Without it, the command only prints the risk.

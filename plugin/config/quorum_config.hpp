@@ -115,6 +115,11 @@ std::string describe(const quorum_config& config);
 // Such as "n1, n2". A node without a name is "node 3".
 std::string node_names(const quorum_config& config, const std::vector<std::uint32_t>& node_ids);
 
+// Why `named` are not exactly the nodes outside `members`, with the remedy; empty if they are.
+std::string why_not_the_absent(const quorum_config& config,
+                               const std::vector<std::uint32_t>& members,
+                               const std::vector<std::uint32_t>& named);
+
 control::quorum_timings status_of(const timings& times);
 
 }  // namespace diskhb::quorumd

@@ -113,6 +113,27 @@ std::string node_names(const quorum_config& config, const std::vector<std::uint3
     return fmt::format("{}", fmt::join(names, ", "));
 }
 
+std::string why_not_the_absent(const quorum_config& config,
+                               const std::vector<std::uint32_t>& members,
+                               const std::vector<std::uint32_t>& named) {
+    std::vector<std::uint32_t> unnamed;
+    for (const cluster_node& node : config.nodes) {
+        const bool is_member = std::ranges::count(members, node.node_id) != 0;
+        const bool is_named = std::ranges::count(named, node.node_id) != 0;
+        if (is_member && is_named) {
+            return node_names(config, {node.node_id}) +
+                   " is a member, so it is not off; name only the other nodes";
+        }
+        if (!is_member && !is_named) {
+            unnamed.push_back(node.node_id);
+        }
+    }
+    return unnamed.empty() ? ""
+                           : node_names(config, unnamed) +
+                                 " may have quorum elsewhere; power off and name every node that "
+                                 "is not a member";
+}
+
 std::string describe(const quorum_config& config) {
     const auto nodes = static_cast<unsigned>(config.nodes.size());
     auto text = fmt::format("node {} ({}) of cluster {}, from {}; control socket {}\n",

@@ -63,10 +63,11 @@ struct quorum_corosync {
     std::uint64_t in_call_ms = 0;  // age of the pending call to Corosync; 0 if there is none
     std::uint64_t polls = 0;
     std::uint64_t polls_refused = 0;
+    std::optional<std::uint32_t> expected_votes{};  // 0 until Corosync has reported them
 };
 BOOST_DESCRIBE_STRUCT(quorum_corosync, (),
                       (connected, registered, quorate, ring, members, in_call_ms, polls,
-                       polls_refused))
+                       polls_refused, expected_votes))
 
 struct quorum_volume {
     std::string path;
@@ -196,8 +197,9 @@ struct override_outcome : command_output {
     bool applied = false;
     std::string risk;
     std::vector<std::string> waiting_for;  // the members on which the command has yet to run
+    std::string next;                      // a further step that quorum needs; usually empty
 };
-BOOST_DESCRIBE_STRUCT(override_outcome, (command_output), (applied, risk, waiting_for))
+BOOST_DESCRIBE_STRUCT(override_outcome, (command_output), (applied, risk, waiting_for, next))
 
 // The output of `diskhb quorum volumes --json`.
 struct volumes_outcome : command_output {

@@ -239,7 +239,8 @@ class cluster_judge {
     // Corosync also has the vote by count or by an override, which says nothing about the disk.
     std::string disk_vote(std::uint32_t node_id) const {
         const auto& own = picture_.quorum;
-        if (!own || (own->mode != "tie-breaker" && own->vote.basis != "word")) {
+        if (!own || (own->mode != "tie-breaker" && own->vote.basis != "word" &&
+                     own->vote.basis != "count")) {
             return "yes";
         }
         if (!own->ready && node_id != picture_.local_node_id) {

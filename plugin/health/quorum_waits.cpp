@@ -47,7 +47,17 @@ std::vector<finding> quorum_waits(const control::quorum_daemon_status& status) {
         found.push_back(
             {error,
              fmt::format("the quorum disk waits for {}, which ran last", fmt::join(names, " or ")),
-             "start it, or power it off and run diskhb quorum override", "quorum"});
+             "start it or repair its network; if it stays off, run diskhb quorum override",
+             "quorum"});
+    }
+    if (const auto expected = status.corosync.expected_votes.value_or(0);
+        expected != 0 && expected < status.nodes.size()) {
+        found.push_back(
+            {error,
+             fmt::format(
+                 "Corosync expects only {} votes of {} nodes, so two partitions can have quorum",
+                 expected, status.nodes.size()),
+             "run corosync-cfgtool -R as soon as half of the nodes are back", "quorum"});
     }
     if (succession.overridden) {
         found.push_back({advice, "an override is in force",

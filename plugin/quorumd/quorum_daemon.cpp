@@ -9,6 +9,7 @@
 #include <array>
 #include <boost/asio/post.hpp>
 #include <csignal>
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -67,7 +68,7 @@ lease_options options_of(const quorum_config& config, std::uint64_t incarnation,
 
 // Total time that startup waits for all volumes. A volume that hangs longer is opened later.
 constexpr std::chrono::milliseconds open_timeout{5000};
-// A majority may be waiting for the answer of a tie-breaker.
+// After a crash, a majority may be waiting for the answer of a tie-breaker.
 constexpr std::chrono::milliseconds open_timeout_counting{300};
 constexpr std::chrono::milliseconds open_check{50};
 
@@ -131,7 +132,12 @@ quorum_daemon::quorum_daemon(const quorum_config& config, spdlog::logger& log)
       volume_slots_(volumes_max, format::slot_map(0)),
       vote_since_ns_(started_ns_),
       views_(volumes_max) {
-    open_volumes();
+    try {
+        open_volumes();
+    } catch (const setup_error&) {
+        keep_farewells();  // at boot, udev may not have given us the volume yet
+        throw;
+    }
     votes_ = make_vote_thread();
 }
 
@@ -145,7 +151,13 @@ int quorum_daemon::run() {
         daemon::extend_watchdog(watchdog);
     }
     update_slots();
-    if (config_.how == mode::tie_breaker) {
+    // Beside another daemon, this one would take the device away before it finds its slot in use.
+    std::error_code ignored;
+    const bool may_be_second = config_.control_socket != quorum_socket_default &&
+                               std::filesystem::exists(quorum_socket_default, ignored);
+    const bool may_count =
+        config_.how == mode::tie_breaker || votes_in_file_ >= config_.nodes.size();
+    if (may_count && !may_be_second) {
         register_device();
     }
     loop_.run();
@@ -209,11 +221,7 @@ void quorum_daemon::carry_out(const lease_actions& actions, std::uint64_t now_ns
         exit_code_ = exit_in_use;
         end("stopped");
     } else if (actions.has_stopped) {
-        if (const std::error_code error = store_farewells(farewells_path, lease_.farewells())) {
-            log_.warn(
-                "cannot write {}: {}; on a sealed volume, the next start waits as after a crash",
-                farewells_path, error.message());
-        }
+        keep_farewells();
         end(lease_.block().sequence != 0 ? "stopped: the grant and the vote have been released"
                                          : "stopped: nothing was written");
     } else if (actions.must_end && !is_stopping_) {
@@ -296,6 +304,13 @@ void quorum_daemon::wait_for_farewell(milliseconds timeout) {
     });
 }
 
+void quorum_daemon::keep_farewells() {
+    if (const std::error_code error = store_farewells(farewells_path, lease_.farewells())) {
+        log_.warn("cannot write {}: {}; on a sealed volume, the next start waits as after a crash",
+                  farewells_path, error.message());
+    }
+}
+
 void quorum_daemon::end(const char* how) {
     if (loop_.stopped()) {
         return;
@@ -352,8 +367,9 @@ void quorum_daemon::open_volumes() {
     for (std::size_t index = 0; index < paths.size(); ++index) {
         start_disk(index, paths[index]);
     }
-    const auto deadline = std::chrono::steady_clock::now() +
-                          (config_.how == mode::tie_breaker ? open_timeout_counting : open_timeout);
+    const bool is_awaited = config_.how == mode::tie_breaker && lease_.farewells().empty();
+    const auto deadline =
+        std::chrono::steady_clock::now() + (is_awaited ? open_timeout_counting : open_timeout);
     // With a kept grant, votequorum still counts the last vote, but not for long.
     const std::size_t needed = memory_.former() ? paths.size() / 2 + 1 : paths.size();
     const auto is_open = [](const auto& disk) {
@@ -522,6 +538,7 @@ void quorum_daemon::handle_quorum(const quorum_news& news) {
                   news.quorum);
     }
     corosync_.is_quorate = news.is_quorate;
+    corosync_.expected_votes = news.expected_votes;
     last_news_ = news;
     count_nodes();
     step(votes_were_counted{news.ring, news.nodes_suffice, news.has_reported_quorum});

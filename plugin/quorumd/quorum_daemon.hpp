@@ -53,6 +53,7 @@ class quorum_daemon {
                         const daemon::control_server::answer_function& answer);
     void begin_stop(int exit_code);
     void wait_for_farewell(milliseconds timeout);
+    void keep_farewells();
     void end(const char* how);
 
     // quorum_daemon_override.cpp.

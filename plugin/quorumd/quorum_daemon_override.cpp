@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Takes the administrator's word that all nodes outside the membership are powered off.
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <spdlog/logger.h>
-
-#include <algorithm>
 
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/quorumd/quorum_daemon.hpp"
@@ -13,31 +9,15 @@ namespace diskhb::quorumd {
 
 // Returns an empty text if nothing contradicts the word.
 std::string quorum_daemon::why_no_override(const std::vector<std::uint32_t>& powered_off) const {
-    const auto names = [this](const std::vector<std::uint32_t>& ids) {
-        return node_names(config_, ids);
-    };
-    std::vector<std::uint32_t> unnamed;
-    for (const cluster_node& node : config_.nodes) {
-        const bool is_member = std::ranges::count(corosync_.members, node.node_id) != 0;
-        const bool is_named = std::ranges::count(powered_off, node.node_id) != 0;
-        if (is_member && is_named) {
-            return names({node.node_id}) +
-                   " is a member, so it is not off; name only the other nodes";
-        }
-        if (!is_member && !is_named) {
-            unnamed.push_back(node.node_id);
-        }
-    }
-    if (!unnamed.empty()) {
-        return names(unnamed) +
-               " may have quorum elsewhere; power off and name every node that is not a member";
+    if (auto why = why_not_the_absent(config_, corosync_.members, powered_off); !why.empty()) {
+        return why;
     }
     const slot_set writers =
         lease_.rules().word().writers_outside(slots_of(corosync_.members, lease_.slots()));
     return writers.empty() ? ""
                            : "the quorum volume still gets new blocks from " +
-                                 names(nodes_of(writers, lease_.slots())) +
-                                 "; power it off, or repair its network";
+                                 node_names(config_, nodes_of(writers, lease_.slots())) +
+                                 "; repair the network, or switch the power off there";
 }
 
 // The client repeats its request until the status shows the override.

@@ -126,7 +126,7 @@ control::nullable<control::quorum_grant> grant_of(const lease& state,
 control::quorum_corosync corosync_of(const corosync_snapshot& snapshot) {
     return {snapshot.is_connected,    snapshot.is_registered, snapshot.is_quorate,
             ring_text(snapshot.ring), snapshot.members,       to_ms(snapshot.in_call_ns),
-            snapshot.polls,           snapshot.polls_refused};
+            snapshot.polls,           snapshot.polls_refused, snapshot.expected_votes};
 }
 
 control::quorum_volume status_of(const volume_snapshot& volume) {

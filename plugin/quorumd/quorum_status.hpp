@@ -40,6 +40,7 @@ struct corosync_snapshot {
     std::uint64_t in_call_ns = 0;
     std::uint64_t polls = 0;
     std::uint64_t polls_refused = 0;
+    std::uint32_t expected_votes = 0;
 };
 
 struct quorum_snapshot {

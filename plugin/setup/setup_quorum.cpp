@@ -90,8 +90,7 @@ word_list quorum_price(const corosync::corosync_conf& before,
         quorum.device.votes, had_two_node ? 1 : nodes / 2 + 1, nodes)};
     if (quorumd::majority_needs_device(quorum.how, nodes)) {
         price.emplace_back(
-            "While a node is down, a majority needs the volume and diskhb-quorumd (before: "
-            "neither).");
+            "While a node is down, a majority needs the volume (before: it did not).");
         price.emplace_back("After a shutdown, even a majority waits for the node that ran last.");
     } else if (had_two_node) {
         price.emplace_back(
@@ -108,8 +107,7 @@ word_list quorum_price(const corosync::corosync_conf& before,
     }
     const auto& times = quorum.times;
     price.push_back(fmt::format(
-        "The disk's vote outlasts a pause of the machine of {:.1f} s, and of the storage of {:.0f} "
-        "s{}.",
+        "The disk's vote outlasts pauses: machine {:.1f} s, storage {:.0f} s{}.",
         seconds((nodes == 2 ? std::min(times.device_timeout, quorumd::unit_watchdog(times)) / 2
                             : std::min(times.device_timeout / 2, times.drop - 2 * times.interval))),
         seconds((nodes == 2 ? times.hold : times.drop) - 4 * times.interval),

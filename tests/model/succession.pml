@@ -25,7 +25,7 @@
 #ifdef HALF_COUNTS
 #define WINS(set) (TIES && 2 * COUNT(set) >= NODES)
 #else
-#define WINS(set) (TIES && 2 * COUNT(set) > NODES)
+#define WINS(set) ((TIES && 2 * COUNT(set) > NODES) || COUNT(set) == NODES)
 #endif
 #ifdef NEVER_LOSES
 #define LOSES(set) false

@@ -24,8 +24,21 @@ class overrider {
         : command_(command),
           config_(quorumd::read_quorum_config(command.config, quorumd::real_quorum_host())),
           status_(ask_status<control::quorum_daemon_status>(command.socket)) {
+        if (!status_.succession) {
+            throw setup_error(exit_failed,
+                              "the running diskhb-quorumd is too old for this; run systemctl "
+                              "restart diskhb-quorumd");
+        }
         for (const auto& word : command.powered_off) {
-            request_.powered_off.push_back(id_of(word));
+            if (std::ranges::count(request_.powered_off, id_of(word)) == 0) {
+                request_.powered_off.push_back(id_of(word));
+            }
+        }
+        // A daemon that has no volume may not know the members yet. It checks this again.
+        const auto why =
+            quorumd::why_not_the_absent(config_, status_.corosync.members, request_.powered_off);
+        if (!status_.corosync.members.empty() && !why.empty()) {
+            throw setup_error(exit_unsafe, why);
         }
     }
 
@@ -41,18 +54,19 @@ class overrider {
             give_word();
             outcome.applied = true;
             outcome.waiting_for = tell_others();
-            say("This node has quorum.");
+            outcome.next = step_for_minority();
+            say(outcome.next.empty() ? "This node has quorum." : outcome.next);
         } else {
             say("Nothing was changed. To accept that, add --apply.");
         }
         if (!outcome.waiting_for.empty()) {
-            say(fmt::format("Run the same command with --local on {}.",
+            say(fmt::format("Run the same command with --local on {}, unless you have.",
                             fmt::join(outcome.waiting_for, ", ")));
         }
         if (command_.json) {
             print_output(outcome);
         }
-        return outcome.waiting_for.empty() ? exit_ok : exit_failed;
+        return outcome.waiting_for.empty() && outcome.next.empty() ? exit_ok : exit_failed;
     }
 
   private:
@@ -94,11 +108,8 @@ class overrider {
                     client.demand(control::as_json(request_), status_timeout));
             }
             const bool votes = status_.vote.basis.value_or("none") != "none";
-            if (votes && status_.corosync.quorate) {
+            if (votes && (status_.corosync.quorate || !step_for_minority().empty())) {
                 return;
-            }
-            if (votes && succession().overridden) {
-                expect_only_members();
             }
             const std::chrono::duration<double> waited = steady::now() - begin;
             if (waited.count() >= command_.timeout_s) {
@@ -116,14 +127,18 @@ class overrider {
         }
     }
 
-    // The one vote of a tie-breaker does not make a minority quorate. Corosync raises the number
-    // again as the nodes return.
-    void expect_only_members() const {
+    // The one vote of a tie-breaker does not make a minority quorate. Lower expected votes would
+    // outlast the override, and let a later half be quorate without the disk. So that step is the
+    // administrator's, as it is without diskhb. Returns it, or nothing if it is not needed.
+    std::string step_for_minority() const {
         const auto votes = status_.corosync.members.size() + status_.device_votes;
-        if (2 * votes <= status_.nodes.size() + status_.device_votes) {
-            (void)daemon::run_programs({{{"corosync-quorumtool", "-e", std::to_string(votes)}}},
-                                       ssh_timeout);
-        }
+        return status_.corosync.quorate || 2 * votes > status_.corosync.expected_votes.value_or(0)
+                   ? ""
+                   : fmt::format(
+                         "The disk's vote is not enough for so few nodes. Also run "
+                         "corosync-quorumtool -e {}. Undo that with corosync-cfgtool -R as soon as "
+                         "half of the nodes are back: until then, two partitions can have quorum.",
+                         votes);
     }
 
     // A grant reaches the other members through the volumes, but the word does not. Returns those

@@ -22,11 +22,14 @@ struct electorate {
         return listed.count() != 0 && 2 * members.count() > listed.count();
     }
 
-    // Whether these members get the vote whatever the disk says. Beside a device with more votes, a
-    // minority could be quorate too.
+    // Whether these members get the vote whatever the disk says. Beside a device with more than one
+    // vote, a minority could be quorate too; then only all nodes do, if they need the vote.
     bool wins_by_count(const slot_set& members) const noexcept {
-        return how == mode::tie_breaker && device_votes == 1 && device_votes_in_force == 1 &&
-               is_majority(members) && 2 * members.count() >= expected_in_force;
+        if (how == mode::tie_breaker && device_votes == 1 && device_votes_in_force == 1) {
+            return is_majority(members) && 2 * members.count() >= expected_in_force;
+        }
+        return !listed.empty() && members == listed && device_votes_in_force >= listed.count() &&
+               listed.count() + device_votes_in_force >= expected_in_force;
     }
 
     // Whether the other nodes could be quorate without the disk. Until all nodes have met, Corosync

@@ -459,7 +459,8 @@ lease_decision lease_policy::choose_without_holder(const lease_safety& safety) {
         return waited_ns >= turn_ns(times, rank) ? lease_decision(ballot_is_wanted{})
                                                  : lease_decision();
     }
-    if ((revoked != nullptr && waited_ns < times.settle_ns + times.drop_ns) ||
+    const bool may_name_us = revoked != nullptr && revoked->state != quorum_state::stopped;
+    if ((may_name_us && waited_ns < times.settle_ns + times.drop_ns) ||
         (waited_ns < times.settle_ns && !(is_settled(safety) && waited_ns >= times.interval_ns))) {
         return {};
     }

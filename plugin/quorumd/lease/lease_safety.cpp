@@ -623,7 +623,8 @@ std::optional<kept_grant> lease_safety::kept() const {
     const std::uint64_t epoch = grant_.value().epoch;
     const bool is_last = joined_number() == epoch && others_.highest_number() <= epoch &&
                          promises_.refused_below() <= epoch;
-    if (!takes_part_ || !grant_.is_in_force() || !is_last || change_.is_under_way()) {
+    if (!takes_part_ || !grant_.is_in_force() || !is_last || change_.is_under_way() ||
+        word_.holds()) {
         return std::nullopt;
     }
     kept_grant kept{options().incarnation,  block_.sequence,

@@ -281,7 +281,7 @@ std::optional<std::string> check_votes(mode which, unsigned nodes, unsigned vote
     const bool breaks_ties = which == mode::tie_breaker;
     return fmt::format("mode {} with {} nodes needs quorum.device.votes = {}, not {}: {}; {}",
                        name_of(which), nodes, breaks_ties ? 1 : right, votes,
-                       votes >= nodes  ? "even all nodes together need the disk"
+                       votes >= nodes  ? "even all nodes together need diskhb-quorumd"
                        : votes > right ? "a majority needs the disk"
                                        : "fewer nodes may fail than in this mode",
                        breaks_ties ? "correct it" : "remove the key, so that Corosync computes it");

@@ -208,6 +208,11 @@ class Play:
         self.shut_down(*off, first)
         self.lab.boot(first)
         wait_until(lambda: "vote" in first.quorumd_status(), 30, "diskhb-quorumd")
+        if self.set_up == TIES and len(off) > 1:
+            self.give_word(first, off, 1, "corosync-quorumtool -e 2", "--apply")
+            self.report.check_law(not first.is_quorate(), "the override has lowered the expected votes")
+            first.run(["corosync-quorumtool", "-e", "2"])
+            wait_until(lambda: "expects only 2 votes" in diskhb(first, "status").stdout, 20, "the status to warn", 1)
         self.give_word(first, off, 0, "This node has quorum", "--apply")
         since_ns = time.monotonic_ns()
         self.lab.volume_fault("heal")

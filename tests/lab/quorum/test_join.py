@@ -2,7 +2,7 @@
 """Adds a third node to a running cluster with a quorum disk, as an administrator would: changes
 corosync.conf on all nodes, reloads it, and starts the node. The device must never disappear, and a
 CPG stream must lose nothing. Then n3 joins again, but is missing from corosync.conf of n1:
-diskhb-quorumd of n1 must release its vote and end.
+diskhb-quorumd of n1 must say so, and go on voting.
 """
 import signal
 import time
@@ -89,12 +89,8 @@ def unknown_node(case):
     wait_until(lambda: [each["node"] for each in one.quorumd_status()["nodes"]] == [1, 2], 5,
                "n1 to take the file")
     three.start_corosync()
-    wait_until(lambda: not one.is_up("diskhb-quorumd"), 30, "diskhb-quorumd of n1 to leave")
-    log = one.log_text("/var/log/diskhb-quorumd.log")
-    case.report.check("is not listed in /etc/corosync/corosync.conf: exiting" in log, log[-500:])
-    case.report.check("the grant and the vote have been released" in log, "without a farewell")
-    wait_until(lambda: two.quorumd_status()["nodes"][0]["state"] == "stopped", 5,
-               "n2 to see that n1 has stopped")
+    wait_until(lambda: "does not list all members" in one.log_text("/var/log/diskhb-quorumd.log"), 30, "n1 to miss node 3")
+    wait_until(lambda: all(node.members() == [1, 2, 3] and node.device().votes for node in (one, two)), 30, "the vote beside node 3")
 
 
 def scenario(case):

@@ -101,6 +101,7 @@ class Refusals:
             if code is None:
                 report.check(False, f"{what}: it does not end")
                 continue
+            report.check_law("grant obtained" not in output, f"{what}: it has got a grant")
             lines = complaints(output)
             report.check(code == wrong.code, f"{what}: exit code {code}, not {wrong.code}")
             report.check(len(lines) == 1 and wrong.says in lines[0],
@@ -116,7 +117,6 @@ def volumes(*paths):
 def of_the_files(refusals):
     """Errors that can be found in the two configuration files alone."""
     good, path = refusals.good, refusals.path
-    third = "    node {\n        name: n3\n        nodeid: 3\n        ring0_addr: 10.77.0.9\n    }\n"
     return [
         Wrong("an even number of volumes", EXIT_CONFIG, "1, 3 or 5",
               volumes(good, path("other"))),
@@ -125,12 +125,8 @@ def of_the_files(refusals):
               conf=(("    device {", "    two_node: 1\n    device {"),)),
         Wrong("another model", EXIT_CONFIG, "quorum.device.model",
               conf=(("model: disk", "model: net"),)),
-        Wrong("votes that do not fit the mode", EXIT_CONFIG, "quorum.device.votes = 1, not 2",
-              conf=(("votes: 1", "votes: 2"),)),
         Wrong("a node of two votes", EXIT_CONFIG, "quorum_votes for node 2",
               conf=(("        nodeid: 2\n", "        nodeid: 2\n        quorum_votes: 2\n"),)),
-        Wrong("a tie-breaker of an odd number", EXIT_CONFIG, "even number of nodes",
-              conf=(("nodelist {\n", "nodelist {\n" + third),)),
         Wrong("drop of too few intervals", EXIT_CONFIG, "intervals", "interval_ms = 300"),
         Wrong("a sync_timeout in which none can decide", EXIT_CONFIG, "sync_timeout",
               conf=(("sync_timeout: 6000", "sync_timeout: 900"),)),
@@ -201,18 +197,29 @@ def short_take(refusals):
                                    f"{wrong.what}: exit code {code}: {output}")
 
 
+def unsuitable_votes(refusals):
+    """A changed number of nodes is only a warning."""
+    third = "    node {\n        name: n3\n        nodeid: 3\n        ring0_addr: 10.77.0.9\n    }\n"
+    for wrong in (Wrong("votes that do not fit the mode", 0, "quorum.device.votes = 1, not 2", conf=(("votes: 1", "votes: 2"),)),
+                  Wrong("a tie-breaker of an odd number", 0, "even number of nodes", conf=(("nodelist {\n", "nodelist {\n" + third),))):
+        code, output = refusals.start(refusals.write(wrong), "--check")
+        refusals.case.report.check(code == 0 and wrong.says in output, f"{wrong.what}: exit code {code}: {output}")
+
+
 def second_daemon(refusals):
     """Two daemons on one node: detected by their socket, and by their slot."""
     case = refusals.case
     refusals.node.start_quorumd()
     case.lab.wait_whole(60)
+    hold(0.5)
+    since_ns = time.monotonic_ns()
     for wrong in (
             Wrong("a second daemon", EXIT_IN_USE, "another diskhb-quorumd", check_sees_it=False),
             Wrong("a second daemon with its own socket", EXIT_IN_USE, "slot",
                   'socket = "/run/diskhb/second.sock"', check_sees_it=False)):
         refusals.refuse(wrong)
     hold(2)
-    case.check_states(case.lab.nodes, [])
+    case.check_always_voting(case.lab.nodes, since_ns)
     case.report.check(refusals.node.device().votes, "the first daemon has lost its vote")
 
 
@@ -222,14 +229,19 @@ def refuse_all(lab, report):
     refusals.node.end_process("diskhb-quorumd")
     hold(1)
     since_ns = time.monotonic_ns()
-    for wrong in of_the_files(refusals) + of_the_volumes(refusals):
+    wrongs = of_the_files(refusals) + of_the_volumes(refusals)
+    for wrong in [each for each in wrongs if each.code != EXIT_UNSAFE]:
         refusals.refuse(wrong)
     cast = [state for state in case.watch.history(refusals.node)
             if state.at_ns >= since_ns and state.votes]
     report.check_law(not cast, f"a vote was cast: {cast}")
     report.check_law(not refusals.node.device().votes, "a vote stands")
     report.step("no vote was cast")
+    # These daemons run until they have met the other one. Meanwhile, both nodes are a majority by count.
+    for wrong in [each for each in wrongs if each.code == EXIT_UNSAFE]:
+        refusals.refuse(wrong)
     short_take(refusals)
+    unsuitable_votes(refusals)
     second_daemon(refusals)
 
 

@@ -87,4 +87,5 @@ def different_sets(case):
     at_once(case, sets, [sets.first, *sets.more])
 
 
-run_quorum("quorum_sets", different_sets, nodes=2, quorum={"mode": "tie-breaker"})
+# In this mode every vote that Corosync shows is the disk's. A tie-breaker would also vote by count.
+run_quorum("quorum_sets", different_sets, nodes=2, quorum={"mode": "last-man-standing"})

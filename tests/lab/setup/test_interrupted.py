@@ -57,9 +57,11 @@ def survive(lab, report, victim, what):
 def finish(lab, report, before):
     second = lab.nodes[1]
     wait_until(lambda: all(len(node.members()) == NODES and node.is_quorate() for node in lab.nodes), 90, "all nodes", 0.3)
-    for words, wanted in ((command(lab), "^protected: "), (["setup", "--remove", "--all", "--apply"], "^done: ")):
+    for words, wanted in ((command(lab), "^protected: |^degraded: .*stop no other node for"), (["setup", "--remove", "--all", "--apply"], "^done: ")):
         done = diskhb(second, *words)
         report.check(done.returncode == 0 and re.search(wanted, done.stdout, re.M), f"{words[:2]}: {done.stdout}{done.stderr}")
+        if "stop no other node" in done.stdout:
+            wait_until(lambda: diskhb(second, "status").stdout.startswith("protected: "), 30, "the end of that wait", 1)
     for node in lab.nodes:
         report.check(re.sub("config_version: .*", "", node.log_text(CONF)) == before, f"{node.name}: {node.log_text(CONF)}")
 

@@ -116,7 +116,12 @@ class Facts:
         return self.shape["disk"] and (self.shape["mode"] == "last-man-standing" or self.is_one_enough())
 
     def lacks_heir(self, members):
-        """Whether none of these nodes was in the last quorate membership that could write to the quorum disk."""
+        """Whether none of these nodes was in the last quorate membership that could write to the quorum disk.
+        A node that has ended in a sync phase may have won its ballot."""
+        for node in set(self.nodes) - set(self.live):
+            last = [state for state in Facts(self.record, 0, self.until).states(node) if state["members"]][-1:]
+            if last and last[0]["quorate"] and last[0]["syncing"]:
+                return True
         began = {}
         for node, states in self.record["states"].items():
             for state in states:

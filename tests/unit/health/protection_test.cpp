@@ -87,6 +87,8 @@ TEST_F(protection_test, names_what_the_quorum_disk_waits_for) {
     EXPECT_THAT(first_line(), StartsWith("degraded: n3 has no vote of the quorum disk"));
     disk.nodes[1].starting_for_ms = 11500;
     EXPECT_THAT(first_line(), HasSubstr("stop no other node for 12 s"));
+    disk.corosync.expected_votes = 3;
+    EXPECT_THAT(first_line(), HasSubstr("expects only 3 votes"));
     disk.succession = {{5}, {5}, false};
     EXPECT_THAT(first_line(), HasSubstr("waits for n5, which ran last"));
 }

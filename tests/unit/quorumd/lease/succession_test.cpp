@@ -77,6 +77,14 @@ TEST(counting, gives_the_vote_only_to_a_majority_beside_one_vote) {
     EXPECT_FALSE(voters_of(mode::last_man_standing, 4, 3).wins_by_count(first_slots(4)));
 }
 
+TEST(counting, gives_too_many_votes_only_to_all_nodes) {
+    auto voters = voters_of(mode::last_man_standing, 3, 3);
+    EXPECT_TRUE(voters.wins_by_count(first_slots(3)));
+    EXPECT_FALSE(voters.wins_by_count(first_slots(2)));
+    ++voters.expected_in_force;  // Corosync still knows a fourth node
+    EXPECT_FALSE(voters.wins_by_count(first_slots(3)));
+}
+
 TEST(counting, refuses_the_vote_where_the_others_need_none) {
     EXPECT_TRUE(voters_of(mode::tie_breaker, 3, 1).loses_by_count(first_slots(1)));
     EXPECT_FALSE(voters_of(mode::tie_breaker, 4, 1).loses_by_count(first_slots(2)));
