@@ -128,7 +128,11 @@ class Facts:
                 if state["at"] <= self.until and state["quorate"] and not state["syncing"] and (
                         not self.is_full(state["members"]) or Facts(self.record, state["at"], state["at"]).can_vote(int(node))):
                     began[state["ring"]] = min(began.get(state["ring"], (self.until, [])), (state["at"], state["members"]))
-        return bool(began) and set(max(began.values())[1]).isdisjoint(members)
+        at, heirs = max(began.values(), default=(0, members))
+        # That membership must not have won against a majority that could vote.
+        then = Facts(self.record, at - stated_s(self.record), at)
+        was_due = all(then.can_vote(node) and then.is_in_sound_majority(node) for node in members) and then.is_majority(members)
+        return set(heirs).isdisjoint(members) and not was_due
 
     def sides(self):
         sides = []

@@ -56,8 +56,10 @@ class Rules(unittest.TestCase):
     def test_only_with_last_man_standing_a_majority_waits_for_the_node_that_ran_last(self):
         returned = [state(50, [], False), state(107, [2, 3], False)]
         later = {1: [state(60, [1]), state(100, [], False)], 2: returned, 3: returned}
-        for mode, due in (("last-man-standing", set()), ("tie-breaker", {rules.NEVER_WORSE})):
-            self.assertEqual(names(rules.at_rest(record([fault("corosync", 1)], later, disk=["disk0"], mode=mode), NOW)), due)
+        were_off = [fault("corosync", node, since=50, until=105) for node in (2, 3)]
+        for mode, faults, due in (("last-man-standing", were_off, set()), ("tie-breaker", were_off, {rules.NEVER_WORSE}),
+                                  ("last-man-standing", [], {rules.NEVER_WORSE, rules.BETTER})):
+            self.assertEqual(names(rules.at_rest(record([fault("corosync", 1), *faults], later, disk=["disk0"], mode=mode), NOW)), due)
 
     def test_wait_for_all_is_named_only_for_nodes_that_have_the_vote(self):
         death, both = [fault("corosync", 1)], [rules.NEVER_WORSE, rules.BETTER]
