@@ -179,12 +179,14 @@ TEST_F(difference_test, names_the_key_and_both_values) {
     in_force_.sync_timeout = quorumd::milliseconds(1);
     EXPECT_THAT(difference(in_force_, expected_), HasSubstr("sync_timeout = 1, but"));
     in_force_ = expected_;
-    in_force_.votes = 1;
-    EXPECT_THAT(difference(in_force_, expected_),
-                HasSubstr("votes = 1, but diskhb-quorumd expects 3"));
-    in_force_ = expected_;
     in_force_.model = "net";
     EXPECT_THAT(difference(in_force_, expected_), HasSubstr("model = net, but"));
+}
+
+// The daemon follows the votes in force, so that a changed number of nodes does not stop it.
+TEST_F(difference_test, accepts_other_votes) {
+    in_force_.votes = 1;
+    EXPECT_EQ(difference(in_force_, expected_), "");
 }
 
 TEST_F(difference_test, reports_a_missing_device) {
