@@ -21,6 +21,13 @@ std::uint64_t epoch_after(const format::quorum_record& record) noexcept {
     return std::min(record.epoch + 1, format::ballot_number_max);
 }
 
+// A block also looks damaged while it is being written. Our ballot may stay open meanwhile: it
+// cannot pass this node without its consent, or a silence of more than `drop`.
+bool has_just_claimed(const neighbour& other, const lease_context& context) noexcept {
+    return other.newest() != nullptr && other.newest()->granting == format::grant_state::claimed &&
+           context.now_ns < other.sighted_ns() + context.times.drop_ns;
+}
+
 }  // namespace
 
 bool succession::is_kept() const noexcept {
@@ -34,7 +41,8 @@ slot_set succession::awaited_by(const slot_set& members) const noexcept {
     // A newer record may have been lost with a damaged block.
     slot_set awaited;
     for (slot_index slot = 0; slot < context_.options.slots; ++slot) {
-        if (record_.heirs.test(slot) && !members.test(slot) && others_.may_hide_grant(slot)) {
+        if (record_.heirs.test(slot) && !members.test(slot) && others_.may_hide_grant(slot) &&
+            !has_just_claimed(others_[slot], context_)) {
             awaited.set(slot);
         }
     }

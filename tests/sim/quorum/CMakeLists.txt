@@ -23,6 +23,12 @@ add_test(NAME quorum_sim.intruder_without_seal COMMAND quorum_sim --intruder --s
 set_tests_properties(quorum_sim.seeds quorum_sim.replay quorum_sim.sealed quorum_sim.intruder
     quorum_sim.intruder_without_seal PROPERTIES
     ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 900 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
+# A majority reads the block of a slow rival while it is being written.
+foreach(seed 2267 7167 7522)
+    add_test(NAME quorum_sim.torn_claim_${seed} COMMAND quorum_sim --seed ${seed} --only trial)
+    set_tests_properties(quorum_sim.torn_claim_${seed} PROPERTIES
+        ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 120 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
+endforeach()
 # Gives the lease timeouts that are too short: the simulation must then find a violation. Excludes
 # the faults that end votes before the timeouts matter.
 if(NOT DISKHB_SANITIZE)
