@@ -210,23 +210,13 @@ but *crm cluster join* and *remove* set _two_node_: remove it again.
 
 # LIMITS
 
-- The time until a partition has the vote holds for one fault at a time. After a second fault, a majority may lack
-  quorum for a few seconds, unless _sync_timeout_ is 4 s longer than _take_ms_.
-- If two nodes cannot reach each other, but both reach a third, the excluded node stays quorate for up to _sync_timeout_
-  longer than without a quorum device.
-- A node that freezes completely keeps its quorum until it resumes and its Corosync has run into its token and
-  consensus timeouts. A poll that its daemon sent before the freeze may still take effect then. By that time
-  another partition may be quorate. Only fencing protects against this.
-- A daemon that hangs exactly when the membership changes delays Corosync's sync phase by up to _sync_timeout_, and
-  Corosync reports its partition as quorate meanwhile. systemd's watchdog ends this after WatchdogSec + RestartSec +
-  _drop_ms_. Another partition can be quorate before that, such as the majority of a tie-breaker.
-- Applications on a frozen node continue when the node resumes. Only fencing protects against this.
-- A volume that returns old data for longer than _margin_ms_, such as a replicated copy that shows the
-  WWID of the original, can give the vote to two partitions. Never put a quorum volume on replicated storage.
-- Whoever can write to a sealed volume can still deny the vote, also from one of three volumes, and hide blocks. If it is the
-  only volume, only fencing protects against this.
-- A node that boots during an interrupted *diskhb setup --remove* has no vote until that is run again.
-- A partition that does not reach a majority of the volumes gets no vote, unless it is the majority of a tie-breaker.
+Keep fencing, because two partitions can be quorate in spite of the quorum disk. That can happen, for example, when a frozen
+node resumes, when the daemon hangs while the membership changes, or when a volume returns old data. Never put a quorum
+volume on replicated storage.
+
+A partition that does not reach a majority of the volumes gets no vote, unless it is the majority of a tie-breaker.
+
+_/usr/share/doc/diskhb/limits.md_ lists the cases, with how long each lasts and what to do.
 
 # EXIT STATUS
 
