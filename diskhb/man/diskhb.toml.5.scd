@@ -350,7 +350,9 @@ a healthy ring drop packets, or cost a node its vote. After a change, run the da
 
 *poll_idle_ms* = _0.1..1000_ (expert)
 	Longest interval between two reads of the volume, unless the ring is spare; at most an eighth of *peer_timeout_ms*.
-	Default: 10 unless *poll_spare_ms* is above 10; then half of that, at most 20, or 2 with hot polling. If this key or
+	A longer interval saves reads, but the first packet after a pause waits longer.
+	The default is usually 20: it is half of *poll_spare_ms*, but not more than 20. With hot polling (see *poll_hot_us*)
+	it is 2. If *poll_spare_ms* is 10 or less, as between two sites, the default is 10 in both cases. If this key or
 	*poll_spare_ms* is set, neither *max_iops* nor a slow volume makes an interval longer than they say.
 
 *poll_spare_ms* = _0..1000_ (expert)
