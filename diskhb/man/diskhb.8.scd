@@ -4,6 +4,31 @@ diskhb(8)
 
 diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 
+# EVERYDAY COMMANDS
+
+Run these as root, on any one node.
+
+*diskhb status*
+	Says whether the cluster would keep running if its network failed, and shows each node.
+
+*diskhb check*
+	Lists what is unsafe on any node, and how to fix it. Scripts and monitors use its exit code.
+
+*diskhb setup --volume* _VOLUME_ [*--apply*]
+	Prints the plan that adds a ring, a second link over a shared volume, to the whole cluster. *--apply* follows it.
+
+*diskhb drill*
+	Cuts Corosync's network on this node for 10 s, to show that the ring takes over.
+
+*diskhb quorum status*
+	Shows whether the quorum disk votes for this node, and the state of its volumes.
+
+*diskhb maintenance on --all*, *diskhb maintenance off --all*
+	Closes the volumes before work on the storage, and opens them afterwards. The cluster is not protected in between.
+
+*diskhb report*
+	Saves the state and logs of all nodes in one archive. After a fault, run it before you restart anything.
+
 # SYNOPSIS
 
 *diskhb setup* --volume _VOLUME_ [--quorum[=_MODE_]] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--network _NETWORK_] [--link _N_] [--json]
@@ -17,6 +42,8 @@ diskhb - manage and monitor the volumes of a diskhb ring or quorum device
 *diskhb format* _VOLUME_ --cluster _NAME_ [--slots _N_] [--ring-size _SIZE_] [--seal | --key _FILE_] [--force] [--json]
 
 *diskhb format* _VOLUME_ --copy-of _ORIGINAL_ [--force] [--json]
+
+*diskhb format* _VOLUME_ --upgrade [--json]
 
 *diskhb info* _VOLUME_ [--json]
 
@@ -72,6 +99,293 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 *slot add* and *slot remove* need its key. *info*, *slot list*, *measure* and *format --copy-of* do not.
 
 # VERBS
+
+*status*
+	Shows in one line whether the cluster is _protected_, _degraded_, _not protected_ or _unknown_, with the reason and what to
+	do. Then one row for each node: _network_ and _ring_ (ok, lost, partial, faulty, down), _volume_ (ok, lost, silent,
+	maintenance) and _vote_ (yes, no); _status.md_ of the documentation explains the words. The exit code is 0 if diskhbd
+	answers, whatever the state: scripts use *check*. A last line says if the volume of a ring is not sealed; that does not change the state.
+
+	*-v*, *--verbose* also shows the rings of the running *diskhbd*. For each peer it shows whether it is alive, when it was last heard, the
+	lost packets, the time until the peer has read a packet (_lag_, a round trip), and whether it reads this node's log. A
+	peer is _late_ if it takes longer than *read_deadline_ms* of diskhb.toml(5). For a ring between two sites it also shows
+	the receive volumes, and how this node's writes are replicated, with lag and last error. A running ring whose volume has
+	not answered for a second is _silent_; values that are then unknown are shown as _(not known)_. It is _impaired_ if its
+	interface is down, or lacks its address or a route. While the network works, a ring carries only pings,
+	and a line says that its volume is read less often; see *poll_spare_ms* in diskhb.toml(5). A terminal that is too
+	narrow for all columns shows only the more important ones. *--json* prints this part alone, with all counters.
+	There, a ring's _seal_key_id_ names the key of its volume: it is 0 without a seal, and missing until the volume is found. The counter
+	_rejected_forged_ counts blocks without a valid seal.
+
+	_paths_ shows whether Corosync reaches each node over _network_, _ring_ or _none_, and why a link is avoided or the ring
+	stands back: see diskhbd(8), "PATHS". With *peers* = true, it also shows each address of the other nodes as
+	_network_, _ring_ or _NO REPLY_ (it does not answer probes, and its traffic does not use the ring).
+
+	*--cluster*
+		Like *--verbose*, and also shows the state that every node of the cluster reports: whether it is quorate, whether it runs on network or
+		ring, the nodes that it reaches over each and hears on the volume, and its failed rings. The request goes over
+		Corosync (process group _diskhb_), and each node answers on which *diskhb watch --serve* runs. It takes at most
+		three seconds, or five if Corosync does not answer. Nodes that do not answer are marked; values that a node does
+		not know are shown as _(not known)_. As JSON: _cluster.nodes_, and _cluster.error_ if Corosync does not answer.
+
+		Also shows Pacemaker's state on this node: the state of pacemakerd; whether the CIB can be read, its version,
+		quorum, DC and nodes, and the cluster options that decide what happens when nodes are lost; and the fencing
+		history, newest first. This needs the package diskhb-resource-agents, whose helper program queries Pacemaker's
+		libraries (so that diskhb does not depend on them), and the rights of root or of the group haclient. As JSON:
+		_cluster.pacemaker_ with _error_, _pacemakerd_, _cib_ and _fencing_.
+
+		Both are shown even if diskhbd does not answer; the exit code depends on diskhbd alone.
+
+	*--config* _FILE_
+		The configuration that names the cluster. Default: _/etc/diskhb/diskhb.toml_.
+
+	*--pacemaker-helper* _PATH_
+		With *--cluster*: the program that queries Pacemaker. Default: _/usr/libexec/diskhb/pacemaker-state_.
+
+*check*
+	Checks configuration, ring, quorum, storage and firewall, on this node and, through diskhb-watch.service, on the others,
+	and compares their corosync.conf. Each finding is an _error_, _unknown_ (the check was not possible), _advice_ or _note_,
+	and names a fix. Exits with 0 if the cluster is protected and there is neither error nor unknown, and otherwise with 1.
+	Storage paths, the quorum volumes and Pacemaker's configuration are checked only on this node. Run it as root.
+
+	It reports volumes that are not sealed, a key file that is missing, wrong or has wrong permissions, and sealed rings without
+	*required* in *[seal]*. For each ring, it says how many IOPS the cluster needs, and whether the volume gave them, judged by the
+	median latencies of diskhbd. Too few are _advice_.
+
+	*--local*
+		Does not ask the other nodes.
+
+	*--nagios*
+		Prints one line. Exits with 0 (protected), 1 (degraded, or in maintenance), 2 (not protected, or an error) or 3 (unknown).
+
+	*--ring-idle*
+		Only checks that nothing needs the ring now: all nodes are members, they are known to reach each other over a
+		network, and no traffic of *peers* or a route uses the ring. Otherwise exits with 10. With more than two nodes,
+		this needs diskhb-watch.service on the others.
+
+	*--json*
+		Prints _safe_, _unknown_ and _findings_, and the _state_, _reason_ and _nodes_ of *status*.
+
+	*--config* _FILE_
+		Default: _/etc/diskhb/diskhb.toml_.
+
+*setup*
+	Adds a ring to the running cluster: formats and measures the volume, writes diskhb.toml and corosync.conf with a free link
+	and a free private network, starts the daemons, reloads Corosync, starts diskhb-watch, and creates the resource agents if
+	Pacemaker runs. Without *--apply*, it prints the plan: its price, the steps and a diff of both files. See _setup.md_ of the
+	documentation.
+
+	It runs itself on the other nodes by *ssh*(1). If ssh does not reach a node, it names that node and exits with 0: run the
+	same command there. A process waits for that for up to 12 hours, and nothing changes until the last node has come.
+
+	It seals a new volume if the node has a key file, or Corosync has an authkey. Each node without a key file derives it from the
+	authkey, and a new diskhb.toml gets *required* = true in *[seal]*.
+
+	A new diskhb.toml has *avoid_faulty_network* = true if corosync.conf sets _knet_mtu_. An existing one only gets a missing
+	_[quorum]_. To start a second ring, you restart diskhbd yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
+
+	*--volume* _VOLUME_
+		The shared block device, by an absolute path that is the same on all nodes.
+
+	*--apply*
+		Takes the steps. Exits with 10 if corosync.conf must change and a node is not a member, or if a node is in
+		maintenance. After a failure, fix the cause and run it again; it continues with what is missing. Before it changes
+		corosync.conf, it has Corosync check the new text, and saves the old and the new text with the suffixes
+		_.before-diskhb_ and _.with-diskhb_, for *--remove*. With *--quorum* on nodes that have pcs, install
+		diskhb-qdevice-shim first.
+
+		Before any corosync.conf gains or loses the quorum device, all nodes get the planned text with the suffix _.next-diskhb_. Until the
+		command has finished and deleted that file, no minority gets the vote, and *status* says "a set-up or a removal has not finished".
+		A removal in which *--pcs* or *--crm* copies corosync.conf writes no such file.
+
+	*--local*
+		Does not use ssh.
+
+	*--pcs*, *--crm*
+		Like *--local*. If Pacemaker runs, that shell copies corosync.conf, so a change that adds no quorum device takes
+		effect with the first node.
+
+	*--json*
+		Prints _state_ (planned, waiting, done or failed), _changed_ (in a plan: whether *--apply* would change anything),
+		_price_, _steps_, _notes_, _waiting_for_, _needs_all_, _error_ and _exit_code_. A plan also has the new texts, as
+		_corosync_conf_ and _config_. After some refusals before the first step, there is only the error on standard error.
+
+	*--link* _N_
+		Link number of the ring in corosync.conf. Default: the link in diskhb.toml, or the ring that another node has added, or
+		else the first number above all links in use.
+
+	*--quorum*[=_MODE_]
+		Also sets up a quorum device on the volume: see diskhb-quorumd(8). _MODE_ is _tie-breaker_, for an even number of nodes, or
+		_last-man-standing_, the default. A mode in diskhb.toml is never changed. Refused if *quorum check*
+		would find an error in the result, for example a watchdog timeout of SBD below 15 s, or if _auto_tie_breaker_,
+		_last_man_standing_ or _allow_downscale_ is set: a running Corosync cannot turn these off.
+
+	*--network* _NETWORK_
+		IPv4 network for the ring's addresses, such as 10.255.77.0/24. The host part of an address is the node id; ids above 254
+		get the free numbers from 254 downwards. Default: a
+		free private one; with _ip_version: ipv6_ in corosync.conf, a unique local IPv6 network.
+
+	*--interface* _NAME_, *--config* _FILE_, *--corosync* _FILE_
+		The interface of the ring, diskhb.toml and corosync.conf. Defaults: dhb0, _/etc/diskhb/diskhb.toml_ and
+		the file that the daemons read: _conf_ of _[corosync]_, or _/etc/corosync/corosync.conf_.
+
+	*--seconds* _N_
+		Seconds to measure the volume, at most 3600. Default 3. This writes to its scratch block, also in a plan if the volume
+		is formatted. With 0, the volume counts as fast.
+
+	*--no-agents*
+		Does not create resource agents, although Pacemaker runs.
+
+	*--no-peers*
+		Leaves *peers* = true out of a new diskhb.toml, so that the ring carries only Corosync's traffic.
+
+*setup* *--remove*
+	Prints the plan that takes the resource agents, the quorum device and all rings of diskhb.toml out of the running cluster;
+	*--apply* follows it. No node leaves the membership or loses quorum. With *--all*, it runs itself on the other nodes by ssh;
+	otherwise run it on each. With *--pcs* or *--crm*, begin on the node where *setup --apply* ran first. After a failure, run it again.
+
+	corosync.conf returns to its state before *setup*. Values and comments that you have changed since then stay. _two_node_ and
+	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces and
+	the nftables tables are deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes, the key file and Pacemaker's alerts are not changed.
+	A node that boots during an interrupted removal has no vote until the removal is run again.
+
+	Exits with 10, also without *--apply*, unless all nodes are members, have quorum without the device, and are known to reach
+	each other over a network. With more than two nodes, this needs diskhb-watch.service on the other nodes; after a
+	set-up that has not finished, start it yourself. Also exits with 10
+	while a rule or constraint of Pacemaker depends on one of the agents.
+
+	*--keep-timers*
+		Takes only the rings and the device out of corosync.conf, and restores no value, not even _two_node_. For a cluster
+		that was set up by hand, or whose backups are lost.
+
+*setup* *--check*
+	The findings of *check --local*. Exits with 1 if there is an error or an unknown, and with 3 if a file cannot be read.
+
+*drill*
+	Fire drill: cuts the network of this node, or of all nodes, for some seconds while numbered messages stream between all
+	nodes over Corosync, restores it, and reports whether the ring carried the messages: when each node detected the cut and
+	received messages again, the longest gap, the lost messages (there must be none), and the latency before the cut, on the
+	ring and afterwards. Exits with 0 if the drill passed, 1 if it failed, and 10 if it was refused.
+	The last line begins with _passed:_ or _FAILED:_. A drill moves no resource, and every node's journal marks it.
+
+	Other nodes need *diskhb watch --serve* (diskhb-watch.service, which *setup* starts). With it, an administrator of one node can
+	run a drill on the whole cluster. A drill is refused, with the reason and without touching the network, unless all of
+	these conditions hold: this node and all others are quorate members; all answer, and no other drill runs; every node
+	reaches every other node over network and ring and hears it on the volume; each ring works, and a token could pass round it
+	three times within the token timeout; the timers leave time to switch back if the ring fails; *check --local* finds no
+	error; Pacemaker, if it runs, has no failed resource and no node to fence. A check that cannot be made, for example because
+	*crm_mon*(8) does not answer, is UNKNOWN, and also refuses the drill. The drill fails without a cut if the network
+	fails before it, if a node falls silent, or if the 99th percentile of the latency already exceeds a third of the token timeout.
+
+	The cut drops only UDP and SCTP between the addresses and ports of knet's links that are not rings, with a separate nftables
+	table (*inet diskhb_drill*, nft(8)), so ssh keeps working. Only one drill runs at a time; if two start at once, Corosync's
+	message order decides. Each node restores its network as soon as quorum, a member or the ring is lost, or no message
+	arrives for longer than knet may need. If the drill or a watch is interrupted or killed, a guard process in its own session
+	restores it, and the other nodes follow at once; if the guard is killed too, the kernel does so when the time is over, because
+	the addresses are in sets with timeouts. The empty table then stays. Do not
+	start a drill while the network is unstable: for 10 s after the network is back, knet detects a loss up to ten times
+	more slowly.
+
+	With *peers* = true, the cut also drops the probes of diskhbd, so all traffic between the nodes' Corosync addresses, such as
+	that of DLM and DRBD, uses the ring. The drill then opens a TCP connection between each two nodes, from the source that any
+	program would get, and fails if one is lost, or pauses for 4 s or the whole cut. One that cannot be opened is reported as not measured.
+
+	*--all*
+		Cuts the network of every node, which tests all paths over the ring. Default: of this node alone.
+
+	*--check*
+		Only lists the checks, and reports whether a drill would be safe now.
+
+	*--scheduled*
+		Does nothing and exits with 0 if another drill is running, or has passed within the last hour (_skipped_ in JSON). So
+		all nodes may start it at once, as diskhb-drill.timer does every week if you enable it; see _drill.md_.
+
+	*--seconds* _N_
+		Seconds without the network, 3 to 60. Default 10. The network is back at most 5 s later in any case.
+
+	*--settle* _N_
+		Seconds of test traffic before and after the cut, 2 to 60. Default 12: knet's back-off after a link failure. The phase
+		before the cut lasts at least as long as it takes to detect that a node's messages are missing.
+
+	*--rate* _N_, *--size* _BYTES_
+		Test messages of each node: 10 to 1000 per second, 1 to 16384 bytes each. Defaults 100 and 1024.
+
+	*--report* _FILE_
+		Also writes an HTML page that needs no other file: the verdict, a time-line of links, quorum and gaps, the latencies,
+		checks, advice, settings and versions. A drill that fails, is refused or is skipped also writes its page. _FILE_ must be
+		new, empty or an HTML page; anything else, such as a device or a volume, is refused with exit code 2. The command
+		first writes a page that says _Not completed_, and does not start if that fails. If it cannot write the result
+		afterwards, the exit code is not 0.
+
+	*--json*
+		Prints the result as JSON: _passed_, _failures_, _detected_ms_, _longest_gap_us_, _expected_, _delivered_, _lost_; in
+		_nodes_ the same for each node with _latency_ (before, switching, on_ring, after), _senders_ and the changes of quorum,
+		membership and ring; in _states_ the state of this node at the end of each phase; _checks_, each with _answer_: yes, no
+		or unknown. If refused: _refused_ and _checks_.
+
+*maintenance* [*on* | *off*]
+	For planned work on the storage; see _storage.md_ of the documentation. Without an argument, shows the state of this node
+	(_off_, _on_, or _incomplete_ with exit code 1) and of its daemons, and which nodes are in maintenance.
+
+	*on* makes diskhb-quorumd, diskhbd and diskhb-copyd of this node close their volumes, in this order. They wait until *off*,
+	also after a reboot. Alerts are quiet meanwhile, and diskhb does not protect the node. Exits with 10 if the cluster needs the
+	ring, a route over it or the vote now, during a change of the quorum volumes, or if Corosync or a daemon does not answer.
+	Exits with 1 if a daemon has not confirmed in time.
+
+	*off* lets the daemons read their configuration and use their volumes again. Exits with 1 if rings and vote are not back in time; the maintenance
+	has ended nevertheless.
+
+	*--all*
+		On all nodes at once, by *ssh*(1). Exits with 1 if ssh does not reach a node.
+
+	*--timeout* _SECONDS_
+		How long *on* waits for each daemon, and *off* for rings and vote. Default: 60.
+
+	*--config* _FILE_, *--socket* _PATH_, *--quorum-socket* _PATH_, *--copy-socket* _PATH_
+		diskhb.toml, and the control sockets of diskhbd, diskhb-quorumd and diskhb-copyd.
+
+*report*
+	Writes a support bundle: an archive with a directory for each node, which holds versions, the status of the daemons and of
+	Corosync, the results of the checks, the superblocks and tables of the volumes (no contents of packets), addresses, routes,
+	disks, logs, diskhb.toml and corosync.conf. Run it as root. It reaches the other nodes by *ssh*(1), under their names or
+	addresses in corosync.conf, and without a password. A node that ssh does not reach still shows in the tables, and in _cluster.txt_ if
+	diskhb-watch is running there.
+
+	A dead volume, daemon or node delays the report by at most the timeout and 15 s. The command and _summary.txt_ in the
+	archive name what was not collected, and why. That file also has each node's first line of *status*, and _sources.txt_
+	lists the commands. Exits with 0 if the report is complete, and with 1 if not; it writes the
+	archive in both cases.
+
+	The report omits Corosync's key, the key of the volumes, comments in the settings, the arguments of heuristics and copy commands, and values of
+	names that contain "passw" or "secret". It has no copy of the CIB, but may name fence devices and resources.
+	It cannot recognize other secrets that a program of yours
+	has logged: read it before you share it.
+
+	*crm report* and *pcs cluster report* cannot be extended, but they collect the journal. So each node also writes its
+	report, without logs and JSON, to its journal, with the identifier _diskhb-report_ and the priority debug. Run *diskhb report* at least a minute
+	before them, and their _journal.log_ of each node contains it.
+
+	*-o*, *--output* _FILE_
+		The archive. Default: diskhb-report-_TIME_.tar.gz in the current directory, with mode 0640.
+		A block device or a volume is refused.
+
+	*--local*, *--node* _HOST_
+		Collects from this node only, or from this node and the named hosts.
+
+	*--print*
+		Prints the report of this node instead of writing an archive.
+
+	*--hours* _N_
+		Hours of the journal, up to 8760; at most 20000 lines, the newest first. Default 24.
+
+	*--timeout* _SECONDS_
+		How long each node waits for its volumes and daemons. Default 20.
+
+	*--no-journal*
+		Writes no copy to the journal.
+
+	*--json*
+		Prints _file_, _complete_, and _nodes_ with their _parts_; _problem_ says why a node or part is missing.
 
 *format* _VOLUME_ --cluster _NAME_
 	Formats a volume for the cluster _NAME_ (_cluster_name_ in corosync.conf, printable ASCII). Writes zeros to the start and the
@@ -224,75 +538,6 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 		Prints for each interface its node, its incarnation, the source of its timestamps (_clock_: _host_, _observed_ or
 		_unknown_), the numbers of packets written and left out, and the missing packets.
 
-*status*
-	Shows in one line whether the cluster is _protected_, _degraded_, _not protected_ or _unknown_, with the reason and what to
-	do. Then one row for each node: _network_ and _ring_ (ok, lost, partial, faulty, down), _volume_ (ok, lost, silent,
-	maintenance) and _vote_ (yes, no); _status.md_ of the documentation explains the words. The exit code is 0 if diskhbd
-	answers, whatever the state: scripts use *check*. A last line says if the volume of a ring is not sealed; that does not change the state.
-
-	*-v*, *--verbose* also shows the rings of the running *diskhbd*. For each peer it shows whether it is alive, when it was last heard, the
-	lost packets, the time until the peer has read a packet (_lag_, a round trip), and whether it reads this node's log. A
-	peer is _late_ if it takes longer than *read_deadline_ms* of diskhb.toml(5). For a ring between two sites it also shows
-	the receive volumes, and how this node's writes are replicated, with lag and last error. A running ring whose volume has
-	not answered for a second is _silent_; values that are then unknown are shown as _(not known)_. It is _impaired_ if its
-	interface is down, or lacks its address or a route. While the network works, a ring carries only pings,
-	and a line says that its volume is read less often; see *poll_spare_ms* in diskhb.toml(5). A terminal that is too
-	narrow for all columns shows only the more important ones. *--json* prints this part alone, with all counters.
-	There, a ring's _seal_key_id_ names the key of its volume: it is 0 without a seal, and missing until the volume is found. The counter
-	_rejected_forged_ counts blocks without a valid seal.
-
-	_paths_ shows whether Corosync reaches each node over _network_, _ring_ or _none_, and why a link is avoided or the ring
-	stands back: see diskhbd(8), "PATHS". With *peers* = true, it also shows each address of the other nodes as
-	_network_, _ring_ or _NO REPLY_ (it does not answer probes, and its traffic does not use the ring).
-
-	*--cluster*
-		Like *--verbose*, and also shows the state that every node of the cluster reports: whether it is quorate, whether it runs on network or
-		ring, the nodes that it reaches over each and hears on the volume, and its failed rings. The request goes over
-		Corosync (process group _diskhb_), and each node answers on which *diskhb watch --serve* runs. It takes at most
-		three seconds, or five if Corosync does not answer. Nodes that do not answer are marked; values that a node does
-		not know are shown as _(not known)_. As JSON: _cluster.nodes_, and _cluster.error_ if Corosync does not answer.
-
-		Also shows Pacemaker's state on this node: the state of pacemakerd; whether the CIB can be read, its version,
-		quorum, DC and nodes, and the cluster options that decide what happens when nodes are lost; and the fencing
-		history, newest first. This needs the package diskhb-resource-agents, whose helper program queries Pacemaker's
-		libraries (so that diskhb does not depend on them), and the rights of root or of the group haclient. As JSON:
-		_cluster.pacemaker_ with _error_, _pacemakerd_, _cib_ and _fencing_.
-
-		Both are shown even if diskhbd does not answer; the exit code depends on diskhbd alone.
-
-	*--config* _FILE_
-		The configuration that names the cluster. Default: _/etc/diskhb/diskhb.toml_.
-
-	*--pacemaker-helper* _PATH_
-		With *--cluster*: the program that queries Pacemaker. Default: _/usr/libexec/diskhb/pacemaker-state_.
-
-*check*
-	Checks configuration, ring, quorum, storage and firewall, on this node and, through diskhb-watch.service, on the others,
-	and compares their corosync.conf. Each finding is an _error_, _unknown_ (the check was not possible), _advice_ or _note_,
-	and names a fix. Exits with 0 if the cluster is protected and there is neither error nor unknown, and otherwise with 1.
-	Storage paths, the quorum volumes and Pacemaker's configuration are checked only on this node. Run it as root.
-
-	It reports volumes that are not sealed, a key file that is missing, wrong or has wrong permissions, and sealed rings without
-	*required* in *[seal]*. For each ring, it says how many IOPS the cluster needs, and whether the volume gave them, judged by the
-	median latencies of diskhbd. Too few are _advice_.
-
-	*--local*
-		Does not ask the other nodes.
-
-	*--nagios*
-		Prints one line. Exits with 0 (protected), 1 (degraded, or in maintenance), 2 (not protected, or an error) or 3 (unknown).
-
-	*--ring-idle*
-		Only checks that nothing needs the ring now: all nodes are members, they are known to reach each other over a
-		network, and no traffic of *peers* or a route uses the ring. Otherwise exits with 10. With more than two nodes,
-		this needs diskhb-watch.service on the others.
-
-	*--json*
-		Prints _safe_, _unknown_ and _findings_, and the _state_, _reason_ and _nodes_ of *status*.
-
-	*--config* _FILE_
-		Default: _/etc/diskhb/diskhb.toml_.
-
 *ping* _NODE_
 	Measures the round trip from the local daemon to the daemon of _NODE_ (id, or name in corosync.conf) over the volume,
 	without IP. Runs until it is interrupted, and then prints a summary.
@@ -380,27 +625,6 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	*diskhbd* (at *--socket*) for the round trip to the nodes of the other site, and calculates the timers from that if it is
 	longer. Measure on one node of each site and use the longer timers.
 
-*maintenance* [*on* | *off*]
-	For planned work on the storage; see _storage.md_ of the documentation. Without an argument, shows the state of this node
-	(_off_, _on_, or _incomplete_ with exit code 1) and of its daemons, and which nodes are in maintenance.
-
-	*on* makes diskhb-quorumd, diskhbd and diskhb-copyd of this node close their volumes, in this order. They wait until *off*,
-	also after a reboot. Alerts are quiet meanwhile, and diskhb does not protect the node. Exits with 10 if the cluster needs the
-	ring, a route over it or the vote now, during a change of the quorum volumes, or if Corosync or a daemon does not answer.
-	Exits with 1 if a daemon has not confirmed in time.
-
-	*off* lets the daemons read their configuration and use their volumes again. Exits with 1 if rings and vote are not back in time; the maintenance
-	has ended nevertheless.
-
-	*--all*
-		On all nodes at once, by *ssh*(1). Exits with 1 if ssh does not reach a node.
-
-	*--timeout* _SECONDS_
-		How long *on* waits for each daemon, and *off* for rings and vote. Default: 60.
-
-	*--config* _FILE_, *--socket* _PATH_, *--quorum-socket* _PATH_, *--copy-socket* _PATH_
-		diskhb.toml, and the control sockets of diskhbd, diskhb-quorumd and diskhb-copyd.
-
 *verdict*
 	Reports whether this node has lost its network, its storage, or both: _ok_, _network-lost_, _storage-lost_,
 	_isolated_ or _unknown_, with the reason and the state of each node. Queries diskhbd and Corosync. Exits with 0 for _ok_, 1 for the
@@ -472,111 +696,6 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	*--no-cut*
 		With *--serve*: never cuts the network of this node for a drill.
 
-*drill*
-	Fire drill: cuts the network of this node, or of all nodes, for some seconds while numbered messages stream between all
-	nodes over Corosync, restores it, and reports whether the ring carried the messages: when each node detected the cut and
-	received messages again, the longest gap, the lost messages (there must be none), and the latency before the cut, on the
-	ring and afterwards. Exits with 0 if the drill passed, 1 if it failed, and 10 if it was refused.
-	The last line begins with _passed:_ or _FAILED:_. A drill moves no resource, and every node's journal marks it.
-
-	Other nodes need *diskhb watch --serve* (diskhb-watch.service, which *setup* starts). With it, an administrator of one node can
-	run a drill on the whole cluster. A drill is refused, with the reason and without touching the network, unless all of
-	these conditions hold: this node and all others are quorate members; all answer, and no other drill runs; every node
-	reaches every other node over network and ring and hears it on the volume; each ring works, and a token could pass round it
-	three times within the token timeout; the timers leave time to switch back if the ring fails; *check --local* finds no
-	error; Pacemaker, if it runs, has no failed resource and no node to fence. A check that cannot be made, for example because
-	*crm_mon*(8) does not answer, is UNKNOWN, and also refuses the drill. The drill fails without a cut if the network
-	fails before it, if a node falls silent, or if the 99th percentile of the latency already exceeds a third of the token timeout.
-
-	The cut drops only UDP and SCTP between the addresses and ports of knet's links that are not rings, with a separate nftables
-	table (*inet diskhb_drill*, nft(8)), so ssh keeps working. Only one drill runs at a time; if two start at once, Corosync's
-	message order decides. Each node restores its network as soon as quorum, a member or the ring is lost, or no message
-	arrives for longer than knet may need. If the drill or a watch is interrupted or killed, a guard process in its own session
-	restores it, and the other nodes follow at once; if the guard is killed too, the kernel does so when the time is over, because
-	the addresses are in sets with timeouts. The empty table then stays. Do not
-	start a drill while the network is unstable: for 10 s after the network is back, knet detects a loss up to ten times
-	more slowly.
-
-	With *peers* = true, the cut also drops the probes of diskhbd, so all traffic between the nodes' Corosync addresses, such as
-	that of DLM and DRBD, uses the ring. The drill then opens a TCP connection between each two nodes, from the source that any
-	program would get, and fails if one is lost, or pauses for 4 s or the whole cut. One that cannot be opened is reported as not measured.
-
-	*--all*
-		Cuts the network of every node, which tests all paths over the ring. Default: of this node alone.
-
-	*--check*
-		Only lists the checks, and reports whether a drill would be safe now.
-
-	*--scheduled*
-		Does nothing and exits with 0 if another drill is running, or has passed within the last hour (_skipped_ in JSON). So
-		all nodes may start it at once, as diskhb-drill.timer does every week if you enable it; see _drill.md_.
-
-	*--seconds* _N_
-		Seconds without the network, 3 to 60. Default 10. The network is back at most 5 s later in any case.
-
-	*--settle* _N_
-		Seconds of test traffic before and after the cut, 2 to 60. Default 12: knet's back-off after a link failure. The phase
-		before the cut lasts at least as long as it takes to detect that a node's messages are missing.
-
-	*--rate* _N_, *--size* _BYTES_
-		Test messages of each node: 10 to 1000 per second, 1 to 16384 bytes each. Defaults 100 and 1024.
-
-	*--report* _FILE_
-		Also writes an HTML page that needs no other file: the verdict, a time-line of links, quorum and gaps, the latencies,
-		checks, advice, settings and versions. A drill that fails, is refused or is skipped also writes its page. _FILE_ must be
-		new, empty or an HTML page; anything else, such as a device or a volume, is refused with exit code 2. The command
-		first writes a page that says _Not completed_, and does not start if that fails. If it cannot write the result
-		afterwards, the exit code is not 0.
-
-	*--json*
-		Prints the result as JSON: _passed_, _failures_, _detected_ms_, _longest_gap_us_, _expected_, _delivered_, _lost_; in
-		_nodes_ the same for each node with _latency_ (before, switching, on_ring, after), _senders_ and the changes of quorum,
-		membership and ring; in _states_ the state of this node at the end of each phase; _checks_, each with _answer_: yes, no
-		or unknown. If refused: _refused_ and _checks_.
-
-*report*
-	Writes a support bundle: an archive with a directory for each node, which holds versions, the status of the daemons and of
-	Corosync, the results of the checks, the superblocks and tables of the volumes (no contents of packets), addresses, routes,
-	disks, logs, diskhb.toml and corosync.conf. Run it as root. It reaches the other nodes by *ssh*(1), under their names or
-	addresses in corosync.conf, and without a password. A node that ssh does not reach still shows in the tables, and in _cluster.txt_ if
-	diskhb-watch is running there.
-
-	A dead volume, daemon or node delays the report by at most the timeout and 15 s. The command and _summary.txt_ in the
-	archive name what was not collected, and why. That file also has each node's first line of *status*, and _sources.txt_
-	lists the commands. Exits with 0 if the report is complete, and with 1 if not; it writes the
-	archive in both cases.
-
-	The report omits Corosync's key, the key of the volumes, comments in the settings, the arguments of heuristics and copy commands, and values of
-	names that contain "passw" or "secret". It has no copy of the CIB, but may name fence devices and resources.
-	It cannot recognize other secrets that a program of yours
-	has logged: read it before you share it.
-
-	*crm report* and *pcs cluster report* cannot be extended, but they collect the journal. So each node also writes its
-	report, without logs and JSON, to its journal, with the identifier _diskhb-report_ and the priority debug. Run *diskhb report* at least a minute
-	before them, and their _journal.log_ of each node contains it.
-
-	*-o*, *--output* _FILE_
-		The archive. Default: diskhb-report-_TIME_.tar.gz in the current directory, with mode 0640.
-		A block device or a volume is refused.
-
-	*--local*, *--node* _HOST_
-		Collects from this node only, or from this node and the named hosts.
-
-	*--print*
-		Prints the report of this node instead of writing an archive.
-
-	*--hours* _N_
-		Hours of the journal, up to 8760; at most 20000 lines, the newest first. Default 24.
-
-	*--timeout* _SECONDS_
-		How long each node waits for its volumes and daemons. Default 20.
-
-	*--no-journal*
-		Writes no copy to the journal.
-
-	*--json*
-		Prints _file_, _complete_, and _nodes_ with their _parts_; _problem_ says why a node or part is missing.
-
 *metrics*
 	Prints the metrics of diskhbd and diskhb-quorumd in the text format of Prometheus. A daemon that does not answer has
 	_diskhb_up_ 0; this is not an error. All metrics are listed in _metrics.md_ of the documentation.
@@ -598,98 +717,6 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 	*-c*, *--count* _N_
 		Stops after _N_ screens. Default: never.
-
-*setup*
-	Adds a ring to the running cluster: formats and measures the volume, writes diskhb.toml and corosync.conf with a free link
-	and a free private network, starts the daemons, reloads Corosync, starts diskhb-watch, and creates the resource agents if
-	Pacemaker runs. Without *--apply*, it prints the plan: its price, the steps and a diff of both files. See _setup.md_ of the
-	documentation.
-
-	It runs itself on the other nodes by *ssh*(1). If ssh does not reach a node, it names that node and exits with 0: run the
-	same command there. A process waits for that for up to 12 hours, and nothing changes until the last node has come.
-
-	It seals a new volume if the node has a key file, or Corosync has an authkey. Each node without a key file derives it from the
-	authkey, and a new diskhb.toml gets *required* = true in *[seal]*.
-
-	A new diskhb.toml has *avoid_faulty_network* = true if corosync.conf sets _knet_mtu_. An existing one only gets a missing
-	_[quorum]_. To start a second ring, you restart diskhbd yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
-
-	*--volume* _VOLUME_
-		The shared block device, by an absolute path that is the same on all nodes.
-
-	*--apply*
-		Takes the steps. Exits with 10 if corosync.conf must change and a node is not a member, or if a node is in
-		maintenance. After a failure, fix the cause and run it again; it continues with what is missing. Before it changes
-		corosync.conf, it has Corosync check the new text, and saves the old and the new text with the suffixes
-		_.before-diskhb_ and _.with-diskhb_, for *--remove*. With *--quorum* on nodes that have pcs, install
-		diskhb-qdevice-shim first.
-
-		Before any corosync.conf gains or loses the quorum device, all nodes get the planned text with the suffix _.next-diskhb_. Until the
-		command has finished and deleted that file, no minority gets the vote, and *status* says "a set-up or a removal has not finished".
-		A removal in which *--pcs* or *--crm* copies corosync.conf writes no such file.
-
-	*--local*
-		Does not use ssh.
-
-	*--pcs*, *--crm*
-		Like *--local*. If Pacemaker runs, that shell copies corosync.conf, so a change that adds no quorum device takes
-		effect with the first node.
-
-	*--json*
-		Prints _state_ (planned, waiting, done or failed), _changed_ (in a plan: whether *--apply* would change anything),
-		_price_, _steps_, _notes_, _waiting_for_, _needs_all_, _error_ and _exit_code_. A plan also has the new texts, as
-		_corosync_conf_ and _config_. After some refusals before the first step, there is only the error on standard error.
-
-	*--link* _N_
-		Link number of the ring in corosync.conf. Default: the link in diskhb.toml, or the ring that another node has added, or
-		else the first number above all links in use.
-
-	*--quorum*[=_MODE_]
-		Also sets up a quorum device on the volume: see diskhb-quorumd(8). _MODE_ is _tie-breaker_, for an even number of nodes, or
-		_last-man-standing_, the default. A mode in diskhb.toml is never changed. Refused if *quorum check*
-		would find an error in the result, for example a watchdog timeout of SBD below 15 s, or if _auto_tie_breaker_,
-		_last_man_standing_ or _allow_downscale_ is set: a running Corosync cannot turn these off.
-
-	*--network* _NETWORK_
-		IPv4 network for the ring's addresses, such as 10.255.77.0/24. The host part of an address is the node id; ids above 254
-		get the free numbers from 254 downwards. Default: a
-		free private one; with _ip_version: ipv6_ in corosync.conf, a unique local IPv6 network.
-
-	*--interface* _NAME_, *--config* _FILE_, *--corosync* _FILE_
-		The interface of the ring, diskhb.toml and corosync.conf. Defaults: dhb0, _/etc/diskhb/diskhb.toml_ and
-		the file that the daemons read: _conf_ of _[corosync]_, or _/etc/corosync/corosync.conf_.
-
-	*--seconds* _N_
-		Seconds to measure the volume, at most 3600. Default 3. This writes to its scratch block, also in a plan if the volume
-		is formatted. With 0, the volume counts as fast.
-
-	*--no-agents*
-		Does not create resource agents, although Pacemaker runs.
-
-	*--no-peers*
-		Leaves *peers* = true out of a new diskhb.toml, so that the ring carries only Corosync's traffic.
-
-*setup* *--remove*
-	Prints the plan that takes the resource agents, the quorum device and all rings of diskhb.toml out of the running cluster;
-	*--apply* follows it. No node leaves the membership or loses quorum. With *--all*, it runs itself on the other nodes by ssh;
-	otherwise run it on each. With *--pcs* or *--crm*, begin on the node where *setup --apply* ran first. After a failure, run it again.
-
-	corosync.conf returns to its state before *setup*. Values and comments that you have changed since then stay. _two_node_ and
-	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces and
-	the nftables tables are deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes, the key file and Pacemaker's alerts are not changed.
-	A node that boots during an interrupted removal has no vote until the removal is run again.
-
-	Exits with 10, also without *--apply*, unless all nodes are members, have quorum without the device, and are known to reach
-	each other over a network. With more than two nodes, this needs diskhb-watch.service on the other nodes; after a
-	set-up that has not finished, start it yourself. Also exits with 10
-	while a rule or constraint of Pacemaker depends on one of the agents.
-
-	*--keep-timers*
-		Takes only the rings and the device out of corosync.conf, and restores no value, not even _two_node_. For a cluster
-		that was set up by hand, or whose backups are lost.
-
-*setup* *--check*
-	The findings of *check --local*. Exits with 1 if there is an error or an unknown, and with 3 if a file cannot be read.
 
 *quorum status*
 	Shows the state of the running *diskhb-quorumd*(8): whether this node votes and how much longer its vote is valid; the
