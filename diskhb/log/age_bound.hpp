@@ -176,6 +176,9 @@ class age_bound {
     // 0 if this incarnation has not echoed any of our beats.
     std::uint64_t encoded_after_ns() const noexcept { return encoded_after_ns_; }
 
+    // The same by our clock alone, so that no jump of the writer's clock can raise it.
+    std::uint64_t witnessed_ns() const noexcept { return witnessed_ns_; }
+
     // Upper bound on how long after its encoding a read still missed the newest block.
     // Derived from the intervals between blocks.
     std::uint64_t delay_ns() const noexcept {

@@ -416,8 +416,15 @@ bool peer_reader::is_deliverable(const format::frame& one, std::uint64_t now_ns)
         (is_sealed() && !is_recent(now_ns))) {
         return false;
     }
-    return options_.source == block_source::shared_volume ||
-           age_.encoded_after_ns() > order_floor_ns_;
+    if (options_.source == block_source::copy) {
+        return age_.encoded_after_ns() > order_floor_ns_;
+    }
+    // Before the first echo, a pause of our clock can go unnoticed. A jump of the writer's clock
+    // can hide a slow read. A block follows its witness within a beat: a third of silence_ns at
+    // most.
+    return options_.beats == nullptr ||
+           (age_.encoded_after_ns() != 0 &&
+            now_ns <= age_.witnessed_ns() + options_.ttl_ns + options_.silence_ns / 3);
 }
 
 void peer_reader::lose(counter which, std::uint64_t up_to_sequence) noexcept {

@@ -42,6 +42,13 @@ TEST_P(simulation_part, delivers_nothing_wrong_and_recovers) {
 
 INSTANTIATE_TEST_SUITE_P(seeds, simulation_part, testing::Values(0, 1, 2, 3));
 
+// A jump of the writer's clock hides a slow read; the reader is paused before its first echo.
+TEST(simulation, delivers_no_old_frame_in_two_rare_stories) {
+    for (const std::uint64_t seed : {4123U, 9654U}) {
+        EXPECT_EQ(simulate(seed).violations, std::vector<std::string>()) << seed;
+    }
+}
+
 TEST(simulation, loses_no_datagram_without_faults) {
     for (std::uint64_t seed = 1; seed <= std::min<std::uint64_t>(100, seeds()); ++seed) {
         const outcome one = simulate_health(seed);
