@@ -42,7 +42,7 @@ function(install_page source destination)
 endfunction()
 install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
 foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/emergency admin/faulty-network
-        admin/messages admin/metrics
+        admin/limits admin/messages admin/metrics
         admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/routes
         admin/security admin/setup admin/status admin/storage admin/suitable-storage admin/timers
         admin/troubleshooting admin/two-sites
@@ -84,8 +84,8 @@ set(CPACK_DEBIAN_DISKHB_PACKAGE_NAME diskhb)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_DEPENDS
-    "systemd | systemd-standalone-sysusers | systemd-sysusers, init-system-helpers (>= 1.54~)")
-set(CPACK_DEBIAN_DISKHB_PACKAGE_RECOMMENDS "corosync (>= 3.1.7), diskhb-resource-agents, iproute2, nftables")
+    "systemd | systemd-standalone-sysusers | systemd-sysusers, init-system-helpers (>= 1.54~), nftables")
+set(CPACK_DEBIAN_DISKHB_PACKAGE_RECOMMENDS "corosync (>= 3.1.7), diskhb-resource-agents, iproute2")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_SUGGESTS openssh-client)
 set(CPACK_COMPONENT_DISKHB_DESCRIPTION "Corosync links and a quorum device over a shared disk
 diskhb gives an unmodified Corosync a second knet link that runs through

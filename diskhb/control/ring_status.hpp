@@ -207,22 +207,31 @@ struct node_path_status {
     std::string name;
     std::string way;  // "network", "ring", "none", or "unknown" while Corosync does not answer
     bool ring_stands_back = false;
-    std::vector<unsigned> avoided_links;
+    std::vector<unsigned> avoided_links;  // are faulty, and copies over the ring make up for that
     // Empty, or why the ring stands back: "partial", "unsteady", "time_limit"; or why links are
     // avoided: "loss", "size", "delay", "flapping", or "reported" by the other node.
     std::string cause;
     std::string detail;         // the cause in words, with its figure
     std::uint64_t changes = 0;  // of ring_stands_back and avoided_links
+    // Corosync's packets to the node on all networks; 0 without avoid_faulty_network.
+    std::uint64_t packets_acknowledged = 0;
+    std::uint64_t packets_lost = 0;
+    std::uint64_t packets_copied = 0;
+    // Of the worst network to the node that this node finds faulty; otherwise empty and 0.
+    std::string interface {};
+    double loss_ratio = 0;
 };
 BOOST_DESCRIBE_STRUCT(node_path_status, (),
-                      (node, name, way, ring_stands_back, avoided_links, cause, detail, changes))
+                      (node, name, way, ring_stands_back, avoided_links, cause, detail, changes,
+                       packets_acknowledged, packets_lost, packets_copied, interface, loss_ratio))
 
 struct paths_status {
     bool avoid_faulty_network = false;
     std::vector<node_path_status> nodes;
-    std::vector<std::string> problems;  // why a rule cannot work; usually empty
+    std::vector<std::string> problems;    // why a rule cannot work; usually empty
+    std::vector<std::string> failures{};  // those of the problems that degrade the cluster
 };
-BOOST_DESCRIBE_STRUCT(paths_status, (), (avoid_faulty_network, nodes, problems))
+BOOST_DESCRIBE_STRUCT(paths_status, (), (avoid_faulty_network, nodes, problems, failures))
 
 struct ping_reply {
     bool ok = true;

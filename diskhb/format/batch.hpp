@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Batches: the unit in which a node appends frames to its log (doc/design/format.md, "Rings"). Pure
+// Batches: the unit in which a node appends frames to its log (doc/design/format.md, "Logs"). Pure
 // functions; thread-safe.
 #pragma once
 

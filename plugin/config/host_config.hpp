@@ -37,6 +37,9 @@ struct host_config {
     std::vector<std::string> quorum_volumes;  // those that [quorum] names, also the new ones
 
     std::vector<unsigned> links() const;
+    bool avoids_faulty_network() const {
+        return root["paths"]["avoid_faulty_network"].value_or(false);
+    }
     // Of rings and the quorum device, without copy targets.
     std::vector<std::string> shared_volumes() const;
     // Throws setup_error(exit_config) if there is no ring.

@@ -11,55 +11,34 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds block_lifetime_most{1000};
 constexpr milliseconds knet_tick{200};  // KNET_THREADS_TIMERES
 
-// The longest time from a failure of diskhbd until Corosync's token is back on a link that it was
-// kept off: the block expires, knet gets its pongs, and totem sends the token again.
-// knet pings on the first of its ticks after the interval. totem may hold the token before it is
-// lost, which counts against the timeout.
-milliseconds return_time(const corosync::totem_values& totem,
-                         const corosync::knet_link& link) noexcept {
-    const auto ticks =
-        (milliseconds(link.ping_interval_ms) + knet_tick - milliseconds(1)) / knet_tick;
-    return block_lifetime_most + (std::int64_t{link.pong_count} + 1) * ticks * knet_tick +
-           knet_tick + milliseconds(totem.token_retransmit_ms) + milliseconds(totem.hold_ms);
-}
-
-void choose_avoidable(const nodelist_facts& facts, path_config& paths) {
-    const corosync::totem_values& totem = facts.conf.totem;
-    // knet uses no link whose last MTU probe has failed, and may probe again only many seconds
-    // after the link has returned (libknet 1.25, threads_pmtud.c).
-    if (totem.knet_mtu_bytes == 0) {
-        paths.problems.emplace_back(
-            "no link is avoided: Corosync might not return to it within the token while knet "
-            "probes "
-            "the MTU; set totem.knet_mtu to the network's MTU in corosync.conf on all nodes");
-        return;
-    }
-    for (unsigned number = 0; number < corosync::link_count_max; ++number) {
-        const corosync::knet_link& link = facts.conf.links[number];
-        if (!link.configured || facts.ring_links.contains(number)) {
+void choose_tapped(const nodelist_facts& facts, path_config& paths) {
+    for (unsigned link = 0; link < corosync::link_count_max; ++link) {
+        if (!facts.conf.links[link].configured || facts.ring_links.contains(link)) {
             continue;
         }
-        const milliseconds needed = return_time(totem, link);
-        if (link.transport != "udp") {
-            paths.problems.push_back(
-                fmt::format("link {} is never avoided: knet_transport is {}; set it to udp", number,
-                            link.transport));
-        } else if (needed > paths.rules.token) {
-            paths.problems.push_back(
-                fmt::format("link {} is never avoided: Corosync would need {} ms to return to it, "
-                            "and the token "
-                            "is {} ms; lower its knet_ping_interval, or raise the token",
-                            number, needed.count(), totem.token_ms));
+        if (const auto why = why_not_copied(facts.conf, link); !why.empty()) {
+            paths.problems.push_back(fmt::format("no packet of link {} is copied: {}", link, why));
         } else {
-            paths.rules.avoidable |= static_cast<link_set>(1U << number);
+            paths.tapped |= static_cast<link_set>(1U << link);
         }
     }
 }
 
 }  // namespace
+
+std::string why_not_copied(const corosync::corosync_conf& conf, unsigned link) {
+    if (conf.links[link].transport != "udp") {
+        return fmt::format("knet_transport is {}; set it to udp", conf.links[link].transport);
+    }
+    // An encrypted MTU probe looks like data, and only knet's access list rejects its copy.
+    if (conf.totem.crypto_cipher != "none" && conf.find("totem.block_unlisted_ips") == "no") {
+        return "knet would believe the copy of an MTU probe; remove block_unlisted_ips from "
+               "corosync.conf";
+    }
+    return {};
+}
 
 path_config read_paths(daemon::toml_section section, const nodelist_facts& facts) {
     const corosync::corosync_conf& conf = facts.conf;
@@ -72,8 +51,11 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
     }
     for (unsigned link = 0; link < corosync::link_count_max; ++link) {
         paths.links[link] = {conf.links[link].port,
-                             milliseconds(conf.links[link].ping_interval_ms) + 3 * knet_tick};
+                             milliseconds(conf.links[link].ping_interval_ms) + 3 * knet_tick,
+                             milliseconds(conf.links[link].ping_timeout_ms)};
     }
+    paths.knet = {0, conf.totem.encrypted(), conf.totem.crypto_cipher != "none",
+                  conf.totem.hash_bytes(), 0};
 
     paths.avoids_faulty_network = section.boolean("avoid_faulty_network", false);
     if (const auto seconds = section.integer("max_on_ring_s", 10, 86400)) {
@@ -81,7 +63,7 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
     }
     section.refuse_unknown_keys();
     if (paths.avoids_faulty_network) {
-        choose_avoidable(facts, paths);
+        choose_tapped(facts, paths);
     }
     // No error, so that nodes can be added and removed in any order.
     if (paths.rules.on_ring_most && conf.nodes.size() < 3) {
@@ -99,7 +81,7 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
 std::string describe(const path_config& paths) {
     std::string text;
     if (paths.avoids_faulty_network) {
-        text += "paths: Corosync is kept off a faulty network while the ring is good\n";
+        text += "paths: Corosync's packets are copied to the ring while the network loses them\n";
     }
     if (paths.rules.on_ring_most) {
         text += fmt::format("paths: this node leaves the ring after {} s without a network\n",

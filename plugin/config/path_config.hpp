@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "plugin/config/peer_config.hpp"
+#include "plugin/net/packet.hpp"
 #include "plugin/ringd/choice/path_rules.hpp"
 
 namespace diskhb::ringd {
@@ -16,14 +17,20 @@ struct path_config {
     struct link {
         std::uint16_t port = 0;
         std::chrono::milliseconds ping_gap{0};  // knet sends something at least this often
+        std::chrono::milliseconds ping_timeout{0};
     };
 
     bool avoids_faulty_network = false;
+    link_set tapped = 0;    // the network links whose lost packets are copied
+    net::knet_traits knet;  // only how it encrypts
     path_rules rules;
     std::map<std::uint32_t, std::string> names;  // of all nodes
     std::array<link, corosync::link_count_max> links;
     std::vector<std::string> problems;  // why a key has no effect, with the remedy
 };
+
+// Why the packets of this network link cannot be copied, with the remedy; usually empty.
+std::string why_not_copied(const corosync::corosync_conf& conf, unsigned link);
 
 path_config read_paths(daemon::toml_section section, const nodelist_facts& facts);
 

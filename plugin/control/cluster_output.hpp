@@ -156,13 +156,14 @@ struct drill_result_output {
     std::uint64_t delivered = 0;
     std::uint64_t lost = 0;
     std::vector<drill_node> nodes;
-    bool for_all = false;                       // the drill cut the network on every node
-    named<interconnect_output> states;          // the state at the end of each stage
-    std::vector<drill_connection> connections;  // empty without `peers`
+    bool for_all = false;                         // the drill cut the network on every node
+    named<interconnect_output> states;            // the state at the end of each stage
+    std::vector<drill_connection> connections;    // empty without `peers`
+    std::optional<std::uint64_t> packets_copied;  // by this node; missing if it makes no copies
 };
 BOOST_DESCRIBE_STRUCT(drill_result_output, (),
                       (passed, failures, detected_ms, longest_gap_us, expected, delivered, lost,
-                       nodes, for_all, states, connections))
+                       nodes, for_all, states, connections, packets_copied))
 
 struct drill_output : command_output {
     bool refused = false;  // the drill was not run, because it would be unsafe

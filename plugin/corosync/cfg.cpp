@@ -33,6 +33,7 @@ result<node_links> cfg::links_to(std::uint32_t node_id) {
         const auto& from = status.link_status[link];
         node.links[link].enabled = from.enabled != 0;
         node.links[link].connected = from.connected != 0;
+        node.links[link].data_mtu = from.mtu;
         node.links[link].local_address = text_of(from.src_ipaddr);
         node.links[link].peer_address = text_of(from.dst_ipaddr);
     }

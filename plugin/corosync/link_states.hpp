@@ -22,6 +22,7 @@ struct link_state {
     bool connected = false;     // knet's pings are being answered
     std::string local_address;  // this node's numeric address on the link
     std::string peer_address;
+    std::uint32_t data_mtu = 0;  // the largest fragment, without knet's header and encryption
 };
 
 struct node_links {

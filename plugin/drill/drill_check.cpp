@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "plugin/config/path_config.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/text/text.hpp"
 
@@ -15,6 +16,8 @@ namespace {
 
 constexpr std::uint32_t knet_tick_ms = 200;  // KNET_THREADS_TIMERES in libknet/internals.h
 constexpr std::uint32_t margin_ms = 500;
+constexpr std::uint32_t copies_ms =
+    1000;  // copies take over within this time, also on a slow volume
 
 class drill_checker {
   public:
@@ -233,19 +236,23 @@ class drill_checker {
 
 }  // namespace
 
-drill_limits limits_of(const corosync::corosync_conf& conf,
-                       const std::vector<unsigned>& ring_links) {
+drill_limits limits_of(const corosync::corosync_conf& conf, const std::vector<unsigned>& ring_links,
+                       bool avoids_faulty_network) {
     drill_limits limits;
+    limits.has_copies = avoids_faulty_network;
     limits.token_ms = conf.totem.token_ms;
     for (const unsigned link : corosync::network_links(conf, ring_links)) {
         const auto& timers = conf.links[link];
+        limits.has_copies = limits.has_copies && ringd::why_not_copied(conf, link).empty();
         limits.detection_ms = std::max(limits.detection_ms, timers.ping_timeout_ms + knet_tick_ms);
         limits.return_ms = std::max(
             limits.return_ms, (timers.pong_count + 1) * timers.ping_interval_ms + knet_tick_ms);
     }
     // A switch between links may lose the token. Totem sends the token again after
     // token_retransmit_ms; until then, no messages arrive.
-    limits.silence_ms = limits.detection_ms + conf.totem.token_retransmit_ms + margin_ms;
+    const std::uint32_t switch_ms =
+        limits.has_copies ? std::min(limits.detection_ms, copies_ms) : limits.detection_ms;
+    limits.silence_ms = switch_ms + conf.totem.token_retransmit_ms + margin_ms;
     limits.return_ms += conf.totem.token_retransmit_ms;
     // The token must be able to go around all nodes three times within its timeout, so that one
     // slow hop does not cause a token loss. A message waits for at most one such rotation.

@@ -26,11 +26,12 @@ struct drill_limits {
     std::uint32_t hop_max_ms = 0;      // maximum latency from node to node over the ring
     std::uint32_t latency_max_ms = 0;  // maximum latency of a message on the ring
     std::uint32_t token_ms = 0;
+    bool has_copies = false;  // which carry the cluster until knet detects the cut
     // Whether the cluster would survive a ring failure during the drill.
     bool leave_room() const noexcept { return silence_ms + return_ms < token_ms; }
 };
-drill_limits limits_of(const corosync::corosync_conf& conf,
-                       const std::vector<unsigned>& ring_links);
+drill_limits limits_of(const corosync::corosync_conf& conf, const std::vector<unsigned>& ring_links,
+                       bool avoids_faulty_network = false);
 
 struct drill_facts {
     corosync::corosync_conf conf;
@@ -46,10 +47,10 @@ struct drill_facts {
 // One finding for each check, named by its subject; a note if the check has passed.
 std::vector<finding> check_drill(const drill_facts& facts);
 
-// Longer than network_judge::flap_window, whose intervals stretch under load.
-inline constexpr std::chrono::seconds drill_spacing{35};
-// How long the cut must wait. With `peers` it drops the probes, so diskhbd would take it for
-// flapping soon after another outage, and avoid the network beyond the end of the drill.
+// So that flow_judge::window never holds three drills.
+inline constexpr std::chrono::seconds drill_spacing{10};
+// How long the cut must wait. Soon after other outages, diskhbd would take it for flapping, and
+// call the network faulty beyond the end of the drill.
 std::chrono::milliseconds wait_before_cut(const control::ring_daemon_status& status);
 
 }  // namespace diskhb::cli

@@ -45,6 +45,7 @@ struct drill_result {
     std::uint64_t expected = 0;  // expected number of deliveries: `delivered` + `lost`
     std::uint64_t delivered = 0;
     std::uint64_t lost = 0;
+    std::optional<std::uint64_t> packets_copied;  // by this node; set by the caller, if it copies
 };
 
 class drill_script {

@@ -140,6 +140,10 @@ std::string result_text(const drill_result& result, const watch::node_names& nam
     auto text = nodes.text(terminal_width() != 0 ? terminal_width() : 80);
     text += fmt::format("  messages delivered: {} of {}, {} lost\n", result.delivered,
                         result.expected, result.lost);
+    if (result.packets_copied) {
+        text += fmt::format("  packets copied until Corosync noticed the cut: {}\n",
+                            *result.packets_copied);
+    }
     if (const auto tcp = connections_text(output_of(result, names).connections); !tcp.empty()) {
         text += "  " + tcp + "\n";
     }
@@ -164,6 +168,7 @@ control::drill_result_output output_of(const drill_result& result, const watch::
     output.expected = result.expected;
     output.delivered = result.delivered;
     output.lost = result.lost;
+    output.packets_copied = result.packets_copied;
     for (const auto& [node_id, report] : result.reports) {
         auto& node = output.nodes.emplace_back(output_of(report));
         node.node = node_id;

@@ -10,7 +10,6 @@
 #include "base/content_of.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/drill/cut_guard.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
 #include "plugin/facts/quorum_survey.hpp"
@@ -256,7 +255,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     input.conf = corosync::read_corosync_conf(config.corosync_conf);
     input.ring_links = config.links();
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
-    input.has_nft = !drill::nft_program().empty();
+    input.avoids_faulty_network = config.avoids_faulty_network();
     input.has_shim = find_qdevice_unit() == qdevice_unit::shim;
     input.is_enabled = is_enabled("diskhbd.service");
     input.is_quorum_enabled = is_enabled("diskhb-quorumd.service");

@@ -106,6 +106,9 @@ control::node_note note_of(const ring_answer& daemon) {
                             ring.interface));
         }
     }
+    if (status.paths) {
+        std::ranges::copy(status.paths->failures, std::back_inserter(note.problems));
+    }
     std::erase(note.problems, "");
     return note;
 }

@@ -35,7 +35,7 @@ class setup_checker {
         for (const auto link : input_.ring_links) {
             check_link(link);
         }
-        found_.add(slow_links(input_.conf, input_.ring_links));
+        found_.add(slow_links(input_.conf, input_.ring_links, input_.avoids_faulty_network));
         check_services();
         found_.turn_to("storage");
         check_volumes();
@@ -318,15 +318,30 @@ class setup_checker {
         }
         const auto& paths = *input_.status->paths;
         for (const auto& problem : paths.problems) {
-            add(severity::advice, "paths: " + problem);
+            if (std::ranges::count(paths.failures, problem) == 0) {
+                add(severity::advice, "paths: " + problem);
+            }
         }
         if (!paths.avoid_faulty_network) {
             add(severity::note,
-                "Corosync stays on a network that loses packets or flaps; to avoid one, see "
-                "avoid_faulty_network in diskhb.toml(5)");
-        } else if (!input_.has_nft) {
-            add(severity::advice,
-                "paths: avoid_faulty_network has no effect without nft; install nftables");
+                "Corosync stalls on a network that loses packets or flaps; on all nodes, set "
+                "avoid_faulty_network = true under [paths] in diskhb.toml, and reload diskhbd");
+        }
+        check_former_timeouts(paths.avoid_faulty_network);
+    }
+
+    // Versions up to 0.2.0 wrote these values, for a quicker switch.
+    void check_former_timeouts(bool has_copies) {
+        for (const unsigned number : corosync::network_links(input_.conf, input_.ring_links)) {
+            const std::uint32_t timeout_ms = input_.conf.links[number].ping_timeout_ms;
+            const std::uint32_t default_ms = input_.conf.totem.token_ms / 2;
+            if ((timeout_ms == 800 || timeout_ms == 1200) && timeout_ms < default_ms) {
+                add(has_copies ? severity::advice : severity::note,
+                    fmt::format("link {} has knet_ping_timeout {} ms, so it never comes back while "
+                                "it is slower than that; with avoid_faulty_network, set it to {} "
+                                "and knet_ping_interval to 200 in corosync.conf",
+                                number, timeout_ms, default_ms));
+            }
         }
     }
 
@@ -344,8 +359,9 @@ cluster_picture picture_of(const setup_check_facts& input) {
 }
 
 std::vector<finding> slow_links(const corosync::corosync_conf& conf,
-                                const std::vector<unsigned>& ring_links) {
-    if (ring_links.empty() || limits_of(conf, ring_links).leave_room()) {
+                                const std::vector<unsigned>& ring_links,
+                                bool avoids_faulty_network) {
+    if (ring_links.empty() || limits_of(conf, ring_links, avoids_faulty_network).leave_room()) {
         return {};
     }
     const auto timers = corosync::needed_timers(conf, {});
@@ -355,11 +371,12 @@ std::vector<finding> slow_links(const corosync::corosync_conf& conf,
             fmt::format("link {} has knet_ping_timeout {} ms and knet_ping_interval {} ms", link,
                         conf.links[link].ping_timeout_ms, conf.links[link].ping_interval_ms));
     }
-    return {{severity::advice, fmt::format("{}: too slow for a drill", fmt::join(links, "; ")),
-             fmt::format(
-                 "set them to {} and {} in corosync.conf{}", timers.network_ping_timeout_ms,
-                 timers.network_ping_interval_ms,
-                 timers.token_ms == 0 ? "" : fmt::format(", and token to {}", timers.token_ms))}};
+    return {
+        {severity::advice, fmt::format("{}: too slow for a drill", fmt::join(links, "; ")),
+         fmt::format("set them to {} and {} in corosync.conf{}{}", timers.network_ping_timeout_ms,
+                     timers.network_ping_interval_ms,
+                     timers.token_ms == 0 ? "" : fmt::format(", and token to {}", timers.token_ms),
+                     avoids_faulty_network ? "" : "; set avoid_faulty_network in diskhb.toml")}};
 }
 
 std::vector<finding> check_setup(const setup_check_facts& input) {

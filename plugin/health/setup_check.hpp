@@ -41,17 +41,18 @@ struct setup_check_facts {
     cluster_picture cluster;             // what Corosync and the other nodes have told
     std::uint64_t poll_idle_us = 10000;  // the receivers' idle polling interval
     bool has_pcs = false;
-    bool has_nft = true;
-    bool has_shim = false;          // our substitute for corosync-qdevice is installed
-    bool is_enabled = true;         // diskhbd is started with Corosync
-    bool is_quorum_enabled = true;  // diskhb-quorumd is started with Corosync
+    bool avoids_faulty_network = false;  // by diskhb.toml
+    bool has_shim = false;               // our substitute for corosync-qdevice is installed
+    bool is_enabled = true;              // diskhbd is started with Corosync
+    bool is_quorum_enabled = true;       // diskhb-quorumd is started with Corosync
 };
 
 cluster_picture picture_of(const setup_check_facts& input);
 
 // The networks whose timers are so slow that every drill is refused.
 std::vector<finding> slow_links(const corosync::corosync_conf& conf,
-                                const std::vector<unsigned>& ring_links);
+                                const std::vector<unsigned>& ring_links,
+                                bool avoids_faulty_network);
 
 // Returns the findings, sorted by severity.
 std::vector<finding> check_setup(const setup_check_facts& input);

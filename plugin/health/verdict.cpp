@@ -62,7 +62,7 @@ std::vector<peer_facts> peers_of(const corosync::link_report& links,
     return peers;
 }
 
-// knet takes seconds to notice that diskhbd has closed a link.
+// knet takes seconds to notice that a ring stands back, and keeps a faulty network.
 corosync::link_report without_closed_links(corosync::link_report links,
                                            const control::ring_daemon_status& status) {
     for (const auto& path : node_paths(status)) {

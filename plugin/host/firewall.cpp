@@ -190,8 +190,10 @@ std::vector<firewall_table> parse_nft(const std::string& ruleset) {
         }
         parser.add_line(firewall_words(line));
     }
+    // diskhbd's tap takes only its own receipts.
     std::erase_if(parser.tables, [](const auto& table) {
-        return !table.name.starts_with("inet ") && !table.name.starts_with("ip");
+        return table.name == "inet diskhb_tap" ||
+               (!table.name.starts_with("inet ") && !table.name.starts_with("ip"));
     });
     return std::move(parser.tables);
 }

@@ -23,6 +23,7 @@ constexpr std::uint8_t protocol_icmpv6 = 58;
 // Bit 7 of the type marks knet's own packets.
 constexpr std::uint8_t knet_header_version = 1;
 constexpr std::uint8_t knet_type_ping = 0x81;
+constexpr std::uint8_t knet_type_pmtud = 0x83;
 constexpr std::uint8_t knet_type_pmtud_reply = 0x84;
 // KNET_HEADER_PING_SIZE and KNET_HEADER_PMTUD_SIZE in the same file.
 constexpr std::size_t knet_ping_bytes = 26;
@@ -30,6 +31,7 @@ constexpr std::size_t knet_pmtud_reply_bytes = 9;
 // With knet's header, a token has less than 80 bytes, and a CPG message more than 200. A token that
 // asks for several retransmits counts as a message.
 constexpr std::size_t token_bytes_max = 111;
+constexpr std::size_t fragment_bytes_least = 400;  // see calc_min_mtu() in libknet/onwire.c
 constexpr std::size_t cipher_block_bytes = 16;
 
 std::uint8_t byte_at(std::span<const std::byte> bytes, std::size_t offset) noexcept {
@@ -92,6 +94,11 @@ bool has_encrypted_size(std::size_t size, std::size_t plain_bytes,
                         const knet_traits& knet) noexcept {
     return size == encrypted_bytes(plain_bytes, knet) ||
            (knet.has_cipher && size == plain_bytes + cipher_block_bytes + knet.hash_bytes);
+}
+
+bool has_keepalive_size(std::size_t size, const knet_traits& knet) noexcept {
+    return has_encrypted_size(size, knet_ping_bytes, knet) ||
+           has_encrypted_size(size, knet_pmtud_reply_bytes, knet);
 }
 
 bool is_icmp(const ip_packet& packet) noexcept {
@@ -202,8 +209,7 @@ datagram_role role_of(std::span<const std::byte> bytes, const knet_traits& knet)
         return bytes.size() == knet.mtu_bytes ? datagram_role::leading : datagram_role::other;
     }
     const std::size_t size = packet->payload.size() - udp_header_bytes;
-    if (knet.encrypted && (has_encrypted_size(size, knet_ping_bytes, knet) ||
-                           has_encrypted_size(size, knet_pmtud_reply_bytes, knet))) {
+    if (knet.encrypted && has_keepalive_size(size, knet)) {
         return datagram_role::keepalive;
     }
     // knet often finds the MTU by bisection from above, so its probes are larger than half of it.
@@ -213,6 +219,23 @@ datagram_role role_of(std::span<const std::byte> bytes, const knet_traits& knet)
     }
     return size <= encrypted_bytes(token_bytes_max, knet) ? datagram_role::filler
                                                           : datagram_role::leading;
+}
+
+knet_kind kind_of(std::span<const std::byte> payload, const knet_traits& knet,
+                  std::uint32_t data_mtu, std::size_t previous_bytes) noexcept {
+    if (!knet.has_cipher) {
+        return !is_knet_control(payload)                ? knet_kind::data
+               : byte_at(payload, 1) == knet_type_pmtud ? knet_kind::mtu_probe
+                                                        : knet_kind::ping;
+    }
+    if (data_mtu != 0 && payload.size() > encrypted_bytes(data_mtu + knet_ping_bytes, knet)) {
+        return knet_kind::mtu_probe;
+    }
+    // The last fragment of a message can have any size, but follows a full one.
+    return has_keepalive_size(payload.size(), knet) &&
+                   previous_bytes < std::max<std::size_t>(data_mtu, fragment_bytes_least)
+               ? knet_kind::ping
+               : knet_kind::data;
 }
 
 outbound_decision decide_outbound(std::span<const std::byte> bytes, const address_table& addresses,

@@ -84,6 +84,13 @@ packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept;
 // probe.
 datagram_role role_of(std::span<const std::byte> bytes, const knet_traits& knet) noexcept;
 
+// What a packet of knet on a network is, by its UDP payload. An encrypted one is known by its size:
+// `data_mtu` is that of the link or 0, and `previous_bytes` the size of a packet right before it.
+// An encrypted MTU probe that fits the link's MTU looks like data.
+enum class knet_kind { data, ping, mtu_probe };
+knet_kind kind_of(std::span<const std::byte> payload, const knet_traits& knet,
+                  std::uint32_t data_mtu, std::size_t previous_bytes) noexcept;
+
 // Why a packet read from the TUN device is not sent.
 enum class outbound_fault {
     none,

@@ -5,6 +5,9 @@
 #include <netinet/ip.h>
 #include <netinet/udp.h>
 
+#include <algorithm>
+#include <cstring>
+
 #include "base/assert.hpp"
 
 namespace diskhb::net {
@@ -16,64 +19,94 @@ void put_word(std::span<std::byte> bytes, std::size_t offset, std::size_t word) 
     bytes[offset + 1] = static_cast<std::byte>(word);
 }
 
-// The words in network byte order, followed by the two addresses.
-std::vector<std::byte> make_header(std::initializer_list<std::size_t> words,
-                                   const ip_address& source, const ip_address& destination) {
-    std::vector<std::byte> bytes(2 * words.size());
+std::uint16_t word_at(std::span<const std::byte> bytes, std::size_t offset) {
+    return static_cast<std::uint16_t>(std::to_integer<unsigned>(bytes[offset]) << 8 |
+                                      std::to_integer<unsigned>(bytes[offset + 1]));
+}
+
+void put_words(std::span<std::byte> bytes, std::initializer_list<std::size_t> words) {
     for (std::size_t index = 0; index < words.size(); ++index) {
         put_word(bytes, 2 * index, words.begin()[index]);
     }
-    for (const auto* address : {&source, &destination}) {
-        const auto used = std::as_bytes(std::span(address->bytes).first(address->size_bytes()));
-        bytes.insert(bytes.end(), used.begin(), used.end());
-    }
-    return bytes;
 }
 
-std::vector<std::byte> make_ip_header(const ip_address& source, const ip_address& destination,
-                                      std::size_t udp_bytes) {
-    if (source.family == ip_family::v6) {
-        return make_header({0x6000, 0, udp_bytes, IPPROTO_UDP << 8 | IPDEFTTL}, source,
-                           destination);
-    }
-    auto header =
-        make_header({0x4500, sizeof(iphdr) + udp_bytes, 0, IP_DF, IPDEFTTL << 8 | IPPROTO_UDP, 0},
-                    source, destination);
-    put_word(header, offsetof(iphdr, check), internet_checksum(header));
-    return header;
+// In both families, the header ends with the two addresses.
+constexpr std::size_t header_bytes_of(ip_family family) {
+    return family == ip_family::v4 ? sizeof(iphdr) : udp_head_bytes_most - sizeof(udphdr);
 }
 
 }  // namespace
 
 std::uint16_t internet_checksum(std::span<const std::byte> bytes) noexcept {
-    std::uint32_t sum = 0;
-    for (std::size_t index = 0; index < bytes.size(); ++index) {
-        sum += std::to_integer<std::uint32_t>(bytes[index]) << (index % 2 == 0 ? 8 : 0);
+    std::uint32_t sum = bytes.size() % 2 == 0 ? 0 : std::to_integer<unsigned>(bytes.back()) << 8;
+    for (std::size_t index = 0; index + 1 < bytes.size(); index += 2) {
+        sum += word_at(bytes, index);
     }
     sum = (sum & 0xffff) + (sum >> 16);
     return static_cast<std::uint16_t>(~(sum + (sum >> 16)));
 }
 
-std::vector<std::byte> make_udp_packet(const ip_address& source, const ip_address& destination,
-                                       std::uint16_t port, std::span<const std::byte> payload) {
-    DISKHB_ASSERT(source.family == destination.family);
-    const auto udp_bytes = sizeof(udphdr) + payload.size();
+std::span<const std::byte> write_udp_packet(std::span<std::byte> buffer, const udp_head& head,
+                                            std::span<const std::byte> payload) noexcept {
+    DISKHB_ASSERT(head.source.family == head.destination.family);
+    const std::size_t udp_at = header_bytes_of(head.source.family);
+    const std::size_t udp_bytes = sizeof(udphdr) + payload.size();
+    if (udp_at + udp_bytes > std::min<std::size_t>(buffer.size(), IP_MAXPACKET)) {
+        return {};
+    }
+    const auto packet = buffer.first(udp_at + udp_bytes);
+    const auto udp = packet.subspan(udp_at);
+    const std::size_t size = head.source.size_bytes();
+    std::memcpy(&packet[udp_at - 2 * size], head.source.bytes.data(), size);
+    std::memcpy(&packet[udp_at - size], head.destination.bytes.data(), size);
+    put_words(udp, {head.source_port, head.destination_port, udp_bytes, 0});
+    std::ranges::copy(payload, udp.begin() + sizeof(udphdr));
     // The order of the words does not matter to the checksum, so this pseudo-header suits both
-    // families.
-    auto summed = make_header({IPPROTO_UDP, udp_bytes}, source, destination);
-    const auto udp_at = summed.size();
-    summed.resize(udp_at + sizeof(udphdr));
-    summed.insert(summed.end(), payload.begin(), payload.end());
-    const auto udp = std::span(summed).subspan(udp_at);
-    put_word(udp, offsetof(udphdr, source), injected_source_port);
-    put_word(udp, offsetof(udphdr, dest), port);
-    put_word(udp, offsetof(udphdr, len), udp_bytes);
+    // families. The real header then overwrites it.
+    const auto summed = packet.subspan(udp_at - 2 * size - 4);
+    put_words(summed, {IPPROTO_UDP, udp_bytes});
     const auto checksum = internet_checksum(summed);
     put_word(udp, offsetof(udphdr, check), checksum == 0 ? 0xffff : checksum);  // 0 means "none"
 
-    auto packet = make_ip_header(source, destination, udp_bytes);
-    packet.insert(packet.end(), udp.begin(), udp.end());
-    DISKHB_ASSERT(packet.size() <= IP_MAXPACKET);
+    const std::size_t hops = head.hop_limit;
+    if (head.source.family == ip_family::v6) {
+        put_words(packet, {0x6000, 0, udp_bytes, IPPROTO_UDP << 8 | hops});
+    } else {
+        put_words(packet, {0x4500, packet.size(), 0, IP_DF, hops << 8 | IPPROTO_UDP, 0});
+        put_word(packet, offsetof(iphdr, check), internet_checksum(packet.first(udp_at)));
+    }
+    return packet;
+}
+
+std::optional<udp_view> parse_udp_start(std::span<const std::byte> bytes) noexcept {
+    const bool is_v4 = !bytes.empty() && bytes[0] == std::byte{0x45};
+    const ip_family family = is_v4 ? ip_family::v4 : ip_family::v6;
+    const std::size_t udp_at = header_bytes_of(family);
+    if (bytes.size() < udp_at + sizeof(udphdr) || bytes[is_v4 ? 9 : 6] != std::byte{IPPROTO_UDP} ||
+        (is_v4 ? (word_at(bytes, 6) & (IP_MF | IP_OFFMASK)) != 0 : word_at(bytes, 0) >> 12 != 6)) {
+        return std::nullopt;
+    }
+    const std::size_t udp_bytes = word_at(bytes, udp_at + offsetof(udphdr, len));
+    if (udp_bytes < sizeof(udphdr) || udp_at + udp_bytes < bytes.size()) {
+        return std::nullopt;
+    }
+    const std::size_t size = is_v4 ? sizeof(in_addr) : sizeof(in6_addr);
+    return udp_view{
+        {address_at(bytes, udp_at - 2 * size, family), address_at(bytes, udp_at - size, family),
+         word_at(bytes, udp_at), word_at(bytes, udp_at + 2),
+         std::to_integer<std::uint8_t>(bytes[is_v4 ? 8 : 7])},
+        static_cast<std::uint8_t>(word_at(bytes, 0) >> (is_v4 ? 0 : 4)),
+        static_cast<std::uint16_t>(udp_bytes - sizeof(udphdr)),
+        bytes.subspan(udp_at + sizeof(udphdr))};
+}
+
+std::vector<std::byte> make_udp_packet(const ip_address& source, const ip_address& destination,
+                                       std::uint16_t port, std::span<const std::byte> payload) {
+    std::vector<std::byte> packet(udp_head_bytes_most + payload.size());
+    packet.resize(
+        write_udp_packet(packet, {source, destination, injected_source_port, port}, payload)
+            .size());
+    DISKHB_ASSERT(!packet.empty());
     return packet;
 }
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Builds IP packets that the kernel accepts from a TUN device. Pure functions; thread-safe.
+// Builds IP packets that the kernel accepts from a TUN device, and reads their headers. Pure
+// functions; thread-safe.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -17,6 +19,28 @@ inline constexpr std::uint16_t injected_source_port = 65535;
 
 // The Internet checksum (RFC 1071), in host byte order. `bytes` has at most 128 KiB.
 std::uint16_t internet_checksum(std::span<const std::byte> bytes) noexcept;
+
+struct udp_head {
+    ip_address source;
+    ip_address destination;  // of the same family
+    std::uint16_t source_port = 0;
+    std::uint16_t destination_port = 0;
+    std::uint8_t hop_limit = 64;
+};
+inline constexpr std::size_t udp_head_bytes_most = 48;
+
+// Returns the part of `buffer` that holds the packet; empty if it does not fit.
+std::span<const std::byte> write_udp_packet(std::span<std::byte> buffer, const udp_head& head,
+                                            std::span<const std::byte> payload) noexcept;
+
+struct udp_view {
+    udp_head head;
+    std::uint8_t traffic_class = 0;
+    std::uint16_t payload_bytes = 0;     // by the header
+    std::span<const std::byte> payload;  // as much of it as is there
+};
+// Reads a packet whose end may be cut off. nullopt unless it is UDP, without options or fragments.
+std::optional<udp_view> parse_udp_start(std::span<const std::byte> bytes) noexcept;
 
 // A UDP datagram from injected_source_port to `port` (RFC 768, RFC 791, RFC 8200). Both addresses
 // must have the same family, and the packet must not exceed 65535 bytes.

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The choice between network and ring: pure, so that the simulator needs nothing else.
 add_library(diskhb_ringd_choice STATIC
-    choice/cluster_map.cpp choice/network_judge.cpp choice/path_policy.cpp choice/path_view.cpp)
+    choice/cluster_map.cpp choice/copy_policy.cpp choice/flow_judge.cpp choice/network_judge.cpp
+    choice/path_policy.cpp choice/path_view.cpp choice/receipt.cpp)
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal)
 
@@ -12,7 +13,7 @@ add_library(diskhb_ringd_tunnel STATIC
 target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 
 # diskhbd. Everything but main() is in a library, so that tests can link it. The library has these
-# layers, each of which uses only the layers before it: choice; config; tunnel and copy; link; path;
+# layers, each of which uses only the layers before it: choice; config; tunnel and copy; link; tap; path;
 # route and peer; the files in this directory.
 add_library(diskhb_ringd STATIC
     config/address_conflict.cpp config/node_list.cpp config/volume_check.cpp
@@ -20,7 +21,8 @@ add_library(diskhb_ringd STATIC
     copy/copy_runner.cpp copy/copy_service.cpp
     link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp
     route/route_message.cpp route/route_service.cpp
-    path/expiring_set.cpp path/link_blocker.cpp path/link_monitor.cpp path/network_watch.cpp
+    tap/netfilter_socket.cpp tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp
+    path/expiring_set.cpp path/flow_watch.cpp path/link_monitor.cpp path/network_watch.cpp
     path/path_report.cpp path/path_service.cpp path/peer_probe.cpp path/probe_socket.cpp
     peer/floating_claims.cpp peer/peer_expiry.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp

@@ -201,7 +201,9 @@ void add_network_timers(line_editor& file, const corosync::corosync_conf& conf,
         if (conf.links[link].configured && std::ranges::count(change.other_rings, link) == 0) {
             add_interface(
                 file, place_in_totem(file), link, has_sections ? conf.links[link].priority : 10,
-                timers.network_ping_interval_ms, timers.network_ping_timeout_ms, timers.pong_count);
+                timers.network_ping_interval_ms,
+                std::max(timers.network_ping_timeout_ms, conf.links[link].ping_timeout_ms),
+                timers.pong_count);
         }
     }
 }

@@ -93,6 +93,7 @@ std::vector<setup_action> network_cleanup(const plan_facts& input,
         // Adding a table first makes the command succeed if there is none.
         actions.push_back({{"nft",
                             "add table inet diskhb_avoid; delete table inet diskhb_avoid; "
+                            "add table inet diskhb_tap; delete table inet diskhb_tap; "
                             "add table inet diskhb_peers; delete table inet diskhb_peers"},
                            true});
     }

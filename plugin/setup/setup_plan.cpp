@@ -21,6 +21,8 @@ namespace {
 // A volume that cannot be measured yet counts as fast.
 constexpr corosync::ring_times unmeasured{5'000, 20'000};
 
+constexpr const char* paths_section = "\n[paths]\navoid_faulty_network = true\n";
+
 std::string new_config(const plan_facts& input, unsigned link) {
     constexpr std::uint16_t usual_port = corosync::default_port - 1;
     auto port = usual_port;
@@ -29,17 +31,13 @@ std::string new_config(const plan_facts& input, unsigned link) {
         --port;
     }
     const auto& wish = input.wish;
-    // Only the administrator knows an MTU that all networks of all nodes carry.
-    const bool avoids = input.conf.totem.knet_mtu_bytes != 0;
-    const bool probes = avoids || !wish.without_peers;
     return fmt::format(
         "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
         "interface = {}\nlink = {}\nvolume = {}\n{}{}{}{}{}",
         toml_string(wish.interface), link, toml_string(wish.volume),
         wish.without_peers ? "" : "peers = true\n",
-        !probes || port == usual_port ? "" : fmt::format("peer_port = {}\n", port),
-        input.is_sealed ? "\n[seal]\nrequired = true\n" : "",
-        avoids ? "\n[paths]\navoid_faulty_network = true\n" : "",
+        port == usual_port ? "" : fmt::format("peer_port = {}\n", port),
+        input.is_sealed ? "\n[seal]\nrequired = true\n" : "", paths_section,
         input.conf.path == corosync_path_default
             ? ""
             : fmt::format("\n[corosync]\nconf = {}\n", toml_string(input.conf.path)));
@@ -94,6 +92,13 @@ class planner {
         return with_quorum_ && input_.cluster.votes && !input_.cluster.votes->has_device;
     }
 
+    // The link may have come from another node already.
+    bool is_first_setup() const {
+        return input_.config.rings.size() <= 1 &&
+               (adds_link() || (input_.interfaces.empty() && !input_.record &&
+                                !input_.active_units.contains("diskhbd")));
+    }
+
     std::string with_link() const {
         const auto& conf = input_.conf;
         const auto times = input_.measured.value_or(unmeasured);
@@ -105,7 +110,7 @@ class planner {
         const auto draft =
             corosync::parse_corosync_conf(edited(input_.conf_text, conf, change), conf.path);
         // A network that keeps timers of its own may need a longer token for the switch.
-        if (!slow_links(draft, config_.links()).empty()) {
+        if (!slow_links(draft, config_.links(), config_.avoids_faulty_network()).empty()) {
             change.timers =
                 corosync::advise_timers(times, static_cast<unsigned>(conf.nodes.size()));
         }
@@ -115,6 +120,9 @@ class planner {
     void plan_files() {
         auto& text = plan_.new_config;
         text = input_.config.text ? *input_.config.text : new_config(input_, plan_.link);
+        if (input_.config.text && !input_.config.root.contains("paths") && is_first_setup()) {
+            text += paths_section;
+        }
         if (with_quorum_ && !input_.config.has_quorum) {
             text += fmt::format(
                 "{}\n[quorum]\nmode = \"{}\"\nvolumes = [{}]\n", text.ends_with('\n') ? "" : "\n",
@@ -355,7 +363,8 @@ class planner {
             floating_addresses(input_.cib, conf_.nodes.size(),
                                input_.programs.contains("pcs") && input_.wish.shell != "crm"),
             std::back_inserter(found));
-        std::ranges::move(slow_links(conf_, config_.links()), std::back_inserter(found));
+        std::ranges::move(slow_links(conf_, config_.links(), config_.avoids_faulty_network()),
+                          std::back_inserter(found));
         std::ranges::transform(found, std::back_inserter(plan_.notes), &finding::line);
         if (adds_link() && config_.rings.size() > 1) {
             plan_.notes.emplace_back(

@@ -22,8 +22,8 @@ std::string choice_text(const control::node_path_status& path) {
     if (path.avoided_links.empty()) {
         return {};
     }
-    return fmt::format("Corosync avoids link {} to {}: {}", fmt::join(path.avoided_links, ", "),
-                       who, path.detail);
+    return fmt::format("the ring makes up for link {} to {}: {}",
+                       fmt::join(path.avoided_links, ", "), who, path.detail);
 }
 
 std::string choices_text(std::span<const control::node_path_status> paths) {

@@ -12,7 +12,7 @@ namespace diskhb::cli {
 // Empty for a diskhbd that does not report paths.
 std::span<const control::node_path_status> node_paths(const control::ring_daemon_status& status);
 
-// For example "Corosync avoids link 0 to n2: the network to 192.0.2.2 loses 12 % of the probes".
+// For example "the ring makes up for link 0 to n2: node 2 finds it faulty".
 // Empty unless the ring stands back or a link is avoided.
 std::string choice_text(const control::node_path_status& path);
 // The first choice_text() that is not empty, and the number of the others, in one line.

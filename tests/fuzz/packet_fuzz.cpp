@@ -358,8 +358,8 @@ void test(input bytes) {
 }
 
 std::vector<buffer> seeds() {
-    const ringd::path_entry entry{
-        2, true, ringd::ring_offer::yes, ringd::stand_back::unsteady, true, 5, true};
+    const ringd::path_entry entry{2, true, ringd::ring_offer::yes, ringd::stand_back::unsteady,
+                                  5, 12};
     std::vector<buffer> all;
     for (const auto count : {std::size_t{0}, std::size_t{2}, ringd::path_view::entries_max}) {
         const ringd::path_view view{true, std::vector(count, entry)};

@@ -176,11 +176,23 @@ void add_node_path(const sampler& out, const control::node_path_status& path) {
     out.gauge("ring_stands_back", "Whether the ring stands back from the node.",
               path.ring_stands_back);
     out.gauge("avoided_links",
-              "Number of faulty network links to the node that Corosync is kept off.",
+              "Number of faulty network links to the node that the ring makes up for.",
               path.avoided_links.size());
     out.total("changes",
               "Number of times the ring stood back or returned, or the avoided links changed.",
               path.changes);
+    out.total("packets_acknowledged", "Corosync's packets that reached the node over a network.",
+              path.packets_acknowledged);
+    out.total("packets_lost", "Corosync's packets to the node that a network has lost.",
+              path.packets_lost);
+    out.total("packets_copied", "Corosync's packets to the node that were copied to a ring.",
+              path.packets_copied);
+    out.gauge("loss_ratio", "Share of Corosync's packets to the node that a faulty network loses.",
+              path.loss_ratio);
+    if (!path.interface.empty()) {
+        out.label("interface_info", "The interface of the faulty network", "interface",
+                  path.interface);
+    }
     if (!path.cause.empty()) {
         out.label("cause_info", "Why the ring stands back or a link is avoided", "cause",
                   path.cause);

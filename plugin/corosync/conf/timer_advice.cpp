@@ -16,8 +16,9 @@ constexpr std::uint32_t knet_tick_ms = 200;
 constexpr std::uint32_t ordinary_stall_ms = 3000;
 // A ping timeout must be at least this multiple of the 99.9th percentile of the one-way time.
 constexpr std::uint64_t ping_share = 50;
-constexpr std::uint32_t network_interval_ms = 400;
-constexpr std::uint32_t network_timeout_ms = 1200;
+// The token leaves this much for the switch to the ring, beside a stall of the volume. A longer
+// switch does not add to the stall, since knet waits for its timeout meanwhile.
+constexpr std::uint32_t switch_ms = 1200;
 constexpr std::uint32_t retransmits = 10;
 constexpr std::uint32_t token_coefficient_ms = 650;  // per node beyond two (totemconfig.c)
 constexpr std::uint32_t join_ms_least = 150;
@@ -180,17 +181,19 @@ class checker {
             advised_.network_ping_interval_ms, advised_.network_ping_timeout_ms);
         // The spare interval does not add to a stall of the volume: a read is then in flight.
         const std::uint64_t least_ms = over_ms + spare_poll_ms(node_count());
+        const std::uint64_t beside_stall_ms =
+            over_ms - detection_ms + std::min<std::uint64_t>(detection_ms, switch_ms);
         if (totem.token_ms < least_ms) {
             unsafe("totem.token", value,
                    fmt::format("the token is lost before the ring can take over from a failed "
                                "network, which takes {} ms",
                                least_ms),
                    fix);
-        } else if (totem.token_ms < over_ms + ordinary_stall_ms) {
+        } else if (totem.token_ms < beside_stall_ms + ordinary_stall_ms) {
             advice("totem.token", value,
                    fmt::format(
                        "on the ring alone, a volume stall of {} ms can break up the membership",
-                       totem.token_ms - over_ms),
+                       totem.token_ms - beside_stall_ms),
                    fix);
         }
     }
@@ -221,8 +224,8 @@ class checker {
             advice("totem.knet_mtu", fmt::format("{} bytes", conf_.totem.knet_mtu_bytes),
                    "also limits the packets on the ring: with larger packets, the ring would carry "
                    "several times as much while the network is down",
-                   "remove the line, unless you use avoid_faulty_network: knet determines the MTU "
-                   "of each link");
+                   "remove the line: knet determines the MTU of each link, and "
+                   "avoid_faulty_network does not need it");
         }
         if (!conf_.totem.encrypted()) {
             advice("totem.crypto_cipher", "none",
@@ -259,20 +262,20 @@ timers advise_timers(const ring_times& times, unsigned nodes) {
         std::max<std::uint64_t>(std::uint64_t{stall_ms} * 4 / 3, least_ring_timeout_ms(times)),
         4 * knet_tick_ms);
     chosen.ring_ping_interval_ms = chosen.ring_ping_timeout_ms / 4;
-    chosen.network_ping_interval_ms = network_interval_ms;
-    chosen.network_ping_timeout_ms = network_timeout_ms;
+    chosen.network_ping_interval_ms = knet_tick_ms;
     chosen.pong_count = 2;
     chosen.token_retransmits_before_loss = retransmits;
     // The token timeout must cover the detection of a link failure, a volume stall during the
     // failover, one rotation of the token and one retransmission, which takes token / (retransmits
     // + 0.2) (totemconfig.c).
-    const std::uint64_t over_ms =
-        network_timeout_ms + knet_tick_ms + stall_ms + rotation_ms(times, nodes);
+    const std::uint64_t over_ms = switch_ms + knet_tick_ms + stall_ms + rotation_ms(times, nodes);
     chosen.token_ms = round_up(over_ms * (10 * retransmits + 2) / (10 * retransmits - 8), 500);
     chosen.join_ms = round_up(std::max<std::uint64_t>(join_ms_least, least_join_ms(times)), 50);
     chosen.survived_stall_ms = stall_ms;
     const std::uint32_t in_force_ms =
         chosen.token_ms + (nodes > 2 ? nodes - 2 : 0) * token_coefficient_ms;
+    // Corosync's own default: a link that is slower than its timeout never comes back.
+    chosen.network_ping_timeout_ms = in_force_ms / chosen.pong_count;
     chosen.node_death_ms = in_force_ms + in_force_ms * 12 / 10;
     return chosen;
 }
@@ -282,10 +285,6 @@ timers needed_timers(const corosync_conf& conf, const ring_times& times) {
     timers chosen = advise_timers(times, nodes);
     std::uint64_t needed_ms = chosen.token_ms;
     if (conf.totem.token_ms < needed_ms) {
-        // A short token needs a quick switch. With these timers, a drill, or a link that diskhbd
-        // has avoided, also returns to the network within 3 s.
-        chosen.network_ping_interval_ms = knet_tick_ms;
-        chosen.network_ping_timeout_ms = 4 * knet_tick_ms;
         const std::uint64_t stall_ms =
             std::max<std::uint64_t>(to_ms_up(4 * times.one_way_us_max), spare_poll_ms(nodes));
         const std::uint64_t over_ms = 5 * knet_tick_ms + stall_ms + rotation_ms(times, nodes);
@@ -294,6 +293,9 @@ timers needed_timers(const corosync_conf& conf, const ring_times& times) {
     }
     const std::uint64_t added_ms = std::uint64_t{nodes - 2} * conf.totem.token_coefficient_ms;
     chosen.token_ms = conf.totem.token_ms >= needed_ms ? 0 : round_up(needed_ms - added_ms, 500);
+    chosen.network_ping_timeout_ms = static_cast<std::uint32_t>(
+        std::max<std::uint64_t>(conf.totem.token_ms, chosen.token_ms + added_ms) /
+        chosen.pong_count);
     return chosen;
 }
 

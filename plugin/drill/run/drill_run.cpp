@@ -12,9 +12,11 @@
 #include "plugin/facts/node_survey.hpp"
 #include "plugin/health/findings.hpp"
 #include "plugin/host/corosync_answer.hpp"
+#include "plugin/host/daemon_status.hpp"
 #include "plugin/host/last_drill.hpp"
 #include "plugin/host/pacemaker_health.hpp"
 #include "plugin/text/json_output.hpp"
+#include "plugin/text/path_text.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/watch/service/cluster_session.hpp"
 
@@ -36,6 +38,21 @@ std::uint64_t random_number() {
     return (std::uint64_t{source()} << 32) | source();
 }
 
+// A diskhbd of version 0.2.0 has the key, but gets no receipts; nor does one from such a node.
+bool makes_copies(const std::optional<control::ring_daemon_status>& daemon) {
+    return daemon && daemon->paths && daemon->paths->avoid_faulty_network &&
+           std::ranges::count(daemon->paths->nodes, 0U,
+                              &control::node_path_status::packets_acknowledged) == 0;
+}
+
+std::uint64_t packets_copied(const control::ring_daemon_status& daemon) {
+    std::uint64_t sum = 0;
+    for (const auto& path : node_paths(daemon)) {
+        sum += path.packets_copied;
+    }
+    return sum;
+}
+
 class drill_run {
   public:
     drill_run(const drill_command& command, drill_record& record)
@@ -47,13 +64,13 @@ class drill_run {
           timer_(session_.loop()) {
         facts_.conf = session_.conf();
         facts_.ring_links = session_.ring_links();
-        facts_.limits = limits_of(facts_.conf, facts_.ring_links);
         facts_.for_all = command.for_all;
     }
 
     int run() {
         print_progress("checking the cluster");
         facts_.setup = check_files();
+        facts_.limits = limits_of(facts_.conf, facts_.ring_links, makes_copies(record_.daemon));
         facts_.pacemaker = ask_pacemaker_health();
         began_ = steady::now();
         step();
@@ -260,6 +277,10 @@ class drill_run {
         plan.messages_per_s = command_.messages_per_s;
         plan.message_bytes = command_.message_bytes;
         plan.for_all = command_.for_all;
+        // With a long token, knet would not notice the cut before it ends.
+        if (command_.seconds == drill_command().seconds) {
+            command_.seconds = std::max(command_.seconds, facts_.limits.detection_ms / 1000 + 4);
+        }
         plan.during = seconds(command_.seconds);
         plan.silence = milliseconds(facts_.limits.silence_ms);
         plan.after = seconds(command_.settle_seconds);
@@ -296,8 +317,21 @@ class drill_run {
         }
     }
 
+    void judge_copies(drill::drill_result& result) const {
+        const auto now = ask_status_if_any<control::ring_daemon_status>(command_.socket).status;
+        const std::uint64_t before = packets_copied(*record_.daemon);
+        result.packets_copied = std::max(now ? packets_copied(*now) : 0, before) - before;
+        if (result.has_passed && result.packets_copied == 0U) {
+            result.has_passed = false;
+            result.failures.emplace_back("no packet was copied to the ring; see diskhb status -v");
+        }
+    }
+
     void report() {
-        const auto result = script_->result();
+        auto result = script_->result();
+        if (facts_.limits.has_copies) {
+            judge_copies(result);
+        }
         auto& output = record_.output.result.emplace(output_of(result, session_.names()));
         output.for_all = command_.for_all;
         output.states = states_;

@@ -15,11 +15,6 @@ const char* name_of(network_fault fault) noexcept {
 
 bool network_verdict::is_lost() const noexcept { return missed >= network_judge::lost_after; }
 
-bool network_verdict::has_fallen_silent() const noexcept {
-    return is_proven && missed >= network_judge::silent_after &&
-           missed < network_judge::silent_until;
-}
-
 std::string fault_text(const network_verdict& verdict) {
     switch (verdict.fault) {
         case network_fault::loss:
@@ -49,14 +44,17 @@ std::uint64_t network_judge::begin_round(const surroundings& now) {
     if (verdict_.is_lost()) {
         follow_silence();
     }
-    if (round_ >= fault_end_) {
+    if (round_ % forget_after == 0 && shortest_.count() != 0) {
+        verdict_.usual_round_trip = std::exchange(shortest_, {});
+    }
+    if (term_.is_over(round_)) {
         verdict_.fault = network_fault::none;
     }
     return round_;
 }
 
 // Silence alone is no fault: knet finds a dead link itself, and a firewall may drop only the
-// probes. Our own block takes a silent link down at first, so knet must confirm the silence's end.
+// probes. So knet must lack the link until the silence ends.
 void network_judge::follow_silence() {
     verdict_.answered = 0;
     if (verdict_.is_proven && now_.is_down_for_knet) {
@@ -108,6 +106,12 @@ void network_judge::take_small(const probe_reply& reply) {
         static_cast<unsigned>(std::min<std::uint64_t>(round_ - reply.round, forget_after));
     count_gap(std::min<std::uint64_t>(lost, lost_after),
               static_cast<unsigned>(std::min<std::uint64_t>(lost, 2)));
+    verdict_.round_trip = reply.round_trip;
+    for (auto* const least : {&shortest_, &verdict_.usual_round_trip}) {
+        if (reply.round_trip.count() > 0 && (least->count() == 0 || reply.round_trip < *least)) {
+            *least = reply.round_trip;
+        }
+    }
     // knet has adapted to a limit that was always there.
     small_only_ = lost == 0 ? std::min(small_only_ + 1, size_after) : 0;
     if (small_only_ == size_after && now_.large_bytes != 0 && now_.large_bytes <= proven_bytes_) {
@@ -145,12 +149,10 @@ void network_judge::count_gap(std::uint64_t lost, unsigned weight) {
 
 void network_judge::accuse(network_fault fault, double figure) {
     if (verdict_.fault == network_fault::none) {
-        const bool is_back = fault_end_ != 0 && round_ < fault_end_ + forget_after;
-        steady_ = is_back ? std::min(2 * steady_, steady_most) : steady_least;
         verdict_.fault = fault;
         verdict_.figure = figure;
     }
-    fault_end_ = round_ + steady_;
+    term_.take_sign(round_);
 }
 
 }  // namespace diskhb::ringd

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Judges the network to one address of another node by the replies to probes
-// (doc/design/path-choice.md, "A faulty network"). A pure state machine; not thread-safe.
+// (doc/design/path-choice.md, "Probes"). A pure state machine; not thread-safe.
 //
 // It counts probes instead of time, and a probe is lost only once a later one was answered. So a
 // node that stalls, at either end, does not look like a faulty network.
@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+
+#include "plugin/ringd/choice/fault_term.hpp"
 
 namespace diskhb::ringd {
 
@@ -27,9 +29,11 @@ struct network_verdict {
     // loss, bytes, milliseconds of delay, or seconds between two outages.
     network_fault fault = network_fault::none;
     double figure = 0;
+    // Of the last small probe, and the shortest of the last 10 to 20 minutes.
+    std::chrono::nanoseconds round_trip{0};
+    std::chrono::nanoseconds usual_round_trip{0};
 
     bool is_lost() const noexcept;
-    bool has_fallen_silent() const noexcept;  // too recently for knet to have noticed
 };
 // The fault and its figure, e.g. "loses 12 % of the probes".
 std::string fault_text(const network_verdict& verdict);
@@ -46,20 +50,13 @@ class network_judge {
     static constexpr std::chrono::milliseconds probe_interval{100};
     // All other times are numbers of probe intervals.
     static constexpr unsigned lost_after = 7;
-    // The last probe is still on its way, so a silence begins with two that got no reply. It is
-    // left to knet when that has had time to notice it: a firewall may drop only the probes.
-    static constexpr unsigned silent_after = 3;
-    static constexpr unsigned silent_until = 15;
     static constexpr unsigned loss_window = 200;
     // A gap in the replies counts as one or two losses, so that two short outages are no fault.
     static constexpr unsigned losses_most = 7;
     static constexpr unsigned size_after = 8;
     static constexpr unsigned delay_after = 10;
     static constexpr unsigned flap_window = 300;
-    // A fault lasts this long after its last sign, twice as long each time that it soon returns.
-    static constexpr unsigned steady_least = 300;
-    static constexpr unsigned steady_most = 32 * steady_least;
-    static constexpr unsigned forget_after = 6000;
+    static constexpr unsigned forget_after = fault_term::forget_after;
 
     struct surroundings {
         bool is_down_for_knet = false;
@@ -100,8 +97,8 @@ class network_judge {
     std::uint64_t timed_in_ = 0;
     std::uint64_t confirmed_until_ = 0;  // a silence that ends by this round was an outage
     std::uint64_t outage_end_ = 0;
-    unsigned steady_ = steady_least;
-    std::uint64_t fault_end_ = 0;
+    fault_term term_;
+    std::chrono::nanoseconds shortest_{0};  // round trip since the last multiple of forget_after
 };
 
 }  // namespace diskhb::ringd

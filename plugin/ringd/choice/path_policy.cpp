@@ -28,7 +28,7 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     std::erase_if(states_, is_removed);
     std::erase_if(decision_.peers, is_removed);
 
-    path_view view{input.votes.has_device_vote, {}};
+    path_view view{input.votes.has_device_vote, {}, input.has_tap};
     std::map<std::uint32_t, const path_view*> views{{rules.node_id, &view}};
     for (const peer_sight& peer : input.peers) {
         peer_state& state = states_.try_emplace(peer.node_id, now).first->second;
@@ -59,20 +59,13 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
 void path_policy::follow_ring(const moment& at, const peer_sight& peer, peer_state& state) {
     const time token = at.rules.token;
     state.is_present = peer.silent_for && *peer.silent_for < patience(token);
-    // A link that we avoid is down for knet, but it is there.
-    const link_set hidden = at.now < state.avoided_at + token ? state.last_avoided : link_set{0};
-    state.has_network = (peer.up | (hidden & peer.answering)) != 0;
-    const bool has_stumbled = !peer.silent_for || *peer.silent_for >= stumble;
-    if (!std::exchange(state.has_stumbled, has_stumbled) && has_stumbled && hidden != 0) {
-        state.rest = std::min<time>(2 * state.rest, rest_most);
-    }
-    if (has_stumbled) {
+    state.has_network = peer.up != 0;
+    if (!peer.silent_for || *peer.silent_for >= stumble) {
         state.steady_since = at.now;
     }
     follow_stalls(at, peer, state);
     if (at.now - state.steady_since >= forget_after) {
         state.steady_needed = {};
-        state.rest = rest_least;
     }
 }
 
@@ -91,6 +84,7 @@ void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_s
                                            std::min<time>(4 * state.steady_needed, steady_most));
         }
         state.stall = silent + state.earlier;
+        state.stalled_incarnation = peer.incarnation;
         state.to_add = -state.earlier;
         state.steady_since = at.now;
         state.is_distrusted = true;
@@ -99,10 +93,11 @@ void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_s
     }
 
     // A node without a view has no Corosync, and begins anew. But a diskhbd that has only been
-    // restarted has none for a moment either.
+    // restarted has none for a moment either, nor has a node whose sealed volume has just stalled.
     state.without_view = peer.view ? time{0} : state.without_view + at.passed;
-    const bool is_new =
-        !peer.view && (state.without_view >= stumble || state.stall >= dead_after(token));
+    const bool has_rebooted =
+        state.stall >= dead_after(token) && peer.incarnation != state.stalled_incarnation;
+    const bool is_new = !peer.view && (state.without_view >= stumble || has_rebooted);
     if (!has_no_network || is_new || at.now - state.steady_since >= state.steady_needed) {
         state.is_distrusted = false;
     }
@@ -195,27 +190,16 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
 }
 
 void path_policy::choose_network(const moment& at, const peer_sight& peer, path_entry& entry) {
-    peer_state& state = states_.at(peer.node_id);
     peer_choice& choice = decision_.peers[peer.node_id];
-    entry.faulty = peer.faulty & at.rules.avoidable;
-    entry.may_avoid = at.rules.avoidable != 0 && at.input.has_corosync && at.input.can_avoid &&
-                      peer.is_ring_sound && is_beating(peer) &&
-                      at.now - state.steady_since >= state.rest &&
-                      choice.stands_back == stand_back::no && !state.is_excluded;
+    entry.faulty = peer.faulty;
+    entry.loss_percent = peer.loss_percent;
     const path_entry* const back = entry_of(peer, at.rules.node_id);
-    const link_set faulty =
-        back == nullptr ? 0 : (entry.faulty | back->faulty) & at.rules.avoidable;
-    const bool may_both_avoid = entry.may_avoid && back != nullptr && back->may_avoid;
-    choice.avoided = may_both_avoid ? faulty : 0;
-    // Both ends must hear nothing: to one of them, a stalled process looks the same.
-    const link_set silent = peer.silent & at.rules.avoidable;
-    entry.has_fallen_silent = silent != 0;
-    choice.cut = may_both_avoid && back->has_fallen_silent ? silent : 0;
-    // The other node may begin before we do.
-    if (entry.may_avoid && (faulty | choice.cut) != 0) {
-        state.avoided_at = at.now;
-        state.last_avoided = faulty | choice.cut;
-    }
+    // All packets to a node that sends no receipts would be copied for ever.
+    const bool have_receipts = at.input.has_tap && back != nullptr && peer.view->acknowledges;
+    choice.may_copy = have_receipts && is_beating(peer) && choice.stands_back == stand_back::no;
+    const bool is_carried = choice.may_copy && peer.is_ring_sound;
+    choice.avoided = is_carried ? static_cast<link_set>(entry.faulty | back->faulty) : link_set{0};
+    choice.their_loss_percent = is_carried ? back->loss_percent : std::uint8_t{0};
 }
 
 }  // namespace diskhb::ringd

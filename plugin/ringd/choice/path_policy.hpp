@@ -19,17 +19,17 @@ struct peer_sight {
     // Since its last beat on any ring; unset if there was none since our start.
     std::optional<std::chrono::nanoseconds> silent_for;
     std::optional<path_view> view;  // from that beat
-    bool is_ring_sound = false;     // knet's link over the ring is up, and the ring is quick
-    // Of the network links: up for knet; answering probes; judged faulty; just fallen silent.
+    std::uint64_t incarnation = 0;  // likewise
+    bool is_ring_sound = false;  // a ring works in both directions, and knet's link over it is up
+    // Of the network links: up for knet; judged faulty, and the share that the worst loses.
     link_set up = 0;
-    link_set answering = 0;
     link_set faulty = 0;
-    link_set silent = 0;
+    std::uint8_t loss_percent = 0;
 };
 
 struct path_input {
     bool has_corosync = false;  // otherwise `votes` and peer_sight::up say nothing
-    bool can_avoid = true;      // the kernel accepts what that needs
+    bool has_tap = false;       // this node sees knet's packets, and acknowledges them
     vote_count votes;
     std::vector<peer_sight> peers;
 };
@@ -43,9 +43,9 @@ struct peer_choice {
     // For `unsteady`: the last stall, and for how long the ring must be steady.
     std::chrono::nanoseconds stall{0};
     std::chrono::nanoseconds steady_needed{0};
-    link_set avoided = 0;
-    link_set cut =
-        0;  // seem dead: blocked for a moment, so that knet need not wait for its timeout
+    bool may_copy = false;
+    link_set avoided = 0;  // are faulty, and copies make up for that
+    std::uint8_t their_loss_percent = 0;
 };
 
 struct path_decision {
@@ -60,18 +60,15 @@ class path_policy {
     static constexpr std::chrono::milliseconds step_interval{100};
     // Views of one event arrive one after the other.
     static constexpr std::chrono::milliseconds views_agree{300};
-    // A ring that is silent for this long falters: no network is avoided meanwhile.
+    // A ring that is silent for this long falters: it takes no copies meanwhile.
     static constexpr std::chrono::milliseconds falter{500};
-    // After this long it has stumbled: it is not steady, and knet may be back on the network.
+    // After this long it has stumbled: it is not steady.
     static constexpr std::chrono::milliseconds stumble{1500};
     // The steady time after a stall, in tokens. It grows fourfold with each further one.
     static constexpr int steady_tokens = 3;
     static constexpr std::chrono::minutes steady_most{15};
     // Stalls add up, each less `falter`. The sum shrinks by this part of the time between them.
     static constexpr int forgiven_part = 10;
-    // How long a ring must be steady to replace a network; doubled if it stumbles as such.
-    static constexpr std::chrono::seconds rest_least{2};
-    static constexpr std::chrono::seconds rest_most{64};
     static constexpr std::chrono::minutes forget_after{30};
     // A node that has rebooted gets its network within this time after its Corosync has started.
     static constexpr std::chrono::seconds arrival{3};
@@ -91,7 +88,6 @@ class path_policy {
         time steady_since;
         bool is_present = false;
         bool has_network = false;
-        bool has_stumbled = false;
         bool is_stalled = false;
         bool is_distrusted = false;
         time stall{0};
@@ -99,9 +95,7 @@ class path_policy {
         time to_add{0};   // when the present one ends
         time without_view{0};
         time steady_needed{0};
-        time rest = rest_least;
-        time avoided_at{0};
-        link_set last_avoided = 0;
+        std::uint64_t stalled_incarnation = 0;
         bool is_excluded = false;
         time excluded_changed_at{0};
         stand_back own = stand_back::no;

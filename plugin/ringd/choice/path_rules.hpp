@@ -15,7 +15,6 @@ struct path_rules {
     std::uint32_t node_id = 0;
     std::chrono::milliseconds token{0};
     std::map<std::uint32_t, unsigned> votes;  // of all nodes
-    link_set avoidable = 0;
     std::optional<std::chrono::seconds> on_ring_most;
 };
 

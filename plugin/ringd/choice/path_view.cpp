@@ -17,8 +17,9 @@ constexpr std::size_t header_bytes = 4;
 constexpr std::size_t entry_bytes = 4;
 constexpr unsigned ring_shift = 1;
 constexpr unsigned stand_back_shift = 3;
-constexpr unsigned may_avoid_shift = 5;
-constexpr unsigned silent_shift = 6;
+// Bits 5 and 6 of an entry must stay 0: they would let version 0.2.0 block a link.
+constexpr unsigned device_vote_flag = 1;
+constexpr unsigned acknowledges_flag = 2;
 
 }  // namespace
 
@@ -38,19 +39,22 @@ node_note encode(const path_view& view) {
     }
     std::array<std::byte, node_note::bytes_max> bytes{};
     store(bytes, 0, view_magic);
-    store<std::uint8_t>(bytes, flags_at, view.has_device_vote ? 1 : 0);
+    store(bytes, flags_at,
+          static_cast<std::uint8_t>((view.has_device_vote ? device_vote_flag : 0) |
+                                    (view.acknowledges ? acknowledges_flag : 0)));
     store(bytes, count_at, static_cast<std::uint8_t>(view.entries.size()));
     std::size_t at = header_bytes;
     for (const path_entry& each : view.entries) {
         const unsigned flags = (each.has_network ? 1U : 0U) |
                                static_cast<unsigned>(each.ring) << ring_shift |
-                               static_cast<unsigned>(each.stands_back) << stand_back_shift |
-                               (each.may_avoid ? 1U : 0U) << may_avoid_shift |
-                               (each.has_fallen_silent ? 1U : 0U) << silent_shift;
+                               static_cast<unsigned>(each.stands_back) << stand_back_shift;
         store(bytes, at, static_cast<std::uint16_t>(each.node_id));
         store(bytes, at + 2, static_cast<std::uint8_t>(flags));
         store(bytes, at + 3, each.faulty);
         at += entry_bytes;
+    }
+    for (std::size_t index = 0; index < view.entries.size() && at < bytes.size(); ++index) {
+        store(bytes, at++, view.entries[index].loss_percent);
     }
     return node_note(std::span(bytes).first(at));
 }
@@ -63,18 +67,20 @@ std::optional<path_view> parse_path_view(std::span<const std::byte> bytes) {
     if (bytes.size() < end) {
         return std::nullopt;
     }
-    path_view view{(load<std::uint8_t>(bytes, flags_at) & 1U) != 0, {}};
+    const unsigned own_flags = load<std::uint8_t>(bytes, flags_at);
+    path_view view{(own_flags & device_vote_flag) != 0, {}, (own_flags & acknowledges_flag) != 0};
     for (std::size_t at = header_bytes; at < end; at += entry_bytes) {
         const unsigned flags = load<std::uint8_t>(bytes, at + 2);
         const unsigned ring = flags >> ring_shift & 3U;
         if (ring > static_cast<unsigned>(ring_offer::no)) {
             return std::nullopt;
         }
+        const std::size_t loss_at = end + view.entries.size();
         view.entries.push_back(
             {load<std::uint16_t>(bytes, at), (flags & 1U) != 0, static_cast<ring_offer>(ring),
              static_cast<stand_back>(flags >> stand_back_shift & 3U),
-             (flags >> may_avoid_shift & 1U) != 0, load<std::uint8_t>(bytes, at + 3),
-             (flags >> silent_shift & 1U) != 0});
+             load<std::uint8_t>(bytes, at + 3),
+             loss_at < bytes.size() ? load<std::uint8_t>(bytes, loss_at) : std::uint8_t{0}});
     }
     return view;
 }

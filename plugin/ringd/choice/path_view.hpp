@@ -27,9 +27,8 @@ struct path_entry {
     bool has_network = false;
     ring_offer ring = ring_offer::unknown;
     stand_back stands_back = stand_back::no;  // by the writer's own decision
-    bool may_avoid = false;                   // the ring could replace a faulty network
     link_set faulty = 0;
-    bool has_fallen_silent = false;  // one of the network links
+    std::uint8_t loss_percent = 0;  // of the worst faulty link; 0 if the note has no room for it
     bool operator==(const path_entry&) const = default;
 };
 
@@ -38,6 +37,7 @@ struct path_view {
 
     bool has_device_vote = false;
     std::vector<path_entry> entries;
+    bool acknowledges = false;  // the writer sends receipts for knet's packets
 
     const path_entry* find(std::uint32_t node_id) const noexcept;
     bool operator==(const path_view&) const = default;

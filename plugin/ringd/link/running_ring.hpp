@@ -70,14 +70,9 @@ class running_ring {
     void inject(std::span<const std::byte> packet) const noexcept { routed_->inject(packet); }
     peer_table& peers() noexcept { return peers_; }
 
-    // For path_service, on its thread. See node_options::note, and tunnel::stand_back_from().
+    // For path_service, on its threads. See node_options::note.
     void set_note(const node_note& note) noexcept;
-    void stand_back_from(std::uint32_t node_id, bool is_so) noexcept {
-        tunnel_.stand_back_from(node_id, is_so);
-    }
-    std::uint64_t packets_read() const noexcept {
-        return tunnel_.statistics()[static_cast<std::size_t>(tunnel_counter::packets_read)];
-    }
+    tunnel& packets() noexcept { return tunnel_; }
 
   private:
     // Shared with the engine, whose thread may outlive this object if it hangs in I/O.

@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "plugin/config/peer_config.hpp"
-#include "plugin/ringd/choice/network_judge.hpp"
+#include "plugin/ringd/choice/flow_judge.hpp"
 #include "plugin/ringd/path/probe_socket.hpp"
 
 namespace diskhb::ringd {
@@ -18,8 +18,11 @@ struct network_finding {
     network_verdict verdict;
     bool is_unroutable = false;  // the kernel had no route for the last probe
     std::string error;           // why the socket cannot be opened; usually empty
-    // Set by path_service: Corosync is kept off this network, or would be if it used it.
+    // Set by path_service: the network is faulty, and the ring can replace it.
     bool is_avoided = false;
+    // Set by flow_watch: how Corosync's packets fare, and by which interface they leave.
+    flow_verdict flow{};
+    std::string interface {};
 };
 using network_findings = std::map<net::ip_address, network_finding>;  // by the peer's address
 

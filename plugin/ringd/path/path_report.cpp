@@ -12,9 +12,9 @@ namespace diskhb::ringd {
 // - ring_stands_back (warning): the ring carries nothing of Corosync to a node that has no network;
 //   the text says why
 // - ring_is_back (info): the ring no longer stands back from that node
-// - network_avoided (warning): a network link to another node is faulty, and Corosync is kept off
-//   it; the text names the fault
-// - network_is_back (info): Corosync may use that link again
+// - network_avoided (warning): a network link to another node is faulty, and Corosync's packets
+//   are copied to the ring; the text names the fault
+// - network_is_back (info): that link is sound again, or the ring no longer makes up for it
 
 namespace {
 
@@ -39,20 +39,39 @@ std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
                              choice.gap.first, choice.gap.second);
 }
 
-// Sets the cause and the detail by the first link for which this node has a figure.
-void explain_avoidance(const network_findings& findings, control::node_path_status& status) {
-    status.cause = "reported";
-    status.detail = fmt::format("node {} finds it faulty", status.node);
+// Adds the counts; returns the worst network to the node that is faulty, if any.
+const network_finding* add_flows(const network_findings& findings,
+                                 control::node_path_status& status) {
+    const network_finding* worst = nullptr;
     for (const auto& [address, found] : findings) {
-        if (found.path.node_id == status.node && found.path.link &&
-            std::ranges::count(status.avoided_links, *found.path.link) != 0 &&
-            found.verdict.fault != network_fault::none) {
-            status.cause = name_of(found.verdict.fault);
-            status.detail = fmt::format("the network to {} {}", net::to_string(address),
-                                        fault_text(found.verdict));
-            return;
+        if (found.path.node_id != status.node) {
+            continue;
+        }
+        status.packets_acknowledged += found.flow.total.arrived;
+        status.packets_lost += found.flow.total.lost;
+        status.packets_copied += found.flow.total.copied;
+        if (found.flow.fault != network_fault::none && found.flow.loss_share >= status.loss_ratio) {
+            worst = &found;
+            status.interface = found.interface;
+            status.loss_ratio = found.flow.loss_share;
         }
     }
+    return worst;
+}
+
+void explain_avoidance(const network_finding* worst, const peer_choice& choice,
+                       control::node_path_status& status) {
+    if (worst != nullptr) {
+        status.cause = name_of(worst->flow.fault);
+        status.detail = fmt::format("the network from {} to {} {}", worst->interface,
+                                    net::to_string(worst->path.address), fault_text(worst->flow));
+        return;
+    }
+    status.cause = "reported";
+    status.detail = choice.their_loss_percent == 0
+                        ? fmt::format("node {} finds it faulty", status.node)
+                        : fmt::format("the network loses {} % of Corosync's packets from node {}",
+                                      choice.their_loss_percent, status.node);
 }
 
 std::vector<unsigned> without(std::vector<unsigned> links, const std::vector<unsigned>& others) {
@@ -85,11 +104,12 @@ std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choi
             now.avoided_links.push_back(link);
         }
     }
+    const network_finding* const worst = add_flows(findings, now);
     if (now.ring_stands_back) {
         now.cause = name_of(choice.stands_back);
         now.detail = stand_back_text(node_id, choice);
     } else if (choice.avoided != 0) {
-        explain_avoidance(findings, now);
+        explain_avoidance(worst, choice, now);
     }
 
     control::node_path_status& before = nodes_[node_id];
@@ -98,15 +118,15 @@ std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choi
     };
     std::vector<path_event> events;
     if (const auto freed = without(before.avoided_links, now.avoided_links); !freed.empty()) {
-        events.push_back(
-            {false,
-             fmt::format("Corosync may use link {} to {} again", fmt::join(freed, ", "), who()),
-             daemon::message_id::network_is_back});
+        events.push_back({false,
+                          fmt::format("the ring no longer makes up for link {} to {}",
+                                      fmt::join(freed, ", "), who()),
+                          daemon::message_id::network_is_back});
     }
     if (const auto added = without(now.avoided_links, before.avoided_links); !added.empty()) {
         events.push_back({true,
-                          fmt::format("Corosync avoids link {} to {}: {}", fmt::join(added, ", "),
-                                      who(), now.detail),
+                          fmt::format("the ring makes up for link {} to {}: {}",
+                                      fmt::join(added, ", "), who(), now.detail),
                           daemon::message_id::network_avoided});
     }
     if (now.ring_stands_back && !before.ring_stands_back) {

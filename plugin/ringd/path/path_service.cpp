@@ -24,12 +24,7 @@ static_assert(path_policy::step_interval == network_judge::probe_interval);
 // Corosync is asked every so many steps. It logs each connection that it refuses.
 constexpr unsigned steps_per_query = 4;
 constexpr unsigned steps_per_refused_query = 600;
-// A blocked link that knet still uses is rejected for a ping interval, then left alone for two.
-constexpr unsigned reject_steps = 4;
-constexpr unsigned reject_period = 12;
-// Longer than knet takes to notice a dead link.
-constexpr unsigned unanswered_steps = 200;
-// A ring that takes longer to be read, such as one over copies, replaces no network that works.
+// A ring that takes longer to be read, such as one between sites, is the last choice for copies.
 constexpr auto ring_lag_most = 150ms;
 // A network is slow if a round trip takes this much longer than eight writes and reads of the ring.
 constexpr auto delay_least = 50ms;
@@ -63,13 +58,14 @@ path_config with_nodes(path_config config, const std::vector<corosync::listed_no
     return config;
 }
 
+// knet adapts to a network that drops large packets, but other traffic does not.
 bool is_avoided(const network_finding& found, const path_decision& decision) {
-    const std::uint32_t node_id = found.path.node_id;
-    const path_entry* const entry = decision.view ? decision.view->find(node_id) : nullptr;
-    if (entry == nullptr || !entry->may_avoid) {
+    const auto choice = decision.peers.find(found.path.node_id);
+    if (choice == decision.peers.end() || !choice->second.may_copy) {
         return false;
     }
-    return found.path.link ? (decision.peers.at(node_id).avoided & bit_of(*found.path.link)) != 0
+    return found.path.link ? (choice->second.avoided & bit_of(*found.path.link)) != 0 ||
+                                 found.verdict.fault == network_fault::size
                            : found.verdict.fault != network_fault::none;
 }
 
@@ -77,7 +73,7 @@ bool is_avoided(const network_finding& found, const path_decision& decision) {
 
 path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rings,
                            spdlog::logger& log, network_watch::firewall_listener on_firewall_test)
-    : log_(log), watch_(loop_, std::move(on_firewall_test)) {
+    : log_(log), watch_(loop_, std::move(on_firewall_test)), flows_(rings) {
     for (const auto& ring : rings) {
         rings_.push_back({ring.get(), ring->config().link});
         ring_links_ |= bit_of(ring->config().link);
@@ -105,7 +101,7 @@ void path_service::stop() {
     if (thread_.joinable()) {
         thread_.join();
     }
-    blocker_.block({});
+    flows_.stop();
 }
 
 control::paths_status path_service::report() const {
@@ -125,8 +121,14 @@ void path_service::step() {
     read_rings(now);
     watch_.probe([&](const peer_path& path) { return surroundings_of(path, answer); });
     auto findings = watch_.findings();
+    flows_.step(
+        config_, watch_.port(),
+        [&](const peer_path& path, unsigned link) {
+            return facts_of(path.node_id, link, answer, now);
+        },
+        findings);
 
-    path_input input{has_corosync(answer), blocker_.error().empty(), answer.votes, {}};
+    path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}};
     std::vector<std::uint32_t> others;
     for (const auto& [node_id, votes] : config_.rules.votes) {
         if (node_id != config_.rules.node_id) {
@@ -134,12 +136,12 @@ void path_service::step() {
             input.peers.push_back(sight_of(node_id, answer, findings, now));
         }
     }
-    const path_decision& decision = policy_.step(config_.rules, input, now);
-    apply(decision, answer, findings);
+    decision_ = policy_.step(config_.rules, input, now);
+    apply(decision_);
     for (auto& [address, found] : findings) {
-        found.is_avoided = is_avoided(found, decision);
+        found.is_avoided = is_avoided(found, decision_);
     }
-    tell(decision, answer, std::move(findings));
+    tell(input, answer, std::move(findings));
     if (steps_++ % (answer.is_refused ? steps_per_refused_query : steps_per_query) == 0) {
         corosync_.ask(std::move(others));
     }
@@ -148,7 +150,7 @@ void path_service::step() {
 void path_service::read_rings(nanoseconds now) {
     for (ring_state& each : rings_) {
         each.engine = each.ring->engine().statistics();
-        const std::uint64_t packets = each.ring->packets_read();
+        const std::uint64_t packets = each.ring->packets().count_of(tunnel_counter::packets_read);
         if (std::exchange(each.packets, packets) != packets) {
             each.used_at = now;
         }
@@ -161,31 +163,69 @@ peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::ans
     sight.node_id = node_id;
     const link_set up = links_up(answer, node_id);
     sight.up = up & static_cast<link_set>(~ring_links_);
-    // knet may choose any ring whose link is up, so each of them must be sound.
-    sight.is_ring_sound = (up & ring_links_) != 0;
+    const ring_state* const ring = ring_for_copies(node_id, up, now);
+    sight.is_ring_sound = ring != nullptr && (up & bit_of(ring->link)) != 0;
     for (const ring_state& each : rings_) {
         const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
         const bool was_heard =
             peer != each.engine.peers.end() && peer->state != peer_state::unknown;
         if (was_heard && peer->heard_ago < sight.silent_for.value_or(nanoseconds::max())) {
             sight.silent_for = peer->heard_ago;
+            sight.incarnation = peer->incarnation;
             sight.view = parse_path_view(peer->note.bytes());
         }
-        // knet's pings stop at once if the interface is taken down; its link stays up for a while.
-        const bool is_sound = was_heard && peer->heard_ago < path_policy::falter &&
-                              peer->hears_us && peer->lag_p50 <= ring_lag_most &&
-                              now - each.used_at < config_.links[each.link].ping_gap;
-        sight.is_ring_sound = sight.is_ring_sound && (is_sound || (up & bit_of(each.link)) == 0);
     }
     for (const auto& [address, found] : findings) {
-        if (found.path.node_id == node_id && found.path.link) {
-            const link_set bit = bit_of(*found.path.link);
-            sight.answering |= found.verdict.is_lost() ? link_set{0} : bit;
-            sight.silent |= found.verdict.has_fallen_silent() ? bit : link_set{0};
-            sight.faulty |= found.verdict.fault == network_fault::none ? link_set{0} : bit;
+        if (found.path.node_id == node_id && found.path.link &&
+            found.flow.fault != network_fault::none) {
+            sight.faulty |= bit_of(*found.path.link);
+            sight.loss_percent =
+                std::max(sight.loss_percent, static_cast<std::uint8_t>(found.flow.loss_percent()));
         }
     }
     return sight;
+}
+
+// knet takes data from a link that is still down, as it is for seconds after a node's start.
+const path_service::ring_state* path_service::ring_for_copies(std::uint32_t node_id, link_set up,
+                                                              nanoseconds now) const {
+    const ring_state* best = nullptr;
+    std::pair<bool, bool> best_rank;
+    for (const ring_state& each : rings_) {
+        const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
+        // knet's pings stop at once if the interface is taken down; its link stays up for a while.
+        if (peer == each.engine.peers.end() || !peer->hears_us ||
+            peer->heard_ago >= path_policy::falter ||
+            now - each.used_at >= config_.links[each.link].ping_gap) {
+            continue;
+        }
+        const std::pair rank((up & bit_of(each.link)) != 0, peer->lag_p50 <= ring_lag_most);
+        if (best == nullptr || rank > best_rank) {
+            best = &each;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+flow_facts path_service::facts_of(std::uint32_t node_id, unsigned link,
+                                  const link_monitor::answer& answer, nanoseconds now) const {
+    flow_facts facts;
+    const auto& others = answer.links.others;
+    if (const auto node = std::ranges::find(others, node_id, &corosync::node_links::node_id);
+        node != others.end()) {
+        facts.is_up = node->links[link].connected;
+        facts.data_mtu = node->links[link].data_mtu;
+    }
+    const auto choice = decision_.peers.find(node_id);
+    const ring_state* const ring = ring_for_copies(node_id, links_up(answer, node_id), now);
+    if (ring != nullptr && choice != decision_.peers.end() && choice->second.may_copy) {
+        facts.ring = ring->ring;
+        facts.batch_interval =
+            copy_budget::interval_for(ring->ring->config().engine.max_iops, config_.names.size(),
+                                      ring->engine.write_latency_p50);
+    }
+    return facts;
 }
 
 network_judge::surroundings path_service::surroundings_of(
@@ -200,36 +240,20 @@ network_judge::surroundings path_service::surroundings_of(
     return {is_down, 0, delay_least + 8 * ring_time};
 }
 
-void path_service::apply(const path_decision& decision, const link_monitor::answer& answer,
-                         const network_findings& findings) {
-    std::vector<blocked_link> blocked;
-    auto steps_before = std::exchange(blocked_steps_, {});
-    for (const auto& [address, found] : findings) {
-        const auto choice = decision.peers.find(found.path.node_id);
-        const unsigned link = found.path.link.value_or(0);
-        if (found.path.link && choice != decision.peers.end() &&
-            ((choice->second.avoided | choice->second.cut) & bit_of(link)) != 0) {
-            const unsigned steps = steps_before[address];
-            blocked_steps_[address] = steps + 1;
-            const bool is_up = (links_up(answer, found.path.node_id) & bit_of(link)) != 0;
-            blocked.push_back(
-                {address, config_.links[link].port, is_up && steps % reject_period < reject_steps});
-        }
-    }
-    blocker_.block(std::move(blocked));
+void path_service::apply(const path_decision& decision) {
     const node_note note = decision.view ? encode(*decision.view) : node_note();
     for (const ring_state& each : rings_) {
         each.ring->set_note(note);
         for (const auto& [node_id, choice] : decision.peers) {
-            each.ring->stand_back_from(node_id, choice.stands_back != stand_back::no);
+            each.ring->packets().stand_back_from(node_id, choice.stands_back != stand_back::no);
         }
     }
 }
 
-void path_service::tell(const path_decision& decision, const link_monitor::answer& answer,
+void path_service::tell(const path_input& input, const link_monitor::answer& answer,
                         network_findings findings) {
-    words_.keep_only(decision);
-    for (const auto& [node_id, choice] : decision.peers) {
+    words_.keep_only(decision_);
+    for (const auto& [node_id, choice] : decision_.peers) {
         const link_set up = links_up(answer, node_id);
         const path_facts facts{config_.names.at(node_id), has_corosync(answer),
                                (up & ring_links_) != 0, static_cast<link_set>(up & ~ring_links_)};
@@ -239,7 +263,7 @@ void path_service::tell(const path_decision& decision, const link_monitor::answe
         }
     }
     control::paths_status status{config_.avoids_faulty_network, words_.status(),
-                                 problems(answer, findings)};
+                                 problems(input, answer, findings), flows_.obstacles()};
     // Only this thread changes status_.
     for (const std::string& problem : status.problems) {
         if (std::ranges::count(status_.problems, problem) == 0) {
@@ -251,7 +275,8 @@ void path_service::tell(const path_decision& decision, const link_monitor::answe
     findings_ = std::move(findings);
 }
 
-std::vector<std::string> path_service::problems(const link_monitor::answer& answer,
+std::vector<std::string> path_service::problems(const path_input& input,
+                                                const link_monitor::answer& answer,
                                                 const network_findings& findings) const {
     auto all = config_.problems;
     const auto add = [&all](const std::string& text) {
@@ -264,16 +289,16 @@ std::vector<std::string> path_service::problems(const link_monitor::answer& answ
             "/etc/corosync/uidgid.d/diskhb and the free space in /dev/shm, then run "
             "corosync-cfgtool -R");
     }
-    add(blocker_.error());
     for (const auto& [address, found] : findings) {
         add(found.error);
-        const bool is_up = found.path.link &&
-                           (links_up(answer, found.path.node_id) & bit_of(*found.path.link)) != 0;
-        if (config_.avoids_faulty_network && is_up && found.verdict.missed >= unanswered_steps) {
+    }
+    std::ranges::for_each(flows_.obstacles(), add);
+    for (const peer_sight& peer : input.peers) {
+        if (input.has_tap && peer.is_ring_sound && peer.view && !peer.view->acknowledges) {
             add(
-                fmt::format("node {} at {} answers no probes, so its network is never avoided; run "
-                            "diskhbd there with avoid_faulty_network, and accept UDP port {}",
-                            found.path.node_id, net::to_string(address), watch_.port()));
+                fmt::format("no packet to node {} is copied, because it sends no receipts; upgrade "
+                            "diskhb there, and set avoid_faulty_network",
+                            peer.node_id));
         }
     }
     return all;

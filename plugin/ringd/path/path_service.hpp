@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "plugin/ringd/link/running_ring.hpp"
-#include "plugin/ringd/path/link_blocker.hpp"
+#include "plugin/ringd/path/flow_watch.hpp"
 #include "plugin/ringd/path/link_monitor.hpp"
 #include "plugin/ringd/path/path_report.hpp"
 
@@ -29,7 +29,7 @@ class path_service {
     void start(const daemon_config& config);
     // Applies a changed configuration.
     void take_config(const daemon_config& config);
-    // Lifts all blocks of network links. A ring that stands back goes on doing so.
+    // Ends the copies. A ring that stands back goes on doing so.
     void stop();
 
     // These are at most one step old.
@@ -53,17 +53,18 @@ class path_service {
                         const network_findings& findings, nanoseconds now) const;
     network_judge::surroundings surroundings_of(const peer_path& path,
                                                 const link_monitor::answer& answer) const;
-    void apply(const path_decision& decision, const link_monitor::answer& answer,
-               const network_findings& findings);
-    void tell(const path_decision& decision, const link_monitor::answer& answer,
+    const ring_state* ring_for_copies(std::uint32_t node_id, link_set up, nanoseconds now) const;
+    flow_facts facts_of(std::uint32_t node_id, unsigned link, const link_monitor::answer& answer,
+                        nanoseconds now) const;
+    void apply(const path_decision& decision);
+    void tell(const path_input& input, const link_monitor::answer& answer,
               network_findings findings);
-    std::vector<std::string> problems(const link_monitor::answer& answer,
+    std::vector<std::string> problems(const path_input& input, const link_monitor::answer& answer,
                                       const network_findings& findings) const;
 
     spdlog::logger& log_;
     boost::asio::io_context loop_;
     link_monitor corosync_;
-    link_blocker blocker_;
 
     // Used only by the thread.
     std::vector<ring_state> rings_;
@@ -71,10 +72,11 @@ class path_service {
     path_config loaded_;
     path_config config_;  // the same, with all nodes of Corosync
     network_watch watch_;
+    flow_watch flows_;
     path_policy policy_;
+    path_decision decision_;
     path_report words_;
     unsigned steps_ = 0;
-    std::map<net::ip_address, unsigned> blocked_steps_;
 
     mutable std::mutex mutex_;  // guards the next two
     control::paths_status status_;

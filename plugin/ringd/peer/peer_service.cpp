@@ -35,7 +35,7 @@ constexpr const char* misleading_text =
     "answers probes, but Corosync has recently reached it only over a ring (check the members of "
     "the bond, and that the firewalls accept Corosync's ports)";
 
-std::string loss_text(const peer_policy& policy) {
+std::string loss_text(const peer_policy& policy, const flow_verdict& flow) {
     constexpr const char* unreliable = "does not answer reliably over the network";
     const network_verdict& verdict = policy.verdict();
     switch (policy.why_unfit()) {
@@ -46,8 +46,9 @@ std::string loss_text(const peer_policy& policy) {
                                100 * verdict.loss_share);
         case unfitness::avoided:
             return fmt::format("{}, which {}", unreliable,
-                               verdict.fault == network_fault::none ? "it reports as faulty"
-                                                                    : fault_text(verdict));
+                               flow.fault != network_fault::none      ? fault_text(flow)
+                               : verdict.fault == network_fault::none ? "it reports as faulty"
+                                                                      : fault_text(verdict));
         case unfitness::none:
             break;
     }
@@ -304,7 +305,7 @@ std::string peer_service::why_off_ring(const path_state& state) const {
 
 void peer_service::log_change(const path_state& state) {
     const auto who = peer_text(state.path);
-    const auto loss = loss_text(state.policy);
+    const auto loss = loss_text(state.policy, state.found.flow);
     if (state.is_on_ring) {
         daemon::log_event(log_, spdlog::level::warn,
                           fmt::format("peers: {} {}; traffic to it goes over ring {}", who, loss,

@@ -5,9 +5,14 @@
 
 #include <utility>
 
+#include "plugin/net/udp_packet.hpp"
+
 namespace diskhb::ringd {
 
 namespace {
+
+// Tells a copy from the packets that knet itself sends into the ring.
+constexpr std::uint8_t copy_hop_limit = 61;
 
 tunnel_counter counter_of(net::outbound_fault fault) noexcept {
     switch (fault) {
@@ -100,6 +105,10 @@ void tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet) noex
             return;
         }
     }
+    if (is_needless_copy(packet)) {
+        count(tunnel_counter::copies_needless);
+        return;
+    }
     const auto written = write(fd_, packet.data(), packet.size());
     if (written != static_cast<ssize_t>(packet.size())) {
         count(tunnel_counter::write_errors);
@@ -107,6 +116,30 @@ void tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet) noex
     }
     count(tunnel_counter::packets_written);
     count(tunnel_counter::bytes_written, packet.size());
+}
+
+bool tunnel::send_copy(std::uint32_t to, std::span<const std::byte> payload) noexcept {
+    const net::address_table& addresses = addresses_.get();
+    std::span<const std::byte> packet;
+    if (const auto* const address = addresses.address_of(to);
+        address != nullptr && !stands_back_from(to)) {
+        packet = net::write_udp_packet(
+            copy_, {addresses.own(), *address, knet_.port, knet_.port, copy_hop_limit}, payload);
+    }
+    const bool is_sent = !packet.empty() && !submit_(to, packet_type::bulk, packet);
+    count(is_sent ? tunnel_counter::copies_sent : tunnel_counter::copies_dropped);
+    return is_sent;
+}
+
+// knet drops doubles too, but from 1.34 on, a late one discards the messages that it is assembling.
+bool tunnel::is_needless_copy(std::span<const std::byte> packet) noexcept {
+    const auto udp = net::parse_udp_start(packet);
+    if (!udp || udp->head.hop_limit != copy_hop_limit || udp->head.source_port != knet_.port) {
+        return false;
+    }
+    count(tunnel_counter::copies_received);
+    const packet_mark mark = mark_of(udp->payload, udp->payload_bytes);
+    return originals_[mark % originals_.size()].load(std::memory_order_relaxed) == mark;
 }
 
 void tunnel::stand_back_from(std::uint32_t node_id, bool is_so) noexcept {

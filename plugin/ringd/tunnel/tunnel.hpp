@@ -16,6 +16,7 @@
 
 #include "diskhb/node.hpp"
 #include "plugin/net/packet.hpp"
+#include "plugin/ringd/choice/receipt.hpp"
 #include "plugin/ringd/tunnel/replaceable.hpp"
 #include "plugin/ringd/tunnel/tun_reader.hpp"
 
@@ -43,7 +44,11 @@ namespace diskhb::ringd {
     X(refused_foreign_destination, "packets rejected: the destination is not this node's address") \
     X(write_errors, "failed writes to the interface")                                              \
     X(dropped_standing_back, "packets dropped: the ring stands back from that node")               \
-    X(refused_standing_back, "packets rejected: the ring stands back from the sending node")
+    X(refused_standing_back, "packets rejected: the ring stands back from the sending node")       \
+    X(copies_sent, "copies of Corosync's packets on the network, accepted by the ring")            \
+    X(copies_dropped, "copies dropped: too large, the ring stands back, or its queue is full")     \
+    X(copies_received, "copies that came from peers")                                              \
+    X(copies_needless, "copies rejected: the original has arrived over the network")
 
 DISKHB_DEFINE_COUNTERS(tunnel_counter, DISKHB_TUNNEL_COUNTERS)
 
@@ -86,10 +91,23 @@ class tunnel {
     // one call at a time.
     void deliver(std::uint32_t from, std::span<const std::byte> packet) noexcept;
 
-    tunnel_statistics statistics() const noexcept;  // callable from any thread
+    // Sends the UDP payload of a packet that knet has sent to that node over a network. Returns
+    // whether the ring has accepted it. One thread only, after start().
+    bool send_copy(std::uint32_t to, std::span<const std::byte> payload) noexcept;
+    // This packet has arrived over a network, so deliver() drops its copy. Any thread.
+    void note_original(packet_mark mark) noexcept {
+        originals_[mark % originals_.size()].store(mark, std::memory_order_relaxed);
+    }
+
+    // Callable from any thread.
+    tunnel_statistics statistics() const noexcept;
+    std::uint64_t count_of(tunnel_counter which) const noexcept {
+        return counters_[static_cast<std::size_t>(which)].load(std::memory_order_relaxed);
+    }
 
   private:
     void handle(std::span<const std::byte> packet) noexcept;
+    bool is_needless_copy(std::span<const std::byte> packet) noexcept;
     bool stands_back_from(std::uint32_t node_id) const noexcept;
     void count(tunnel_counter which, std::uint64_t amount = 1) noexcept;
 
@@ -98,11 +116,14 @@ class tunnel {
     const net::knet_traits knet_;
     submit_function submit_;
     foreign_function foreign_;
-    // Each counter is changed either only by the reader's thread or only by deliver(); any thread
-    // may read it.
+    // Each counter is changed by only one of the reader's thread, deliver() and send_copy(); any
+    // thread may read it.
     std::array<std::atomic<std::uint64_t>, tunnel_counter_count> counters_{};
     std::array<std::atomic<std::uint64_t>, 1024>
         standing_back_{};  // a bit for each node id of knet
+    // A mark that another displaces only lets a double through, which knet drops.
+    std::array<std::atomic<packet_mark>, 16384> originals_{};
+    std::vector<std::byte> copy_ = std::vector<std::byte>(knet_.mtu_bytes);
     tun_reader reader_;
 };
 

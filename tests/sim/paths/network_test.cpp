@@ -61,15 +61,6 @@ class judged_network : public testing::Test {
     bool is_down_for_knet_ = false;
 };
 
-TEST_F(judged_network, has_fallen_silent_only_until_knet_must_have_noticed) {
-    outage(200ms, false);
-    EXPECT_FALSE(judge_.verdict().has_fallen_silent());
-    outage(100ms, false);
-    EXPECT_TRUE(judge_.verdict().has_fallen_silent());
-    outage(1200ms, false);
-    EXPECT_FALSE(judge_.verdict().has_fallen_silent());
-}
-
 TEST_F(judged_network, loses_probes) {
     for (const auto& [loss, within] : {std::pair(0.05, 20s), {0.1, 10s}, {0.3, 4s}}) {
         loss_ = loss;

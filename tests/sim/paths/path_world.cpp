@@ -36,7 +36,7 @@ path_world::path_world(unsigned nodes)
     : network(graph::whole(nodes)), ring(graph::whole(nodes)), nodes_(nodes) {
     votes.needed = nodes / 2 + 1;
     for (unsigned id = 1; id <= nodes; ++id) {
-        rules(id) = {id, token, {}, 1, {}};
+        rules(id) = {id, token, {}, {}};
         for (unsigned other = 1; other <= nodes; ++other) {
             rules(id).votes[other] = 1;
         }
@@ -48,7 +48,8 @@ void path_world::run(milliseconds duration, milliseconds step_time) {
         now_ += step_time;
         for (unsigned id = 1; id <= nodes_.size(); ++id) {
             const auto& view = nodes_[id - 1].decision.view;
-            const beat written{now_, view ? encode(*view) : node_note()};
+            const beat written{now_, view && !are_notes_hidden ? encode(*view) : node_note(),
+                               nodes_[id - 1].incarnation};
             for (unsigned other = 1; other <= nodes_.size(); ++other) {
                 if (other != id && ring.has(id, other)) {
                     nodes_[other - 1].heard[id] = written;
@@ -65,7 +66,7 @@ void path_world::run(milliseconds duration, milliseconds step_time) {
 
 void path_world::step(unsigned id) {
     node& own = nodes_[id - 1];
-    ringd::path_input input{true, true, votes, {}};
+    ringd::path_input input{true, !without_tap.contains(id), votes, {}};
     input.votes.has_device_vote = with_vote.contains(id);
     for (unsigned other = 1; other <= nodes_.size(); ++other) {
         if (other == id) {
@@ -75,13 +76,12 @@ void path_world::step(unsigned id) {
         sight.node_id = other;
         if (const auto heard = own.heard.find(other); heard != own.heard.end()) {
             sight.silent_for = now_ - heard->second.at;
+            sight.incarnation = heard->second.incarnation;
             sight.view = ringd::parse_path_view(heard->second.note.bytes());
         }
         // knet keeps the link over a ring up for seconds after the ring has stalled.
         sight.is_ring_sound = is_ring_sound && sight.silent_for && *sight.silent_for < 4s;
-        sight.answering = network.has(id, other) ? 1 : 0;
-        sight.up = network.has(id, other) && !avoids(id, other) ? 1 : 0;
-        sight.silent = silent.contains({id, other}) ? 1 : 0;
+        sight.up = network.has(id, other) ? 1 : 0;
         sight.faulty = faulty.contains({id, other}) ? 1 : 0;
     }
     const ringd::path_decision& decision = own.policy.step(own.rules, input, now_);
@@ -92,7 +92,9 @@ void path_world::step(unsigned id) {
     own.decision = decision;
 }
 
-void path_world::restart(unsigned id) { nodes_[id - 1] = {rules(id), {}, {}, {}}; }
+void path_world::restart(unsigned id) {
+    nodes_[id - 1] = {rules(id), {}, {}, {}, nodes_[id - 1].incarnation + 1};
+}
 
 const ringd::peer_choice& path_world::choice(unsigned id, unsigned other) const {
     static const ringd::peer_choice none;
@@ -114,9 +116,9 @@ graph path_world::reach() const {
     graph reached;
     for (unsigned one = 1; one <= nodes_.size(); ++one) {
         for (unsigned other = 1; other < one; ++other) {
-            reached.set(one, other,
-                        (network.has(one, other) && !avoids(one, other)) ||
-                            (ring.has(one, other) && !stands_back(one, other)));
+            reached.set(
+                one, other,
+                network.has(one, other) || (ring.has(one, other) && !stands_back(one, other)));
         }
     }
     return reached;

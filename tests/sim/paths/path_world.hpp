@@ -50,7 +50,7 @@ class path_world {
     void run(milliseconds duration, milliseconds step = ringd::path_policy::step_interval);
     void restart(unsigned node);
     const ringd::peer_choice& choice(unsigned node, unsigned other) const;
-    // What Corosync can use: the network unless it is avoided, the ring unless it stands back.
+    // What Corosync can use: the network, and the ring unless it stands back.
     graph reach() const;
     bool stands_back(unsigned one, unsigned other) const;
     bool avoids(unsigned one, unsigned other) const;
@@ -61,9 +61,10 @@ class path_world {
     graph network;
     graph ring;
     std::set<ringd::node_pair> faulty;  // the first node finds the network to the second faulty
-    std::set<ringd::node_pair> silent;  // likewise, for a network that has just fallen silent
-    std::set<unsigned> old;             // nodes that have no policy
-    std::set<unsigned> with_vote;       // of the quorum device
+    std::set<unsigned> without_tap;
+    bool are_notes_hidden = false;  // as on a sealed volume right after a stall
+    std::set<unsigned> old;         // nodes that have no policy
+    std::set<unsigned> with_vote;   // of the quorum device
     ringd::vote_count votes;
     bool is_ring_sound = true;
 
@@ -71,12 +72,14 @@ class path_world {
     struct beat {
         milliseconds at{0};
         node_note note;
+        std::uint64_t incarnation = 0;
     };
     struct node {
         ringd::path_rules rules;
         ringd::path_policy policy;
         ringd::path_decision decision;
         std::map<unsigned, beat> heard;
+        std::uint64_t incarnation = 0;
     };
     void step(unsigned id);
 

@@ -237,54 +237,32 @@ TEST_F(three_nodes, avoid_a_network_at_both_ends_that_one_end_finds_faulty) {
     EXPECT_FALSE(world_.avoids(1, 2));
 }
 
-TEST_F(three_nodes, avoid_no_network_without_the_key_or_a_sound_ring) {
+TEST_F(three_nodes, copy_only_to_a_node_that_acknowledges) {
     world_.faulty = {{1, 2}, {2, 1}, {1, 3}};
-    world_.rules(2).avoidable = 0;
+    world_.without_tap = {2};
     world_.run(200ms);
-    EXPECT_FALSE(world_.avoids(1, 2));
-    EXPECT_TRUE(world_.avoids(1, 3));
+    EXPECT_FALSE(world_.choice(1, 2).may_copy || world_.avoids(1, 2));
+    EXPECT_TRUE(world_.choice(1, 3).may_copy && world_.avoids(1, 3));
     world_.is_ring_sound = false;
     world_.run(100ms);
     EXPECT_FALSE(world_.avoids(1, 3));
 }
 
-TEST_F(three_nodes, take_a_network_for_cut_only_if_both_ends_hear_nothing) {
-    world_.silent = {{1, 2}};
-    world_.run(1s);
-    EXPECT_EQ(world_.choice(1, 2).cut, 0);
-    EXPECT_EQ(world_.choice(2, 1).cut, 0);
-    world_.silent.insert({2, 1});
-    world_.run(200ms);
-    EXPECT_EQ(world_.choice(1, 2).cut, 1);
-    EXPECT_EQ(world_.choice(2, 1).cut, 1);
-    world_.silent.clear();
-    world_.run(100ms);
-    EXPECT_EQ(world_.choice(1, 2).cut, 0);
-}
-
-TEST_F(three_nodes, leave_a_cut_to_knet_without_the_key_or_a_sound_ring) {
-    world_.silent = {{1, 2}, {2, 1}, {1, 3}, {3, 1}};
-    world_.rules(2).avoidable = 0;
-    world_.run(200ms);
-    EXPECT_EQ(world_.choice(1, 2).cut | world_.choice(2, 1).cut, 0);
-    world_.is_ring_sound = false;
-    world_.run(100ms);
-    EXPECT_EQ(world_.choice(1, 3).cut, 0);
-}
-
-TEST_F(three_nodes, return_to_a_faulty_network_when_the_ring_falters) {
-    world_.faulty = {{1, 2}};
-    world_.run(1s);
+TEST_F(three_nodes, copy_nothing_while_the_ring_falters) {
     stall(1, ringd::path_policy::falter);
-    EXPECT_FALSE(world_.avoids(1, 2));
-    world_.run(300ms);
-    for (const milliseconds rest : {4000ms, 8000ms, 16000ms}) {
-        ASSERT_TRUE(world_.avoids(1, 2));
-        stall(1, ringd::path_policy::stumble);
-        world_.run(rest - 200ms);
-        EXPECT_FALSE(world_.avoids(1, 2));
-        world_.run(500ms);
-    }
+    EXPECT_FALSE(world_.choice(1, 2).may_copy);
+    world_.run(100ms);
+    EXPECT_TRUE(world_.choice(1, 2).may_copy);
+}
+
+TEST_F(three_nodes, take_no_long_stall_of_a_sealed_volume_for_a_reboot) {
+    cut_node_1();
+    stall(3, 3 * token);
+    world_.are_notes_hidden = true;
+    world_.run(200ms);
+    world_.are_notes_hidden = false;
+    world_.run(2s);
+    EXPECT_TRUE(is_node_1_apart());
 }
 
 TEST_F(three_nodes, count_an_avoided_network_as_a_network) {
@@ -341,12 +319,12 @@ TEST_F(three_nodes, let_no_node_leave_that_a_quorum_needs) {
 
 TEST(path_view, has_the_documented_bytes_and_refuses_others) {
     const ringd::path_view view{
-        true, {{0x0102, true, ringd::ring_offer::no, stand_back::time_limit, true, 0x81, true}}};
+        true, {{0x0102, true, ringd::ring_offer::no, stand_back::time_limit, 0x81, 12}}, true};
     const node_note note = encode(view);
-    const std::array<std::uint8_t, 8> expected{'v', '1', 1, 1, 0x02, 0x01, 0x7d, 0x81};
+    const std::array<std::uint8_t, 9> expected{'v', '1', 3, 1, 0x02, 0x01, 0x1d, 0x81, 12};
     EXPECT_TRUE(std::ranges::equal(note.bytes(), std::as_bytes(std::span(expected))));
     EXPECT_EQ(ringd::parse_path_view(note.bytes()), view);
-    for (std::size_t size = 0; size < expected.size(); ++size) {
+    for (std::size_t size = 0; size < expected.size() - 1; ++size) {
         EXPECT_FALSE(ringd::parse_path_view(note.bytes().first(size))) << size;
     }
     ringd::path_view large;

@@ -23,7 +23,7 @@ class path_config_test : public testing::Test {
 
     // Link 0 is the network.
     std::string conf_text(bool has_ring) const {
-        auto text = fmt::format("totem {{\ncluster_name: tide\n{}{}", mtu, totem);
+        auto text = fmt::format("totem {{\ncluster_name: tide\n{}", totem);
         if (!network.empty()) {
             text += fmt::format("interface {{\nlinknumber: 0\n{}}}\n", network);
         }
@@ -63,7 +63,6 @@ class path_config_test : public testing::Test {
     }
 
     unsigned nodes = 3;
-    std::string mtu = "knet_mtu: 1500\n";
     std::string totem = "token: 5000\n";
     std::string network = "knet_ping_interval: 400\nknet_ping_timeout: 1200\n";
 };
@@ -71,7 +70,7 @@ class path_config_test : public testing::Test {
 TEST_F(path_config_test, has_both_keys_off_if_they_are_absent) {
     for (const char* const keys : {"", "[paths]", "[paths]\navoid_faulty_network = false"}) {
         const auto config = with(keys);
-        EXPECT_EQ(config.paths.rules.avoidable, 0) << keys;
+        EXPECT_EQ(config.paths.tapped, 0) << keys;
         EXPECT_FALSE(config.paths.rules.on_ring_most) << keys;
         EXPECT_THAT(config.peers.paths, IsEmpty()) << "nothing is probed";
         EXPECT_EQ(describe(config.paths), "");
@@ -80,7 +79,7 @@ TEST_F(path_config_test, has_both_keys_off_if_they_are_absent) {
 
 TEST_F(path_config_test, probes_and_may_avoid_the_network_but_not_the_ring) {
     const auto config = with(avoid);
-    EXPECT_EQ(config.paths.rules.avoidable, 1);
+    EXPECT_EQ(config.paths.tapped, 1);
     EXPECT_THAT(config.paths.problems, IsEmpty());
     EXPECT_EQ(config.peers.paths.size(), 2U);
     EXPECT_EQ(config.peers.ring, "") << "the key does not turn on peers";
@@ -109,32 +108,17 @@ TEST_F(path_config_test, refuses_bad_values_with_their_place) {
     EXPECT_THAT(refusal_of("avoid_faulty_network = true"), HasSubstr("avoid_faulty_network"));
 }
 
-TEST_F(path_config_test, avoids_no_link_to_which_corosync_would_return_after_the_token) {
-    // 1000 ms of the block, three pings and a tick, 400 ms to the next token, and its hold.
-    nodes = 2;
-    const auto with_token = [&](unsigned token_ms) {
-        totem = fmt::format("token: {}\ntoken_retransmit: 400\nhold: 200\n", token_ms);
-        return with(avoid).paths;
-    };
-    EXPECT_EQ(with_token(3000).rules.avoidable, 1);
-    EXPECT_EQ(with_token(2999).rules.avoidable, 0);
-    EXPECT_THAT(with_token(2999).problems, ElementsAre(HasSubstr("would need 3000 ms")));
-
-    totem = network = "";
-    EXPECT_EQ(with(avoid).paths.rules.avoidable, 0) << "with the default timers of Corosync";
-    EXPECT_THAT(with("").paths.problems, IsEmpty());
-}
-
-TEST_F(path_config_test, avoids_no_link_while_knet_probes_the_mtu) {
-    mtu = "";
-    EXPECT_EQ(with(avoid).paths.rules.avoidable, 0);
-    EXPECT_THAT(with(avoid).paths.problems, ElementsAre(HasSubstr("set totem.knet_mtu")));
-    EXPECT_FALSE(after_setup(before_setup()).paths.avoids_faulty_network);
+TEST_F(path_config_test, copies_nothing_if_knet_would_believe_a_copied_probe) {
+    totem += "block_unlisted_ips: no\n";
+    EXPECT_EQ(with(avoid).paths.tapped, 1) << "in clear text, no probe is copied";
+    totem += "crypto_cipher: aes256\ncrypto_hash: sha256\n";
+    EXPECT_EQ(with(avoid).paths.tapped, 0);
+    EXPECT_THAT(with(avoid).paths.problems, ElementsAre(HasSubstr("remove block_unlisted_ips")));
 }
 
 TEST_F(path_config_test, avoids_no_link_over_sctp) {
     network += "knet_transport: sctp\n";
-    EXPECT_EQ(with(avoid).paths.rules.avoidable, 0);
+    EXPECT_EQ(with(avoid).paths.tapped, 0);
     EXPECT_THAT(with(avoid).paths.problems, ElementsAre(HasSubstr("knet_transport is sctp")));
 }
 
@@ -153,7 +137,7 @@ TEST_F(path_config_test, applies_both_keys_in_a_reload_but_not_the_port) {
     for (const auto* const fresh : {&on, &off}) {
         const auto change = take_nodes(fresh == &on ? off : on, *fresh);
         EXPECT_EQ(change.needs_restart, "");
-        EXPECT_EQ(change.config.paths.rules.avoidable, fresh->paths.rules.avoidable);
+        EXPECT_EQ(change.config.paths.tapped, fresh->paths.tapped);
         EXPECT_EQ(change.config.paths.rules.on_ring_most, fresh->paths.rules.on_ring_most);
         EXPECT_EQ(change.config.peers.paths, fresh->peers.paths);
     }
@@ -171,8 +155,9 @@ TEST_F(path_config_test, is_in_effect_after_setup_with_any_volume_and_number_of_
                 auto input = before_setup();
                 input.measured = volume;
                 const auto paths = after_setup(input).paths;
-                EXPECT_EQ(paths.rules.avoidable, 1) << nodes << " nodes, " << given;
+                EXPECT_EQ(paths.tapped, 1) << nodes << " nodes, " << given;
                 EXPECT_THAT(paths.problems, IsEmpty());
+                EXPECT_GE(paths.links[0].ping_timeout.count(), input.conf.links[0].ping_timeout_ms);
             }
         }
     }
@@ -186,9 +171,12 @@ TEST_F(path_config_test, gets_a_free_port_from_setup_also_without_peers) {
     EXPECT_THAT(cli::plan_setup(input).price, testing::Contains(HasSubstr("5403")));
 }
 
-TEST_F(path_config_test, is_not_added_by_setup_to_an_existing_file) {
+TEST_F(path_config_test, is_added_by_a_first_setup_to_a_file_that_does_not_decide_it) {
     auto input = before_setup();
     input.config = cli::parse_host_config("[[ring]]\nlink = 1\nvolume = '/dev/x'\n", "d.toml");
+    EXPECT_TRUE(after_setup(input).paths.avoids_faulty_network);
+    input.config = cli::parse_host_config(
+        input.config.text.value_or("") + "[paths]\navoid_faulty_network = false\n", "d.toml");
     EXPECT_EQ(cli::plan_setup(input).new_config, input.config.text);
 }
 

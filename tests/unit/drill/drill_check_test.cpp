@@ -6,7 +6,7 @@
 
 #include "plugin/health/findings.hpp"
 #include "plugin/host/pacemaker_health.hpp"
-#include "plugin/ringd/choice/network_judge.hpp"
+#include "plugin/ringd/choice/flow_judge.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -16,8 +16,8 @@ using drill::view;
 using testing::HasSubstr;
 using severity = finding::severity;
 
-static_assert(drill_spacing >
-              ringd::network_judge::flap_window * ringd::network_judge::probe_interval);
+static_assert(2 * drill_spacing >=
+              ringd::flow_judge::window * ringd::network_judge::probe_interval);
 
 TEST(wait_before_cut, keeps_a_drill_from_looking_like_flapping) {
     control::ring_daemon_status status;
@@ -26,8 +26,8 @@ TEST(wait_before_cut, keeps_a_drill_from_looking_like_flapping) {
     status.paths.emplace().avoid_faulty_network = true;
     EXPECT_EQ(wait_before_cut(status), 0s);
     path.changes = 2;
-    path.since_ms = 12'000;
-    EXPECT_EQ(wait_before_cut(status), drill_spacing - 12s);
+    path.since_ms = 2'000;
+    EXPECT_EQ(wait_before_cut(status), drill_spacing - 2s);
     status.paths->avoid_faulty_network = false;
     EXPECT_EQ(wait_before_cut(status), 0s);
 }

@@ -234,9 +234,10 @@ TEST(verdict, is_ok_on_the_side_that_goes_on_without_a_node) {
 TEST(verdict, counts_an_avoided_network_as_down_and_names_its_fault) {
     const auto faulty = judged_with({.peers = {well, well}}, {avoided(2), avoided(3)}, true);
     EXPECT_EQ(faulty.how, verdict::network_lost);
-    EXPECT_EQ(faulty.reason,
-              "the network is lost; reachable only over the volume: n2, n3; Corosync avoids link 0 "
-              "to n2: it loses 9 % (and 1 more in diskhb status -v)");
+    EXPECT_EQ(
+        faulty.reason,
+        "the network is lost; reachable only over the volume: n2, n3; the ring makes up for link 0 "
+        "to n2: it loses 9 % (and 1 more in diskhb status -v)");
     const auto other = judged_with({.peers = {well, well}}, {avoided(3)}, true);
     EXPECT_EQ(other.how, verdict::ok);
     EXPECT_TRUE(other.on_ring);
@@ -252,7 +253,7 @@ TEST(verdict, has_the_network_while_another_link_than_the_avoided_one_is_up) {
     const auto facts = facts_of(status, links, "");
     const auto output = output_of(judge(facts), facts);
     EXPECT_EQ(output.verdict, "ok");
-    EXPECT_EQ(output.reason, "Corosync avoids link 0 to n2: it loses 9 %");
+    EXPECT_EQ(output.reason, "the ring makes up for link 0 to n2: it loses 9 %");
     EXPECT_EQ(output.peers.at(0).cause, "loss");
 }
 
@@ -422,12 +423,13 @@ TEST(setup_check, gives_advice_if_a_rule_for_the_paths_cannot_work) {
     input.status->paths.emplace();
     EXPECT_TRUE(has(finding::severity::note, "avoid_faulty_network"));
     input.status->paths = {true, {avoided(2)}, {"link 2 is never avoided"}};
-    input.has_nft = false;
     for (const char* const words :
-         {"link 2 is never avoided", "it loses 9 %", "install nftables"}) {
+         {"link 2 is never avoided", "it loses 9 %", "never comes back"}) {
         EXPECT_TRUE(has(finding::severity::advice, words)) << words;
     }
     EXPECT_EQ(first_error(input), "");
+    input.status->paths->failures = {"node 2 acknowledges nothing"};
+    EXPECT_TRUE(has(finding::severity::error, "acknowledges nothing"));
 }
 
 TEST(setup_check, does_not_blame_the_firewall_for_a_ring_that_stands_back) {

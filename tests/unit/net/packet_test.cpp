@@ -11,6 +11,8 @@
 
 #include "plugin/net/udp_packet.hpp"
 
+#include "plugin/net/udp_packet.hpp"
+
 namespace diskhb::net {
 namespace {
 
@@ -285,6 +287,30 @@ TEST(udp_packet_test, is_parsed_as_it_was_built) {
         EXPECT_EQ(packet->destination, destination);
         EXPECT_EQ(parse_transport(built, *packet).value().udp_destination_port, 5404);
         EXPECT_TRUE(std::ranges::equal(packet->payload.subspan(8), payload));
+    }
+}
+
+TEST(knet_kind, tells_encrypted_pings_and_large_probes_from_data) {
+    const auto kind = [](std::size_t size, std::size_t previous) {
+        return kind_of(std::vector<std::byte>(size), {0, true, true, 32, 0}, 1397, previous);
+    };
+    EXPECT_EQ(kind(80, 1200), knet_kind::ping);
+    EXPECT_EQ(kind(80, 1472), knet_kind::data) << "a last fragment";
+    EXPECT_EQ(kind(128, 0), knet_kind::data);
+    EXPECT_EQ(kind(1472, 0), knet_kind::data);
+    EXPECT_EQ(kind(1488, 0), knet_kind::mtu_probe);
+}
+
+TEST(udp_start, reads_a_packet_of_either_family_wherever_it_is_cut) {
+    for (const char* const text : {"192.0.2.1", "2001:db8::1"}) {
+        const ip_address source = parse_ip_address(text).value_or(ip_address());
+        const auto made = make_udp_packet(source, source, 5405, std::vector<std::byte>(33));
+        for (std::size_t size = 0; size <= made.size(); ++size) {
+            const auto found = parse_udp_start(std::span(made).first(size));
+            ASSERT_EQ(found.has_value(), size >= made.size() - 33);
+            EXPECT_TRUE(!found || (found->head.source == source && found->payload_bytes == 33 &&
+                                   found->head.destination_port == 5405));
+        }
     }
 }
 

@@ -124,7 +124,7 @@ TEST(setup_plan, keeps_a_token_with_which_a_drill_is_safe) {
         input.measured = {3'000, 30'000};
         const auto conf = planned_conf(input);
         EXPECT_EQ(conf.totem.token_ms, input.conf.totem.token_ms) << nodes;
-        EXPECT_TRUE(limits_of(conf, {1}).leave_room()) << nodes;
+        EXPECT_TRUE(limits_of(conf, {1}, true).leave_room()) << nodes;
     }
 }
 
@@ -132,14 +132,15 @@ TEST(setup_plan, raises_a_token_that_is_too_short_for_the_volume_or_the_switch) 
     auto slow = plain_cluster(3);
     slow.measured = {100'000, 900'000};
     EXPECT_GT(planned_conf(slow).totem.token_ms, 1000U + 4 * 900);
-    EXPECT_TRUE(limits_of(planned_conf(plain_cluster(2, "    token: 1000\n")), {1}).leave_room());
+    EXPECT_TRUE(
+        limits_of(planned_conf(plain_cluster(2, "    token: 1000\n")), {1}, true).leave_room());
 }
 
 TEST(setup_plan, raises_a_token_that_is_too_short_for_the_timers_of_the_network) {
     const auto conf = planned_conf(
         plain_cluster(2, "interface {\nknet_ping_interval: 400\nknet_ping_timeout: 1200\n}\n"));
     EXPECT_EQ(conf.links[0].ping_timeout_ms, 1200U);
-    EXPECT_TRUE(limits_of(conf, {1}).leave_room());
+    EXPECT_TRUE(limits_of(conf, {1}, true).leave_room());
 }
 
 TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
@@ -150,7 +151,7 @@ TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
     const auto plan = plan_setup(input);
     EXPECT_THAT(actions_of(plan), HasSubstr(".new /etc/pve/corosync.conf\ncorosync-cfgtool -R\n"));
     EXPECT_EQ(version_of(planned_conf(input)), 4U);
-    EXPECT_EQ(planned_conf(input).links[0].ping_timeout_ms, 800U);
+    EXPECT_EQ(planned_conf(input).links[0].ping_timeout_ms, input.conf.links[0].ping_timeout_ms);
 
     // Somebody has edited only the copy.
     auto by_hand = after(input, plan);

@@ -70,7 +70,7 @@ TEST(timer_advice, gives_a_fast_volume_the_timers_of_the_manual) {
     EXPECT_EQ(advised.token_ms, 5000U);
     EXPECT_EQ(advised.ring_ping_interval_ms, 1000U);
     EXPECT_EQ(advised.ring_ping_timeout_ms, 4000U);
-    EXPECT_EQ(advised.network_ping_timeout_ms, 1200U);
+    EXPECT_EQ(advised.network_ping_timeout_ms, 2500U);
     EXPECT_EQ(advised.join_ms, 150U);
     EXPECT_EQ(advised.survived_stall_ms, 3000U);
     EXPECT_EQ(advised.node_death_ms, 11'000U);
@@ -98,7 +98,7 @@ TEST(timer_advice, slower_volumes_get_longer_timers) {
     EXPECT_GE(slow.ring_ping_timeout_ms, 10'000U);
     EXPECT_GT(slow.token_ms, quick.token_ms);
     EXPECT_GE(slow.join_ms, 1200U);
-    EXPECT_EQ(slow.network_ping_timeout_ms, quick.network_ping_timeout_ms);
+    EXPECT_GE(2 * slow.network_ping_timeout_ms, slow.token_ms);
 }
 
 // For the slow volumes of emulated machines, an earlier version advised a link timeout of 17 s with
@@ -156,12 +156,12 @@ TEST(timer_check, finds_link_modes_other_than_passive) {
 }
 
 TEST(timer_check, finds_ping_intervals_below_the_tick_of_knet) {
-    expect_one(check_with("knet_ping_interval: 400", "knet_ping_interval: 100"), unsafe,
+    expect_one(check_with("knet_ping_interval: 200", "knet_ping_interval: 100"), unsafe,
                "link 0 knet_ping_interval");
 }
 
 TEST(timer_check, finds_a_timeout_that_one_lost_ping_triggers) {
-    expect_one(check_with("knet_ping_interval: 400", "knet_ping_interval: 800"), unsafe,
+    expect_one(check_with("knet_ping_interval: 200", "knet_ping_interval: 1600"), unsafe,
                "link 0 knet_ping_timeout");
 }
 

@@ -31,8 +31,10 @@ class path_report_test : public testing::Test {
             findings[net::parse_ip_address(address).value_or(net::ip_address())];
         found.path.node_id = node_id;
         found.path.link = 0;
-        found.verdict.fault = fault;
-        found.verdict.figure = figure;
+        found.interface = "eth0";
+        found.flow.fault = fault;
+        found.flow.loss_share = 0.12;
+        found.flow.figure = figure;
     }
     std::string on_standing_back(stand_back why, bool is_theirs) {
         report = {};
@@ -67,9 +69,10 @@ TEST_F(path_report_test, tells_once_that_a_link_is_avoided_and_once_that_it_is_b
     find(2, "192.0.2.2", network_fault::loss, 12);
     choice.avoided = 1;
     EXPECT_EQ(event(daemon::message_id::network_avoided),
-              "warning: Corosync avoids link 0 to node 2 (n2): the network to 192.0.2.2 loses 12 % "
-              "of the probes");
-    EXPECT_EQ(shown().way, "ring") << "although knet has not noticed yet";
+              "warning: the ring makes up for link 0 to node 2 (n2): the network from eth0 to "
+              "192.0.2.2 loses 12 % "
+              "of Corosync's packets");
+    EXPECT_EQ(shown().way, "ring");
     EXPECT_EQ(shown().cause, "loss");
     EXPECT_EQ(shown().avoided_links, std::vector<unsigned>{0});
 
@@ -79,7 +82,7 @@ TEST_F(path_report_test, tells_once_that_a_link_is_avoided_and_once_that_it_is_b
 
     choice.avoided = 0;
     EXPECT_EQ(event(daemon::message_id::network_is_back),
-              "Corosync may use link 0 to node 2 (n2) again");
+              "the ring no longer makes up for link 0 to node 2 (n2)");
     EXPECT_EQ(shown().cause + shown().detail, "");
     EXPECT_EQ(shown().changes, 2U);
 }
@@ -88,9 +91,9 @@ TEST_F(path_report_test, names_only_the_link_that_has_changed) {
     choice.avoided = 0b001;
     event(daemon::message_id::network_avoided);
     choice.avoided = 0b101;
-    EXPECT_THAT(event(daemon::message_id::network_avoided), testing::HasSubstr("avoids link 2 to"));
+    EXPECT_THAT(event(daemon::message_id::network_avoided), testing::HasSubstr("for link 2 to"));
     choice.avoided = 0b100;
-    EXPECT_THAT(event(daemon::message_id::network_is_back), testing::HasSubstr("use link 0 to"));
+    EXPECT_THAT(event(daemon::message_id::network_is_back), testing::HasSubstr("for link 0 to"));
 }
 
 TEST_F(path_report_test, takes_no_figure_from_the_network_to_another_node) {

@@ -41,16 +41,18 @@ class tunnel_test : public testing::Test {
         tun_ = owned_fd(ends[1]);
         tunnel_ = std::make_unique<tunnel>(
             "dhb0", tun_.get(), net::address_table(address("10.9.1.1"), {{address("10.9.1.2"), 2}}),
-            net::knet_traits{5406, false});
+            net::knet_traits{5406, false, false, 0, 1500});
     }
 
     void start() {
-        tunnel_->start([this](std::uint32_t to, packet_type, std::span<const std::byte>) {
-            const std::lock_guard guard(lock_);
-            submitted_.push_back(to);
-            changed_.notify_all();
-            return answer_;
-        });
+        tunnel_->start(
+            [this](std::uint32_t to, packet_type type, std::span<const std::byte> payload) {
+                const std::lock_guard guard(lock_);
+                last_ = {type, {payload.begin(), payload.end()}};
+                submitted_.push_back(to);
+                changed_.notify_all();
+                return answer_;
+            });
     }
     void send(const bytes& content) {
         ASSERT_EQ(write(host_.get(), content.data(), content.size()),
@@ -80,6 +82,7 @@ class tunnel_test : public testing::Test {
     std::mutex lock_;
     std::condition_variable changed_;
     std::vector<std::uint32_t> submitted_;
+    std::pair<packet_type, bytes> last_;
     boost::system::error_code answer_;
     std::unique_ptr<tunnel> tunnel_;
 };
@@ -92,6 +95,32 @@ TEST_F(tunnel_test, submits_packets_to_the_node_of_their_destination) {
     EXPECT_TRUE(wait_for_counter(tunnel_counter::packets_control, 1));
     EXPECT_EQ(count(tunnel_counter::packets_read), 1U);
     EXPECT_EQ(count(tunnel_counter::bytes_read), 28U);
+}
+
+TEST_F(tunnel_test, sends_a_copy_in_a_lower_class_unless_it_is_too_large_or_stands_back) {
+    start();
+    EXPECT_TRUE(tunnel_->send_copy(2, bytes(1472)));
+    EXPECT_EQ(last_.first, packet_type::bulk);
+    EXPECT_FALSE(tunnel_->send_copy(2, bytes(1473)));
+    EXPECT_FALSE(tunnel_->send_copy(3, bytes(100)));
+    tunnel_->stand_back_from(2, true);
+    EXPECT_FALSE(tunnel_->send_copy(2, bytes(100)));
+    EXPECT_EQ(submitted_.size(), 1U);
+}
+
+TEST_F(tunnel_test, drops_only_a_copy_whose_original_has_arrived) {
+    start();
+    const bytes payload(100, std::byte{7});
+    ASSERT_TRUE(tunnel_->send_copy(2, payload));
+    bytes& back = last_.second;
+    std::swap(back[15], back[19]);  // the two addresses
+    tunnel_->deliver(2, back);
+    tunnel_->note_original(mark_of(payload, payload.size()));
+    tunnel_->deliver(2, back);
+    EXPECT_EQ(count(tunnel_counter::packets_written), 1U);
+    back[8] = std::byte{64};  // the hop limit of knet's own packets
+    tunnel_->deliver(2, back);
+    EXPECT_EQ(count(tunnel_counter::packets_written), 2U);
 }
 
 TEST_F(tunnel_test, counts_everything_undeliverable_by_kind) {

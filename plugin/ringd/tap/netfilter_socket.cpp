@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/tap/netfilter_socket.hpp"
+
+#include <arpa/inet.h>
+#include <libmnl/libmnl.h>
+#include <linux/netfilter/nfnetlink.h>
+
+#include <array>
+#include <cerrno>
+
+namespace diskhb::ringd {
+
+int netfilter_socket::send(const request& asked) {
+    if (!socket_) {
+        mnl_socket* const opened =
+            mnl_socket_open2(NETLINK_NETFILTER, SOCK_CLOEXEC | SOCK_NONBLOCK);
+        if (opened == nullptr) {
+            return errno;
+        }
+        socket_.reset(opened, mnl_socket_close);
+    }
+    alignas(nlmsghdr) std::array<char, 256> buffer{};
+    nlmsghdr* const message = mnl_nlmsg_put_header(buffer.data());
+    message->nlmsg_type = static_cast<std::uint16_t>(asked.subsystem << 8 | asked.verb);
+    message->nlmsg_flags = NLM_F_REQUEST | asked.flags;
+    *static_cast<nfgenmsg*>(mnl_nlmsg_put_extra_header(message, sizeof(nfgenmsg))) = {
+        asked.family, NFNETLINK_V0, htons(asked.resource)};
+    asked.put_attributes(message);
+    return mnl_socket_sendto(socket_.get(), message, message->nlmsg_len) < 0 ? errno : 0;
+}
+
+int netfilter_socket::count_replies() {
+    alignas(nlmsghdr) std::array<char, 32768> buffer{};
+    const mnl_cb_t add_one = [](const nlmsghdr*, void* sum) {
+        ++*static_cast<int*>(sum);
+        return MNL_CB_OK;
+    };
+    int count = 0;
+    int state = MNL_CB_OK;
+    while (state == MNL_CB_OK) {
+        const ssize_t size = mnl_socket_recvfrom(socket_.get(), buffer.data(), buffer.size());
+        state = size < 0 ? MNL_CB_ERROR
+                         : mnl_cb_run(buffer.data(), static_cast<std::size_t>(size), 0, 0, add_one,
+                                      &count);
+    }
+    if (state == MNL_CB_ERROR) {
+        count = -errno;
+        socket_.reset();  // the rest of this reply must not be taken for the next one
+    }
+    return count;
+}
+
+int netfilter_socket::fd() const noexcept {
+    return socket_ ? mnl_socket_get_fd(socket_.get()) : -1;
+}
+
+}  // namespace diskhb::ringd
