@@ -142,7 +142,7 @@ class _Meter:
         return (last - first) / (last_t - first_t)
 
 
-def _flood(lab, size, seconds, spin):
+def flood(lab, size, seconds, spin):
     meter = _Meter()
     stream = Stream(lab, size=size, flood=True, spin=spin, nodes=lab.nodes[:1] if spin else None,
                     group=f"bench{size}", on_line=meter.on_line)
@@ -174,7 +174,7 @@ def _floods(options, raw, spin):
         with lab_of(options, "cpg", 3, kind, realtime=spin) as lab:
             downs = lab.downs(1)
             found = raw[kind] = on_both_links(
-                lab, turns, lambda lab=lab: {str(size): _with_load(_flood, lab, size, seconds, spin) for size in CPG_SIZES})
+                lab, turns, lambda lab=lab: {str(size): _with_load(flood, lab, size, seconds, spin) for size in CPG_SIZES})
             downs = lab.downs(1) - downs
             write_ms = max(node.ring_status()["write_latency_us_p99"] for node in lab.nodes) / 1000
         goal = CPG_GOALS.get(kind)

@@ -64,10 +64,10 @@ def slow(options, raw):
 def cut(options, raw):
     """The longest gap in a stream when one port is cut, with avoid_faulty_network."""
     gaps = raw["file"] = []
-    with lab_of(options, "cut", 3, "file", AVOID, {"knet_mtu": 1500}) as lab:
+    with lab_of(options, "cut", 3, "file", AVOID) as lab:
         for turn in range(1 if options.goals else 3 if options.quick else 9):
             stream = Stream(lab, rate=100, group=f"cut{turn}").start()
             settle(lab, stream)
             cut_for(lab, stream, f"n{turn % 3 + 1}", 3)
             gaps.append(stream.stop()["longest_gap_ms"] / 1000)
-    yield count_row("pause at a clean cut", "file", median(gaps), " s", 1.3, ", ".join(f"{gap:.2f}" for gap in gaps))
+    yield count_row("pause at a clean cut", "file", median(gaps), " s", 0.2, ", ".join(f"{gap:.2f}" for gap in gaps))

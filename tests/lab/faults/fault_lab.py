@@ -14,14 +14,13 @@ from sandbox import wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 UPGRADE_BUILD = os.path.join(HERE, "../ring/upgrade_build")
-# A node's packets enter the switch at its port, and the packets for it leave there.
-HOOKS = {"out": "ingress", "in": "egress"}
 AVOID = "avoid_faulty_network = true\n"
+LAST_RELEASE = "1ae713054de9d1d2e80db7f1b0f7a6c017230f02"  # 0.2.0
 
 
-def reference_build():
-    """Folder of the programs of the reference commit; None if they are not in the cache."""
-    done = subprocess.run([UPGRADE_BUILD, "--if-cached"], capture_output=True, text=True, check=False)
+def reference_build(*commit):
+    """Folder of the programs of the reference commit, or of this one; None if they are not in the cache."""
+    done = subprocess.run([UPGRADE_BUILD, "--if-cached", *commit], capture_output=True, text=True, check=False)
     return done.stdout.strip() or None
 
 
@@ -86,10 +85,10 @@ def causes(nodes):
     return sorted({path["cause"] for node in nodes for path in paths(node).values()} - {""})
 
 
-def blocks_a_link(node):
-    """Whether the node's kernel keeps Corosync off a link, whatever diskhbd says."""
-    shown = node.run(["nft", "--json", "list table inet diskhb_avoid"], check=False).stdout
-    return any(each.get("set", {}).get("elem") for each in json.loads(shown or "{}").get("nftables", []))
+def wait_for_receipts(lab):
+    """Waits until all nodes acknowledge each other's packets."""
+    require_paths(lab)
+    wait_until(lambda: all(path["packets_acknowledged"] > 10 for node in lab.nodes for path in paths(node).values()), 30, "receipts")
 
 
 def slew_clock(lab, node, sign):
@@ -102,41 +101,36 @@ def slew_clock(lab, node, sign):
 
 
 class Faults:
-    """Adds the faults of a switch port to a lab. `slew` is the sign for slew_clock() on n1."""
+    """Adds the faults of a switch port to a lab. `slew` is the sign for slew_clock() on n1, and
+    `at_start` a fault that is there before Corosync starts."""
 
-    def __init__(self, name, slew=0, **options):
+    def __init__(self, name, slew=0, at_start=None, **options):
         super().__init__(name, **options)
-        self.slew = slew
+        self.slew, self.at_start = slew, at_start
 
     def write_configs(self):
         super().write_configs()
+        if self.at_start:
+            self.at_start(self)
         if self.slew:
             slew_clock(self, self.nodes[0], self.slew)
 
-    def drop(self, name, match, directions=tuple(HOOKS)):
-        """Makes a node's port drop the packets that match an expression of nft(8)."""
-        commands = ["add table netdev faulty"]
-        for direction in directions:
-            commands += [f"add chain netdev faulty {name}_{direction} {{ type filter hook {HOOKS[direction]} "
-                         f"device port{self.node(name).id} priority 0; }}",
-                         f"add rule netdev faulty {name}_{direction} {match} drop"]
-        self.hub_run(["nft", "; ".join(commands)])
-
-    def lose(self, name, percent, directions=tuple(HOOKS)):
-        """Makes a node's port lose packets at random."""
-        self.drop(name, f"numgen random mod 100 < {percent}", directions)
-
-    def stop_dropping(self):
-        """Takes drop() and lose() back."""
-        self.hub_run(["nft", "delete table netdev faulty"])
-
     def fill_queue(self, name):
         """Slows a node's port down to 1 Mbit/s, and keeps its queue of 100 kB full."""
+        self._load_port(name, "1mbit", "100kb", "other_traffic")
+
+    def delay(self, name):
+        """Gives a node's port a queue of one second that drops nothing."""
+        self._load_port(name, "4mbit", "4mb", "standing_queue", "340")
+
+    def _load_port(self, name, rate, limit, program, *arguments):
         node = self.node(name)
-        self.hub_run(["tc", "qdisc", "add", "dev", f"port{node.id}", "root", "tbf", "rate", "1mbit",
-                      "burst", "10kb", "limit", "100kb"])
+        self.hub_run(["tc", "qdisc", "add", "dev", f"port{node.id}", "root", "tbf", "rate", rate, "burst", "10kb", "limit", limit])
         sender = next(other for other in self.nodes if other is not node)
-        sender.start_process("other_traffic", [os.path.join(HERE, "other_traffic"), config.network_address(node.id)])
+        # From an address that `peers` does not move to the ring.
+        sender.run(["ip", "address", "add", "10.77.9.2/24", "dev", "eth0"])
+        node.run(["ip", "address", "add", "10.77.9.1/24", "dev", "eth0"])
+        sender.start_process(program, [os.path.join(HERE, program), "10.77.9.1", *arguments])
 
 
 class DefaultFaultLab(Faults, DefaultLab):
@@ -144,17 +138,18 @@ class DefaultFaultLab(Faults, DefaultLab):
 
 
 class FaultLab(Faults, Lab):
-    """A tuned cluster. `path_keys` is the section [paths]. The nodes named in `older` run the reference commit's diskhbd."""
+    """A tuned cluster. `path_keys` is the section [paths]. The nodes named in `older` run the diskhbd
+    of `release`: by default, of the reference commit."""
 
-    def __init__(self, name, path_keys=AVOID, older=(), **options):
+    def __init__(self, name, path_keys=AVOID, older=(), release=(), **options):
         timers = options.pop("timers", None) or {}
-        if options.get("ring", True) and AVOID in path_keys:
-            timers = {"knet_mtu": 1500, **timers}  # the key has no effect without it
+        if older:
+            timers = {"knet_mtu": 1500, **timers}  # version 0.2.0 would then block a faulty link
         super().__init__(name, timers=timers, **options)
         self.path_keys = path_keys
         self.has_earlier_daemons = bool(older)
         for each in older:
-            self.node(each).build = reference_build()
+            self.node(each).build = reference_build(*release)
 
     def write_configs(self):
         super().write_configs()

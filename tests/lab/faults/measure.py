@@ -4,13 +4,13 @@
     measure.py ROW SECONDS [control | passive | active | NODE...]
 
 control: without diskhb. passive, active: without diskhb, but with a second network card in this mode of knet.
-NODE: in a tuned row, these nodes run the diskhbd of the reference commit.
+NODE: in a tuned row, these nodes run the diskhbd of version 0.2.0. If all do, avoid_faulty_network is off.
 """
 import json
 import sys
 import time
 
-from fault_lab import DefaultFaultLab, FaultLab, causes, path_changes
+from fault_lab import AVOID, LAST_RELEASE, DefaultFaultLab, FaultLab, causes, path_changes
 from meter import GrantWatch, Meter
 from rows import ROWS
 from scenario import BACKOFF_S, copy_logs, run
@@ -27,12 +27,14 @@ def lab_options(row, rival=None, older=()):
     """The arguments of scenario.run() for a row. `rival` is CONTROL or one of CARD_MODES."""
     if not row.is_tuned:
         ours = {} if rival else {"volume": row.volume, "slew": row.slew}
-        return {"kind": DefaultFaultLab, "nodes": row.nodes, "second_card": rival if rival in CARD_MODES else None, **ours}
+        return {"kind": DefaultFaultLab, "nodes": row.nodes, "second_card": rival if rival in CARD_MODES else None,
+                "at_start": row.at_start, **ours}
     if rival:
         return {"kind": FaultLab, "nodes": row.nodes, "ring": False, "volume_bytes": 1 << 20}
     # The quorum disk has its own volume: the rows are about faults of the ring.
     disk = {"timings": {"timeout": 5000, "sync_timeout": SYNC_TIMEOUT_MS[row.nodes]}}
     return {"kind": FaultLab, "nodes": row.nodes, "volume": row.volume, "slew": row.slew, "older": older,
+            "release": [LAST_RELEASE], "path_keys": AVOID * (len(older) < row.nodes),
             "quorum": disk if row.has_quorum_disk else None}
 
 
@@ -59,7 +61,7 @@ def summarize(meter, row, begin, end):
 def measure(lab, report, row, seconds):
     """Applies the row's fault for this time; returns the result. The fault is not taken back."""
     token_ms = lab.nodes[0].cmap("runtime.config.totem.")["runtime.config.totem.token"]
-    meter = Meter(lab, row.message_bytes, Watch if row.is_tuned else GrantWatch)
+    meter = Meter(lab, row.message_bytes, Watch if row.is_tuned else GrantWatch, row.rate)
     steps = row.network.schedule(seconds) + (row.ring.schedule(seconds) if row.ring and lab.ring else [])
     begin = time.monotonic() + BACKOFF_S
     report.step(f"at {time.strftime('%T', time.localtime(time.time() + BACKOFF_S))}, for {seconds} s: {row.text}")

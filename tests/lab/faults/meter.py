@@ -45,7 +45,7 @@ class GrantWatch(Watch):
 class Meter:
     """Each node sends to a group of all nodes, and notes when its own messages come back. Times are time.monotonic()."""
 
-    def __init__(self, lab, size=200, watch=Watch):
+    def __init__(self, lab, size=200, watch=Watch, rate=RATE, nodes=None):
         self.lab = lab
         self.watch = watch(lab)
         self._is_two_node = lab.nodes[0].cmap("quorum.").get("quorum.two_node")
@@ -53,7 +53,7 @@ class Meter:
             lab.witnesses.remove(self.watch)  # each node is quorate by itself
         self._memberships = {node.id: memberships(node) for node in lab.nodes}
         self._seconds = defaultdict(list)
-        self.stream = Stream(lab, rate=RATE, size=size, on_line=self._keep, own_times=True).start()
+        self.stream = Stream(lab, rate=rate, size=size, nodes=nodes, on_line=self._keep, own_times=True).start()
 
     def _keep(self, line):
         if line["event"] == "second":

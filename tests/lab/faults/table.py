@@ -18,6 +18,7 @@ import argparse
 import json
 import os
 import signal
+import statistics
 import sys
 
 import campaign
@@ -39,6 +40,8 @@ def parse_arguments():
     parser.add_argument("--list", action="store_true", help="show the rows and their goals, and run nothing")
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     parser.add_argument("--seconds", type=int, default=60, metavar="S", help="how long each fault lasts (default: 60)")
+    parser.add_argument("--runs", type=int, default=1, metavar="N", help="run diskhb N times in each row, and print the medians")
+    parser.add_argument("--alone", action="store_true", help="run each cluster with diskhb by itself, after the others")
     parser.add_argument("--jobs", type=int, metavar="N", help="clusters that run side by side (default: 3 for each processor; stories: 2, and a heavy one counts twice)")
     campaign.add_arguments(parser)
     arguments = parser.parse_args()
@@ -50,8 +53,9 @@ def parse_arguments():
             parser.error(f"there is no row '{name}'; --list shows them")
     if arguments.seconds < SECONDS_MIN:
         parser.error(f"--seconds {arguments.seconds} ends before Corosync has given a node up; use {SECONDS_MIN} or more")
-    if arguments.jobs < 1:
-        parser.error(f"--jobs {arguments.jobs} runs nothing; use 1 or more")
+    for option in ("jobs", "runs"):
+        if getattr(arguments, option) < 1:
+            parser.error(f"--{option} {getattr(arguments, option)} runs nothing; use 1 or more")
     try:
         arguments.known = known.failures(acts=[*ACTS, *(f"row {name}" for name in ROWS)])
     except ValueError as error:
@@ -66,7 +70,7 @@ def print_table(lines):
 
 
 def describe(row):
-    return {"row": row.name, "fault": row.text, "goal": str(row.goal), "tuned": row.is_tuned}
+    return {"row": row.name, "fault": row.text, "goal": str(row.goal), "tuned": row.is_tuned, "aim_s": row.goal.aim_s}
 
 
 def judge(row, results, listed):
@@ -85,17 +89,30 @@ def judge(row, results, listed):
     return verdict
 
 
-def run_rows(rows, seconds, jobs, listed):
+def median_of(verdicts):
+    """The worst of the verdicts on one row, with the medians of diskhb's figures."""
+    worst = max(verdicts, key=lambda each: (bool(each["breach"]), len(each["misses"]), len(each["known"])))
+    runs = [each["diskhb"] for each in verdicts]
+    if not all(runs):
+        return worst
+    medians = {key: statistics.median(run[key] for run in runs) for key in ("longest_pause_s", "standstill_s", "median_ms")}
+    return {**worst, "diskhb": {**worst["diskhb"], **medians}, "runs": runs}
+
+
+def run_rows(rows, options):
     """Returns the verdict on each row. Rows that differ only in what happens to diskhb share a control."""
     rivals, columns = {}, []
     for row in rows:
         names = [CONTROL, *CARD_MODES] if row.has_cards() else [CONTROL]
-        columns.append({name: rivals.setdefault((row.control_key(), name), Cluster(row, seconds, [name])) for name in names})
-        columns[-1]["diskhb"] = Cluster(row, seconds)
-    clusters = list(dict.fromkeys(cluster for each in columns for cluster in each.values()))
-    print(f"{len(clusters)} clusters, {jobs} at a time; each takes about {seconds + 25} s", file=sys.stderr)
-    run_all(clusters, jobs)
-    return [judge(row, {name: cluster.result for name, cluster in each.items()}, listed) for row, each in zip(rows, columns)]
+        columns.append({name: rivals.setdefault((row.control_key(), name), Cluster(row, options.seconds, [name])) for name in names})
+    runs = [[Cluster(row, options.seconds) for row in rows] for _ in range(options.runs)]
+    ours = [cluster for run in runs for cluster in run]
+    print(f"{len(rivals) + len(ours)} clusters, up to {options.jobs} at a time; each takes about {options.seconds + 25} s", file=sys.stderr)
+    run_all([*rivals.values(), *([] if options.alone else ours)], options.jobs)
+    if options.alone:
+        run_all(ours, 1)
+    return [median_of([judge(row, {name: cluster.result for name, cluster in {**each, "diskhb": run}.items()}, options.known) for run in own])
+            for row, each, own in zip(rows, columns, zip(*runs))]
 
 
 def figures(result):
@@ -120,9 +137,10 @@ def print_details(verdict):
 
 def print_verdicts(verdicts, seconds):
     print(f"The longest pause of the healthy nodes in {seconds} s, and the sum of their pauses above {PAUSE_S} s.\n"
-          "A * marks a cluster that has thrown a node out. The median is diskhb's delivery time at the end.\n")
-    print_table([["row", "set-up", *COLUMNS.values(), "median", "to reach", "reached"]] + [
-        [each["row"], "tuned" if each["tuned"] else "README", *(figures(each.get(name)) for name in COLUMNS),
+          "A * marks a cluster that has thrown a node out. The median is diskhb's delivery time at the end.\n"
+          "The aim is its longest pause on a quiet machine (--alone).\n")
+    print_table([["row", "set-up", *COLUMNS.values(), "aim", "median", "to reach", "reached"]] + [
+        [each["row"], "tuned" if each["tuned"] else "README", *(figures(each.get(name)) for name in COLUMNS), str(each["aim_s"] or ""),
          f"{each['diskhb']['median_ms']:7.1f} ms" if each["diskhb"] else "", each["goal"],
          "NO" if each["misses"] else "no: known" if each["known"] else "yes"] for each in verdicts])
     for each in verdicts:
@@ -154,7 +172,7 @@ def main():
     try:
         if arguments.stories:
             return campaign.run(arguments.stories, arguments)
-        verdicts = run_rows(rows, arguments.seconds, arguments.jobs, arguments.known)
+        verdicts = run_rows(rows, arguments)
     except law.Breach:
         return law.EXIT_CODE
     except KeyboardInterrupt:

@@ -14,7 +14,7 @@ from rows import ROWS
 from watch import State
 
 GOOD = {"standstill_s": 1.7, "median_ms": 2, "new_memberships": 0, "thrown_out": [], "healthy_parted": False, "lost_quorum": [],
-        "stale_quorum_s": 0}
+        "stale_quorum_s": 0, "longest_pause_s": 0.5}
 CONTROL = {**GOOD, "standstill_s": 12.5}
 
 
@@ -72,6 +72,11 @@ class ExitCode(unittest.TestCase):
         self.assertEqual([self.code("cut", stale_quorum_s=0.03), *(self.code("cut", listed, stale_quorum_s=each) for each in (0.03, 30))],
                          [law.EXIT_CODE, 0, law.EXIT_CODE])
 
+    def test_a_miss_in_one_of_several_runs_stays(self):
+        runs = [table.judge(ROWS["cut"], {"diskhb": {**GOOD, "longest_pause_s": each}, "control": CONTROL}, ()) for each in (0.1, 2, 0.2)]
+        merged = table.median_of(runs)
+        self.assertEqual((merged["diskhb"]["longest_pause_s"], table.exit_code([merged])), (0.2, 1))
+
     def test_a_row_without_its_control_fails(self):
         self.assertEqual(self.code("cut", control=None), 1)
         self.assertEqual(self.code("cut", control=None, lost_quorum=["n3"]), law.EXIT_CODE)
@@ -92,6 +97,7 @@ class Goals(unittest.TestCase):
 
     def test_each_part_of_a_goal_can_be_missed(self):
         for name, result in (("loss-5", {"standstill_s": 6.1}), ("queue", {"median_ms": 20}), ("large", {"thrown_out": ["n1"]}),
+                             ("cut", {"longest_pause_s": 1}),
                              ("flap", {"new_memberships": 1}), ("stutter", {"lost_quorum": ["n3"]}), ("no-ring", {"healthy_parted": True})):
             self.assertEqual(self.misses(name, **result), 1, name)
 

@@ -3,12 +3,12 @@
 
     test_restraint.py restart     diskhbd restarts on one node after another, while node 1 is cut off
     test_restraint.py only-ring   the ring stalls while there is no network at all
-    test_restraint.py firewall    a firewall stops diskhbd's probes, and nothing else
+    test_restraint.py firewall    a firewall stops diskhbd's probes and receipts, and nothing else
 """
 import sys
 import time
 
-from fault_lab import FaultLab, blocks_a_link, path_changes, paths, require_paths
+from fault_lab import FaultLab, path_changes, paths, require_paths
 from meter import Meter
 from quorum_scenario import detection_ms
 from sandbox import wait_until
@@ -67,7 +67,6 @@ def firewall(lab, report, meter):
                           f"add rule inet wall probes {PROBES} counter {verdict}"])
         meter.stream.run_for(FIREWALL_S)
         report.check("packets 0 " not in lab.nodes[0].run(["nft", "list table inet wall"]).stdout, "the rule has met no probe")
-        report.check(not any(map(blocks_a_link, lab.nodes)), "a link is blocked")
         lab.nodes[0].run(["nft", "delete table inet wall"])
     meter.stream.run_for(5)
     check_unchanged(report, lab.nodes, before)

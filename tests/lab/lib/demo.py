@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Cuts a node's port in a cluster with Corosync's defaults, sets diskhb up, and cuts the port again.
+"""Cuts a node's port in a cluster with Corosync's defaults, sets diskhb up, lets the port lose packets, and cuts it again.
 With --two-sites, the cluster spans two sites that share no disk, and the link between their arrays
 is then cut as well."""
 import argparse
@@ -25,6 +25,7 @@ from stream import Stream
 RATE = 100  # all nodes share the processors: a heavier load would show their speed, not the cut
 SIZE = 1024
 AROUND_S = 2
+LOSS_PERCENT, LOSS_S = 10, 5
 DAMAGE = ("cpg_duplicated", "cpg_reordered", "cpg_corrupt")
 FAULTS = ("cpg_lost", *DAMAGE)
 
@@ -141,6 +142,25 @@ def cut_without_diskhb(lab, screen, seconds):
     return results_of(lab, stream)
 
 
+def show_status(node, screen):
+    screen.title(f"{node.name}# diskhb status")
+    status = node.run([node.lab.binary("bin/diskhb"), "status"], check=False)
+    screen.quote(status.stdout + status.stderr)
+
+
+def lossy_port(lab, screen):
+    """Lets the first node's port lose packets for a while; returns the results."""
+    show = Show(screen, lab)
+    stream = Stream(lab, rate=RATE, size=SIZE, on_line=show.on_line).start()
+    screen.title(f"First, the port of n1 loses {LOSS_PERCENT} % of its packets for {LOSS_S} s")
+    show.header()
+    lab.lose("n1", LOSS_PERCENT)
+    show.run_for(LOSS_S)
+    show_status(lab.nodes[0], screen)
+    lab.stop_dropping()
+    return {"lossy": results_of(lab, stream)}
+
+
 def cut_with_diskhb(lab, screen, seconds):
     """Returns the results."""
     first, last = lab.nodes[0], lab.nodes[-1]
@@ -150,16 +170,15 @@ def cut_with_diskhb(lab, screen, seconds):
     stalls.start()
     idle = first.ring_ping(last.id, 5)
     screen.say(f"  a round trip over the idle ring, n1 to {last.name}: {idle['p50_us']:.0f} us")
-    show, stream = begin_cut(lab, screen, settled_at - time.monotonic(), seconds)
+    lossy = {} if isinstance(lab, Sites) else lossy_port(lab, screen)
+    show, stream = begin_cut(lab, screen, max(1, settled_at - time.monotonic()), seconds)
     show.run_for(seconds / 2)
     # The pings run in another thread, so that the live view continues.
     with ThreadPoolExecutor(1) as pool:
         answer = pool.submit(first.ring_ping, last.id, max(1, seconds // 2 - 2))
         show.run_for(seconds / 2)
         busy = answer.result()
-    screen.title(f"{last.name}# diskhb status")
-    status = last.run([lab.binary("bin/diskhb"), "status"], check=False)
-    screen.quote(status.stdout + status.stderr)
+    show_status(last, screen)
     heal(lab, show)
     if isinstance(lab, Sites):
         cut_copies(lab, show)
@@ -171,6 +190,7 @@ def cut_with_diskhb(lab, screen, seconds):
     gap_at = stream.verdict()["longest_gap_at"]
     return {
         **results,
+        **lossy,
         "longest_gap_limit_ms": limit_ms,
         "machine_stall": stalls.during(gap_at, min(gap_at + results["longest_gap_ms"] / 1000, time.monotonic())),
         "ring_rtt_us_p50": round(busy["p50_us"], 1),
@@ -229,11 +249,14 @@ def summary(result, screen):
     for what in before:
         screen.say(f"  {what:<32}{before[what]:<22}{after[what]}")
     screen.say()
+    lossy = result.get("lossy", result)
+    if lossy is not result:
+        screen.say(f"  While the port lost {LOSS_PERCENT} %, the longest pause was {lossy['others_pause_ms'] / 1000:.2f} s.", indent=2)
     screen.say(f"  The ring's round trip: {result['ring_rtt_us_p50']:.0f} us while it carries the cluster, "
                f"{result['ring_rtt_idle_us_p50']:.0f} us idle.", indent=2)
     screen.say(f"  The volume: {result['volume']}.", indent=2)
     is_whole = (result["whole_at_the_end"] and result["cpg_sent"] > 0
-                and not any(result[key] for key in ("membership_changes", "quorum_losses", *FAULTS)))
+                and not any(result[key] or lossy[key] for key in ("membership_changes", "quorum_losses", *FAULTS)))
     screen.say()
     screen.say(screen.good("With diskhb, the cluster stayed whole: no change of membership, nothing lost.")
                if is_whole else screen.bad("With diskhb, the cluster did NOT stay whole."))
@@ -275,9 +298,10 @@ def main():
         with open(options.json, "w", encoding="utf-8") as file:
             json.dump(result, file, indent=2)
             file.write("\n")
-    forbidden = DAMAGE if result["membership_changes"] else (*FAULTS, "quorum_losses")
-    if faults := {key: result[key] for key in forbidden if result[key]}:
-        sys.exit(law.announce(f"with diskhb: {faults}"))
+    for part in (result, result.get("lossy", result)):
+        forbidden = DAMAGE if part["membership_changes"] else (*FAULTS, "quorum_losses")
+        if faults := {key: part[key] for key in forbidden if part[key]}:
+            sys.exit(law.announce(f"with diskhb: {faults}"))
     sys.exit(0 if good else 1)
 
 

@@ -24,6 +24,8 @@ from volume import Volume
 
 BASE = "/var/tmp/diskhb-lab"
 SOURCE = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
+# A node's packets enter the switch at its port, and the packets for it leave there.
+HOOKS = {"out": "ingress", "in": "egress"}
 HUB = """
 mkdir -p {dir}/shared
 mount -t tmpfs -o mode=755 tmpfs {dir}/shared
@@ -256,6 +258,23 @@ class Lab:
                     self.hub_run(["ip", "link", "set", f"port{node.id}", "up"])
             self.cuts.remove(cut)
         self.save()
+
+    def drop(self, name, match, directions=tuple(HOOKS)):
+        """Makes a node's port drop the packets that match an expression of nft(8)."""
+        commands = ["add table netdev faulty"]
+        for direction in directions:
+            commands += [f"add chain netdev faulty {name}_{direction} {{ type filter hook {HOOKS[direction]} "
+                         f"device port{self.node(name).id} priority 0; }}",
+                         f"add rule netdev faulty {name}_{direction} {match} drop"]
+        self.hub_run(["nft", "; ".join(commands)])
+
+    def lose(self, name, percent, directions=tuple(HOOKS)):
+        """Makes a node's port lose packets at random."""
+        self.drop(name, f"numgen random mod 100 < {percent}", directions)
+
+    def stop_dropping(self):
+        """Takes drop() and lose() back."""
+        self.hub_run(["nft", "delete table netdev faulty"])
 
     def _cut_between(self, what):
         groups = [[f"port{self.node(name).id}" for name in group.split(",")]

@@ -7,6 +7,7 @@
 """
 import functools
 import os
+import re
 import signal
 import sys
 import time
@@ -85,7 +86,8 @@ def faulty(lab, report):
     lab.lose("n1", 10)
     peers.wait_way(lab, "ring")
     peers.wait_flowing(streams)
-    report.check("% of the probes; traffic to it goes over ring" in one.log_text("/var/log/diskhbd.log") + two.log_text("/var/log/diskhbd.log"),
+    report.check(re.search(r"% of (the probes|Corosync's packets); traffic to it goes over ring",
+                           one.log_text("/var/log/diskhbd.log") + two.log_text("/var/log/diskhbd.log")),
                  "the log does not give the figure")
     lab.stop_dropping()
     peers.wait_way(lab, "network")

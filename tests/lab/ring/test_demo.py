@@ -47,6 +47,8 @@ def main():
         problems.append("the last screen does not show both results")
     if not re.search(r"# diskhb status\n +degraded", shown):
         problems.append("the status does not show the cut")
+    if not TWO_SITES and not re.search(r"loses\s+\d+\s+%\s+of\s+Corosync", shown):
+        problems.append("the status does not show the loss")
     if TWO_SITES and not re.search(r" up +1/3 up +4 of 4 ", shown):
         problems.append("no line shows the ring cut between the sites")
     if TWO_SITES and not re.search(r"the ring find.*\n(.*\n)+? .* up +up +4 of 4 ", shown):

@@ -97,6 +97,6 @@ def body(lab, report):
     expect(report, first, "faulty network", 1)
 
 
-PLAIN = config.corosync_conf(range(1, 6), False, {**config.TIMERS, "token": 0, "knet_mtu": 1500})
+PLAIN = config.corosync_conf(range(1, 6), False, {**config.TIMERS, "token": 0})
 run("setup_status", body, kind=PlainLab, nodes=5, volume="nbd",
     conf=re.sub(r"    interface \{.*?\}\n", "", PLAIN.partition("system {")[0], flags=re.S))

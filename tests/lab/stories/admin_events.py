@@ -50,7 +50,7 @@ async def set_up(stage, _):
             node.run(["ln", "-sf", lab.volumes["ring0"].path(node), LUN])
         await on_each_node(stage, *(setup_words(LUN) + [TIE_BREAKER] * bool(lab.cluster["disk"]) if lab.cluster["installed"] else tuned))
     values = lab.nodes[0].cmap("")
-    stage.change(**after_set_up(lab.cluster), avoid=lab.cluster["avoid"], two_node=len(lab.members()) == 2 and not lab.cluster["disk"],
+    stage.change(**after_set_up(lab.cluster), avoid=True, two_node=len(lab.members()) == 2 and not lab.cluster["disk"],
                  wait_for_all=bool(values.get("quorum.wait_for_all")))
     stage.record.set_times(values["runtime.config.totem.token"], values.get("quorum.device.timeout", 0))
     return f"nodelist.node.0.ring{lab.shape['networks']}_addr" in values

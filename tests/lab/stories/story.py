@@ -43,7 +43,7 @@ def draw_cluster(dice):
     if sort < 0.2:  # c227ce85 refuses sealed volumes and [paths]
         cluster.update(old=sorted(dice.sample(range(1, nodes + 1), dice.randint(1, nodes - 1))), sealed=False, avoid=False)
     elif sort < 0.3:
-        cluster.update(after_set_up(cluster), bare=True)
+        cluster.update(after_set_up(cluster), bare=True, avoid=True)
     return cluster
 
 
@@ -51,7 +51,7 @@ def as_installed(cluster):
     """These nodes, networks and load with nothing but the README's commands. Two nodes with a disk have no two_node."""
     has_disk = cluster["nodes"] == 4 or cluster["nodes"] == 2 and cluster["disk"]
     return {**cluster, **after_set_up({"disk": has_disk, "installed": True}), "installed": True, "bare": True,
-            "sealed": True, "peers": "--no-peers" not in setup_words(""), "avoid": False, "old": []}
+            "sealed": True, "peers": "--no-peers" not in setup_words(""), "avoid": True, "old": []}
 
 
 def after_set_up(cluster):

@@ -64,7 +64,7 @@ def story_of(text):
         raise ValueError(f"the cluster has no member '{unknown[0]}'; it has {', '.join(CLUSTER)}")
     if story["cluster"]["installed"]:
         require("the first event of an installed cluster", story["events"][0], {"kind": one_of("set-up")})
-        require("an installed cluster", story["cluster"], {"bare": one_of(True), "avoid": one_of(False), "old": one_of([])})
+        require("an installed cluster", story["cluster"], {"bare": one_of(True), "old": one_of([])})
     kinds = [kind for kind in KINDS if kind != "new-node" or not story["cluster"]["installed"]]
     nodes = story["cluster"]["nodes"] + sum(event.get("kind") == "new-node" for event in story["events"])
     for number, event in enumerate(story["events"], 1):

@@ -13,7 +13,7 @@ from sandbox import Holder, LabError
 from story import SLOW
 from volume import Volume
 
-# For tuned clusters: the shortest timers that `diskhb setup` keeps, and with which avoid_faulty_network works.
+# For tuned clusters: the timers that `diskhb setup` of version 0.2.0 wrote.
 TIMERS = {"token": 3000, "link0_ping_interval": 200, "link0_ping_timeout": 800}
 RING_PING = (500, 2000)
 DEVICE = {"timeout": 4000, "sync_timeout": 21000}  # the ample value (timeouts.md)
@@ -38,7 +38,7 @@ class StoryLab(Lab):
         self.is_sealed = cluster["sealed"] and not is_reference
         # `diskhb setup` seals a volume if Corosync has a key.
         super().__init__(nodes=cluster["nodes"] + self.has("new-node"), ring=False, directory=directory, encrypted=cluster["sealed"] or not self.has("set-up"),
-                         timers={**TIMERS, "knet_mtu": 1500 * cluster["avoid"]})
+                         timers=TIMERS)
         names = [] if is_control else cluster["rings"] + cluster["disk"] + ["spare"] * self.has("change-volumes")
         sizes = {"ring0": LUN_BYTES if cluster["installed"] else 72 << 20}
         slow = [event["volume"] for event in self.events if event["kind"] == SLOW]

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What the copies of lost packets cost while the network is healthy, as installed."""
+import pathlib
+import signal
+import time
+
+import cost
+import report
+from cluster_rows import flood
+from installed import DefaultLab
+from stream import Stream
+
+SIZES = (1024, 16384)
+
+
+def _flood_with_costs(lab, size, seconds):
+    def used():
+        return [sum(cost.cpu_s(node.pids[name]) for node in lab.nodes) for name in ("diskhbd", "corosync")]
+
+    before = used()
+    rate = flood(lab, size, seconds, spin=False)["messages_per_s"]
+    ours, theirs = (end - begin for begin, end in zip(before, used()))
+    return {"rate": rate, "diskhbd": ours / seconds, "corosync": theirs / seconds}
+
+
+def _resident_mib(lab):
+    return [int(pathlib.Path(f"/proc/{node.pids['diskhbd']}/statm").read_bytes().split()[1]) / 256 for node in lab.nodes]
+
+
+def _spare_io(lab, has_copies, seconds):
+    for node in lab.nodes:
+        node.run(["sed", "-i", f"/^avoid_faulty_network/s/=.*/= {str(has_copies).lower()}/", "/etc/diskhb/diskhb.toml"])
+        node.send_signal("diskhbd", signal.SIGHUP)
+    stream = Stream(lab, rate=20, size=200).start()
+    time.sleep(4)
+    rates = cost.rates(lab.nodes, lambda: stream.run_for(seconds))
+    stream.stop()
+    return [rates["reads"] + rates["writes"]]
+
+
+def tap(options, raw):
+    """Two clusters of three nodes take turns. One has had the README's set-up."""
+    turns, seconds = (3, 4.2) if options.quick else (7, 5.2)
+    with DefaultLab("bench_control") as control, DefaultLab("bench_tap") as lab:
+        lab.checks_json = False
+        lab.set_up(say=lambda _: None)
+        memory = _resident_mib(lab)
+        for size in SIZES:
+            found = raw[str(size)] = [
+                {"control": flood(control, size, seconds, spin=False)["messages_per_s"], **_flood_with_costs(lab, size, seconds)}
+                for _ in range(turns)]
+            column = {key: [each[key] for each in found] for key in found[0]}
+            yield report.compared(f"healthy network: CPG flood, {size} B", "file", column["rate"], column["control"], "{:.0f}/s", least=0.95)
+            yield report.compared("  processors, against Corosync's", "file", column["diskhbd"], column["corosync"], "{:.3f}", most=0.1)
+        yield report.compared("  memory, against that before", "file", _resident_mib(lab), memory, "{:.0f} MiB", most=1.1)
+        with_copies, without = (_spare_io(lab, has_copies, 4 * turns) for has_copies in (True, False))
+        yield report.compared("20 messages/s: I/O, against no copies", "file", with_copies, without, "{:.1f}/s", most=1.1)
