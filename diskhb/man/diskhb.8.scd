@@ -117,7 +117,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	There, a ring's _seal_key_id_ names the key of its volume: it is 0 without a seal, and missing until the volume is found. The counter
 	_rejected_forged_ counts blocks without a valid seal.
 
-	_paths_ shows whether Corosync reaches each node over _network_, _ring_ or _none_, and why a link is avoided or the ring
+	_paths_ shows whether Corosync reaches each node over _network_, _ring_ or _none_, and why a link is faulty or the ring
 	stands back: see diskhbd(8), "PATHS". With *peers* = true, it also shows each address of the other nodes as
 	_network_, _ring_ or _NO REPLY_ (it does not answer probes, and its traffic does not use the ring).
 
@@ -181,7 +181,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	It seals a new volume if the node has a key file, or Corosync has an authkey. Each node without a key file derives it from the
 	authkey, and a new diskhb.toml gets *required* = true in *[seal]*.
 
-	A new diskhb.toml has *avoid_faulty_network* = true if corosync.conf sets _knet_mtu_. An existing one only gets a missing
+	A new diskhb.toml has *avoid_faulty_network* = true. An existing one gets a missing _[paths]_ at the first set-up, and a missing
 	_[quorum]_. To start a second ring, you restart diskhbd yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
 
 	*--volume* _VOLUME_
@@ -647,7 +647,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	Reports whether the cluster runs on network or ring, and each change, within about 100 ms after knet notices it. Prints
 	a line for each event, with the time in UTC and the new state, until SIGTERM or SIGINT. Needs no diskhbd. Only members
 	of the cluster count. A dead node remains a member until totem removes it, so its loss appears as _network-lost_ first.
-	If diskhbd avoids the link or the ring stands back, _network-lost_ and _ring-lost_ name the cause.
+	If diskhbd finds the link faulty or the ring stands back, _network-lost_ and _ring-lost_ name the cause.
 	It also logs the begin and the end of a drill; the events between them end in "a drill is running".
 
 	_started_

@@ -219,10 +219,9 @@ Times in *\_ms* may have decimals.
 Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 
 *avoid_faulty_network* = true | false
-	Whether Corosync is kept off a network link that loses packets, drops large ones, is slow or flaps, while the ring is
-	good. Both nodes of the link need true, nft(8), and an open UDP port *peer_port*. A link is avoided only if it uses
-	UDP, if corosync.conf sets *totem.knet_mtu*, and if Corosync can return to it within the token timeout; *diskhbd --check* names the others.
-	Default: false; *diskhb setup* writes true if *totem.knet_mtu* is set.
+	Whether Corosync's packets also go over the ring while a network loses or delays them. Both nodes of the link need true,
+	nft(8), and an open UDP port *peer_port*. *diskhbd --check* names the links whose packets cannot be copied.
+	Default: false; *diskhb setup* writes true.
 
 *max_on_ring_s* = _10..86400_
 	A node that alone has lost its network leaves the ring after this time if the others are quorate without it, so that

@@ -105,11 +105,10 @@ The ring *stands back* from a node without a network if it joins only some of th
 after *max_on_ring_s*. diskhbd then drops knet's packets and ICMP to and from that node on the ring, and the cluster
 splits as it would without diskhb.
 
-With *avoid_faulty_network* in diskhb.toml(5), diskhbd probes the other nodes on each network link every 100 ms, on UDP
-port 5404. It *avoids* a faulty link: the nftables table _inet diskhb_avoid_ stops knet's packets to that address and
-port, so that knet takes the link down. diskhbd runs nft(8) to create the table when it is first needed. Its entries
-expire within a second unless diskhbd renews them; the empty table remains. A link is also stopped for a moment when
-both of its ends get no reply for 0.3 s, so that knet need not wait for its timeout.
+With *avoid_faulty_network* in diskhb.toml(5), the nodes acknowledge knet's packets to each other on UDP port 5404, and
+diskhbd copies those that get no receipt to the ring. It sees them through the nftables table _inet diskhb_tap_, which it
+makes with nft(8), and through a log group of netfilter from 54040 on. The table never drops or holds a packet of Corosync.
+It remains when diskhbd ends, and then has no effect.
 
 # ROUTES
 
