@@ -42,8 +42,10 @@ std::string elements_of(const std::vector<knet_path>& paths, bool is_v6,
     std::set<std::string> elements;
     for (const auto& path : paths) {
         if (is_ipv6(path.peer_address) == is_v6) {
-            elements.insert(fmt::format("{} . {} . {} timeout {}ms", path.peer_address,
-                                        path.local_address, path.port, hold.count()));
+            for (const auto& other : {path.peer_address, path.local_address}) {
+                elements.insert(fmt::format("{} . {} . {} timeout {}ms", other, path.local_address,
+                                            path.port, hold.count()));
+            }
         }
     }
     return fmt::format("{}", fmt::join(elements, ", "));
@@ -139,14 +141,21 @@ std::string cut_script(const std::vector<knet_path>& paths, std::chrono::millise
         const auto peer = is_input ? "saddr" : "daddr";
         const auto local = is_input ? "daddr" : "saddr";
         script += fmt::format(
-            "add chain {0} {1} {{ type filter hook {1} priority -300; policy accept; }}\n"
+            "add chain {0} {1} {{ type {6} hook {1} priority -300; policy accept; }}\n"
             "add rule {0} {1} meta {4} {5} meta l4proto tcp accept\n"
             "add rule {0} {1} meta l4proto {{ udp, sctp }} ip {2} . ip {3} . th dport @pairs4 "
             "counter drop\n"
             "add rule {0} {1} meta l4proto {{ udp, sctp }} ip6 {2} . ip6 {3} . th dport "
             "@pairs6 "
             "counter drop\n",
-            table, hook, peer, local, is_input ? "iiftype" : "oiftype", tun_link_type);
+            table, hook, peer, local, is_input ? "iiftype" : "oiftype", tun_link_type,
+            is_input ? "filter" : "route");
+    }
+    for (const auto& [ip, pairs] : {std::pair("ip", "pairs4"), std::pair("ip6", "pairs6")}) {
+        script += fmt::format(
+            "insert rule {0} output {1} daddr . {1} saddr . udp dport @{2} "
+            "{1} daddr set {1} saddr accept\n",
+            table, ip, pairs);
     }
     script += tcp_rules(paths, hold);
     // diskhbd's test of the firewall on the ring arrives from a pair of addresses that is cut.

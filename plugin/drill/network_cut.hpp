@@ -11,9 +11,9 @@
 // A separate table (inet diskhb_drill) drops UDP and SCTP between the addresses and ports of knet's
 // links, except rings. With `peers`, it also drops diskhbd's probes and the drill's own TCP
 // connections on the network. No other traffic and none of the host's other firewall rules are
-// affected. Dropping outgoing packets makes sendto() fail with EPERM, but knet treats these packets
-// as sent (libknet/transport_udp.c); the link goes down after its ping timeout, as with a cut
-// cable.
+// affected. Outgoing UDP is turned back to this node, and dropped on arrival. Otherwise sendto()
+// would fail, and knet would not send the other fragments of a message, which diskhbd must copy.
+// The link goes down after its ping timeout, as with a cut cable.
 #pragma once
 
 #include <sys/types.h>
