@@ -44,7 +44,7 @@ install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
 foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/emergency admin/faulty-network
         admin/limits admin/messages admin/metrics
         admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/routes
-        admin/security admin/setup admin/status admin/storage admin/suitable-storage admin/timers
+        admin/security admin/services admin/setup admin/status admin/storage admin/suitable-storage admin/timers
         admin/troubleshooting admin/two-sites
         design/architecture design/channel design/path-choice
         design/engine design/format design/glossary design/hacking

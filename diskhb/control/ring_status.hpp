@@ -230,8 +230,13 @@ struct paths_status {
     std::vector<node_path_status> nodes;
     std::vector<std::string> problems;    // why a rule cannot work; usually empty
     std::vector<std::string> failures{};  // those of the problems that degrade the cluster
+    // Of this node's networks: "no_carrier", "gateway_lost", "gateway_answers" or "unknown".
+    std::string port{};
+    bool cut_off = false;    // services should leave this node
+    std::string evidence{};  // whose port has failed, or that nobody can tell; usually empty
 };
-BOOST_DESCRIBE_STRUCT(paths_status, (), (avoid_faulty_network, nodes, problems, failures))
+BOOST_DESCRIBE_STRUCT(paths_status, (),
+                      (avoid_faulty_network, nodes, problems, failures, port, cut_off, evidence))
 
 struct ping_reply {
     bool ok = true;

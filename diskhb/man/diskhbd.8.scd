@@ -296,6 +296,10 @@ _/etc/corosync/corosync.conf_
 _/run/diskhb/diskhbd.sock_
 	The control socket.
 
+_/run/diskhb/diskhbd.network_
+	Whether this node is cut off, and since when; for the resource agent, diskhb-quorumd and the next diskhbd. Each of them looks
+	in the folder of its own socket. diskhbd renews the file every 10 s, and it counts for a minute.
+
 # SEE ALSO
 
 diskhb.toml(5), diskhb(8), diskhb-copyd(8), corosync.conf(5), corosync-cfgtool(8), ip-link(8), tc-pfifo(8)

@@ -48,6 +48,9 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 	that its health bans; the stop deletes the attribute, and all resources start and stop there in a loop.
 	A change to false deletes the attribute.
 
+*follow* (false)
+	Whether *diskhb status* says "degraded" while a floating address on Corosync's ports has no rule. *diskhb setup* sets it.
+
 *socket* (/run/diskhb/diskhbd.sock)
 	The control socket of diskhbd.
 
@@ -65,6 +68,10 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 
 *diskhb-network*
 	1 if this node has the network.
+
+*diskhb-cut-off*
+	1 if this node has lost its network, and another is better off; see _services.md_ of the documentation. Unset counts as 0.
+	A process of the agent sets it at once, without _dampen_. If it is 1 at a stop, that process deletes it when the fault is over.
 
 *diskhb-on-ring*
 	1 if this node reaches at least one node over the ring only.

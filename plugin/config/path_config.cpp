@@ -66,9 +66,9 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
         choose_tapped(facts, paths);
     }
     // No error, so that nodes can be added and removed in any order.
-    if (paths.rules.on_ring_most && conf.nodes.size() < 3) {
+    if (paths.rules.on_ring_most && conf.nodes.size() < 3 && !conf.has_our_device()) {
         paths.problems.emplace_back(
-            "max_on_ring_s has no effect: of two nodes, neither knows which has lost the network");
+            "max_on_ring_s has no effect: one of two nodes can leave only with a quorum disk");
     }
     if (conf.nodes.size() > path_view::entries_max + 1) {
         paths.problems.push_back(

@@ -37,6 +37,20 @@ result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t
     return report;
 }
 
+std::set<net::ip_address> link_report::local_addresses(unsigned skipped) const {
+    std::set<net::ip_address> found;
+    for (const node_links& node : others) {
+        for (unsigned link = 0; link < node.links.size(); ++link) {
+            const std::string& text = node.links[link].local_address;  // may end with a zone
+            const auto address = net::parse_ip_address(text.substr(0, text.find('%')));
+            if (address && (skipped >> link & 1U) == 0) {
+                found.insert(*address);
+            }
+        }
+    }
+    return found;
+}
+
 result<link_report> read_link_states() {
     boost::asio::io_context never_run;
     cmap map(never_run, {});

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,8 @@ struct link_report {
     std::vector<node_links> others;             // all other nodes in the nodelist
     std::vector<std::uint32_t> in_maintenance;  // node ids; see maintenance_group.hpp
 
+    // This node's addresses on the links, but for those with a bit in `skipped`.
+    std::set<net::ip_address> local_addresses(unsigned skipped = 0) const;
     bool is_in_maintenance(std::uint32_t node_id) const {
         return std::ranges::find(in_maintenance, node_id) != in_maintenance.end();
     }

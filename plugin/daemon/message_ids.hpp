@@ -45,6 +45,8 @@ inline constexpr const char* peer_unanswered = "5d07e8b3c6294f1aab84d2f19c6e7a50
 // Which path Corosync uses.
 inline constexpr const char* ring_stands_back = "96981a3f0cc74dbb9f2a73839e6c3cd9";
 inline constexpr const char* ring_is_back = "e13609c265fc424a87632f043ffe894d";
+inline constexpr const char* node_cut_off = "4b5fc39f7cfa4ac3bc14002316099acb";
+inline constexpr const char* node_reachable = "7e9069a844c542168638bedd6fe4cd56";
 inline constexpr const char* network_avoided = "b40f873dadcb48a8984a3544d55fa170";
 inline constexpr const char* network_is_back = "e01685d5b70f45c8b215046cdd97ddbd";
 

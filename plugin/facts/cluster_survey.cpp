@@ -2,6 +2,8 @@
 #include "plugin/facts/cluster_survey.hpp"
 
 #include "plugin/config/quorum_config.hpp"
+#include "plugin/facts/network_users.hpp"
+#include "plugin/facts/service_survey.hpp"
 #include "plugin/watch/service/cluster_status.hpp"
 
 namespace diskhb::cli {
@@ -40,6 +42,10 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
         picture.quorum =
             ask_status_if_any<control::quorum_daemon_status>(path, std::chrono::seconds(1)).status;
     }
+    if (found.daemon.status && found.daemon.status->paths) {
+        picture.evidence = found.daemon.status->paths->evidence;
+    }
+    picture.services = survey_service_rules(stored_cib(), conf, found.links);
     add_own_sight(picture, found.daemon, found.links.value_or(corosync::link_report()),
                   config.links());
     return found;

@@ -13,7 +13,6 @@
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
 #include "plugin/facts/quorum_survey.hpp"
-#include "plugin/health/cib.hpp"
 #include "plugin/health/dlm_check.hpp"
 #include "plugin/health/relay_firewall.hpp"
 #include "plugin/host/last_drill.hpp"
@@ -210,8 +209,16 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
 void look_as_root(const host_config& config, setup_check_facts& input) {
     input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
     input.users = find_network_users(input.conf, config, input.status);
-    std::ranges::move(floating_addresses(stored_cib(), input.conf.nodes.size(), input.has_pcs),
-                      std::back_inserter(input.of_host));
+    const service_facts& services = input.cluster.services;
+    for (const service& each : services.services) {
+        std::ranges::move(findings_of(each, services.has_pcs), std::back_inserter(input.of_host));
+    }
+    if (services.has_ha_guests && !config.root["paths"]["max_on_ring_s"]) {
+        input.of_host.push_back(
+            {finding::severity::advice,
+             "HA does not recover the guests of a node that has lost its network",
+             "set max_on_ring_s = 20 under [paths] in diskhb.toml on all nodes", "network"});
+    }
     if (daemon::is_in_maintenance()) {
         input.closed.emplace_back(std::string("the volumes were not checked: ") +
                                   daemon::maintenance_text);

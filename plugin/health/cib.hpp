@@ -5,9 +5,22 @@
 #include <string>
 #include <vector>
 
-#include "plugin/control/finding.hpp"
+#include "plugin/host/xml_tags.hpp"
 
 namespace diskhb::cli {
+
+// A start tag in the configuration, without its "<", which Pacemaker escapes in values.
+struct cib_element {
+    std::string tag;
+    std::vector<std::string>
+        path;  // the ids from the resource or constraint at the top to this one
+
+    std::string operator[](const char* name) const { return std::string(attribute(tag, name)); }
+    bool is(std::string_view name) const {
+        return tag.starts_with(name) && tag[name.size()] == ' ';
+    }
+};
+std::vector<cib_element> elements_of(const std::string& cib);
 
 struct cib_agents {
     std::vector<std::string> primitives;  // the ids of the resources of provider diskhb
@@ -16,8 +29,5 @@ struct cib_agents {
     std::string dependant;                // the id of a constraint or rule that needs one of them
 };
 cib_agents agents_in(const std::string& cib);
-
-// One piece of advice for each floating address that would stay on a node without network.
-std::vector<finding> floating_addresses(const std::string& cib, std::size_t nodes, bool has_pcs);
 
 }  // namespace diskhb::cli

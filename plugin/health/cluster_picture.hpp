@@ -8,6 +8,7 @@
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/setup_output.hpp"
 #include "plugin/drill/group_message.hpp"
+#include "plugin/health/service_rules.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/watch/event_text.hpp"
@@ -28,8 +29,10 @@ struct cluster_picture {
     std::vector<std::uint32_t> in_maintenance;
     std::vector<std::uint32_t> unseen;  // this node cannot read the volume that they write to
     std::vector<finding> unsealed;      // of this node's volumes
-    bool is_unfinished = false;         // a set-up or a removal
-    bool wants_vote = false;            // corosync.conf has our quorum device
+    service_facts services;
+    std::string evidence;        // see control::paths_status
+    bool is_unfinished = false;  // a set-up or a removal
+    bool wants_vote = false;     // corosync.conf has our quorum device
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
     // Whether two nodes reach each other this way. knet counts a link as connected only while its

@@ -49,6 +49,7 @@ class cluster_judge {
                 add(protection::degraded, {advice, of(node_id, note.ring_use), "", "network"});
             }
         }
+        judge_services();
         for (const auto& [level, found] : concerns_) {
             state_.findings.push_back(found);
         }
@@ -156,6 +157,17 @@ class cluster_judge {
                              watch::names_of_nodes(picture_.in_maintenance, picture_.names),
                              picture_.in_maintenance.size() == 1 ? "is" : "are"),
                  "end it with diskhb maintenance off --all", "storage"});
+        }
+    }
+
+    void judge_services() {
+        if (!picture_.evidence.empty()) {
+            add(protection::degraded, {advice, picture_.evidence, "", "network"});
+        }
+        for (const service& each : picture_.services.services) {
+            if (picture_.services.must_follow && each.lacks_rule()) {
+                add(protection::degraded, findings_of(each, picture_.services.has_pcs).front());
+            }
         }
     }
 

@@ -152,4 +152,14 @@ void make_folder(const std::string& path) {
     }
 }
 
+std::string write_record(const std::string& path, const std::string& line) {
+    try {
+        make_folder(fs::path(path).parent_path());
+        replace_entry(path, line + "\n", 0644);
+        return {};
+    } catch (const setup_error& problem) {
+        return problem.what();
+    }
+}
+
 }  // namespace diskhb::cli

@@ -31,4 +31,8 @@ bool file_starts_with(const std::string& path, std::string_view prefix);
 // umask. Throws setup_error.
 void make_folder(const std::string& path);
 
+// Replaces an entry by one line that all may read, and makes its folder. Returns the problem, if
+// any.
+std::string write_record(const std::string& path, const std::string& line);
+
 }  // namespace diskhb::cli

@@ -5,10 +5,8 @@
 
 #include <charconv>
 #include <filesystem>
-#include <sstream>
 
 #include "base/content_of.hpp"
-#include "diskhb/error.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/volume/volume_text.hpp"
 
@@ -17,24 +15,8 @@ namespace {
 
 // In the StateDirectory of diskhb-watch.service. Both that service and root write the file.
 constexpr const char* last_drill_path = "/var/lib/diskhb/last-drill";
-// In its RuntimeDirectory, which does not outlive the steady clock.
-constexpr const char* drill_mark_path = "/run/diskhb/drill";
 constexpr std::time_t drill_pause_s = 3600;
 constexpr std::time_t drill_age_days_max = 15;  // as in prometheus-alerts.yml
-
-std::string write_record(const std::filesystem::path& path, const std::string& line) {
-    try {
-        make_folder(path.parent_path());
-        replace_entry(path, line + "\n", 0644);
-        return {};
-    } catch (const setup_error& problem) {
-        return problem.what();
-    }
-}
-
-std::int64_t steady_ms() {
-    return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
-}
 
 }  // namespace
 
@@ -52,17 +34,6 @@ last_drill read_last_drill() {
 
 std::string record_passed_drill() {
     return write_record(last_drill_path, std::to_string(std::time(nullptr)));
-}
-
-std::string mark_drilled_node(std::uint32_t node_id, std::chrono::milliseconds time) {
-    return write_record(drill_mark_path, fmt::format("{} {}", node_id, steady_ms() + time.count()));
-}
-
-std::optional<std::uint32_t> drilled_node() {
-    std::uint32_t node_id = 0;
-    std::int64_t until_ms = 0;
-    std::istringstream(content_of(drill_mark_path)) >> node_id >> until_ms;
-    return steady_ms() < until_ms ? std::optional(node_id) : std::nullopt;
 }
 
 bool is_drill_due(last_drill last, std::time_t now) noexcept {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a drill leaves on a node: the time of the last one that passed, and the mark of one that
-// cuts the network now. Thread-safe.
+// What a drill leaves on a node: the time of the last one that passed. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -19,12 +18,6 @@ using last_drill = std::optional<std::time_t>;
 last_drill read_last_drill();
 // Records the current time. Returns an empty string, or the reason why it is not recorded.
 std::string record_passed_drill();
-
-// Marks for `time` that a drill explains the loss of this node's network; 0: of every node's.
-// Returns as above.
-std::string mark_drilled_node(std::uint32_t node_id, std::chrono::milliseconds time);
-// The node of that mark, unless it has expired.
-std::optional<std::uint32_t> drilled_node();
 
 // Whether a scheduled drill should run: not right after that of another node. A pure function.
 bool is_drill_due(last_drill last, std::time_t now) noexcept;

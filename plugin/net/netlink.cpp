@@ -135,6 +135,28 @@ ifinfomsg& fill_link(request& message, int index) {
     return fixed;
 }
 
+link_info link_of(const nlmsghdr& answer) {
+    const auto& fixed = fixed_part<ifinfomsg>(answer);
+    const auto attributes = attribute_table::of<ifinfomsg>(answer);
+    link_info link;
+    link.index = fixed.ifi_index;
+    link.up = (fixed.ifi_flags & IFF_UP) != 0;
+    link.has_carrier = (fixed.ifi_flags & flag_lower_up) != 0;
+    link.mtu_bytes = attributes.number(IFLA_MTU);
+    link.queue_packets = attributes.number(IFLA_TXQLEN);
+    if (const auto* nested = attributes.by_type[IFLA_LINKINFO]; nested != nullptr) {
+        attribute_table inner;
+        mnl_attr_parse_nested(nested, &attribute_table::collect, &inner);
+        link.kind = inner.text(IFLA_INFO_KIND);
+    }
+    link.name = attributes.text(IFLA_IFNAME);
+    link.master = static_cast<int>(attributes.number(IFLA_MASTER));
+    if (attributes.by_type[IFLA_LINK_NETNSID] == nullptr) {
+        link.parent = static_cast<int>(attributes.number(IFLA_LINK));
+    }
+    return link;
+}
+
 // Begins a request about the route to one address.
 rtmsg& fill_host(request& message, const ip_address& destination) {
     auto& fixed = message.fixed<rtmsg>();
@@ -331,22 +353,15 @@ int netlink::find_link(const std::string& name, link_info& found) {
     request message(RTM_GETLINK, 0);
     message.fixed<ifinfomsg>().ifi_family = AF_UNSPEC;
     message.put(IFLA_IFNAME, name);
-    return talk(message.header(), [&](const nlmsghdr& answer) {
-        const auto& fixed = fixed_part<ifinfomsg>(answer);
-        const auto attributes = attribute_table::of<ifinfomsg>(answer);
-        link_info link;
-        link.index = fixed.ifi_index;
-        link.up = (fixed.ifi_flags & IFF_UP) != 0;
-        link.has_carrier = (fixed.ifi_flags & flag_lower_up) != 0;
-        link.mtu_bytes = attributes.number(IFLA_MTU);
-        link.queue_packets = attributes.number(IFLA_TXQLEN);
-        if (const auto* nested = attributes.by_type[IFLA_LINKINFO]; nested != nullptr) {
-            attribute_table inner;
-            mnl_attr_parse_nested(nested, &attribute_table::collect, &inner);
-            link.kind = inner.text(IFLA_INFO_KIND);
-        }
-        found = link;
-    });
+    return talk(message.header(), [&](const nlmsghdr& answer) { found = link_of(answer); });
+}
+
+std::vector<link_info> netlink::links() {
+    std::vector<link_info> found;
+    request message(RTM_GETLINK, NLM_F_DUMP);
+    fill_link(message, 0);
+    dump(message.header(), [&](const nlmsghdr& answer) { found.push_back(link_of(answer)); });
+    return found;
 }
 
 int netlink::set_link(int index, const link_options& settings) {

@@ -52,6 +52,9 @@ struct link_info {
     std::uint32_t mtu_bytes = 0;
     std::uint32_t queue_packets = 0;
     std::string kind;  // "tun", "veth", ...; empty for hardware
+    std::string name;
+    int master = 0;  // the index of its bridge or bond
+    int parent = 0;  // of a VLAN, if that is in this namespace
 };
 
 struct link_options {
@@ -140,6 +143,8 @@ class netlink {
 
     // Returns ENODEV if there is no such interface.
     int find_link(const std::string& name, link_info& found);
+    // All interfaces; empty if the kernel has not answered.
+    std::vector<link_info> links();
     int set_link(int index, const link_options& settings);
     // Disables the IPv6 link-local address, and with it router solicitations on the ring.
     int disable_address_generation(int index);

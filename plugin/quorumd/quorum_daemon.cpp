@@ -19,6 +19,7 @@
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/host/network_record.hpp"
 #include "plugin/quorumd/quorum_log.hpp"
 #include "plugin/quorumd/volume/state_file.hpp"
 #include "plugin/quorumd/volume_check.hpp"
@@ -145,6 +146,7 @@ int quorum_daemon::run() {
     daemon::handle_signals(
         signals_, log_, [this] { reload(); }, [this] { begin_stop(exit_ok); });
     daemon::repeat(loop_, watch_interval, [this] { watch(); });
+    daemon::repeat(loop_, std::chrono::milliseconds(500), [this] { follow_network(); });
     daemon::feed_watchdog(loop_);
     heuristics_.start();
     if (const auto watchdog = unit_watchdog(config_.times); watchdog > unit_watchdog_min) {
@@ -257,7 +259,26 @@ void quorum_daemon::handle_heuristics(bool passed, const std::string& why) {
         }
         last_result_ = result;
     }
-    step(score_has_changed{config_.score + (passed ? 1 : 0), result});
+    tell_score();
+}
+
+// A node that leaves the ring must lose the ballot. It is outbid rather than barred, so that it
+// keeps quorum if the other node fails meanwhile.
+void quorum_daemon::tell_score() {
+    constexpr std::uint32_t above_all = score_max + 2;
+    const bool has_passed = last_result_ == format::heuristics_result::passed;
+    step(score_has_changed{takes_over_ ? above_all : config_.score + (has_passed ? 1 : 0),
+                           last_result_});
+}
+
+void quorum_daemon::follow_network() {
+    const bool takes_over =
+        config_.nodes.size() == 2 && daemon::read_network_record(config_.control_socket).takes_over;
+    if (std::exchange(takes_over_, takes_over) != takes_over) {
+        log_.info(takes_over ? "the other node has lost its network, so this one would win a tie"
+                             : "a tie is decided as configured again");
+        tell_score();
+    }
 }
 
 void quorum_daemon::handle_request(const std::string& line,

@@ -48,6 +48,8 @@ class quorum_daemon {
     void step(const lease_input& input);
     void carry_out(const lease_actions& actions, std::uint64_t now_ns);
     void handle_disk(const disk_result& result);
+    void tell_score();
+    void follow_network();
     void handle_heuristics(bool passed, const std::string& why);
     void handle_request(const std::string& line,
                         const daemon::control_server::answer_function& answer);
@@ -138,7 +140,8 @@ class quorum_daemon {
     unsigned votes_in_file_ = config_.device.votes;
     format::vote_state disk_vote_ = format::vote_state::no;
     bool is_stopping_ = false;
-    bool is_barred_ = false;  // see ring_has_changed
+    bool takes_over_ = false;  // see daemon::network_record
+    bool is_barred_ = false;   // see ring_has_changed
     int exit_code_ = 0;
     bool is_ready_ = false;
     corosync_snapshot corosync_;

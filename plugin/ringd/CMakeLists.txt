@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The choice between network and ring: pure, so that the simulator needs nothing else.
 add_library(diskhb_ringd_choice STATIC
-    choice/cluster_map.cpp choice/copy_policy.cpp choice/flow_judge.cpp choice/network_judge.cpp
+    choice/blame_policy.cpp choice/cluster_map.cpp choice/copy_policy.cpp choice/flow_judge.cpp choice/network_judge.cpp
     choice/path_policy.cpp choice/path_view.cpp choice/receipt.cpp)
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal)
@@ -23,7 +23,7 @@ add_library(diskhb_ringd STATIC
     route/route_message.cpp route/route_service.cpp
     tap/netfilter_socket.cpp tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp
     path/expiring_set.cpp path/flow_watch.cpp path/link_monitor.cpp path/network_watch.cpp
-    path/path_report.cpp path/path_service.cpp path/peer_probe.cpp path/probe_socket.cpp
+    path/path_report.cpp path/path_service.cpp path/peer_probe.cpp path/port_watch.cpp path/probe_socket.cpp
     peer/floating_claims.cpp peer/peer_expiry.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp
     control_protocol.cpp daemon.cpp)

@@ -113,7 +113,9 @@ void ring_daemon::run() {
         log_.info("ring {}: link {} at {}, {} peers, volume {}", config.interface, config.link,
                   net::to_string(config.address), config.peers.size(), config.volume);
     }
-    paths_->start(config_);
+    const auto former = daemon::read_network_record(config_.control_socket);
+    paths_->start(config_, former);
+    ports_ = std::make_unique<port_watch>(loop_, kernel_, former.had_gateway);
     copies_->start();
     routes_->start();
     if (peers_) {
@@ -123,6 +125,7 @@ void ring_daemon::run() {
         signals_, log_, [this] { reload(true); }, [this] { loop_.stop(); });
     daemon::repeat(loop_, change_interval, [this] {
         follow_stall();
+        paths_->set_port(ports_->step(paths_->own_addresses()));
         if (auto text = log_changes(); text != status_text_) {
             status_text_ = std::move(text);
             daemon::notify_status(status_text_);

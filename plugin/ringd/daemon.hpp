@@ -2,7 +2,7 @@
 // diskhbd: one engine and one TUN per ring (two if routes or `peers` use it), and a main loop for
 // all tasks that are not urgent: signals, the control socket, the change log, interface repairs,
 // systemd. Packets never pass through the main loop. Threads: the main loop, two for pings and
-// reloads, one for netlink, three for the paths, and for each ring the TUN readers (`tunnel`,
+// reloads, one for netlink, up to four for the paths, and for each ring the TUN readers (`tunnel`,
 // `route_tunnel`) and the threads of the engine (`node`).
 #pragma once
 
@@ -25,6 +25,7 @@
 #include "plugin/ringd/copy/copy_service.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/path_service.hpp"
+#include "plugin/ringd/path/port_watch.hpp"
 #include "plugin/ringd/peer/peer_service.hpp"
 #include "plugin/ringd/route/route_service.hpp"
 
@@ -82,6 +83,7 @@ class ring_daemon {
     std::unique_ptr<copy_service> copies_;
     std::unique_ptr<route_service> routes_;
     std::unique_ptr<path_service> paths_;
+    std::unique_ptr<port_watch> ports_;
     std::unique_ptr<peer_service> peers_;  // null unless a ring has peers = true
     std::string status_text_;
 };

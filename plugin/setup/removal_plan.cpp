@@ -39,6 +39,9 @@ std::vector<setup_action> delete_agents(const plan_facts& input) {
     const auto remove = [&](const std::string& xpath) {
         actions.push_back({{"cibadmin", "--delete-all", "--force", "--xpath", xpath}});
     };
+    if (without_rules(input.cib) != input.cib) {
+        remove(fmt::format("//constraints/rsc_location[starts-with(@id,'{}')]", rule_id_prefix));
+    }
     for (const auto& id : agents.ids) {
         remove(fmt::format("//constraints/*[@rsc='{0}' or @then='{0}']", id));
     }
@@ -121,6 +124,13 @@ void add_obstacles(const plan_facts& input, const corosync::corosync_conf& plann
             guard == precondition::none ? "" : why_dependent(planned, input.cluster, has_ring);
         !why.empty()) {
         plan.obstacles.emplace_back(exit_unsafe, why);
+    }
+    if (!input.effect_of_rules.empty()) {
+        plan.obstacles.emplace_back(
+            exit_unsafe,
+            fmt::format("without the rules {}*, Pacemaker would act ({}); wait until no "
+                        "node has diskhb-cut-off=1, or delete them yourself",
+                        rule_id_prefix, input.effect_of_rules));
     }
     if (!plan.steps.front().actions.empty() && !input.has_pacemaker) {
         plan.obstacles.emplace_back(

@@ -12,6 +12,7 @@
 #include "plugin/host/programs.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/ring_place.hpp"
+#include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 #include "plugin/text/text.hpp"
 
@@ -20,8 +21,6 @@ namespace {
 
 // A volume that cannot be measured yet counts as fast.
 constexpr corosync::ring_times unmeasured{5'000, 20'000};
-
-constexpr const char* paths_section = "\n[paths]\navoid_faulty_network = true\n";
 
 std::string new_config(const plan_facts& input, unsigned link) {
     constexpr std::uint16_t usual_port = corosync::default_port - 1;
@@ -37,7 +36,8 @@ std::string new_config(const plan_facts& input, unsigned link) {
         toml_string(wish.interface), link, toml_string(wish.volume),
         wish.without_peers ? "" : "peers = true\n",
         port == usual_port ? "" : fmt::format("peer_port = {}\n", port),
-        input.is_sealed ? "\n[seal]\nrequired = true\n" : "", paths_section,
+        input.is_sealed ? "\n[seal]\nrequired = true\n" : "",
+        paths_section(input, wish.with_quorum),
         input.conf.path == corosync_path_default
             ? ""
             : fmt::format("\n[corosync]\nconf = {}\n", toml_string(input.conf.path)));
@@ -47,11 +47,15 @@ std::string new_config(const plan_facts& input, unsigned link) {
 setup_action create_agent(const std::string& type, const char* interval) {
     const auto xml = fmt::format(
         R"(<clone id="diskhb-{0}-clone"><primitive id="diskhb-{0}" class="ocf" provider="diskhb" type="{0}">)"
-        R"(<operations><op id="diskhb-{0}-monitor" name="monitor" interval="{1}" timeout="60s"/>)"
+        R"({2}<operations><op id="diskhb-{0}-monitor" name="monitor" interval="{1}" timeout="60s"/>)"
         R"(<op id="diskhb-{0}-start" name="start" interval="0s" timeout="60s"/>)"
         R"(<op id="diskhb-{0}-stop" name="stop" interval="0s" timeout="60s" on-fail="block"/>)"
         R"(</operations></primitive></clone>)",
-        type, interval);
+        type, interval,
+        type != "ring"
+            ? ""
+            : R"(<instance_attributes id="diskhb-ring-parameters">)"
+              R"(<nvpair id="diskhb-ring-follow" name="follow" value="true"/></instance_attributes>)");
     return {{"cibadmin", "--create", "--scope", "resources", "--xml-text", xml}};
 }
 
@@ -71,6 +75,7 @@ class planner {
         add_obstacles();
         add_price();
         add_notes();
+        describe_services(input_, config_, conf_, plan_);
         const auto& wish = input_.wish;
         plan_.request = fmt::format("--interface {} --link {}{}{}{}", wish.interface, plan_.link,
                                     !with_quorum_                       ? ""
@@ -121,7 +126,7 @@ class planner {
         auto& text = plan_.new_config;
         text = input_.config.text ? *input_.config.text : new_config(input_, plan_.link);
         if (input_.config.text && !input_.config.root.contains("paths") && is_first_setup()) {
-            text += paths_section;
+            text += paths_section(input_, with_quorum_);
         }
         if (with_quorum_ && !input_.config.has_quorum) {
             text += fmt::format(
@@ -276,6 +281,7 @@ class planner {
     void add_agent_step() {
         auto& step = add_step("create the resource agents", precondition::protecting);
         step.is_for_one = true;
+        step.actions = create_rules(input_);
         const auto present = agents_in(input_.cib).types;
         for (const auto& [type, interval] : {std::pair("ring", "5s"), std::pair("quorum", "10s")}) {
             const bool is_wanted =
@@ -359,10 +365,6 @@ class planner {
             "Corosync",
             packet_on(*ring, conf_, input_.node.value_or(corosync::conf_node()).node_id),
             input_.firewall);
-        std::ranges::move(
-            floating_addresses(input_.cib, conf_.nodes.size(),
-                               input_.programs.contains("pcs") && input_.wish.shell != "crm"),
-            std::back_inserter(found));
         std::ranges::move(slow_links(conf_, config_.links(), config_.avoids_faulty_network()),
                           std::back_inserter(found));
         std::ranges::transform(found, std::back_inserter(plan_.notes), &finding::line);

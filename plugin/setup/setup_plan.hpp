@@ -57,6 +57,8 @@ struct plan_facts {
     std::optional<std::set<unsigned>> running_links;  // unset if Corosync is not responding
     std::string cib;                                  // Pacemaker's configuration; empty if unknown
     bool has_pacemaker = false;                       // it runs
+    service_facts services;
+    std::string effect_of_rules;  // what creating or deleting them would move; usually empty
     bool has_dlm_on_tcp = false;  // DLM has lockspaces or a resource, and uses TCP
 
     std::vector<net::interface_address> addresses;

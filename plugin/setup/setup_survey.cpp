@@ -10,9 +10,11 @@
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
 #include "plugin/facts/quorum_survey.hpp"
+#include "plugin/facts/service_survey.hpp"
 #include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/setup/ring_place.hpp"
+#include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_slots.hpp"
 #include "plugin/volume/device_facts.hpp"
 #include "plugin/volume/volume_access.hpp"
@@ -103,6 +105,7 @@ void survey_services(plan_facts& input) {
 void survey_running(plan_facts& input) {
     const auto answers = ask_here(input.config, input.conf, input.wish.socket);
     input.cluster = answers.cluster;
+    input.services = survey_service_rules(input.cib, input.conf, answers.links);
     if (!answers.links) {
         input.running_links.reset();
         return;
@@ -193,6 +196,11 @@ plan_facts survey_for_plan(const setup_wish& wish) {
     survey_network(input);
     survey_services(input);
     survey_running(input);
+    if (wish.remove ? input.has_pacemaker : creates_ring_agent(input)) {
+        input.effect_of_rules = effect_of_change(
+            input.cib, wish.remove ? without_rules(input.cib)
+                                   : with_rules(input.cib, input.services.services));
+    }
     return input;
 }
 

@@ -53,6 +53,9 @@ std::string path_lines(const control::paths_status& paths) {
         const auto choice = choice_text(path);
         text += choice.empty() ? "\n" : fmt::format("\n    {}\n", in_colour(colour::bad, choice));
     }
+    if (paths.cut_off) {
+        text += fmt::format("  {}\n", in_colour(colour::bad, "services should keep off this node"));
+    }
     for (const auto& problem : paths.problems) {
         text += fmt::format("  {}\n", in_colour(colour::bad, problem));
     }

@@ -32,7 +32,7 @@ set(single_threaded
     log/age_bound_test.cpp log/clock_watch_test.cpp log/liveness_test.cpp
     log/peer_reader_copy_test.cpp log/peer_reader_limits_test.cpp log/peer_reader_test.cpp
     log/send_log_test.cpp
-    net/ip_prefix_test.cpp net/packet_test.cpp
+    net/ip_prefix_test.cpp net/packet_test.cpp net/ports_test.cpp
     quorumd/quorum_status_test.cpp
     config/quorum_config_test.cpp
     quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
@@ -54,7 +54,7 @@ set(single_threaded
     ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
     watch/interconnect_test.cpp watch/stream_record_test.cpp
-    health/maintenance_check_test.cpp health/dlm_check_test.cpp
+    health/maintenance_check_test.cpp health/dlm_check_test.cpp health/service_rules_test.cpp
     ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp host/firewall_test.cpp
     engine/poll_budget_test.cpp corosync/conf/iops_advice_test.cpp log/skip_tally_test.cpp
     device/volume_upgrade_test.cpp)

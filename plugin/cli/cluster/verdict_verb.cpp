@@ -20,7 +20,7 @@
 #include "plugin/health/verdict.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
-#include "plugin/host/last_drill.hpp"
+#include "plugin/host/drill_mark.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/text.hpp"
 

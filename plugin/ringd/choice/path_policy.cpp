@@ -19,6 +19,16 @@ const path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcep
 
 }  // namespace
 
+void path_policy::resume(const lonely_time& former, bool is_cut_off, time now) noexcept {
+    alone_since_ = former.since;
+    has_left_ = former.has_left;
+    had_corosync_at_ = others_quorate_at_ = now;
+    decision_.blamed.is_cut_off = is_cut_off;
+    if (is_cut_off) {
+        blame_.resume();
+    }
+}
+
 const path_decision& path_policy::step(const path_rules& rules, const path_input& input, time now) {
     const moment at{rules, input, now, now - last_step_.value_or(now)};
     last_step_ = now;
@@ -28,7 +38,7 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     std::erase_if(states_, is_removed);
     std::erase_if(decision_.peers, is_removed);
 
-    path_view view{input.votes.has_device_vote, {}, input.has_tap};
+    path_view view{input.votes.has_device_vote, {}, input.has_tap, input.port};
     std::map<std::uint32_t, const path_view*> views{{rules.node_id, &view}};
     for (const peer_sight& peer : input.peers) {
         peer_state& state = states_.try_emplace(peer.node_id, now).first->second;
@@ -38,7 +48,7 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
             views.emplace(peer.node_id, peer.view ? &*peer.view : nullptr);
         }
     }
-    const cluster_map map(rules.node_id, std::move(views));
+    const cluster_map map(rules.node_id, views);
     follow_time_limit(at, map);
     is_ring_needed_ = std::ranges::none_of(
         map.sides(), [&](const network_side& side) { return is_quorate(at, map, side); });
@@ -52,6 +62,11 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
         choose_ring(at, peer, gap == excluded.end() ? nullptr : &gap->second, view.entries[index]);
         choose_network(at, peer, view.entries[index]);
     }
+    if (!input.has_corosync) {
+        views.clear();
+    }
+    decision_.blamed = blame_.step(rules.node_id, view, views, input.is_drill);
+    view.takes_over = rules.on_ring_most && input.peers.size() == 1 && decision_.blamed.is_better;
     decision_.view = input.has_corosync ? std::optional(std::move(view)) : std::nullopt;
     return decision_;
 }
@@ -113,13 +128,28 @@ bool path_policy::is_quorate(const moment& at, const cluster_map& map,
     return at.input.votes.needed != 0 && votes >= at.input.votes.needed;
 }
 
+// One of two nodes must have the better evidence, and so be sure to win the quorum disk's ballot.
+bool path_policy::would_go_on(const moment& at, const cluster_map& map,
+                              const network_side& side) const {
+    const auto peer = std::ranges::find(at.input.peers, side.front(), &peer_sight::node_id);
+    const bool takes_over = decision_.blamed.is_cut_off && peer != at.input.peers.end() &&
+                            peer->view.value_or(path_view()).takes_over &&
+                            map.has_device_vote(side);
+    return (side.size() > 1 || takes_over) && is_quorate(at, map, side);
+}
+
 void path_policy::follow_time_limit(const moment& at, const cluster_map& map) {
-    const bool are_others_quorate = std::ranges::any_of(map.sides(), [&](const network_side& side) {
-        return side.size() > 1 && is_quorate(at, map, side);
-    });
+    // A diskhbd that has just started has not asked Corosync yet.
+    if (at.input.has_corosync) {
+        had_corosync_at_ = at.now;
+    } else if (at.now - had_corosync_at_ < stumble) {
+        return;
+    }
+    const bool are_others_quorate = std::ranges::any_of(
+        map.sides(), [&](const network_side& side) { return would_go_on(at, map, side); });
     (are_others_quorate ? others_quorate_at_ : others_inquorate_at_) = at.now;
     const bool is_alone =
-        at.input.has_corosync &&
+        at.input.has_corosync && !at.input.is_drill &&
         std::ranges::none_of(states_, [](const auto& each) { return each.second.has_network; });
     if (!is_alone || !at.rules.on_ring_most) {
         alone_since_.reset();
@@ -200,6 +230,8 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     const bool is_carried = choice.may_copy && peer.is_ring_sound;
     choice.avoided = is_carried ? static_cast<link_set>(entry.faulty | back->faulty) : link_set{0};
     choice.their_loss_percent = is_carried ? back->loss_percent : std::uint8_t{0};
+    entry.is_reached = at.input.port != port_state::no_carrier &&
+                       ((peer.up | peer.answering) & ~choice.avoided) != 0;
 }
 
 }  // namespace diskhb::ringd

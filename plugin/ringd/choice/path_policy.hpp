@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "plugin/ringd/choice/blame_policy.hpp"
 #include "plugin/ringd/choice/cluster_map.hpp"
 #include "plugin/ringd/choice/path_rules.hpp"
 
@@ -21,8 +22,9 @@ struct peer_sight {
     std::optional<path_view> view;  // from that beat
     std::uint64_t incarnation = 0;  // likewise
     bool is_ring_sound = false;  // a ring works in both directions, and knet's link over it is up
-    // Of the network links: up for knet; judged faulty, and the share that the worst loses.
+    // Of the network links: up for knet; answering probes; judged faulty, and what the worst loses.
     link_set up = 0;
+    link_set answering = 0;
     link_set faulty = 0;
     std::uint8_t loss_percent = 0;
 };
@@ -32,6 +34,8 @@ struct path_input {
     bool has_tap = false;       // this node sees knet's packets, and acknowledges them
     vote_count votes;
     std::vector<peer_sight> peers;
+    port_state port = port_state::unknown;
+    bool is_drill = false;
 };
 
 struct peer_choice {
@@ -51,6 +55,7 @@ struct peer_choice {
 struct path_decision {
     std::optional<path_view> view;  // to publish
     std::map<std::uint32_t, peer_choice> peers;
+    blame blamed{};
 };
 
 class path_policy {
@@ -77,6 +82,15 @@ class path_policy {
     static constexpr time patience(time token) noexcept { return token * 3 / 4; }
     // After this long a silence, the node is taken for dead.
     static constexpr time dead_after(time token) noexcept { return 2 * token; }
+
+    // What must outlast a restart of diskhbd, beside blame::is_cut_off.
+    struct lonely_time {
+        std::optional<time> since;
+        bool has_left = false;
+    };
+    lonely_time alone() const noexcept { return {alone_since_, has_left_}; }
+    // Call before the first step.
+    void resume(const lonely_time& former, bool is_cut_off, time now) noexcept;
 
     const path_decision& step(const path_rules& rules, const path_input& input, time now);
 
@@ -116,6 +130,7 @@ class path_policy {
     void follow_ring(const moment& at, const peer_sight& peer, peer_state& state);
     void follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const;
     bool is_quorate(const moment& at, const cluster_map& map, const network_side& side) const;
+    bool would_go_on(const moment& at, const cluster_map& map, const network_side& side) const;
     void follow_time_limit(const moment& at, const cluster_map& map);
     ring_offer offer_to(const moment& at, const peer_sight& peer);
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
@@ -124,6 +139,8 @@ class path_policy {
 
     std::map<std::uint32_t, peer_state> states_;
     path_decision decision_;
+    blame_policy blame_;
+    time had_corosync_at_{0};
     std::optional<time> last_step_;
     std::optional<time> alone_since_;
     time others_quorate_at_{0};

@@ -19,6 +19,15 @@ const char* name_of(stand_back why) noexcept;
 
 enum class ring_offer : std::uint8_t { unknown = 0, yes = 1, no = 2 };
 
+// What a node knows about its own networks. On-disk format: do not change the values.
+enum class port_state : std::uint8_t {
+    unknown = 0,
+    no_carrier = 1,
+    gateway_lost = 2,
+    gateway_answers = 3
+};
+const char* name_of(port_state port) noexcept;
+
 // A bit for each of Corosync's links.
 using link_set = std::uint8_t;
 
@@ -29,6 +38,7 @@ struct path_entry {
     stand_back stands_back = stand_back::no;  // by the writer's own decision
     link_set faulty = 0;
     std::uint8_t loss_percent = 0;  // of the worst faulty link; 0 if the note has no room for it
+    bool is_reached = has_network;  // over a network that would serve a client
     bool operator==(const path_entry&) const = default;
 };
 
@@ -38,6 +48,8 @@ struct path_view {
     bool has_device_vote = false;
     std::vector<path_entry> entries;
     bool acknowledges = false;  // the writer sends receipts for knet's packets
+    port_state port = port_state::unknown;
+    bool takes_over = false;  // of two nodes, the writer would win the ballot
 
     const path_entry* find(std::uint32_t node_id) const noexcept;
     bool operator==(const path_view&) const = default;

@@ -15,8 +15,18 @@ namespace diskhb::ringd {
 // - network_avoided (warning): a network link to another node is faulty, and Corosync's packets
 //   are copied to the ring; the text names the fault
 // - network_is_back (info): that link is sound again, or the ring no longer makes up for it
+// - node_cut_off (warning): this node has lost its network, and another has not; services should
+//   leave it
+// - node_reachable (info): services may use this node again
 
 namespace {
+
+// Null if the port shows no fault.
+const char* port_fault_text(port_state port) {
+    return port == port_state::no_carrier     ? "has no carrier"
+           : port == port_state::gateway_lost ? "no longer reaches its gateway"
+                                              : nullptr;
+}
 
 double seconds_of(std::chrono::nanoseconds time) {
     return std::chrono::duration<double>(time).count();
@@ -90,6 +100,25 @@ const char* way_of(const peer_choice& choice, const path_facts& facts) {
 }
 
 }  // namespace
+
+path_event mark_event(const blame& now) {
+    if (!now.is_cut_off) {
+        return {false, "services may use this node again", daemon::message_id::node_reachable};
+    }
+    const char* const fault = port_fault_text(now.port);
+    return {true,
+            fmt::format("services should leave this node: it {}",
+                        fault != nullptr ? fault : "reaches fewer nodes than another does"),
+            daemon::message_id::node_cut_off};
+}
+
+std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::string>& names) {
+    if (now.is_apart && now.node_id == 0) {
+        return "diskhb cannot tell whose network has failed, so no service moves";
+    }
+    const char* const fault = port_fault_text(now.port);
+    return fault == nullptr ? "" : fmt::format("{} {}", names.at(now.node_id), fault);
+}
 
 std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choice& choice,
                                           const path_facts& facts,

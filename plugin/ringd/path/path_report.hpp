@@ -26,6 +26,12 @@ struct path_facts {
     link_set networks_up = 0;
 };
 
+// For a change of blame::is_cut_off.
+path_event mark_event(const blame& now);
+// Whose port has failed, or that nobody can tell. Empty if no node is apart, or the sizes of the
+// sides tell it.
+std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::string>& names);
+
 class path_report {
   public:
     // Returns the events for this node.

@@ -12,6 +12,7 @@
 #include "base/clock.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/host/drill_mark.hpp"
 
 namespace diskhb::ringd {
 
@@ -42,6 +43,11 @@ link_set links_up(const link_monitor::answer& answer, std::uint32_t node_id) noe
         }
     }
     return up;
+}
+
+void log_event(spdlog::logger& log, const path_event& event) {
+    daemon::log_event(log, event.is_warning ? spdlog::level::warn : spdlog::level::info, event.text,
+                      event.message_id);
 }
 
 bool has_corosync(const link_monitor::answer& answer) noexcept {
@@ -80,7 +86,12 @@ path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rin
     }
 }
 
-void path_service::start(const daemon_config& config) {
+void path_service::start(const daemon_config& config, const daemon::network_record& former) {
+    socket_ = config.control_socket;
+    record_ = former;
+    const nanoseconds since(former.alone_since_ns);
+    policy_.resume({since.count() == 0 ? std::nullopt : std::optional(since), former.has_left},
+                   former.is_cut_off, nanoseconds(system_clock().now_ns()));
     take_config(config);
     daemon::repeat(loop_, path_policy::step_interval, [this] { step(); });
     thread_ = std::thread([this] {
@@ -128,7 +139,8 @@ void path_service::step() {
         },
         findings);
 
-    path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}};
+    path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}, port_};
+    input.is_drill = cli::drilled_node().has_value();
     std::vector<std::uint32_t> others;
     for (const auto& [node_id, votes] : config_.rules.votes) {
         if (node_id != config_.rules.node_id) {
@@ -138,6 +150,7 @@ void path_service::step() {
     }
     decision_ = policy_.step(config_.rules, input, now);
     apply(decision_);
+    keep_record(input.port, now);
     for (auto& [address, found] : findings) {
         found.is_avoided = is_avoided(found, decision_);
     }
@@ -176,8 +189,13 @@ peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::ans
         }
     }
     for (const auto& [address, found] : findings) {
-        if (found.path.node_id == node_id && found.path.link &&
-            found.flow.fault != network_fault::none) {
+        if (found.path.node_id != node_id || !found.path.link) {
+            continue;
+        }
+        if (found.verdict.is_proven && !found.verdict.is_lost()) {
+            sight.answering |= bit_of(*found.path.link);
+        }
+        if (found.flow.fault != network_fault::none) {
             sight.faulty |= bit_of(*found.path.link);
             sight.loss_percent =
                 std::max(sight.loss_percent, static_cast<std::uint8_t>(found.flow.loss_percent()));
@@ -250,6 +268,21 @@ void path_service::apply(const path_decision& decision) {
     }
 }
 
+void path_service::keep_record(port_state port, nanoseconds now) {
+    const auto alone = policy_.alone();
+    const daemon::network_record record{
+        decision_.blamed.is_cut_off, decision_.view && decision_.view->takes_over,
+        record_.had_gateway || port == port_state::gateway_answers, alone.has_left,
+        alone.since.value_or(nanoseconds(0)).count()};
+    if (record.is_cut_off != record_.is_cut_off) {
+        log_event(log_, mark_event(decision_.blamed));
+    }
+    if (std::exchange(record_, record) != record || now >= renew_at_) {
+        record_error_ = daemon::write_network_record(socket_, record);
+        renew_at_ = now + daemon::network_record::renewal;
+    }
+}
+
 void path_service::tell(const path_input& input, const link_monitor::answer& answer,
                         network_findings findings) {
     words_.keep_only(decision_);
@@ -258,12 +291,21 @@ void path_service::tell(const path_input& input, const link_monitor::answer& ans
         const path_facts facts{config_.names.at(node_id), has_corosync(answer),
                                (up & ring_links_) != 0, static_cast<link_set>(up & ~ring_links_)};
         for (const path_event& event : words_.take(node_id, choice, facts, findings)) {
-            daemon::log_event(log_, event.is_warning ? spdlog::level::warn : spdlog::level::info,
-                              event.text, event.message_id);
+            log_event(log_, event);
         }
     }
-    control::paths_status status{config_.avoids_faulty_network, words_.status(),
-                                 problems(input, answer, findings), flows_.obstacles()};
+    control::paths_status status{
+        config_.avoids_faulty_network,
+        words_.status(),
+        problems(input, answer, findings),
+        flows_.obstacles(),
+        name_of(input.port),
+        decision_.blamed.is_cut_off,
+        input.is_drill ? "" : evidence_text(decision_.blamed, config_.names)};
+    if (!record_error_.empty()) {
+        status.failures.push_back("services cannot follow the network: " + record_error_);
+        status.problems.push_back(status.failures.back());
+    }
     // Only this thread changes status_.
     for (const std::string& problem : status.problems) {
         if (std::ranges::count(status_.problems, problem) == 0) {

@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "plugin/host/network_record.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/flow_watch.hpp"
 #include "plugin/ringd/path/link_monitor.hpp"
@@ -26,7 +27,8 @@ class path_service {
     path_service(const path_service&) = delete;
     path_service& operator=(const path_service&) = delete;
 
-    void start(const daemon_config& config);
+    void start(const daemon_config& config, const daemon::network_record& former);
+    void set_port(port_state port) noexcept { port_ = port; }
     // Applies a changed configuration.
     void take_config(const daemon_config& config);
     // Ends the copies. A ring that stands back goes on doing so.
@@ -36,6 +38,9 @@ class path_service {
     control::paths_status report() const;
     network_findings findings() const;
     link_monitor::answer corosync() const { return corosync_.latest(); }
+    std::set<net::ip_address> own_addresses() const {
+        return corosync().links.local_addresses(ring_links_);
+    }
 
   private:
     using nanoseconds = std::chrono::nanoseconds;
@@ -57,6 +62,7 @@ class path_service {
     flow_facts facts_of(std::uint32_t node_id, unsigned link, const link_monitor::answer& answer,
                         nanoseconds now) const;
     void apply(const path_decision& decision);
+    void keep_record(port_state port, nanoseconds now);
     void tell(const path_input& input, const link_monitor::answer& answer,
               network_findings findings);
     std::vector<std::string> problems(const path_input& input, const link_monitor::answer& answer,
@@ -65,10 +71,11 @@ class path_service {
     spdlog::logger& log_;
     boost::asio::io_context loop_;
     link_monitor corosync_;
+    link_set ring_links_ = 0;
+    std::atomic<port_state> port_{port_state::unknown};
 
     // Used only by the thread.
     std::vector<ring_state> rings_;
-    link_set ring_links_ = 0;
     path_config loaded_;
     path_config config_;  // the same, with all nodes of Corosync
     network_watch watch_;
@@ -77,6 +84,10 @@ class path_service {
     path_decision decision_;
     path_report words_;
     unsigned steps_ = 0;
+    std::string socket_;
+    daemon::network_record record_;
+    nanoseconds renew_at_{0};
+    std::string record_error_;
 
     mutable std::mutex mutex_;  // guards the next two
     control::paths_status status_;

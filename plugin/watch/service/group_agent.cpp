@@ -12,6 +12,7 @@
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/health/cluster_picture.hpp"
 #include "plugin/host/daemon_status.hpp"
+#include "plugin/host/drill_mark.hpp"
 #include "plugin/host/last_drill.hpp"
 
 namespace diskhb::cli {

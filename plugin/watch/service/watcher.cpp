@@ -11,7 +11,7 @@
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/daemon_status.hpp"
-#include "plugin/host/last_drill.hpp"
+#include "plugin/host/drill_mark.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/watch/event_hook.hpp"
 

@@ -66,7 +66,7 @@ void path_world::run(milliseconds duration, milliseconds step_time) {
 
 void path_world::step(unsigned id) {
     node& own = nodes_[id - 1];
-    ringd::path_input input{true, !without_tap.contains(id), votes, {}};
+    ringd::path_input input{true, !without_tap.contains(id), votes, {}, ports[id], is_drill};
     input.votes.has_device_vote = with_vote.contains(id);
     for (unsigned other = 1; other <= nodes_.size(); ++other) {
         if (other == id) {
@@ -93,7 +93,20 @@ void path_world::step(unsigned id) {
 }
 
 void path_world::restart(unsigned id) {
-    nodes_[id - 1] = {rules(id), {}, {}, {}, nodes_[id - 1].incarnation + 1};
+    node& own = nodes_[id - 1];
+    ringd::path_policy fresh;
+    fresh.resume(own.policy.alone(), own.decision.blamed.is_cut_off, now_);
+    own = {rules(id), fresh, {}, {}, own.incarnation + 1};
+}
+
+std::set<unsigned> path_world::marked() const {
+    std::set<unsigned> found;
+    for (const node& each : nodes_) {
+        if (each.decision.blamed.is_cut_off) {
+            found.insert(each.rules.node_id);
+        }
+    }
+    return found;
 }
 
 const ringd::peer_choice& path_world::choice(unsigned id, unsigned other) const {

@@ -54,6 +54,7 @@ class path_world {
     graph reach() const;
     bool stands_back(unsigned one, unsigned other) const;
     bool avoids(unsigned one, unsigned other) const;
+    std::set<unsigned> marked() const;  // as cut off
     // How often any choice has changed.
     unsigned changes() const { return changes_; }
     ringd::path_rules& rules(unsigned node) { return nodes_[node - 1].rules; }
@@ -62,6 +63,8 @@ class path_world {
     graph ring;
     std::set<ringd::node_pair> faulty;  // the first node finds the network to the second faulty
     std::set<unsigned> without_tap;
+    std::map<unsigned, ringd::port_state> ports;
+    bool is_drill = false;
     bool are_notes_hidden = false;  // as on a sealed volume right after a stall
     std::set<unsigned> old;         // nodes that have no policy
     std::set<unsigned> with_vote;   // of the quorum device

@@ -206,15 +206,21 @@ TEST(setup_plan, avoids_the_networks_of_the_other_nodes) {
     EXPECT_EQ(planned_conf(input).nodes[0].ring_address[1], "10.254.77.1");
 }
 
-TEST(setup_plan, names_each_floating_address_that_would_stay) {
-    auto input = plain_cluster(3);
-    input.cib = R"(<cib><configuration><resources><primitive id="a" type="IPaddr2"/>
-        <group id="web"><primitive id="b" type="IPaddr2"><instance_attributes id="x"/></primitive></group>
-        <primitive id="c" type="IPaddr2"/></resources><constraints><rsc_location id="l" rsc="c">
-        <rule id="r"><expression id="e" attribute="diskhb-network"/></rule></rsc_location></constraints></configuration>)";
-    EXPECT_THAT(plan_setup(input).notes,
-                testing::ElementsAre(HasSubstr("address a stays"),
-                                     HasSubstr("location web-network web rule")));
+TEST(setup_plan, creates_rules_only_with_a_new_agent_and_if_they_move_nothing) {
+    auto fresh = plain_cluster(3);
+    fresh.has_pacemaker = true;
+    fresh.cib = "<cib/>";
+    fresh.services.services = {{"web", "diskhb-cut-off"}};
+    EXPECT_THAT(actions_of(plan_setup(fresh)), HasSubstr("diskhb-follow-web"));
+    std::vector others(3, fresh);
+    others[0].wish.without_agents = true;
+    others[1].cib = R"(<primitive id="r" provider="diskhb" type="ring"/>)";
+    others[2].effect_of_rules = "Move web";
+    for (const auto& input : others) {
+        EXPECT_THAT(actions_of(plan_setup(input)), testing::Not(HasSubstr("diskhb-follow")));
+        EXPECT_THAT(plan_setup(input).notes,
+                    testing::ElementsAre(HasSubstr("location diskhb-follow-web web rule")));
+    }
 }
 
 }  // namespace

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/host/network_record.hpp"
+
+#include <fmt/core.h>
+
+#include <filesystem>
+#include <sstream>
+
+#include "base/clock.hpp"
+#include "base/content_of.hpp"
+#include "plugin/host/file.hpp"
+
+namespace diskhb::daemon {
+
+namespace {
+
+std::string record_path(const std::string& socket) {
+    return std::filesystem::path(socket).replace_filename("diskhbd.network");
+}
+
+}  // namespace
+
+network_record read_network_record(const std::string& socket) {
+    network_record record;
+    std::uint64_t written_ns = 0;
+    std::istringstream words(content_of(record_path(socket)));
+    words >> record.is_cut_off >> record.takes_over >> record.had_gateway >> record.has_left >>
+        record.alone_since_ns >> written_ns;
+    const auto age_s = (system_clock().now_ns() - written_ns) / std::nano::den;
+    const bool is_valid = words && record.alone_since_ns >= 0 &&
+                          std::chrono::seconds(age_s) < network_record::lifetime;
+    return is_valid ? record : network_record();
+}
+
+std::string write_network_record(const std::string& socket, const network_record& record) {
+    return cli::write_record(record_path(socket),
+                             fmt::format("{:d} {:d} {:d} {:d} {} {}", record.is_cut_off,
+                                         record.takes_over, record.had_gateway, record.has_left,
+                                         record.alone_since_ns, system_clock().now_ns()));
+}
+
+}  // namespace diskhb::daemon

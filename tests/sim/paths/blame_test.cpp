@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Whose network has failed, and who may leave for it.
+#include <gtest/gtest.h>
+
+#include "path_world.hpp"
+
+namespace diskhb::paths_sim {
+namespace {
+
+using enum ringd::port_state;
+using ids = std::set<unsigned>;
+
+class blamed_pair : public testing::Test {
+  protected:
+    void SetUp() override { world_.run(10s); }
+    void pull(unsigned node, milliseconds duration) {
+        world_.network = {};
+        world_.ports = {{node, no_carrier}};
+        world_.run(duration);
+    }
+    void plug(milliseconds duration) {
+        world_.network = graph::whole(2);
+        world_.ports.clear();
+        world_.run(duration);
+    }
+    void give_tie_breaker(const ids& voters) {
+        world_.votes = {2, 1, false};
+        world_.with_vote = voters;
+        world_.rules(1).on_ring_most = world_.rules(2).on_ring_most = 50s;
+    }
+
+    path_world world_{2};
+};
+
+TEST(blame, never_marks_all_nodes_and_needs_positive_evidence) {
+    for (const auto first : {unknown, no_carrier, gateway_lost, gateway_answers}) {
+        for (const auto second : {unknown, no_carrier, gateway_lost, gateway_answers}) {
+            const auto is_worse = [](auto one, auto other) {
+                return one == no_carrier ? other != one
+                                         : one == gateway_lost && other == gateway_answers;
+            };
+            path_world halves(4);
+            halves.network = graph(0b100001);
+            halves.ports = {{1, first}, {2, first}, {3, second}, {4, second}};
+            halves.run(3s);
+            EXPECT_EQ(halves.marked(), is_worse(first, second)   ? ids({1, 2})
+                                       : is_worse(second, first) ? ids({3, 4})
+                                                                 : ids());
+        }
+    }
+}
+
+TEST(blame, marks_the_smaller_side_but_not_for_a_drill) {
+    path_world world(3);
+    world.rules(1).on_ring_most = 10s;
+    world.network.set_all_of(1, 3, false);
+    world.is_drill = true;
+    world.run(60s);
+    EXPECT_EQ(world.marked(), ids());
+    EXPECT_EQ(world.changes(), 0U);
+    world.is_drill = false;
+    world.run(2s);
+    EXPECT_EQ(world.marked(), ids{1});
+}
+
+TEST_F(blamed_pair, ignores_a_blink_and_a_gateway_beside_a_working_network) {
+    pull(1, 1900ms);
+    plug(1s);
+    world_.ports = {{1, gateway_lost}, {2, gateway_answers}};
+    world_.run(10s);
+    EXPECT_EQ(world_.marked(), ids());
+}
+
+TEST_F(blamed_pair, keeps_the_mark_while_a_port_flaps_and_longer_each_time) {
+    for (const milliseconds term : {30s, 60s, 120s}) {
+        pull(1, 2s);
+        for (int round = 0; round < 3; ++round) {
+            plug(term - 1s);
+            ASSERT_EQ(world_.marked(), ids{1});
+            pull(1, 500ms);
+        }
+        plug(term);
+        ASSERT_EQ(world_.marked(), ids());
+    }
+}
+
+TEST_F(blamed_pair, drops_a_former_mark_when_the_other_node_is_worse_off) {
+    pull(1, 5s);
+    plug(5s);
+    pull(2, 2200ms);
+    EXPECT_EQ(world_.marked(), ids{2});
+}
+
+TEST_F(blamed_pair, lets_either_node_leave_on_time_although_diskhbd_restarts) {
+    give_tie_breaker({1, 2});
+    for (const unsigned node : {1U, 2U}) {
+        pull(node, 10s);
+        world_.restart(node);
+        world_.run(100ms);
+        EXPECT_EQ(world_.marked(), ids{node});
+        world_.run(39s);
+        EXPECT_FALSE(world_.stands_back(1, 2));
+        world_.run(2s);
+        EXPECT_EQ(world_.choice(node, 3 - node).stands_back, stand_back::time_limit);
+        EXPECT_TRUE(world_.choice(3 - node, node).is_theirs);
+        plug(60s);
+    }
+}
+
+TEST_F(blamed_pair, lets_no_node_leave_without_evidence_or_unless_the_other_would_win) {
+    give_tie_breaker({1, 2});
+    world_.network = {};
+    world_.run(60s);
+    give_tie_breaker({1});
+    pull(1, 60s);
+    give_tie_breaker({1, 2});
+    world_.rules(2).on_ring_most.reset();
+    pull(1, 60s);
+    EXPECT_EQ(world_.changes(), 0U);
+}
+
+}  // namespace
+}  // namespace diskhb::paths_sim
