@@ -227,8 +227,13 @@ foreach(row cut no-ring loss-10)
 endforeach()
 add_lab_test(faults_no_false_alarm 2100 faults/test_no_false_alarm.py)
 add_lab_test(faults_installed 400 ../faults --seconds 20 --jobs 4 cut)
-side_by_side(LOADED faults_installed)
-add_lab_test(faults_table 5400 ../faults)
+add_lab_test(faults_client 400 ../faults --seconds 20 --jobs 4 client-cable-2)
+add_lab_test(services_2 900 pacemaker/test_services.py 2)
+add_lab_test(services_3 900 pacemaker/test_services.py 3)
+add_lab_test(setup_guests 600 setup/test_guests.py)
+side_by_side(LOADED faults_installed faults_client)
+side_by_side(STREAMS services_2 services_3 setup_guests)
+add_lab_test(faults_table 7200 ../faults)
 add_lab_test(faults_judging 60 faults/test_judging.py)
 side_by_side(WAITS ${fault_rows} faults_restart faults_only_ring faults_firewall faults_time_limit
     faults_stuck_sync faults_judging)
@@ -393,7 +398,7 @@ set(slow
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
     quorum_succession quorum_tie_breaker
     quorum_survivors_3 ${half_broken} story_4 story_29 story_39 faults_stutter faults_loss-30 faults_large
-    faults_installed copies_told copies_slow-link guest channel seal_packets setup_pcs pacemaker_drill)
+    faults_installed faults_client copies_told copies_slow-link guest channel seal_packets setup_pcs pacemaker_drill)
 foreach(label quick slow)
     list(TRANSFORM ${label} PREPEND lab.)
     set_property(TEST ${${label}} APPEND PROPERTY LABELS ${label})

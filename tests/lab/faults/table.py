@@ -8,6 +8,8 @@ DISKHB_BUILD names another).
 In a pause, a node gets none of its own messages back. Standstill is the sum of those above 0.25 s.
 The median is that of the delivery times in the second half of the fault.
 
+The rows client-... have Pacemaker, fencing, and a client that asks a floating address ten times a second.
+
 With an option of "stories", it plays random stories instead; --list then shows them.
 
 Exit code: 0 if every row reaches its goal, or no story violates a rule, apart from
@@ -24,11 +26,13 @@ import sys
 import campaign
 import known
 import law
+import service_table
 from clusters import Cluster, run_all
 from measure import CARD_MODES, CONTROL
 from meter import PAUSE_S
 from rows import BREACHES, ROWS, plain_control
 from rules import ACTS
+from service_rows import SERVICE_ROWS
 
 SECONDS_MIN = 20
 COLUMNS = {CONTROL: "control", **{mode: f"card, {mode}" for mode in CARD_MODES}, "diskhb": "diskhb"}
@@ -36,7 +40,7 @@ COLUMNS = {CONTROL: "control", **{mode: f"card, {mode}" for mode in CARD_MODES},
 
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="tests/faults", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("rows", nargs="*", metavar="ROW", help="a name from --list (default: all; about 30 minutes)")
+    parser.add_argument("rows", nargs="*", metavar="ROW", help="a name from --list (default: all; about an hour)")
     parser.add_argument("--list", action="store_true", help="show the rows and their goals, and run nothing")
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     parser.add_argument("--seconds", type=int, default=60, metavar="S", help="how long each fault lasts (default: 60)")
@@ -49,7 +53,7 @@ def parse_arguments():
     if arguments.jobs is None:
         arguments.jobs = (2 if arguments.stories else 3) * len(os.sched_getaffinity(0))
     for name in arguments.rows:
-        if name not in ROWS:
+        if name not in ROWS and name not in SERVICE_ROWS:
             parser.error(f"there is no row '{name}'; --list shows them")
     if arguments.seconds < SECONDS_MIN:
         parser.error(f"--seconds {arguments.seconds} ends before Corosync has given a node up; use {SECONDS_MIN} or more")
@@ -156,14 +160,15 @@ def exit_code(verdicts):
 
 def main():
     arguments = parse_arguments()
-    rows = [ROWS[name] for name in dict.fromkeys(arguments.rows or ROWS)]
+    rows, services = ([kind[name] for name in dict.fromkeys(arguments.rows or kind) if name in kind] for kind in (ROWS, SERVICE_ROWS))
     if arguments.list and arguments.stories:
         return campaign.list_stories(arguments.stories, arguments.json)
     if arguments.list:
+        listed = [*map(describe, rows), *map(service_table.describe, services)]
         if arguments.json:
-            print(json.dumps({"rows": [describe(row) for row in rows]}, indent=1))
+            print(json.dumps({"rows": listed}, indent=1))
         else:
-            print_table([["row", "fault", "to reach"]] + [[row.name, row.text, str(row.goal)] for row in rows])
+            print_table([["row", "fault", "to reach"]] + [[each["row"], each["fault"], each["goal"]] for each in listed])
         return 0
     if os.geteuid() != 0:
         print("tests/faults needs root, because it makes namespaces; run it with sudo", file=sys.stderr)
@@ -172,13 +177,17 @@ def main():
     try:
         if arguments.stories:
             return campaign.run(arguments.stories, arguments)
-        verdicts = run_rows(rows, arguments)
+        verdicts = run_rows(rows, arguments) if rows else []
+        served = service_table.run_rows(services, arguments)
     except law.Breach:
         return law.EXIT_CODE
     except KeyboardInterrupt:
         return 130
     if arguments.json:
-        print(json.dumps({"seconds": arguments.seconds, "rows": verdicts}, indent=1))
-    else:
+        print(json.dumps({"seconds": arguments.seconds, "rows": verdicts, "service_rows": served}, indent=1))
+    if verdicts and not arguments.json:
         print_verdicts(verdicts, arguments.seconds)
-    return exit_code(verdicts)
+    if served and not arguments.json:
+        print("\nThe client's seconds without service, and the nodes that were fenced. A + marks a service that is still down.\n")
+        print_table(service_table.lines(served))
+    return exit_code(verdicts + served)

@@ -18,6 +18,7 @@ UNITS = ("diskhbd", "diskhb-quorumd", "diskhb-watch")
 class DefaultLab(Lab):
     """With `second_card`, one of knet's link modes, each node also has a second network. With `has_faults`,
     the volume can fail, hang and be slow."""
+    has_pacemaker = False
 
     def __init__(self, name, second_card=None, two_node=True, token_ms=0, has_faults=False, **options):
         super().__init__(name, ring=False, volume_bytes=LUN_BYTES, **options)
@@ -44,7 +45,7 @@ class DefaultLab(Lab):
 
     def set_up(self, say=print, options=()):
         """Types the README's command. No ssh joins the nodes, so it is typed on each."""
-        install_programs(self)
+        install_programs(self, self.has_pacemaker)
         argv = ["diskhb", *setup_words(LUN), *options]
         for node in self.nodes:
             node.run(["ln", "-s", self.volume.path(node), LUN])

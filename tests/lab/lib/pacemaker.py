@@ -12,7 +12,7 @@ from sandbox import wait_until
 LOG = "/var/log/pacemaker/pacemaker.log"
 FENCED = "fenced"
 ALERTS = "alerts"
-# Fencing is enabled, but the fence device only records which nodes it was asked to fence.
+# Fencing is enabled, but by default the fence device only records which nodes it was asked to fence.
 FENCE_AGENT = """#!/bin/sh
 while read -r line; do
     case $line in
@@ -30,7 +30,7 @@ case $action in
 </resource-agent>
 XML
     ;;
-    off | reboot) echo "$action $node" >>RECORD ;;
+    off | reboot) FENCING ;;
 esac
 exit 0
 """
@@ -74,15 +74,15 @@ class Pacemaker:
         self.record = os.path.join(lab.dir, "shared", FENCED)
         self.alert_file = os.path.join(lab.dir, "shared", ALERTS)
 
-    def start(self):
-        """Starts Pacemaker and returns when all nodes are online."""
+    def start(self, fencing='echo "$action $node" >>RECORD'):
+        """Starts Pacemaker and returns when all nodes are online. `fencing` is what the fence agent does."""
         # Alerts run as the user hacluster, who must be able to write to this file.
         self.lab.hub_run(["install", "-m", "666", "/dev/null", self.alert_file])
         for node in self.lab.nodes:
             node.run(["sh", "-ec", SETUP.format(diskhb=self.lab.binary("bin/diskhb"),
                                                 copyd=self.lab.binary("bin/diskhb-copyd"),
                                                 cib=CIB, agents=os.path.join(SOURCE, "resource-agents"))])
-            agent = FENCE_AGENT.replace("RECORD", self.record)
+            agent = FENCE_AGENT.replace("FENCING", fencing).replace("RECORD", self.record)
             with open(node.holder.path("/usr/sbin/fence_lab"), "w", encoding="utf-8") as file:
                 file.write(agent)
                 os.fchmod(file.fileno(), 0o755)

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Two nodes with the files of Proxmox VE, a tie-breaker, and an HA guest on Corosync's bridge. Whichever node loses
+its cable leaves the cluster in time, although its diskhbd restarts, and the other keeps quorum."""
+import time
+
+import config
+from installed import DefaultLab
+from plain_lab import PlainLab
+from sandbox import wait_until
+from scenario import run, settle
+from watch import Watch
+
+LIMIT_S = 20
+BRIDGES = """ip link add vmbr0 up type bridge; ip link add vmbr1 up type bridge
+ip address flush dev eth0; ip link set eth0 master vmbr0; ip address add {}/24 dev vmbr0"""
+GUEST = """cd /etc/pve; mkdir -p ha nodes/n1/qemu-server; printf 'vm: 100\\n\\tstate started\\n' >ha/resources.cfg
+echo net0: virtio=02:00:00:00:00:01,bridge={},firewall=1 >nodes/n1/qemu-server/100.conf"""
+
+
+class GuestLab(DefaultLab):
+    imitate_proxmox = PlainLab.imitate_proxmox
+
+    def write_configs(self):
+        super().write_configs()
+        for node in self.nodes:
+            node.run(["sh", "-ec", BRIDGES.format(config.network_address(node.id))])
+            node.run(["sed", "-i", "/cluster_name/a config_version: 1", "/etc/corosync/corosync.conf"])
+
+
+def body(lab, report):
+    lab.imitate_proxmox()
+    first = lab.nodes[0]
+    for bridge in ("vmbr1", "vmbr0"):
+        first.run(["sh", "-ec", GUEST.format(bridge)])
+        plan = first.run([lab.binary("bin/diskhb"), "setup", "--local", "--volume", lab.volume.path(first), "--quorum=tie-breaker"]).stdout
+        for words in (f"max_on_ring_s = {LIMIT_S}", "watchdog"):
+            report.check((words in plan) == (bridge == "vmbr0"), f"with the guest on {bridge}, the plan is: {plan}")
+    lab.set_up(options=["--quorum=tie-breaker"])
+    watch = Watch(lab)
+    for lost, other in (lab.nodes, lab.nodes[::-1]):
+        settle(lab)
+        began = time.monotonic()
+        lab.cut(lost.name)
+        time.sleep(LIMIT_S / 2)
+        lost.run(["systemctl", "restart", "diskhbd"])
+        wait_until(lambda lost=lost: not watch.state(lost).quorate, 90, f"{lost.name} to give up quorum")
+        took_s = time.monotonic() - began
+        report.check(took_s > LIMIT_S, f"{lost.name} has left after only {took_s:.0f} s")
+        report.expect_within(f"{lost.name} has no quorum after", took_s * 1000, (LIMIT_S + 14) * 1000)
+        time.sleep(15)
+        report.check_law(all(state.quorate for state in watch.history(other) if state.at_ns > began * 1e9), f"{other.name} has lost quorum")
+        report.check(watch.state(other).members == (other.id,) and not watch.state(lost).quorate, f"{lost.name} has not stayed out")
+        lab.heal()
+
+
+run("setup_guests", body, kind=GuestLab, nodes=2, two_node=False)
