@@ -84,8 +84,8 @@ set(CPACK_DEBIAN_DISKHB_PACKAGE_NAME diskhb)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_DEPENDS
-    "systemd | systemd-standalone-sysusers | systemd-sysusers, init-system-helpers (>= 1.54~), nftables")
-set(CPACK_DEBIAN_DISKHB_PACKAGE_RECOMMENDS "corosync (>= 3.1.7), diskhb-resource-agents, iproute2")
+    "systemd | systemd-standalone-sysusers | systemd-sysusers, init-system-helpers (>= 1.54~)")
+set(CPACK_DEBIAN_DISKHB_PACKAGE_RECOMMENDS "corosync (>= 3.1.7), diskhb-resource-agents, iproute2, nftables")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_SUGGESTS openssh-client)
 set(CPACK_COMPONENT_DISKHB_DESCRIPTION "Corosync links and a quorum device over a shared disk
 diskhb gives an unmodified Corosync a second knet link that runs through

@@ -66,7 +66,7 @@ Requires(postun): systemd
 Recommends:     corosync >= 3.1.7
 Recommends:     diskhb-resource-agents
 Recommends:     (iproute or iproute2)
-Requires:       nftables
+Recommends:     nftables
 Suggests:       openssh-clients
 
 %description

@@ -346,7 +346,7 @@ class planner {
         plan_.price.push_back(fmt::format(
             "Ports: UDP {} on {}{}.", conf_.links[plan_.link].port, input_.wish.interface,
             has_peers || daemon.paths.avoids_faulty_network
-                ? fmt::format("; UDP and TCP {} between the nodes", daemon.peers.port)
+                ? fmt::format("; UDP{} {} between the nodes", has_peers ? " and TCP" : "", daemon.peers.port)
                 : ""));
         const auto beats = std::chrono::seconds(1) / daemon.rings.front().engine.beat_interval;
         const auto of_quorum = with_quorum_ ? 2 : 0;

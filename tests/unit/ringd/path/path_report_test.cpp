@@ -27,8 +27,9 @@ class path_report_test : public testing::Test {
     control::node_path_status shown() const { return report.status().at(0); }
 
     void find(std::uint32_t node_id, const char* address, network_fault fault, double figure) {
-        network_finding& found =
-            findings[net::parse_ip_address(address).value_or(net::ip_address())];
+        const auto parsed = net::parse_ip_address(address).value_or(net::ip_address());
+        network_finding& found = findings[parsed];
+        found.path.address = parsed;
         found.path.node_id = node_id;
         found.path.link = 0;
         found.interface = "eth0";
