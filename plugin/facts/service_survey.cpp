@@ -93,6 +93,12 @@ service_facts survey_service_rules(const std::string& cib, const corosync::coros
         return std::ranges::any_of(own, [&](int each) { return ports.share_a_port(each, index); });
     };
     auto facts = services_in(cib, conf.nodes.size(), is_on_ports);
+    if (facts.must_follow && !facts.services.empty()) {
+        facts.unwatched = nodes_without(
+            facts.services.front().attribute,
+            daemon::run_one({{"crm_mon", "--one-shot", "--output-as=xml"}}, std::chrono::seconds(3))
+                .output);
+    }
     facts.has_pcs = daemon::has_program("pcs");
     facts.has_ha_guests =
         std::ranges::any_of(bridges, [&](const auto& bridge) { return is_on_ports("", bridge); });

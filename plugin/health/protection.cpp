@@ -165,9 +165,16 @@ class cluster_judge {
             add(protection::degraded, {advice, picture_.evidence, "", "network"});
         }
         for (const service& each : picture_.services.services) {
-            if (picture_.services.must_follow && each.lacks_rule()) {
-                add(protection::degraded, findings_of(each, picture_.services.has_pcs).front());
+            for (const finding& found : findings_of(each, picture_.services.has_pcs)) {
+                if (picture_.services.must_follow && found.how_bad != note) {
+                    add(protection::degraded, found);
+                }
             }
+        }
+        for (const std::string& name : picture_.services.unwatched) {
+            add(protection::degraded,
+                {advice, "no service would leave " + name + " if it lost its network",
+                 "let the resource diskhb-ring run there", "network"});
         }
     }
 

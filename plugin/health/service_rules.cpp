@@ -264,6 +264,22 @@ service_facts services_in(
     return facts;
 }
 
+std::vector<std::string> nodes_without(const std::string& name, std::string_view state) {
+    const auto attributes = state.substr(std::min(state.find("<node_attributes>"), state.size()));
+    std::vector<std::string> found;
+    for (const auto node : tags_of(state, "node")) {
+        const auto is = [&](const char* what) { return attribute(node, what) == "true"; };
+        const auto begin =
+            attributes.find(fmt::format("<node name=\"{}\"", attribute(node, "name")));
+        if (attribute(node, "type") == "member" && is("online") && !is("standby") &&
+            !is("pending") && !is("shutdown") &&
+            attributes.find('"' + name + '"', begin) >= attributes.find("</node>", begin)) {
+            found.emplace_back(attribute(node, "name"));
+        }
+    }
+    return found;
+}
+
 std::vector<finding> findings_of(const service& each, bool has_pcs) {
     std::vector<finding> found;
     const auto add = [&](const std::string& text, const std::string& fix) {
@@ -274,6 +290,10 @@ std::vector<finding> findings_of(const service& each, bool has_pcs) {
             (each.risk.empty() ? "to move it, run: "
                                : fmt::format("a rule moves it, but {}: ", each.risk)) +
                 each.rule_command(has_pcs));
+    }
+    if (each.has_rule && !each.risk.empty()) {
+        add(fmt::format("a rule moves the address {}, but {}", each.id, each.risk), "");
+        found.back().how_bad = finding::severity::note;
     }
     if (!each.defeat.empty()) {
         add(fmt::format("the address {}: {}", each.id, each.defeat), "");

@@ -32,6 +32,7 @@ struct service_facts {
     bool must_follow = false;    // the agent has follow=true
     bool has_ha_guests = false;  // of Proxmox VE, on Corosync's ports
     bool has_pcs = false;
+    std::vector<std::string> unwatched{};  // nodes that could get services, but lack the attribute
 };
 
 // `is_on_ports` gets the parameters ip and nic of an address.
@@ -39,7 +40,10 @@ service_facts services_in(
     const std::string& cib, std::size_t nodes,
     const std::function<bool(const std::string& ip, const std::string& nic)>& is_on_ports);
 
-// Empty if the service follows the network.
+// See service_facts::unwatched. `state` is the XML of crm_mon(8).
+std::vector<std::string> nodes_without(const std::string& name, std::string_view state);
+
+// At most a note if the service follows the network.
 std::vector<finding> findings_of(const service& each, bool has_pcs);
 
 // The CIB as it would be after the set-up, and after the removal.

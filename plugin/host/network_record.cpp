@@ -25,7 +25,7 @@ network_record read_network_record(const std::string& socket) {
     std::uint64_t written_ns = 0;
     std::istringstream words(content_of(record_path(socket)));
     words >> record.is_cut_off >> record.takes_over >> record.had_gateway >> record.has_left >>
-        record.alone_since_ns >> written_ns;
+        record.had_network >> record.alone_since_ns >> written_ns;
     const auto age_s = (system_clock().now_ns() - written_ns) / std::nano::den;
     const bool is_valid = words && record.alone_since_ns >= 0 &&
                           std::chrono::seconds(age_s) < network_record::lifetime;
@@ -33,10 +33,11 @@ network_record read_network_record(const std::string& socket) {
 }
 
 std::string write_network_record(const std::string& socket, const network_record& record) {
-    return cli::write_record(record_path(socket),
-                             fmt::format("{:d} {:d} {:d} {:d} {} {}", record.is_cut_off,
-                                         record.takes_over, record.had_gateway, record.has_left,
-                                         record.alone_since_ns, system_clock().now_ns()));
+    return cli::write_record(
+        record_path(socket),
+        fmt::format("{:d} {:d} {:d} {:d} {:d} {} {}", record.is_cut_off, record.takes_over,
+                    record.had_gateway, record.has_left, record.had_network, record.alone_since_ns,
+                    system_clock().now_ns()));
 }
 
 }  // namespace diskhb::daemon

@@ -18,6 +18,7 @@ struct network_record {
     bool takes_over = false;  // from the only other node, which is cut off and will leave
     bool had_gateway = false;
     bool has_left = false;
+    bool had_network = false;
     std::int64_t alone_since_ns = 0;  // by system_clock; 0 if a network reaches another node
     bool operator==(const network_record&) const = default;
 };

@@ -290,6 +290,10 @@ class planner {
                 step.actions.push_back(create_agent(type, interval));
             }
         }
+        // The rules work only once the agents run.
+        if (creates_ring_agent(input_) && !input_.services.services.empty()) {
+            step.actions.push_back({{"crm_resource", "--wait", "--timeout", "30s"}, true});
+        }
     }
 
     void add_obstacles() {
@@ -346,7 +350,8 @@ class planner {
         plan_.price.push_back(fmt::format(
             "Ports: UDP {} on {}{}.", conf_.links[plan_.link].port, input_.wish.interface,
             has_peers || daemon.paths.avoids_faulty_network
-                ? fmt::format("; UDP{} {} between the nodes", has_peers ? " and TCP" : "", daemon.peers.port)
+                ? fmt::format("; UDP{} {} between the nodes", has_peers ? " and TCP" : "",
+                              daemon.peers.port)
                 : ""));
         const auto beats = std::chrono::seconds(1) / daemon.rings.front().engine.beat_interval;
         const auto of_quorum = with_quorum_ ? 2 : 0;

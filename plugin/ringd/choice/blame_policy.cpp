@@ -12,11 +12,13 @@ bool has_worse_port(const path_view& one, const path_view& other) noexcept {
 }
 
 bool is_worse(const path_view& left, const path_view& right, bool is_drill) {
-    const auto reached_by = [](const path_view& view) {
-        return std::ranges::count(view.entries, true, &path_entry::is_reached);
+    // Without the ring, a newcomer would not have joined, and so would have got no service.
+    const auto standing = [](const path_view& view) {
+        return std::pair(std::ranges::count(view.entries, true, &path_entry::is_reached),
+                         !view.is_newcomer);
     };
     return has_worse_port(left, right) ||
-           (!is_drill && !has_worse_port(right, left) && reached_by(left) < reached_by(right));
+           (!is_drill && !has_worse_port(right, left) && standing(left) < standing(right));
 }
 
 }  // namespace

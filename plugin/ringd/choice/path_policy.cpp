@@ -22,6 +22,7 @@ const path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcep
 void path_policy::resume(const lonely_time& former, bool is_cut_off, time now) noexcept {
     alone_since_ = former.since;
     has_left_ = former.has_left;
+    had_network_ = former.had_network;
     had_corosync_at_ = others_quorate_at_ = now;
     decision_.blamed.is_cut_off = is_cut_off;
     if (is_cut_off) {
@@ -62,6 +63,8 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
         choose_ring(at, peer, gap == excluded.end() ? nullptr : &gap->second, view.entries[index]);
         choose_network(at, peer, view.entries[index]);
     }
+    had_network_ = had_network_ || std::ranges::any_of(view.entries, &path_entry::is_reached);
+    view.is_newcomer = !had_network_;
     if (!input.has_corosync) {
         views.clear();
     }

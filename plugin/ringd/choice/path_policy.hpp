@@ -87,8 +87,9 @@ class path_policy {
     struct lonely_time {
         std::optional<time> since;
         bool has_left = false;
+        bool had_network = false;
     };
-    lonely_time alone() const noexcept { return {alone_since_, has_left_}; }
+    lonely_time alone() const noexcept { return {alone_since_, has_left_, had_network_}; }
     // Call before the first step.
     void resume(const lonely_time& former, bool is_cut_off, time now) noexcept;
 
@@ -147,6 +148,7 @@ class path_policy {
     time others_inquorate_at_{0};
     bool is_ring_needed_ = false;  // no side is quorate without it
     bool has_left_ = false;
+    bool had_network_ = false;
 };
 
 }  // namespace diskhb::ringd

@@ -22,6 +22,7 @@ constexpr unsigned device_vote_flag = 1;
 constexpr unsigned acknowledges_flag = 2;
 constexpr unsigned port_shift = 2;
 constexpr unsigned takes_over_flag = 16;
+constexpr unsigned newcomer_flag = 32;
 constexpr unsigned reach_differs_flag = 128;
 
 }  // namespace
@@ -51,7 +52,8 @@ node_note encode(const path_view& view) {
           static_cast<std::uint8_t>((view.has_device_vote ? device_vote_flag : 0) |
                                     (view.acknowledges ? acknowledges_flag : 0) |
                                     static_cast<unsigned>(view.port) << port_shift |
-                                    (view.takes_over ? takes_over_flag : 0)));
+                                    (view.takes_over ? takes_over_flag : 0) |
+                                    (view.is_newcomer ? newcomer_flag : 0)));
     store(bytes, count_at, static_cast<std::uint8_t>(view.entries.size()));
     std::size_t at = header_bytes;
     for (const path_entry& each : view.entries) {
@@ -79,11 +81,10 @@ std::optional<path_view> parse_path_view(std::span<const std::byte> bytes) {
         return std::nullopt;
     }
     const unsigned own_flags = load<std::uint8_t>(bytes, flags_at);
-    path_view view{(own_flags & device_vote_flag) != 0,
-                   {},
-                   (own_flags & acknowledges_flag) != 0,
-                   static_cast<port_state>(own_flags >> port_shift & 3U),
-                   (own_flags & takes_over_flag) != 0};
+    path_view view{
+        (own_flags & device_vote_flag) != 0,  {},
+        (own_flags & acknowledges_flag) != 0, static_cast<port_state>(own_flags >> port_shift & 3U),
+        (own_flags & takes_over_flag) != 0,   (own_flags & newcomer_flag) != 0};
     for (std::size_t at = header_bytes; at < end; at += entry_bytes) {
         const unsigned flags = load<std::uint8_t>(bytes, at + 2);
         const unsigned ring = flags >> ring_shift & 3U;

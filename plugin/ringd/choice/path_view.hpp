@@ -49,7 +49,8 @@ struct path_view {
     std::vector<path_entry> entries;
     bool acknowledges = false;  // the writer sends receipts for knet's packets
     port_state port = port_state::unknown;
-    bool takes_over = false;  // of two nodes, the writer would win the ballot
+    bool takes_over = false;   // of two nodes, the writer would win the ballot
+    bool is_newcomer = false;  // since its boot, no network has reached another node
 
     const path_entry* find(std::uint32_t node_id) const noexcept;
     bool operator==(const path_view&) const = default;

@@ -108,7 +108,7 @@ path_event mark_event(const blame& now) {
     const char* const fault = port_fault_text(now.port);
     return {true,
             fmt::format("services should leave this node: it {}",
-                        fault != nullptr ? fault : "reaches fewer nodes than another does"),
+                        fault != nullptr ? fault : "has reached fewer nodes than another"),
             daemon::message_id::node_cut_off};
 }
 

@@ -90,7 +90,8 @@ void path_service::start(const daemon_config& config, const daemon::network_reco
     socket_ = config.control_socket;
     record_ = former;
     const nanoseconds since(former.alone_since_ns);
-    policy_.resume({since.count() == 0 ? std::nullopt : std::optional(since), former.has_left},
+    policy_.resume({since.count() == 0 ? std::nullopt : std::optional(since), former.has_left,
+                    former.had_network},
                    former.is_cut_off, nanoseconds(system_clock().now_ns()));
     take_config(config);
     daemon::repeat(loop_, path_policy::step_interval, [this] { step(); });
@@ -270,10 +271,12 @@ void path_service::apply(const path_decision& decision) {
 
 void path_service::keep_record(port_state port, nanoseconds now) {
     const auto alone = policy_.alone();
-    const daemon::network_record record{
-        decision_.blamed.is_cut_off, decision_.view && decision_.view->takes_over,
-        record_.had_gateway || port == port_state::gateway_answers, alone.has_left,
-        alone.since.value_or(nanoseconds(0)).count()};
+    const daemon::network_record record{decision_.blamed.is_cut_off,
+                                        decision_.view && decision_.view->takes_over,
+                                        record_.had_gateway || port == port_state::gateway_answers,
+                                        alone.has_left,
+                                        alone.had_network,
+                                        alone.since.value_or(nanoseconds(0)).count()};
     if (record.is_cut_off != record_.is_cut_off) {
         log_event(log_, mark_event(decision_.blamed));
     }

@@ -86,9 +86,13 @@ class Pacemaker:
             with open(node.holder.path("/usr/sbin/fence_lab"), "w", encoding="utf-8") as file:
                 file.write(agent)
                 os.fchmod(file.fileno(), 0o755)
-            words = [f"{key}={value}" for key, value in ENVIRONMENT.items()]
-            node.start_process("pacemakerd", ["env", *words, "pacemakerd", "-f"])
+            self.start_on(node)
         wait_until(self.all_online, 90, "Pacemaker with all nodes online", 0.5)
+
+    @staticmethod
+    def start_on(node):
+        words = [f"{key}={value}" for key, value in ENVIRONMENT.items()]
+        node.start_process("pacemakerd", ["env", *words, "pacemakerd", "-f"])
 
     def any_node(self):
         """A node for queries."""

@@ -2,6 +2,7 @@
 """What must not move a service, as installed, and what the status says.
 
     test_services.py 2|3
+    test_services.py 2 odd    an interface is taken down; a preferred node boots without its network
 """
 import re
 import sys
@@ -21,6 +22,8 @@ def restart_all(lab, node):
     for role, count in (("Stopped", 0), ("Started", len(lab.nodes))):
         node.run(["crm_resource", "-r", "diskhb-ring-clone", "--meta", "-p", "target-role", "-v", role])
         wait_until(lambda count=count: len(lab.pacemaker.where("diskhb-ring")) == count, 60, f"the agents to be {role}", 0.5)
+        if not count:
+            wait_until(lambda: "let the resource diskhb-ring run" in diskhb(node, "check").stdout, 30, "the check to miss the agent", 1)
     node.run(["sh", "-c", "systemctl restart diskhb-watch; systemctl restart diskhbd"])
     time.sleep(7)
 
@@ -30,6 +33,33 @@ def later_address(lab, node):
     command = wait_status(node, r"^degraded: the address later stays .* run: (pcs .* ne 1)")[1]
     node.run(["sh", "-c", command], timeout_s=120)
     wait_status(node, "^protected")
+
+
+def odd(lab, report):
+    first, second = lab.active(), next(node for node in lab.nodes if node is not lab.active())
+    lab.create("constraints", f'<rsc_location id="home" rsc="{RESOURCE}" node="{first.name}" score="50"/>')
+    lab.set_up()
+    settle(lab)
+    report.step("the interface is taken down")
+    first.run(["ip", "link", "set", "eth0", "down"])
+    wait_until(lambda: lab.active() is second and lab.is_served(), 30, "the address to be on the other node alone")
+    lab.drop(first.name, "")
+    first.run(["ip", "link", "set", "eth0", "up"])
+    # Pacemaker begins to move a service back before any agent has run on the node: see limits.md.
+    for stickiness, moves_max in ((0, 2), (100, 0)):
+        report.step(f"{first.name} boots behind a dead port, and the stickiness is {stickiness}")
+        second.run(["crm_resource", "-r", RESOURCE, "--meta", "-p", "resource-stickiness", "-v", str(stickiness)])
+        before = len(lab.places)
+        first.end_process("pacemakerd", timeout_s=60)
+        lab.shut_down(first)
+        began = time.time()
+        lab.boot(first)
+        lab.pacemaker.start_on(first)
+        wait_until(lambda: len(lab.pacemaker.where("diskhb-ring")) == 2, 90, "the node to join", 1)
+        wait_until(lambda: lab.active() is second and lab.is_served(), 30, "the address to be on the sound node")
+        time.sleep(5)
+        report.measured("seconds without service", sum(end - begin for begin, end in lab.outages(began, time.time())))
+        report.check(len(lab.places) - before <= moves_max and lab.is_served(), f"the address was on {lab.places}")
 
 
 def body(lab, report):
@@ -79,4 +109,4 @@ def body(lab, report):
     expect(2, "the removal")
 
 
-run(f"services_{sys.argv[1]}", body, kind=ServiceLab, nodes=int(sys.argv[1]))
+run("_".join(["services", *sys.argv[1:]]), odd if sys.argv[2:] else body, kind=ServiceLab, nodes=int(sys.argv[1]))

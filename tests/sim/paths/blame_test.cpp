@@ -50,6 +50,16 @@ TEST(blame, never_marks_all_nodes_and_needs_positive_evidence) {
     }
 }
 
+TEST(blame, marks_a_node_that_boots_behind_a_dead_port) {
+    path_world world(2);
+    world.old = {2};
+    world.run(1s);
+    world.network = {};
+    world.old = {};
+    world.run(3s);
+    EXPECT_EQ(world.marked(), ids{2});
+}
+
 TEST(blame, marks_the_smaller_side_but_not_for_a_drill) {
     path_world world(3);
     world.rules(1).on_ring_most = 10s;
