@@ -297,7 +297,10 @@ class cluster_judge {
         if (const auto choice =
                 note_from(view(row.node) != nullptr ? row.node : picture_.local_node_id);
             !choice.choice.empty() && !choice.ring_stands_back) {
-            row.network = "faulty";
+            // Only this node's view tells faulty from sound. It has sound ways too, so its own
+            // port works.
+            const bool is_witness = row.node == picture_.local_node_id && row.network == "partial";
+            row.network = is_witness ? "ok" : "faulty";
             return;
         }
         const auto what =
