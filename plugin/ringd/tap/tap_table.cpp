@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/ringd/tap/tap_table.hpp"
 
+#include <arpa/inet.h>  // must come before linux/netfilter.h
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <libmnl/libmnl.h>

@@ -18,7 +18,7 @@ constexpr std::chrono::milliseconds fragments_apart{15};
 constexpr std::uint64_t unread_frames_most = 2048;
 
 // Without IP_RECVERR and unconnected, so that no ICMP error fails a later receipt.
-owned_fd receipt_socket(const net::ip_address& own) noexcept {
+owned_fd receipt_socket(const net::ip_address& own) {
     const boost::asio::ip::udp::endpoint here(net::to_asio(own), 0);
     owned_fd made(socket(here.protocol().family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const bool is_bound =
@@ -54,7 +54,7 @@ void tapped_flow::take_sent(const net::udp_view& packet, std::uint32_t interface
                   kind == net::knet_kind::data && is_whole && is_fresh});
 }
 
-void tapped_flow::take_received(packet_mark mark, std::uint8_t traffic_class, time now) noexcept {
+void tapped_flow::take_received(packet_mark mark, std::uint8_t traffic_class, time now) {
     traffic_class_ = traffic_class;
     book_.add(mark);
     if (book_.is_full()) {
@@ -68,14 +68,14 @@ void tapped_flow::take_receipt(std::span<const std::byte> bytes, time now) noexc
     }
 }
 
-void tapped_flow::note_blindness(time now) noexcept {
+void tapped_flow::note_blindness(time now) {
     if (book_.has_news()) {
         send_receipt(now);
     }
     book_.skip();
 }
 
-bool tapped_flow::step(const packet_log& log, copy_budget& budget, time now) noexcept {
+bool tapped_flow::step(const packet_log& log, copy_budget& budget, time now) {
     if (book_.has_news() && now - receipt_at_ >= receipt_interval) {
         send_receipt(now);
     }
@@ -105,7 +105,7 @@ void tapped_flow::add_to(flow_report& report) noexcept {
 }
 
 // A receipt that cannot be sent is lost.
-void tapped_flow::send_receipt(time now) noexcept {
+void tapped_flow::send_receipt(time now) {
     receipt_at_ = now;
     const auto bytes = book_.write();
     if (!socket_) {

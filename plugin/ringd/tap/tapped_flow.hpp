@@ -48,19 +48,19 @@ class tapped_flow {
     // `is_fresh`: the packet is known not to have waited in the log.
     void take_sent(const net::udp_view& packet, std::uint32_t interface, std::uint64_t place,
                    bool is_fresh, time now) noexcept;
-    void take_received(packet_mark mark, std::uint8_t traffic_class, time now) noexcept;
+    void take_received(packet_mark mark, std::uint8_t traffic_class, time now);
     void take_receipt(std::span<const std::byte> bytes, time now) noexcept;
     // Packets may have passed unseen.
-    void note_blindness(time now) noexcept;
+    void note_blindness(time now);
     void excuse(time now) noexcept { policy_.excuse(now); }
 
     // Returns whether it has copied a packet.
-    bool step(const packet_log& log, copy_budget& budget, time now) noexcept;
+    bool step(const packet_log& log, copy_budget& budget, time now);
     bool is_waiting(time now) const noexcept { return book_.has_news() || policy_.is_waiting(now); }
     void add_to(flow_report& report) noexcept;
 
   private:
-    void send_receipt(time now) noexcept;
+    void send_receipt(time now);
 
     flow_order order_;
     copy_policy policy_;
