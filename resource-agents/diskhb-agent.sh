@@ -255,6 +255,8 @@ agent_monitor() {
 # cancels this monitor and kills its process group, so it runs later, in a session of its own.
 # Monitors repeat it until the CIB has no such result. --force spares the other members of a group; with
 # it, --cleanup would find only the failures of a clone's first instance.
+# A node's death also gives a degraded result. A cleanup would delay its fencing by seconds, so it lets
+# Corosync notice the death, and then waits until Pacemaker is idle.
 forget_degraded() {
     [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] && [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ] &&
         [ ! -e "$(state_file).clean" ] && touch "$(state_file).clean" || return 0
@@ -264,7 +266,7 @@ forget_degraded() {
             "//node_state[@uname=\"$2\"]//lrm_resource[@id=\"$1\"]/lrm_rsc_op[@rc-code=\"$3\"]"
         case $? in
             105) exit ;; # CRM_EX_NOSUCH
-            0) timeout 20 crm_resource --refresh --force --resource "$1" --node "$2" ;;
+            0) sleep 8 && timeout 20 crm_resource --wait && timeout 20 crm_resource --refresh --force --resource "$1" --node "$2" ;;
         esac
         rm -f "$4"' sh "$OCF_RESOURCE_INSTANCE" "$OCF_RESKEY_CRM_meta_on_node" "$OCF_DEGRADED" "$(state_file).clean" \
         </dev/null >/dev/null 2>&1 &

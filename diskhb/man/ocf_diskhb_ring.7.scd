@@ -22,7 +22,7 @@ before it is needed. Run it as a clone on all nodes.
 It only monitors: start, stop and recovery do not affect diskhbd or the ring. While the cluster runs
 on the ring alone, has no spare link, or a node reads later than *read_deadline_ms* of diskhb.toml(5) allows, the
 monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the fault, the first healthy monitor
-clears that result and the fail count of the resource on this node, by *crm_resource --refresh*.
+clears that result and the fail count of the resource on this node, by *crm_resource --refresh*. That waits until Pacemaker is idle, so that it delays no recovery.
 
 Start and each monitor set the attributes; stop deletes them, with effect after _dampen_. A stop waits at most 5 s for attrd, and always succeeds.
 During *diskhb drill*, the paths that it cuts count as working, so no attribute changes.
