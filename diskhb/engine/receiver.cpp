@@ -486,6 +486,7 @@ void receiver::publish(peer_entry& peer, std::uint64_t now_ns) noexcept {
     peer.published.acknowledges_us = incarnation != 0 && ack.incarnation == incarnation;
     peer.read_of_ours = ack.read_sequence;
     peer.heard_ns = peer.liveness.heard_ns();
+    peer.timely_ns = peer.reader.timely_ns();
     if (peer.published.state != peer_state::alive) {
         peer.deadline.restart();  // no acknowledgement is expected from a peer that is not alive
     }

@@ -169,6 +169,7 @@ class receiver {
         // The members below are guarded by lock_.
         peer_status published;
         std::uint64_t heard_ns = 0;
+        std::uint64_t timely_ns = 0;
         std::uint64_t read_of_ours = 0;
         std::uint64_t echoed_beat = 0;  // newest beat of our incarnation that the peer echoed
         std::uint64_t echo_ns = 0;      // when we first read an echo of echoed_beat

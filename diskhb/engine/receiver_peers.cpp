@@ -116,6 +116,9 @@ peer_status receiver::status_of(const peer_entry& peer, std::uint64_t now_ns,
     copy.state = log::state_unread(copy.state, unread_ns, options_.peer_timeout_ns);
     copy.unread_by_peer = unread_by(peer, our_end);
     copy.heard_ago = duration(since(peer.heard_ns));
+    if (peer.timely_ns != 0) {
+        copy.timely_ago = duration(since(peer.timely_ns));
+    }
     copy.hears_us = copy.state == peer_state::alive && copy.acknowledges_us &&
                     since(peer.echo_ns) < options_.peer_timeout_ns;
     if (copy.state == peer_state::alive && peer.deadline.is_late(now_ns)) {

@@ -205,6 +205,9 @@ peer_reader::news peer_reader::accept_beat(const format::table_view& seen,
     if (is_trusted()) {
         met_ns_ = met_ns_.value_or(seen.clock_ns);
     }
+    if (seen.state == format::node_state::running && is_deliverable(seen.clock_ns, when.done_ns)) {
+        timely_ns_ = when.done_ns;
+    }
     accepted_ns_ = when.done_ns;
     last_issued_ns_ = when.issued_ns;
     view_ = seen;
@@ -394,7 +397,7 @@ void peer_reader::take_frames(std::span<const std::byte> area, std::uint64_t fir
         if (!is_trusted() || (met_ns_ && *met_ns_ - found->submitted_ns <= options_.ttl_ns)) {
             continue;
         }
-        if (!is_deliverable(*found, now_ns)) {
+        if (!is_deliverable(found->submitted_ns, now_ns)) {
             counts_->add(counter::dropped_expired_receive);
             continue;
         }
@@ -411,9 +414,8 @@ bool peer_reader::is_member(std::span<const std::byte> payload) noexcept {
     return set && set->index_of(options_.own_slot);
 }
 
-bool peer_reader::is_deliverable(const format::frame& one, std::uint64_t now_ns) const noexcept {
-    if (age_.of(one.submitted_ns, now_ns) > options_.ttl_ns ||
-        (is_sealed() && !is_recent(now_ns))) {
+bool peer_reader::is_deliverable(std::uint64_t submitted_ns, std::uint64_t now_ns) const noexcept {
+    if (age_.of(submitted_ns, now_ns) > options_.ttl_ns || (is_sealed() && !is_recent(now_ns))) {
         return false;
     }
     if (options_.source == block_source::copy) {

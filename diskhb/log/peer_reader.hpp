@@ -107,6 +107,8 @@ class peer_reader {
     // Whether a block that has this acknowledgement of the peer was written after we joined.
     bool is_fresh(const format::acknowledgement& of_peer) const noexcept;
     const node_note& note() const noexcept { return note_; }
+    // When the last beat came in time for its frames to be delivered; 0 if none has.
+    std::uint64_t timely_ns() const noexcept { return timely_ns_; }
     std::uint64_t frames_read() const noexcept { return frames_read_; }
     // The work that has been read since the last call, whatever its destination.
     work_set take_work() noexcept { return std::exchange(work_, 0); }
@@ -156,7 +158,7 @@ class peer_reader {
     newcomer newcomer_of(const format::table_view& seen, const read_times& when) const noexcept;
     void follow(const newcomer& first, const format::table_view& seen) noexcept;
     bool is_member(std::span<const std::byte> payload) noexcept;
-    bool is_deliverable(const format::frame& one, std::uint64_t now_ns) const noexcept;
+    bool is_deliverable(std::uint64_t submitted_ns, std::uint64_t now_ns) const noexcept;
     bool is_known(const format::block_stamp& stamp) const noexcept;
     void look_again_at_inline(std::span<const std::byte> block) noexcept;
     void start_behind(const newcomer& first) noexcept;
@@ -176,6 +178,7 @@ class peer_reader {
     bool clock_stood_still_ = false;
     bool view_is_current_ = false;  // the spans of view_ are still valid
     node_note note_;
+    std::uint64_t timely_ns_ = 0;
     format::acknowledgement ack_{};
     age_bound age_;
     std::uint64_t last_issued_ns_ = 0;  // when the last read that found no newer block was issued

@@ -65,6 +65,8 @@ struct peer_status {
     std::uint64_t program_version = 0;
     std::uint64_t features = 0;
     node_note note;  // from its last beat; see node_options::note
+    // Like heard_ago, but without the beats that came too late for their frames to be delivered.
+    std::optional<std::chrono::nanoseconds> timely_ago{};
 };
 
 // State of a receive volume: a replica from which we read some peers' data.

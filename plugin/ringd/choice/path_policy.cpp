@@ -65,8 +65,11 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     }
     had_network_ = had_network_ || std::ranges::any_of(view.entries, &path_entry::is_reached);
     view.is_newcomer = !had_network_;
-    if (!input.has_corosync) {
-        views.clear();
+    // A view from before a fault would look better than ours.
+    for (const peer_sight& peer : input.peers) {
+        if (!input.has_corosync || peer.silent_for >= stumble) {
+            views.erase(peer.node_id);
+        }
     }
     decision_.blamed = blame_.step(rules.node_id, view, views, input.is_drill);
     view.takes_over = rules.on_ring_most && input.peers.size() == 1 && decision_.blamed.is_better;
@@ -91,7 +94,10 @@ void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_s
     const time token = at.rules.token;
     const time silent = peer.silent_for.value_or(time{0});
     const bool has_no_network = at.needs_ring(state);
-    const bool was_needed = has_no_network && peer.view;
+    if (is_beating(peer)) {
+        state.without_view = peer.view ? time{0} : state.without_view + at.passed;
+    }
+    const bool was_needed = has_no_network && state.without_view == time{0};
     if (silent < falter) {
         const time added = std::exchange(state.to_add, {});
         state.earlier = std::max(time{0}, state.earlier + added - at.passed / forgiven_part);
@@ -112,7 +118,6 @@ void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_s
 
     // A node without a view has no Corosync, and begins anew. But a diskhbd that has only been
     // restarted has none for a moment either, nor has a node whose sealed volume has just stalled.
-    state.without_view = peer.view ? time{0} : state.without_view + at.passed;
     const bool has_rebooted =
         state.stall >= dead_after(token) && peer.incarnation != state.stalled_incarnation;
     const bool is_new = !peer.view && (state.without_view >= stumble || has_rebooted);

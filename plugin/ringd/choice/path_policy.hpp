@@ -17,9 +17,10 @@ namespace diskhb::ringd {
 
 struct peer_sight {
     std::uint32_t node_id = 0;
-    // Since its last beat on any ring; unset if there was none since our start.
+    // Since its last beat on any ring that came in time to carry a packet; unset if there was none
+    // since our start.
     std::optional<std::chrono::nanoseconds> silent_for;
-    std::optional<path_view> view;  // from that beat
+    std::optional<path_view> view;  // from its last beat; a sealed volume hides a late one
     std::uint64_t incarnation = 0;  // likewise
     bool is_ring_sound = false;  // a ring works in both directions, and knet's link over it is up
     // Of the network links: up for knet; answering probes; judged faulty, and what the worst loses.

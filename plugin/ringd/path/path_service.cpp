@@ -181,10 +181,9 @@ peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::ans
     sight.is_ring_sound = ring != nullptr && (up & bit_of(ring->link)) != 0;
     for (const ring_state& each : rings_) {
         const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
-        const bool was_heard =
-            peer != each.engine.peers.end() && peer->state != peer_state::unknown;
-        if (was_heard && peer->heard_ago < sight.silent_for.value_or(nanoseconds::max())) {
-            sight.silent_for = peer->heard_ago;
+        const bool was_heard = peer != each.engine.peers.end() && peer->timely_ago;
+        if (was_heard && peer->timely_ago < sight.silent_for.value_or(nanoseconds::max())) {
+            sight.silent_for = peer->timely_ago;
             sight.incarnation = peer->incarnation;
             sight.view = parse_path_view(peer->note.bytes());
         }
@@ -214,7 +213,7 @@ const path_service::ring_state* path_service::ring_for_copies(std::uint32_t node
         const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
         // knet's pings stop at once if the interface is taken down; its link stays up for a while.
         if (peer == each.engine.peers.end() || !peer->hears_us ||
-            peer->heard_ago >= path_policy::falter ||
+            peer->timely_ago.value_or(nanoseconds::max()) >= path_policy::falter ||
             now - each.used_at >= config_.links[each.link].ping_gap) {
             continue;
         }

@@ -50,6 +50,15 @@ TEST(blame, never_marks_all_nodes_and_needs_positive_evidence) {
     }
 }
 
+TEST(blame, takes_no_evidence_from_a_view_that_has_grown_old) {
+    path_world world(3);
+    world.run(10s);
+    world.ring.set_all_of(3, 3, false);
+    world.network.set_all_of(3, 3, false);
+    world.run(3s);
+    EXPECT_EQ(world.marked(), ids{});
+}
+
 TEST(blame, marks_a_node_that_boots_behind_a_dead_port) {
     path_world world(2);
     world.old = {2};

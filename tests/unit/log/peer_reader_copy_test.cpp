@@ -70,6 +70,8 @@ TEST_F(copy_reader_test, delivers_nothing_without_an_echo_of_our_current_incarna
 
 TEST_F(copy_reader_test, delivers_nothing_that_was_in_transit_for_too_long) {
     meet_and_hear();
+    const auto timely_ns = reader_.timely_ns();
+    EXPECT_NE(timely_ns, 0U);
     // A constant lag does not change the time between two blocks. Only the echoes reveal it.
     for (int beat = 0; beat < 20; ++beat) {
         pass_with_beat(10 * ms, {&log_});
@@ -81,6 +83,7 @@ TEST_F(copy_reader_test, delivers_nothing_that_was_in_transit_for_too_long) {
     }
     EXPECT_THAT(taken(), IsEmpty());
     EXPECT_EQ(count(counter::dropped_expired_receive), 20U);
+    EXPECT_EQ(reader_.timely_ns(), timely_ns);
 }
 
 TEST_F(copy_reader_test, follows_a_new_incarnation_as_soon_as_it_proves_to_be_newer) {
