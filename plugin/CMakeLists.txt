@@ -12,15 +12,15 @@ target_link_libraries(diskhb_common
     tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json PkgConfig::votequorum PkgConfig::quorum
     PkgConfig::cmap PkgConfig::cfg PkgConfig::cpg PkgConfig::corosync_common PkgConfig::qb ${CMAKE_DL_LIBS}
     PRIVATE CLI11::CLI11 PkgConfig::systemd)
-# The command's folders below plugin/health, and those from there upward.
+# The command's sources that need nothing of plugin/health, and the others.
 add_library(diskhb_tools STATIC)
 target_link_libraries(diskhb_tools PUBLIC diskhb_common PRIVATE PkgConfig::blkid PkgConfig::isal)
 add_library(diskhb_cli STATIC)
 target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
 
 # The largest targets come first, so that no processor idles at the end of the build.
-foreach(part cli ringd quorumd copyd control net corosync config host daemon text volume watch drill
-        health watch/service facts setup)
+foreach(part cli ringd quorumd copyd control net corosync config host daemon text volume rules model
+        health group facts watch drill setup)
     add_subdirectory(${part})
 endforeach()
 if(DISKHB_WITH_PACEMAKER)

@@ -57,7 +57,10 @@ json control_client::ask(const json& request, std::chrono::milliseconds timeout)
 }
 
 json control_client::demand(const json& request, std::chrono::milliseconds timeout) {
-    auto reply = ask(request, timeout);
+    return accepted(ask(request, timeout));
+}
+
+json control_client::accepted(json reply) const {
     reply_head head;
     read_json(reply, head);
     if (!head.ok) {

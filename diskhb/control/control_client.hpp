@@ -28,6 +28,8 @@ class control_client {
     // the reply.
     nlohmann::ordered_json demand(const nlohmann::ordered_json& request,
                                   std::chrono::milliseconds timeout);
+    // Returns the reply, or throws like demand().
+    json accepted(json reply) const;
 
   private:
     void send_line(const std::string& line);

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "plugin/ringd/choice/path_view.hpp"
+#include "plugin/rules/path_view.hpp"
 
 namespace diskhb::ringd {
 

@@ -9,7 +9,7 @@
 
 #include "plugin/config/peer_config.hpp"
 #include "plugin/net/packet.hpp"
-#include "plugin/ringd/choice/path_rules.hpp"
+#include "plugin/rules/path_rules.hpp"
 
 namespace diskhb::ringd {
 

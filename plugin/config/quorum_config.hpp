@@ -16,8 +16,8 @@
 
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/control/quorum_status.hpp"
-#include "plugin/quorumd/lease/partition.hpp"
-#include "plugin/quorumd/lease/timing.hpp"
+#include "plugin/rules/partition.hpp"
+#include "plugin/rules/timing.hpp"
 
 namespace diskhb::quorumd {
 

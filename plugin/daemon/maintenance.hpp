@@ -8,21 +8,14 @@
 #include <string>
 
 #include "base/owned_fd.hpp"
+#include "plugin/model/answers.hpp"
 
 namespace diskhb::daemon {
 
 // Contains the name of the node.
 inline constexpr const char* maintenance_path = "/etc/diskhb/maintenance";
-// What a daemon in maintenance waits for. Commands of other versions compare this text.
-inline constexpr const char* maintenance_text =
-    "this node is in maintenance, so diskhb does not protect it; after the work on the storage, "
-    "run diskhb maintenance off";
 
 bool is_in_maintenance();
-// Whether this error is the reply of a daemon that waits for the end of the maintenance.
-inline bool is_maintenance_reply(const std::string& error) {
-    return error.ends_with(maintenance_text);
-}
 
 // Whether the node is in maintenance, or `diskhb maintenance off` still waits for the daemons.
 bool is_outage_planned();

@@ -145,7 +145,7 @@ class startup_loop {
         const auto next = machine_.step(finished ? std::optional(finished->result) : std::nullopt,
                                         steady_clock::now());
         if (!next.log.empty()) {
-            const bool is_normal = next.end || is_maintenance_reply(next.log);
+            const bool is_normal = next.end || is_in_maintenance();
             log_.log(is_normal ? spdlog::level::info : spdlog::level::warn, "{}", next.log);
         }
         if (next.end) {

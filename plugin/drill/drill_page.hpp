@@ -6,8 +6,8 @@
 #include <string>
 
 #include "plugin/control/cluster_output.hpp"
-#include "plugin/drill/drill_check.hpp"
 #include "plugin/drill/drill_trace.hpp"
+#include "plugin/health/drill_check.hpp"
 #include "plugin/text/page.hpp"
 
 namespace diskhb::cli {

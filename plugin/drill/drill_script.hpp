@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/drill/drill_participant.hpp"
+#include "plugin/group/drill_participant.hpp"
 
 namespace diskhb::drill {
 

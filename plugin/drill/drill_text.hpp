@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "plugin/control/cluster_output.hpp"
-#include "plugin/drill/drill_check.hpp"
 #include "plugin/drill/drill_script.hpp"
-#include "plugin/watch/event_text.hpp"
+#include "plugin/health/drill_check.hpp"
+#include "plugin/model/event_text.hpp"
 
 namespace diskhb::cli {
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "plugin/drill/drill_script.hpp"
+#include "plugin/model/event_text.hpp"
 #include "plugin/text/page.hpp"
-#include "plugin/watch/event_text.hpp"
 
 namespace diskhb::cli {
 

@@ -4,7 +4,9 @@
 #include "plugin/config/quorum_config.hpp"
 #include "plugin/facts/network_users.hpp"
 #include "plugin/facts/service_survey.hpp"
-#include "plugin/watch/service/cluster_status.hpp"
+#include "plugin/group/cluster_status.hpp"
+#include "plugin/host/corosync_answer.hpp"
+#include "plugin/host/daemon_status.hpp"
 
 namespace diskhb::cli {
 
@@ -19,12 +21,10 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
         picture.names[node.node_id] = node.name;
     }
     try {
-        found.daemon.status = ask_status<control::ring_daemon_status>(socket);
+        found.daemon = ask_status_if_any<control::ring_daemon_status>(socket);
     } catch (const setup_error& problem) {
         found.daemon.problem = problem.what();
-        if (problem.exit_code() == exit_permission) {
-            picture.silence = {finding::severity::unknown, problem.what(), "", "ring"};
-        }
+        picture.silence = {finding::severity::unknown, problem.what(), "", "ring"};
     }
     try {
         const auto links = ask_corosync();

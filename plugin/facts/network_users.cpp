@@ -15,7 +15,7 @@
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/host/dlm.hpp"
 #include "plugin/host/path_silence.hpp"
-#include "plugin/host/xml_tags.hpp"
+#include "plugin/model/xml_tags.hpp"
 #include "plugin/net/netlink.hpp"
 
 namespace diskhb::cli {

@@ -15,7 +15,11 @@
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/health/dlm_check.hpp"
 #include "plugin/health/relay_firewall.hpp"
+#include "plugin/host/corosync_answer.hpp"
+#include "plugin/host/dlm.hpp"
+#include "plugin/host/firewall_reader.hpp"
 #include "plugin/host/last_drill.hpp"
+#include "plugin/host/path_silence.hpp"
 #include "plugin/host/peer_obstacles.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
@@ -269,6 +273,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     auto answers = ask_here(config, input.conf, socket);
     input.status = std::move(answers.daemon.status);
     input.status_problem = answers.daemon.problem;
+    input.status_absence = answers.daemon.why;
     input.links = answers.links;
     input.cluster = answers.cluster;
     look_at_files(config, is_watch, input);

@@ -3,8 +3,11 @@
 
 #include <fmt/format.h>
 #include "plugin/config/sbd_settings.hpp"
+#include "plugin/host/path_silence.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/volume/device_facts.hpp"
+#include "plugin/volume/device_identity.hpp"
+#include "plugin/volume/quorum_report.hpp"
 #include "plugin/volume/volume_access.hpp"
 
 namespace diskhb::cli {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/host/xml_tags.hpp"
+#include "plugin/model/xml_tags.hpp"
 
 namespace diskhb::cli {
 

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "plugin/daemon/maintenance.hpp"
 #include "plugin/health/seal_check.hpp"
 #include "plugin/health/verdict.hpp"
+#include "plugin/model/answers.hpp"
 #include "plugin/text/path_text.hpp"
 
 namespace diskhb::cli {
@@ -124,7 +124,7 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
     picture.notes[own] = note_of(daemon);
     picture.unsealed = daemon.status ? unsealed_rings(*daemon.status) : std::vector<finding>();
     picture.in_maintenance = links.in_maintenance;
-    if (daemon::is_maintenance_reply(daemon.problem) && !links.is_in_maintenance(own)) {
+    if (daemon.why == absence::maintenance && !links.is_in_maintenance(own)) {
         picture.in_maintenance.push_back(own);
     }
     picture.names.try_emplace(own, daemon.status ? daemon.status->name : "");

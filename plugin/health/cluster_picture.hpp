@@ -7,11 +7,10 @@
 #include "plugin/control/finding.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/setup_output.hpp"
-#include "plugin/drill/group_message.hpp"
 #include "plugin/health/service_rules.hpp"
-#include "plugin/host/corosync_answer.hpp"
-#include "plugin/host/daemon_status.hpp"
-#include "plugin/watch/event_text.hpp"
+#include "plugin/model/answers.hpp"
+#include "plugin/model/event_text.hpp"
+#include "plugin/model/group_message.hpp"
 
 namespace diskhb::cli {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "plugin/health/findings.hpp"
-#include "plugin/host/dlm.hpp"
-#include "plugin/host/firewall.hpp"
+#include "plugin/model/answers.hpp"
+#include "plugin/model/firewall.hpp"
 
 namespace diskhb::cli {
 

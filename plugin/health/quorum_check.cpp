@@ -7,9 +7,9 @@
 #include <set>
 
 #include "plugin/health/seal_check.hpp"
-#include "plugin/quorumd/lease/volume_agreement.hpp"
+#include "plugin/model/storage_facts.hpp"
+#include "plugin/rules/volume_relation.hpp"
 #include "plugin/text/text.hpp"
-#include "plugin/volume/volume_text.hpp"
 
 namespace diskhb::cli {
 

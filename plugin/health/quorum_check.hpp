@@ -15,9 +15,7 @@
 #include "plugin/config/quorum_config.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/health/findings.hpp"
-#include "plugin/host/path_silence.hpp"
-#include "plugin/quorumd/volume/device_identity.hpp"
-#include "plugin/volume/quorum_report.hpp"
+#include "plugin/model/storage_facts.hpp"
 
 namespace diskhb::cli {
 

@@ -8,7 +8,7 @@
 #include "control/ring_status.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/control/finding.hpp"
-#include "plugin/host/firewall.hpp"
+#include "plugin/model/firewall.hpp"
 
 namespace diskhb::cli {
 

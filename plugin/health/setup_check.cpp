@@ -10,7 +10,7 @@
 #include "plugin/corosync/conf/iops_advice.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
-#include "plugin/drill/drill_check.hpp"
+#include "plugin/health/drill_check.hpp"
 #include "plugin/health/protection.hpp"
 #include "plugin/health/seal_check.hpp"
 
@@ -353,7 +353,7 @@ class setup_checker {
 
 cluster_picture picture_of(const setup_check_facts& input) {
     auto picture = input.cluster;
-    add_own_sight(picture, {input.status, input.status_problem},
+    add_own_sight(picture, {input.status, input.status_problem, input.status_absence},
                   input.links.value_or(corosync::link_report()), input.ring_links);
     return picture;
 }

@@ -14,7 +14,7 @@
 #include "plugin/health/cluster_picture.hpp"
 #include "plugin/health/findings.hpp"
 #include "plugin/health/network_needs.hpp"
-#include "plugin/host/path_silence.hpp"
+#include "plugin/model/storage_facts.hpp"
 
 namespace diskhb::cli {
 
@@ -37,9 +37,10 @@ struct setup_check_facts {
     std::vector<finding> of_host;  // of the files, the firewall, the quorum disk and the last drill
     std::optional<control::ring_daemon_status> status;  // nullopt if diskhbd is not responding
     std::string status_problem;                         // why diskhbd is not responding
-    std::optional<corosync::link_report> links;         // nullopt if Corosync is not responding
-    cluster_picture cluster;             // what Corosync and the other nodes have told
-    std::uint64_t poll_idle_us = 10000;  // the receivers' idle polling interval
+    absence status_absence = absence::stopped;
+    std::optional<corosync::link_report> links;  // nullopt if Corosync is not responding
+    cluster_picture cluster;                     // what Corosync and the other nodes have told
+    std::uint64_t poll_idle_us = 10000;          // the receivers' idle polling interval
     bool has_pcs = false;
     bool avoids_faulty_network = false;  // by diskhb.toml
     bool has_shim = false;               // our substitute for corosync-qdevice is installed

@@ -7,7 +7,7 @@
 #include <algorithm>
 
 #include "plugin/corosync/node_paths.hpp"
-#include "plugin/daemon/maintenance.hpp"
+#include "plugin/model/answers.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/text.hpp"
 

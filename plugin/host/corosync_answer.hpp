@@ -9,20 +9,13 @@
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/corosync/link_states.hpp"
+#include "plugin/model/answers.hpp"
 
 namespace diskhb::cli {
 
 // Takes at most five seconds. Throws setup_error: exit_no_daemon, exit_permission. Not thread-safe.
 // For short-lived processes only: leaks a thread if Corosync hangs.
 corosync::link_report ask_corosync();
-
-struct vote_count {
-    std::map<std::uint32_t, std::uint32_t> members;  // votes by node id, without the quorum device
-    std::uint32_t needed = 0;                        // for quorum
-    bool is_quorate = true;
-    bool has_device = false;           // of any model, and with votes
-    std::set<std::uint32_t> voters{};  // the members for which a device casts its vote
-};
 
 // Queries the nodes of `links`. Otherwise like ask_corosync().
 vote_count ask_votes(const corosync::link_report& links);

@@ -12,11 +12,19 @@
 
 namespace diskhb::cli {
 
-control::json status_reply(const std::string& socket, const std::string& daemon,
-                           std::chrono::milliseconds timeout) {
+namespace {
+
+// Keeps `why` up to date for the error that it may throw.
+control::json demand_status(const std::string& socket, const std::string& daemon,
+                            std::chrono::milliseconds timeout, absence& why) {
     try {
         control::control_client client(socket, daemon);
-        return client.demand({{"verb", "status"}}, timeout);
+        why = absence::busy;
+        auto reply = client.ask({{"verb", "status"}}, timeout);
+        if (const auto waits = reply.find("waiting_for"); waits != reply.end()) {
+            why = *waits == daemon::maintenance_text ? absence::maintenance : absence::starting;
+        }
+        return client.accepted(std::move(reply));
     } catch (const setup_error& problem) {
         const bool is_new = problem.exit_code() == exit_no_daemon &&
                             socket.starts_with("/run/diskhb/") &&
@@ -27,6 +35,14 @@ control::json status_reply(const std::string& socket, const std::string& daemon,
         }
         throw;
     }
+}
+
+}  // namespace
+
+control::json status_reply(const std::string& socket, const std::string& daemon,
+                           std::chrono::milliseconds timeout) {
+    absence ignored{};
+    return demand_status(socket, daemon, timeout, ignored);
 }
 
 control::json printable_reply(const control::json& reply) {
@@ -53,13 +69,14 @@ control::json printable_reply(const control::json& reply) {
 status_answer<control::json> status_reply_if_any(const std::string& socket,
                                                  const std::string& daemon,
                                                  std::chrono::milliseconds timeout) {
+    auto why = absence::stopped;
     try {
-        return {status_reply(socket, daemon, timeout), {}};
+        return {demand_status(socket, daemon, timeout, why), {}};
     } catch (const setup_error& problem) {
         if (problem.exit_code() == exit_permission) {
             throw;
         }
-        return {std::nullopt, problem.what()};
+        return {std::nullopt, problem.what(), why};
     }
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "control/record.hpp"
+#include "plugin/model/answers.hpp"
 
 namespace diskhb::cli {
 
@@ -41,13 +42,8 @@ inline const char* maintenance_attribute(bool is_planned) {
     return is_planned ? "maintenance=1\n" : "";
 }
 
-// The result of a query that does not treat an unresponsive daemon as an error. The functions that
-// return it throw setup_error only if the caller lacks permission (exit_permission).
-template <class Status>
-struct status_answer {
-    std::optional<Status> status;  // unset if the daemon did not respond
-    std::string problem;           // why the daemon did not respond, in one line
-};
+// These do not treat an unresponsive daemon as an error. They throw setup_error only if the caller
+// lacks permission (exit_permission).
 status_answer<control::json> status_reply_if_any(const std::string& socket,
                                                  const std::string& daemon,
                                                  std::chrono::milliseconds timeout);
@@ -57,7 +53,7 @@ status_answer<Status> ask_status_if_any(const std::string& socket,
                                         std::chrono::milliseconds timeout = status_timeout) {
     const auto answer = status_reply_if_any(socket, Status::daemon, timeout);
     return {answer.status ? std::optional(read_status<Status>(*answer.status)) : std::nullopt,
-            answer.problem};
+            answer.problem, answer.why};
 }
 
 }  // namespace diskhb::cli

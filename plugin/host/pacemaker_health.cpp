@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "plugin/host/xml_tags.hpp"
+#include "plugin/model/xml_tags.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/host/firewall.hpp"
+#include "plugin/model/firewall.hpp"
 #include "plugin/net/ip_address.hpp"
 
 namespace diskhb::daemon {

@@ -4,18 +4,18 @@
 # The decisions of the lease and the checks of a volume, without I/O.
 add_library(diskhb_quorumd_lease STATIC
     lease/block_chain.cpp lease/clock_witness.cpp lease/former_grant.cpp lease/lease.cpp
-    lease/lease_features.cpp lease/lease_policy.cpp lease/lease_safety.cpp lease/majority.cpp
-    lease/neighbour.cpp lease/neighbourhood.cpp lease/node_slots.cpp lease/own_blocks.cpp
-    lease/own_grant.cpp lease/partition.cpp lease/poll_plan.cpp lease/standing_vote.cpp
+    lease/lease_features.cpp lease/lease_policy.cpp lease/lease_safety.cpp
+    lease/neighbour.cpp lease/neighbourhood.cpp lease/own_blocks.cpp
+    lease/own_grant.cpp lease/poll_plan.cpp lease/standing_vote.cpp
     lease/succession.cpp
-    lease/table_reader.cpp lease/timing.cpp lease/volume_agreement.cpp lease/volume_change.cpp
-    lease/volume_relation.cpp lease/vote_right.cpp lease/withdrawal.cpp
+    lease/table_reader.cpp lease/volume_agreement.cpp lease/volume_change.cpp
+    lease/vote_right.cpp lease/withdrawal.cpp
     volume/volume_claims.cpp volume/volume_guard.cpp)
 target_include_directories(diskhb_quorumd_lease PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_quorumd_lease PUBLIC diskhb_internal)
 
 # Reports and device identification; also used by the CLI.
-target_sources(diskhb_common PRIVATE quorum_log.cpp quorum_status.cpp volume/device_identity.cpp)
+target_sources(diskhb_common PRIVATE quorum_log.cpp quorum_status.cpp)
 
 # Access to Corosync, the volumes and the host. A library, so that tests
 # can use all code except main().

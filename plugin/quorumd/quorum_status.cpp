@@ -12,8 +12,8 @@
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/feature_report.hpp"
-#include "plugin/quorumd/lease/block_names.hpp"
 #include "plugin/quorumd/quorum_log.hpp"
+#include "plugin/rules/block_names.hpp"
 
 namespace diskhb::quorumd {
 

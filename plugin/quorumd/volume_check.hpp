@@ -6,7 +6,7 @@
 #include <string>
 
 #include "plugin/config/quorum_config.hpp"
-#include "plugin/quorumd/lease/majority.hpp"
+#include "plugin/rules/majority.hpp"
 
 namespace diskhb::quorumd {
 

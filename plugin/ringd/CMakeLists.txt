@@ -2,7 +2,7 @@
 # The choice between network and ring: pure, so that the simulator needs nothing else.
 add_library(diskhb_ringd_choice STATIC
     choice/blame_policy.cpp choice/cluster_map.cpp choice/copy_policy.cpp choice/flow_judge.cpp choice/network_judge.cpp
-    choice/path_policy.cpp choice/path_view.cpp choice/receipt.cpp)
+    choice/path_policy.cpp choice/receipt.cpp)
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal)
 
@@ -16,7 +16,7 @@ target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 # layers, each of which uses only the layers before it: choice; config; tunnel and copy; link; tap; path;
 # route and peer; the files in this directory.
 add_library(diskhb_ringd STATIC
-    config/address_conflict.cpp config/node_list.cpp config/volume_check.cpp
+    config/node_list.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp
     copy/copy_runner.cpp copy/copy_service.cpp
     link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp

@@ -10,10 +10,11 @@
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/daemon/startup_wait.hpp"
+#include "plugin/host/address_conflict.hpp"
 #include "plugin/host/corosync_answer.hpp"
+#include "plugin/host/firewall_reader.hpp"
 #include "plugin/host/peer_obstacles.hpp"
-#include "plugin/ringd/config/address_conflict.hpp"
-#include "plugin/ringd/config/volume_check.hpp"
+#include "plugin/host/volume_check.hpp"
 #include "plugin/ringd/daemon.hpp"
 
 namespace {

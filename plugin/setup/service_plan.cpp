@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "plugin/drill/drill_check.hpp"
 #include "plugin/health/cib.hpp"
+#include "plugin/health/drill_check.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -7,6 +7,7 @@
 
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/health/protection.hpp"
+#include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"

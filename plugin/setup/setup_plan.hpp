@@ -12,7 +12,7 @@
 #include "plugin/config/host_config.hpp"
 #include "plugin/facts/node_survey.hpp"
 #include "plugin/health/quorum_check.hpp"
-#include "plugin/host/firewall.hpp"
+#include "plugin/model/firewall.hpp"
 #include "plugin/net/netlink.hpp"
 #include "plugin/setup/conf_edit.hpp"
 

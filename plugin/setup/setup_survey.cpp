@@ -11,6 +11,7 @@
 #include "plugin/facts/network_users.hpp"
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/facts/service_survey.hpp"
+#include "plugin/host/firewall_reader.hpp"
 #include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/setup/ring_place.hpp"

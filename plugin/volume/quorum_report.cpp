@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "plugin/quorumd/lease/block_names.hpp"
-#include "plugin/quorumd/lease/node_slots.hpp"
-#include "plugin/quorumd/lease/partition.hpp"
+#include "plugin/rules/block_names.hpp"
+#include "plugin/rules/node_slots.hpp"
+#include "plugin/rules/partition.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/volume/volume_access.hpp"
 #include "plugin/volume/volume_text.hpp"

@@ -9,17 +9,9 @@
 #include "device/volume.hpp"
 #include "format/quorum_block.hpp"
 #include "plugin/control/volume_output.hpp"
+#include "plugin/model/storage_facts.hpp"
 
 namespace diskhb::cli {
-
-struct quorum_slot_report {
-    format::slot_index slot = 0;
-    boost::system::error_code error;  // if not set, `block` is valid
-    format::quorum_block block;
-    format::slot_map slots{};  // of the volume, to name nodes
-
-    std::uint32_t node_id() const noexcept { return slots.node_of(slot); }
-};
 
 quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
                                       const format::superblock& volume, format::slot_index slot);

@@ -103,14 +103,6 @@ std::string time_text(std::uint64_t seconds) {
     return {text.data(), length};
 }
 
-std::string block_state_text(const boost::system::error_code& error) {
-    if (!error) {
-        return "ok";
-    }
-    return error.category() == error_category() ? error_name(static_cast<errc>(error.value()))
-                                                : error.message();
-}
-
 std::uint32_t node_named(const std::string& word,
                          const std::map<std::uint32_t, std::string>& names) {
     for (const auto& [node_id, name] : names) {

@@ -10,6 +10,7 @@
 #include "format/node_statement.hpp"
 #include "format/superblock.hpp"
 #include "plugin/control/volume_output.hpp"
+#include "plugin/model/storage_facts.hpp"
 
 namespace diskhb::cli {
 
@@ -25,9 +26,6 @@ std::string unused_slots_line(std::size_t count);  // empty for 0
 std::string incarnation_text(std::uint64_t incarnation);  // 16 hex digits, zero-padded
 std::string bits_text(std::uint64_t bits);                // 16 hex digits, zero-padded
 std::string time_text(std::uint64_t seconds);             // RFC 3339, UTC
-
-// "ok", or the name of the block's or device's error.
-std::string block_state_text(const boost::system::error_code& error);
 
 // The id of the node that `word` names, by its name in `names` or else by id; 0 if it is neither.
 std::uint32_t node_named(const std::string& word,

@@ -92,14 +92,14 @@ add_fuzz_targets(packet_parsers EDITS 200000
     TARGETS ip_packet routed_packet udp_packet gateway_answer peer_probe path_note
     SOURCES packet_fuzz.cpp
     PARSERS plugin/net/gateway_probe.cpp plugin/net/ip_address.cpp plugin/net/ip_prefix.cpp plugin/net/packet.cpp
-        plugin/net/udp_packet.cpp plugin/config/route_config.cpp plugin/ringd/choice/path_view.cpp
+        plugin/net/udp_packet.cpp plugin/config/route_config.cpp plugin/rules/path_view.cpp
         plugin/ringd/path/peer_probe.cpp plugin/ringd/peer/floating_claims.cpp plugin/ringd/tunnel/peer_table.cpp
         plugin/ringd/tunnel/route_table.cpp)
 
 add_fuzz_targets(group_parsers EDITS 100000
     TARGETS group_message quorum_word
     SOURCES group_fuzz.cpp
-    PARSERS plugin/drill/group_message.cpp plugin/quorumd/lease/volume_relation.cpp
+    PARSERS plugin/model/group_message.cpp plugin/rules/volume_relation.cpp
         plugin/quorumd/vote/word_exchange.cpp)
 
 add_fuzz_targets(json_parsers EDITS 30000 DICTIONARY json.dict

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The binary messages of the process groups. The group for maintenance carries no messages.
-#include "plugin/drill/group_message.hpp"
+#include "plugin/model/group_message.hpp"
 #include "plugin/quorumd/vote/word_exchange.hpp"
 #include "target.hpp"
 

@@ -11,9 +11,9 @@
 #include "plugin/net/floating.hpp"
 #include "plugin/net/gateway_probe.hpp"
 #include "plugin/net/udp_packet.hpp"
-#include "plugin/ringd/choice/path_view.hpp"
 #include "plugin/ringd/path/peer_probe.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
+#include "plugin/rules/path_view.hpp"
 #include "target.hpp"
 
 namespace diskhb::fuzz {

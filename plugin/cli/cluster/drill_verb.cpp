@@ -3,8 +3,8 @@
 // ring kept the cluster running.
 #include "plugin/cli/common/page_file.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/drill/network_cut.hpp"
-#include "plugin/drill/run/drill_run.hpp"
+#include "plugin/drill/drill_run.hpp"
+#include "plugin/group/network_cut.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -58,8 +58,7 @@ node_facts gather(const verdict_command& command, std::optional<host_config>& co
     }
     config = read_host_config(command.config);
     // The daemon took the connection. If it is frozen, its links have gone down during the wait.
-    const bool is_busy = answer.problem.starts_with("diskhbd on ") ||
-                         answer.problem.starts_with("too many connections");
+    const bool is_busy = answer.why == absence::busy;
     auto facts = facts_without_daemon(rings_of_file(*config, command.ring),
                                       is_busy ? ask_corosync() : links, answer.problem);
     if (is_busy && std::ranges::any_of(facts.peers, &peer_facts::on_ring)) {

@@ -2,7 +2,7 @@
 // diskhb watch: reports within a fraction of a second whether the cluster is running on its network
 // or on a ring.
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/watch/service/watcher.hpp"
+#include "plugin/watch/watcher.hpp"
 
 namespace diskhb::cli {
 

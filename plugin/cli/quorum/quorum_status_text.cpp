@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "plugin/daemon/maintenance.hpp"
 #include "plugin/health/quorum_waits.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/table.hpp"
@@ -173,9 +172,9 @@ std::string quorum_attributes(const control::quorum_daemon_status& status) {
     return attribute_lines(status, status.volumes.size() - lost.size(), reason);
 }
 
-std::string quorum_attributes_without_daemon(const std::string& problem) {
+std::string quorum_attributes_without_daemon(const std::string& problem, absence why) {
     control::quorum_daemon_status status;
-    status.state = daemon::is_maintenance_reply(problem) ? "maintenance" : "unreachable";
+    status.state = why == absence::maintenance ? "maintenance" : "unreachable";
     status.vote.state = "no";
     return attribute_lines(status, 0, problem);
 }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "plugin/control/quorum_status.hpp"
+#include "plugin/model/answers.hpp"
 
 namespace diskhb::cli {
 
@@ -13,6 +14,7 @@ std::string quorum_status_text(const control::quorum_daemon_status& status);
 // The NAME=VALUE lines that the resource agent publishes (doc/admin/pacemaker.md, "Attributes").
 std::string quorum_attributes(const control::quorum_daemon_status& status);
 // Those lines when diskhb-quorumd is not responding; `problem` is the reason.
-std::string quorum_attributes_without_daemon(const std::string& problem);
+std::string quorum_attributes_without_daemon(const std::string& problem,
+                                             absence why = absence::stopped);
 
 }  // namespace diskhb::cli

@@ -221,7 +221,7 @@ verb add_quorum(CLI::App& app) {
         *command, "Show the vote, the grant, the volumes and the nodes", options->socket,
         quorum_status_text, [](const auto& answer) {
             return answer.status ? quorum_attributes(*answer.status)
-                                 : quorum_attributes_without_daemon(answer.problem);
+                                 : quorum_attributes_without_daemon(answer.problem, answer.why);
         });
     CLI::App* const dump = command->add_subcommand(
         "dump", "Show the last quorum block of each node on the volumes; needs no daemon");

@@ -7,7 +7,6 @@
 #include <array>
 #include <cstdint>
 
-#include "plugin/daemon/maintenance.hpp"
 #include "plugin/health/verdict.hpp"
 #include "plugin/text/reply_text.hpp"
 
@@ -67,9 +66,8 @@ std::string copy_attributes(const control::copy_daemon_status& status, double be
     return to_lines(worst, rounded_up(behind_ms), reason.empty(), reason);
 }
 
-std::string copy_attributes_without_daemon(const std::string& problem) {
-    return to_lines(daemon::is_maintenance_reply(problem) ? "maintenance" : "unreachable", 0, false,
-                    problem);
+std::string copy_attributes_without_daemon(const std::string& problem, absence why) {
+    return to_lines(why == absence::maintenance ? "maintenance" : "unreachable", 0, false, problem);
 }
 
 std::string copy_status_text(const control::copy_daemon_status& status) {

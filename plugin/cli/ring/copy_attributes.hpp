@@ -6,6 +6,7 @@
 #include <string>
 
 #include "control/copy_status.hpp"
+#include "plugin/model/answers.hpp"
 
 namespace diskhb::cli {
 
@@ -14,7 +15,8 @@ namespace diskhb::cli {
 std::string copy_attributes(const control::copy_daemon_status& status, double behind_ms_max);
 // Returns the NAME=VALUE lines to publish when diskhb-copyd is not responding; `problem` is the
 // reason.
-std::string copy_attributes_without_daemon(const std::string& problem);
+std::string copy_attributes_without_daemon(const std::string& problem,
+                                           absence why = absence::stopped);
 
 std::string copy_status_text(const control::copy_daemon_status& status);
 

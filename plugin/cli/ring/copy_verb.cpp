@@ -70,7 +70,7 @@ verb add_copy(CLI::App& app) {
         *command, "Show the volumes that diskhb-copyd replicates, and their lag",
         ringd::copy_socket_path_default, copy_status_text, [options](const auto& answer) {
             return answer.status ? copy_attributes(*answer.status, options->behind_max_s * 1000)
-                                 : copy_attributes_without_daemon(answer.problem);
+                                 : copy_attributes_without_daemon(answer.problem, answer.why);
         });
     status.command
         ->add_option(

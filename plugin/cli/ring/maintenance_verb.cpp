@@ -22,6 +22,7 @@
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/health/maintenance_check.hpp"
+#include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/remote.hpp"
@@ -51,7 +52,7 @@ std::optional<Status> add_daemon(const std::string& socket, maintenance_facts& f
     auto answer = ask_status_if_any<Status>(socket);
     if (answer.status) {
         facts.daemons.push_back({Status::daemon, "running", {}});
-    } else if (daemon::is_maintenance_reply(answer.problem)) {
+    } else if (answer.why == absence::maintenance) {
         facts.daemons.push_back({Status::daemon, "maintenance", {}});
     } else {
         facts.daemons.push_back({Status::daemon, "unknown", answer.problem});
@@ -62,7 +63,7 @@ std::optional<Status> add_daemon(const std::string& socket, maintenance_facts& f
 // A daemon that still runs counts, even if diskhb.toml no longer configures it.
 bool is_there(const std::string& socket) {
     const auto answer = status_reply_if_any(socket, "a daemon", status_timeout);
-    return answer.status || daemon::is_maintenance_reply(answer.problem);
+    return answer.status || answer.why == absence::maintenance;
 }
 
 // Empty if corosync.conf cannot be read, which must not prevent the end of a maintenance.
@@ -128,7 +129,7 @@ void release_volumes(const maintenance_command& command, const std::string& name
     const auto problem = wait_while(std::chrono::seconds(command.timeout_s), !command.json, [&] {
         const auto answer = status_reply_if_any(socket, name, status_timeout);
         if (!answer.status) {
-            return daemon::is_maintenance_reply(answer.problem) ? std::string() : answer.problem;
+            return answer.why == absence::maintenance ? std::string() : answer.problem;
         }
         const int pid = read_status<control::daemon_status>(*answer.status).pid;
         if (std::exchange(signalled, pid) != pid) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "plugin/health/relay_firewall.hpp"
+#include "plugin/host/firewall_reader.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
 

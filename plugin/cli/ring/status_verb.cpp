@@ -18,6 +18,7 @@
 #include "plugin/cli/ring/route_text.hpp"
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/facts/cluster_survey.hpp"
+#include "plugin/group/cluster_status.hpp"
 #include "plugin/health/protection.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/pacemaker_answer.hpp"
@@ -27,7 +28,6 @@
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/text/version_text.hpp"
-#include "plugin/watch/service/cluster_status.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "plugin/quorumd/lease/timing.hpp"
+#include "plugin/rules/timing.hpp"
 
 namespace diskhb::quorumd {
 

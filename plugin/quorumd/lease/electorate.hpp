@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "plugin/quorumd/lease/partition.hpp"
-#include "plugin/quorumd/lease/timing.hpp"
+#include "plugin/rules/partition.hpp"
+#include "plugin/rules/timing.hpp"
 
 namespace diskhb::quorumd {
 

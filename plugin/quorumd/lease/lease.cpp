@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "plugin/quorumd/lease/block_names.hpp"
+#include "plugin/rules/block_names.hpp"
 
 namespace diskhb::quorumd {
 

@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "plugin/quorumd/lease/electorate.hpp"
-#include "plugin/quorumd/lease/majority.hpp"
-#include "plugin/quorumd/lease/node_slots.hpp"
-#include "plugin/quorumd/lease/partition.hpp"
 #include "plugin/quorumd/lease/table_reader.hpp"
-#include "plugin/quorumd/lease/timing.hpp"
-#include "plugin/quorumd/lease/volume_relation.hpp"
+#include "plugin/rules/majority.hpp"
+#include "plugin/rules/node_slots.hpp"
+#include "plugin/rules/partition.hpp"
+#include "plugin/rules/timing.hpp"
+#include "plugin/rules/volume_relation.hpp"
 
 namespace diskhb::quorumd {
 

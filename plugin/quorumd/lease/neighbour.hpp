@@ -13,9 +13,9 @@
 #include <optional>
 #include <vector>
 
-#include "plugin/quorumd/lease/majority.hpp"
-#include "plugin/quorumd/lease/partition.hpp"
 #include "plugin/quorumd/lease/table_reader.hpp"
+#include "plugin/rules/majority.hpp"
+#include "plugin/rules/partition.hpp"
 
 namespace diskhb::quorumd {
 

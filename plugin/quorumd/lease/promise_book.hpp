@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "plugin/quorumd/lease/partition.hpp"
+#include "plugin/rules/partition.hpp"
 
 namespace diskhb::quorumd {
 

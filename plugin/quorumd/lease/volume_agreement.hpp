@@ -15,11 +15,11 @@
 
 #include "format/quorum_block.hpp"
 #include "plugin/quorumd/lease/lease_types.hpp"
-#include "plugin/quorumd/lease/majority.hpp"
 #include "plugin/quorumd/lease/neighbour.hpp"
-#include "plugin/quorumd/lease/partition.hpp"
-#include "plugin/quorumd/lease/timing.hpp"
-#include "plugin/quorumd/lease/volume_relation.hpp"
+#include "plugin/rules/majority.hpp"
+#include "plugin/rules/partition.hpp"
+#include "plugin/rules/timing.hpp"
+#include "plugin/rules/volume_relation.hpp"
 
 namespace diskhb::quorumd {
 

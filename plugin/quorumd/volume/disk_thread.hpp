@@ -16,9 +16,9 @@
 
 #include "base/clock.hpp"
 #include "device/block_device.hpp"
-#include "plugin/quorumd/volume/device_identity.hpp"
 #include "plugin/quorumd/volume/volume_guard.hpp"
 #include "plugin/quorumd/volume/volume_snapshot.hpp"
+#include "plugin/volume/device_identity.hpp"
 
 namespace diskhb::quorumd {
 

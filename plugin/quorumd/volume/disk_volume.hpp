@@ -11,8 +11,8 @@
 
 #include "base/clock.hpp"
 #include "device/block_device.hpp"
-#include "plugin/quorumd/volume/device_identity.hpp"
 #include "plugin/quorumd/volume/volume_guard.hpp"
+#include "plugin/volume/device_identity.hpp"
 
 namespace diskhb::quorumd {
 

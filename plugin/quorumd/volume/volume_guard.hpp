@@ -19,8 +19,8 @@
 #include "diskhb/volume_key.hpp"
 #include "format/superblock.hpp"
 #include "plugin/quorumd/lease/table_reader.hpp"
-#include "plugin/quorumd/volume/device_identity.hpp"
 #include "plugin/quorumd/volume/volume_claims.hpp"
+#include "plugin/volume/device_identity.hpp"
 
 namespace diskhb::quorumd {
 

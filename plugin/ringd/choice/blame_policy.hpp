@@ -6,7 +6,7 @@
 #include <map>
 
 #include "plugin/ringd/choice/fault_term.hpp"
-#include "plugin/ringd/choice/path_view.hpp"
+#include "plugin/rules/path_view.hpp"
 
 namespace diskhb::ringd {
 

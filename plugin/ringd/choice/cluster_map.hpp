@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "plugin/ringd/choice/path_view.hpp"
+#include "plugin/rules/path_view.hpp"
 
 namespace diskhb::ringd {
 

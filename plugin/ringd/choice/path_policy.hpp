@@ -11,7 +11,7 @@
 
 #include "plugin/ringd/choice/blame_policy.hpp"
 #include "plugin/ringd/choice/cluster_map.hpp"
-#include "plugin/ringd/choice/path_rules.hpp"
+#include "plugin/rules/path_rules.hpp"
 
 namespace diskhb::ringd {
 

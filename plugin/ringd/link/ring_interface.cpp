@@ -10,7 +10,7 @@
 #include <cstring>
 #include <map>
 
-#include "plugin/ringd/config/address_conflict.hpp"
+#include "plugin/host/address_conflict.hpp"
 
 namespace diskhb::ringd {
 

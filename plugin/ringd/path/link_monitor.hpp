@@ -12,7 +12,7 @@
 
 #include "plugin/corosync/cmap.hpp"
 #include "plugin/corosync/link_states.hpp"
-#include "plugin/ringd/choice/path_rules.hpp"
+#include "plugin/rules/path_rules.hpp"
 
 namespace diskhb::ringd {
 

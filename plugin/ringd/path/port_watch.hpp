@@ -8,7 +8,7 @@
 #include "base/owned_fd.hpp"
 #include "plugin/net/gateway_probe.hpp"
 #include "plugin/net/ports.hpp"
-#include "plugin/ringd/choice/path_view.hpp"
+#include "plugin/rules/path_view.hpp"
 
 namespace diskhb::ringd {
 

@@ -7,10 +7,10 @@
 
 #include <deque>
 
-#include "plugin/drill/drill_participant.hpp"
 #include "plugin/drill/drill_script.hpp"
 #include "plugin/drill/drill_text.hpp"
-#include "plugin/drill/network_cut.hpp"
+#include "plugin/group/drill_participant.hpp"
+#include "plugin/group/network_cut.hpp"
 #include "plugin/host/last_drill.hpp"
 
 namespace diskhb::drill {

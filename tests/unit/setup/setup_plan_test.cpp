@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "plan_fixture.hpp"
-#include "plugin/drill/drill_check.hpp"
+#include "plugin/health/drill_check.hpp"
 #include "plugin/setup/conf_steps.hpp"
 
 namespace diskhb::cli {

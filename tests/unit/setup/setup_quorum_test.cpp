@@ -7,7 +7,7 @@
 
 #include "plan_fixture.hpp"
 #include "plugin/config/sbd_settings.hpp"
-#include "plugin/quorumd/lease/timing.hpp"
+#include "plugin/rules/timing.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/quorumd/lease/node_slots.hpp"
+#include "plugin/rules/node_slots.hpp"
 
 #include <gmock/gmock.h>
 

@@ -12,7 +12,7 @@
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/health/quorum_check.hpp"
-#include "plugin/quorumd/lease/timing.hpp"
+#include "plugin/rules/timing.hpp"
 #include "support/source_path.hpp"
 
 namespace diskhb::quorumd {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/quorumd/lease/timing.hpp"
+#include "plugin/rules/timing.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

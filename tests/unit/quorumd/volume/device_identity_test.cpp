@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/quorumd/volume/device_identity.hpp"
+#include "plugin/volume/device_identity.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

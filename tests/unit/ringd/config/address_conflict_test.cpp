@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/config/address_conflict.hpp"
+#include "plugin/host/address_conflict.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Reads the rules of this host's firewall. Thread-safe.
+#pragma once
+
+#include "plugin/model/firewall.hpp"
+
+namespace diskhb::daemon {
+
+// Runs nft(8) and iptables-save(8), for at most 4 s.
+firewall read_firewall();
+
+}  // namespace diskhb::daemon

@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: BSD-3-Clause
+target_sources(diskhb_common PRIVATE firewall.cpp firewall_rule.cpp)
+target_sources(diskhb_tools PRIVATE event_text.cpp group_message.cpp interconnect.cpp storage_facts.cpp)

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What Corosync, DLM and the daemons of a node answer. Plain values.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace diskhb::daemon {
+
+// What a daemon in maintenance waits for. Commands of other versions compare this text.
+inline constexpr const char* maintenance_text =
+    "this node is in maintenance, so diskhb does not protect it; after the work on the storage, "
+    "run diskhb maintenance off";
+
+}  // namespace diskhb::daemon
+
+namespace diskhb::drill {
+
+enum class dlm_protocol : std::uint8_t { unknown = 0, tcp = 1, sctp = 2 };
+struct dlm_protocols {
+    dlm_protocol configured = dlm_protocol::unknown;  // unknown: dlm.conf cannot be read
+    dlm_protocol running = dlm_protocol::unknown;     // unknown: DLM is stopped
+};
+}  // namespace diskhb::drill
+
+namespace diskhb::cli {
+
+inline constexpr const char* dlm_conf_path = "/etc/dlm/dlm.conf";
+
+struct vote_count {
+    std::map<std::uint32_t, std::uint32_t> members;  // votes by node id, without the quorum device
+    std::uint32_t needed = 0;                        // for quorum
+    bool is_quorate = true;
+    bool has_device = false;           // of any model, and with votes
+    std::set<std::uint32_t> voters{};  // the members for which a device casts its vote
+};
+
+// Why a daemon gives no status. `busy`: it has taken the connection, so it runs.
+enum class absence { stopped, busy, starting, maintenance };
+
+template <class Status>
+struct status_answer {
+    std::optional<Status> status;  // unset if the daemon did not respond
+    std::string problem;           // why it did not, in one line
+    absence why = absence::stopped;
+};
+
+}  // namespace diskhb::cli

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Parses the rules of a firewall, from nftables and from legacy iptables, and follows a
+// packet through them. Thread-safe.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "plugin/model/firewall_rule.hpp"
+
+namespace diskhb::daemon {
+
+struct firewall_chain {
+    std::string hook;  // "input", "prerouting" ...; empty if only other chains call it
+    bool drops_by_default = false;
+    std::vector<firewall_rule> rules;
+};
+
+struct firewall_outcome {
+    std::string chain;  // the chain at a hook that drops the packet; empty if the packet passes
+    bool is_by_policy = false;
+    bool changes_tracking = false;  // a rule has set a conntrack zone, or turned tracking off
+
+    bool is_dropped() const { return !chain.empty(); }
+};
+
+struct firewall_table {
+    std::string program;  // that changes the table: "nft", "iptables-legacy"
+    std::string name;
+    std::map<std::string, firewall_chain> chains{};
+
+    firewall_outcome follow(const firewall_packet& packet) const;
+    // The destination ports in the rules; of a range, the first one.
+    std::set<std::uint16_t> ports() const;
+    bool is_of_firewalld() const { return name.ends_with(" firewalld"); }
+    // The command that lets `chain` accept all packets with this packet's interface and direction,
+    // or only those of one IP protocol, if the program can do that.
+    std::string accept_command(const std::string& chain, const firewall_packet& packet,
+                               const std::string& protocol = "") const;
+};
+
+// These parse the output of `nft list ruleset` and of `iptables-save`. Pure functions.
+std::vector<firewall_table> parse_nft(const std::string& ruleset);
+std::vector<firewall_table> parse_iptables(const std::string& program, const std::string& saved);
+
+struct firewall {
+    std::vector<firewall_table> tables;
+    std::vector<std::string> problems;  // "PROGRAM: REASON" for each part that cannot be read
+};
+
+}  // namespace diskhb::daemon

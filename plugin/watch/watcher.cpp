@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/watch/watcher.hpp"
+
+#include <fmt/format.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstring>
+
+#include "plugin/daemon/control_reply.hpp"
+#include "plugin/daemon/process.hpp"
+#include "plugin/host/daemon_status.hpp"
+#include "plugin/host/drill_mark.hpp"
+#include "plugin/text/path_text.hpp"
+#include "plugin/watch/event_hook.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+// A diskhbd that hangs delays an event by no more than this.
+constexpr std::chrono::milliseconds cause_timeout{50};
+
+// Empty unless diskhbd has closed the link that the event is about.
+std::string cause_of(const watch::interconnect_event& event, const std::string& socket) {
+    using kind = watch::interconnect_event_kind;
+    const bool is_start = event.kind == kind::started;
+    if (!is_start && event.kind != kind::network_lost && event.kind != kind::ring_lost) {
+        return {};
+    }
+    std::vector<control::node_path_status> paths;
+    try {
+        const auto status = ask_status<control::ring_daemon_status>(socket, cause_timeout);
+        for (const auto& path : node_paths(status)) {
+            if (is_start || (std::ranges::count(event.node_ids, path.node) != 0 &&
+                             path.ring_stands_back == (event.kind == kind::ring_lost))) {
+                paths.push_back(path);
+            }
+        }
+    } catch (const setup_error&) {
+        return {};  // the watch needs no diskhbd
+    }
+    return choices_text(paths);
+}
+
+class watcher {
+  public:
+    explicit watcher(const watch_command& command)
+        : command_(command), session_(options_of(command), handlers()) {
+        if (!command.hook.empty()) {
+            hook_.emplace(session_.loop(), command.hook,
+                          std::chrono::seconds(command.hook_timeout_s),
+                          [](const auto& problem) { fmt::print(stderr, "diskhb: {}\n", problem); });
+        }
+    }
+
+    int run() {
+        // Tell systemd that the watch is ready, even if Corosync is not running yet.
+        daemon::notify_ready("waiting for Corosync");
+        session_.run();
+        daemon::notify_stopping();
+        return exit_code_;
+    }
+
+  private:
+    static cluster_session::options options_of(const watch_command& command) {
+        return {.config = read_host_config(command.config).with_ring(),
+                .socket = command.socket,
+                .poll_interval = std::chrono::milliseconds(command.interval_ms),
+                .in_group = command.serve,
+                .serves = command.serve,
+                .may_cut = command.serve && !command.no_cut};
+    }
+
+    cluster_session::handlers handlers() {
+        cluster_session::handlers call;
+        call.on_event = [this](const auto& event) { report_event(event); };
+        call.group.on_activity = [this](const auto& activity) { print_activity(activity); };
+        return call;
+    }
+
+    void report_event(watch::interconnect_event event) {
+        const auto at = std::chrono::system_clock::now();
+        event.cause = cause_of(event, command_.socket);
+        if (event.cause.empty() && drilled_node()) {
+            event.cause = "a drill is running";
+        }
+        const auto& state = session_.state();
+        const auto& names = session_.names();
+        daemon::notify_status(watch::state_text(state, names));
+        print(at, watch::priority_of(event.kind), watch::event_text(event, state, names),
+              watch::output_of(event, state, names, at));
+        if (hook_) {
+            hook_->run(watch::event_environment(event, state, names, at));
+        }
+    }
+
+    void print_activity(const std::string& activity) {
+        const auto at = std::chrono::system_clock::now();
+        control::watch_output output;
+        output.event = "drill";
+        output.time = watch::time_text(at);
+        output.text = activity;
+        print(at, LOG_NOTICE, "drill: " + activity, output);
+    }
+
+    void print(watch::wall_time at, int priority, const std::string& text,
+               const control::watch_output& output) {
+        if (is_journal_) {
+            fmt::print("<{}>", priority);  // priority prefix, see sd-daemon(3)
+        }
+        if (command_.json) {
+            fmt::print("{}\n", daemon::to_line(control::as_json(output)));
+        } else {
+            fmt::print("{} {}\n", watch::time_text(at), text);
+        }
+        // Flush, because readers of a pipe need each line immediately; stop if the reader is gone.
+        if (std::fflush(stdout) != 0) {
+            exit_code_ = exit_failed;
+            session_.stop();
+        }
+    }
+
+    watch_command command_;
+    cluster_session session_;
+    std::optional<watch::event_hook> hook_;
+    const bool is_journal_ = daemon::is_journal(STDOUT_FILENO);
+    int exit_code_ = exit_ok;
+};
+
+}  // namespace
+
+int run_watch(const watch_command& command) {
+    if (!command.hook.empty() &&
+        (command.hook.front() != '/' || access(command.hook.c_str(), X_OK) != 0)) {
+        throw setup_error(
+            exit_usage,
+            fmt::format("--exec {}: give the absolute path of a program{}{}", command.hook,
+                        command.hook.front() == '/' ? ": " : "",
+                        command.hook.front() == '/' ? std::generic_category().message(errno) : ""));
+    }
+    // Ignore SIGPIPE: if the reader of our output is gone, the write fails and the command exits.
+    std::signal(SIGPIPE, SIG_IGN);
+    return watcher(command).run();
+}
+
+}  // namespace diskhb::cli
