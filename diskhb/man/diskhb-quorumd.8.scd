@@ -162,7 +162,7 @@ change that started it, and the previous result counts.
 *SIGHUP*
 	Reads the nodes in corosync.conf again and uses them. The daemon does the same when Corosync reloads the file
 	(*corosync-cfgtool -R*) and when an unknown node joins. Logs whether a restart would fail, and whether one is needed
-	for a changed mode, score or time. It neither applies nor reports a change of _volumes_: use *diskhb quorum volumes*
+	for other changes. It does not apply a change of _volumes_; do not restart, but use *diskhb quorum volumes*
 	for that. If a node joins
 	that is not in the file, the daemon logs an error, and does not count it.
 	While _/etc/diskhb/maintenance_ exists, the daemon releases its volumes instead, and waits: see *maintenance* in diskhb(8).

@@ -17,6 +17,9 @@ Run these as root, on any one node.
 *diskhb setup --volume* _VOLUME_ [*--apply*]
 	Prints the plan that adds a ring, a second link over a shared volume, to the whole cluster. *--apply* follows it.
 
+*diskhb setup* [*--apply*]
+	Mends a cluster that has diskhb, as after a node or a network was added. In a sound cluster, the plan says how to add a node.
+
 *diskhb drill*
 	Cuts Corosync's network on this node for 10 s, to show that the ring takes over.
 
@@ -31,13 +34,13 @@ Run these as root, on any one node.
 
 # SYNOPSIS
 
-*diskhb setup* --volume _VOLUME_ [--quorum[=_MODE_]] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--network _NETWORK_] [--link _N_] [--json]
+*diskhb setup* [--volume _VOLUME_] [--quorum[=_MODE_]] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--network _NETWORK_] [--link _N_] [--json]
 
 *diskhb setup* --remove [--all | --local] [--pcs | --crm] [--apply] [--keep-timers] [--json]
 
 *diskhb status* [-v] [--cluster [--pacemaker-helper _PATH_]] [--config _FILE_] [--socket _PATH_] [--json]
 
-*diskhb check* [--local] [--json | --nagios | --ring-idle] [--config _FILE_] [--socket _PATH_]
+*diskhb check* [-v] [--local] [--json | --nagios | --ring-idle] [--config _FILE_] [--socket _PATH_]
 
 *diskhb format* _VOLUME_ --cluster _NAME_ [--slots _N_] [--ring-size _SIZE_] [--seal | --key _FILE_] [--force] [--json]
 
@@ -104,7 +107,10 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	Shows in one line whether the cluster is _protected_, _degraded_, _not protected_ or _unknown_, with the reason and what to
 	do. Then one row for each node: _network_ and _ring_ (ok, lost, partial, faulty, down), _volume_ (ok, lost, silent,
 	maintenance) and _vote_ (yes, no); _status.md_ of the documentation explains the words. The exit code is 0 if diskhbd
-	answers, whatever the state: scripts use *check*. A last line says if the volume of a ring is not sealed; that does not change the state.
+	answers (without a ring, diskhb-quorumd), whatever the state: scripts use *check*. A last line says if the volume of a ring is not sealed; that does not change the state.
+
+	_protected_ holds now and after a reboot of any node: if the present has no fault, all nodes also check themselves as for
+	*check*. That takes about a second. A member without diskhb-watch.service makes the state _unknown_.
 
 	*-v*, *--verbose* also shows the rings of the running *diskhbd*. For each peer it shows whether it is alive, when it was last heard, the
 	lost packets, the time until the peer has read a packet (_lag_, a round trip), and whether it reads this node's log. A
@@ -113,7 +119,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	not answered for a second is _silent_; values that are then unknown are shown as _(not known)_. It is _impaired_ if its
 	interface is down, or lacks its address or a route. While the network works, a ring carries only pings,
 	and a line says that its volume is read less often; see *poll_spare_ms* in diskhb.toml(5). A terminal that is too
-	narrow for all columns shows only the more important ones. *--json* prints this part alone, with all counters.
+	narrow for all columns shows only the more important ones. *--json* prints this part with all counters, and the first line as _state_ and _reason_.
 	There, a ring's _seal_key_id_ names the key of its volume: it is 0 without a seal, and missing until the volume is found. The counter
 	_rejected_forged_ counts blocks without a valid seal.
 
@@ -144,13 +150,16 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 *check*
 	Checks configuration, ring, quorum, storage and firewall, on this node and, through diskhb-watch.service, on the others,
-	and compares their corosync.conf. Each finding is an _error_, _unknown_ (the check was not possible), _advice_ or _note_,
-	and names a fix. Exits with 0 if the cluster is protected and there is neither error nor unknown, and otherwise with 1.
-	Storage paths, the quorum volumes and Pacemaker's configuration are checked only on this node. Run it as root.
+	and compares their corosync.conf and their volumes. It includes the start checks of the daemons. Each finding is an _error_, _unknown_ (the check was not possible), _advice_ or _note_,
+	and names a fix. Exits with 0 if the cluster is protected, which rules out an error or an unknown, and otherwise with 1.
+	The configurations of Pacemaker and SBD are checked only on this node. Run it as root.
 
 	It reports volumes that are not sealed, a key file that is missing, wrong or has wrong permissions, and sealed rings without
-	*required* in *[seal]*. For each ring, it says how many IOPS the cluster needs, and whether the volume gave them, judged by the
+	*required* in *[seal]*. For each ring, a note says how many IOPS the cluster needs, and whether the volume gave them, judged by the
 	median latencies of diskhbd. Too few are _advice_.
+
+	*-v*, *--verbose*
+		Also prints the notes.
 
 	*--local*
 		Does not ask the other nodes.
@@ -175,7 +184,13 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	Pacemaker runs. Without *--apply*, it prints the plan: its price, the steps and a diff of both files. See _setup.md_ of the
 	documentation.
 
-	It runs itself on the other nodes by *ssh*(1). If ssh does not reach a node, it names that node and exits with 0: run the
+	Without *--volume*, it mends a cluster that has diskhb: slots, votes, priorities of links, a missing diskhb.toml or key, the
+	access to these files, location rules and daemons. It then never formats, and never replaces a key. If there is nothing to change,
+	the plan says how to add a node, with a free ring address. See _operating.md_ of the documentation.
+
+	The nodes agree on the new values, and each edits its own corosync.conf. If the files differ otherwise, it exits with 3.
+
+	It runs itself on the other nodes by *ssh*(1). If ssh does not reach a node, or another host answers, it names that node and exits with 0: run the
 	same command there. A process waits for that for up to 12 hours, and nothing changes until the last node has come.
 
 	It seals a new volume if the node has a key file, or Corosync has an authkey. Each node without a key file derives it from the
@@ -196,27 +211,27 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 		Before any corosync.conf gains or loses the quorum device, all nodes get the planned text with the suffix _.next-diskhb_. Until the
 		command has finished and deleted that file, no minority gets the vote, and *status* says "a set-up or a removal has not finished".
-		A removal in which *--pcs* or *--crm* copies corosync.conf writes no such file.
 
 	*--local*
-		Does not use ssh.
+		Does not run itself on the other nodes. It may still fetch a missing key over ssh.
 
 	*--pcs*, *--crm*
-		Like *--local*. If Pacemaker runs, that shell copies corosync.conf, so a change that adds no quorum device takes
+		Like *--local*. If Pacemaker runs, that shell copies this node's whole corosync.conf, so a change that neither adds nor removes a quorum device takes
 		effect with the first node.
 
 	*--json*
 		Prints _state_ (planned, waiting, done or failed), _changed_ (in a plan: whether *--apply* would change anything),
 		_price_, _steps_, _notes_, _waiting_for_, _needs_all_, _error_ and _exit_code_. A plan also has the new texts, as
-		_corosync_conf_ and _config_. After some refusals before the first step, there is only the error on standard error.
+		_corosync_conf_ and _config_, and the present corosync.conf as _present_conf_. After some refusals before the first step, there is only the error on standard error.
 
 	*--link* _N_
 		Link number of the ring in corosync.conf. Default: the link in diskhb.toml, or the ring that another node has added, or
 		else the first number above all links in use.
 
 	*--quorum*[=_MODE_]
-		Also sets up a quorum device on the volume: see diskhb-quorumd(8). _MODE_ is _tie-breaker_, for an even number of nodes, or
-		_last-man-standing_, the default. A mode in diskhb.toml is never changed. Refused if *quorum check*
+		Also sets up a quorum device on the volume: see diskhb-quorumd(8). _MODE_ is _tie-breaker_, for an even number of nodes;
+		_last-man-standing_, the default; or _none_, which removes the device. Another _MODE_ than the present one takes the device
+		out and adds it again, while all nodes are members. A bare *--quorum* never changes a mode. Refused if *quorum check*
 		would find an error in the result, for example a watchdog timeout of SBD below 15 s, or if _auto_tie_breaker_,
 		_last_man_standing_ or _allow_downscale_ is set: a running Corosync cannot turn these off.
 
@@ -243,10 +258,13 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	Prints the plan that takes the resource agents, the quorum device and all rings of diskhb.toml out of the running cluster;
 	*--apply* follows it. No node leaves the membership or loses quorum. With *--all*, it runs itself on the other nodes by ssh;
 	otherwise run it on each. With *--pcs* or *--crm*, begin on the node where *setup --apply* ran first. After a failure, run it again.
+	A quorum device goes only when the command runs on all nodes. If corosync.conf is gone and Corosync does not run, as after
+	*pcs cluster destroy*, it only cleans up this node.
 
 	corosync.conf returns to its state before *setup*. Values and comments that you have changed since then stay. _two_node_ and
-	_expected_votes_ return only if the number of nodes is the same. The daemons are stopped and disabled, the interfaces and
-	the nftables tables are deleted, and diskhb.toml is renamed to _diskhb.toml.removed_. Volumes, the key file and Pacemaker's alerts are not changed.
+	_expected_votes_ return only if the number of nodes is the same; with pcs, a cluster that has shrunk to two nodes gets
+	_two_node_ in place of the device. The daemons are stopped and disabled, the interfaces and
+	the nftables tables are deleted, and diskhb.toml and the key file get the suffix _.removed_. Volumes and Pacemaker's alerts are not changed.
 	A node that boots during an interrupted removal has no vote until the removal is run again.
 
 	Exits with 10, also without *--apply*, unless all nodes are members, have quorum without the device, and are known to reach
@@ -259,7 +277,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 		that was set up by hand, or whose backups are lost.
 
 *setup* *--check*
-	The findings of *check --local*. Exits with 1 if there is an error or an unknown, and with 3 if a file cannot be read.
+	The findings of *check --local*, with the notes. Exits as that command does, but with 3 if a file cannot be read.
 
 *drill*
 	Fire drill: cuts the network of this node, or of all nodes, for some seconds while numbered messages stream between all
@@ -336,7 +354,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	has ended nevertheless.
 
 	*--all*
-		On all nodes at once, by *ssh*(1). Exits with 1 if ssh does not reach a node.
+		On all nodes at once, by *ssh*(1). Exits with 1, and names the nodes, unless all are in the wanted state afterwards.
 
 	*--timeout* _SECONDS_
 		How long *on* waits for each daemon, and *off* for rings and vote. Default: 60.
@@ -391,7 +409,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	Formats a volume for the cluster _NAME_ (_cluster_name_ in corosync.conf, printable ASCII). Writes zeros to the start and the
 	end of the device, to the tables of all nodes and to the start of each log (to the whole logs if _VOLUME_ is a
 	file), reads them back, and writes the first superblock last. An interrupted format leaves either no volume or a
-	complete one.
+	complete one. A sealed format also erases the whole logs of an earlier volume on the device.
 
 	Refuses a device, with a one-line error and without writing, if it is mounted, used as swap space, opened by
 	*sbd*(8) on this node, part of another device, the backing file of a loop device or held by another program; if it is read-only or
@@ -416,7 +434,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 	*--key* _FILE_
 		Seals the volume with the last key in _FILE_, and writes no key file: put that key into _/etc/diskhb/key_ on every node.
-		diskhb.toml(5) describes the file.
+		Exits with 3 unless _FILE_ is a list of keys, as in diskhb.toml(5), or Corosync's authkey.
 
 	*--copy-of* _ORIGINAL_
 		Formats a volume as a replica of _ORIGINAL_, a send volume, for *diskhb-copyd*(8) or a copy command to write to:
@@ -467,7 +485,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 *slot add* [_NODE_]...
 	Gives each _NODE_ (an id, or a name in corosync.conf; default: all nodes there) a slot, the same one on all volumes.
 	Node id N has slot N - 1 without this command, if the volume has that slot and no other node owns it. Any other node
-	gets the highest free slot. *setup* runs this command; run it yourself before you add a node to the cluster. Run it on
+	gets the highest free slot. *setup* runs this command, also for a node that was added. By hand, run it on
 	one node, or on one node of each site if the sites have their own volumes.
 
 	It takes 2 s for each volume that changes, may be repeated, and may run on several nodes at once. Running daemons find
@@ -700,6 +718,9 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	Prints the metrics of diskhbd and diskhb-quorumd in the text format of Prometheus. A daemon that does not answer has
 	_diskhb_up_ 0; this is not an error. All metrics are listed in _metrics.md_ of the documentation.
 
+	_diskhb_protection_ has the state of *status*. It comes from diskhb-watch.service, and is _unknown_ without it. It may be 30 s
+	old, and lacks the findings on Pacemaker's rules and SBD.
+
 	*--output* _FILE_
 		Replaces the file atomically, for the textfile collector of node_exporter. Run it from a timer.
 		A block device or a volume is refused.
@@ -870,6 +891,9 @@ _/run/diskhb/diskhbd.sock_
 
 _/run/diskhb/diskhb-quorumd.sock_
 	The control socket of diskhb-quorumd.
+
+_/run/diskhb/diskhb-watch.sock_
+	The socket on which *watch --serve* tells *metrics* whether the cluster is protected.
 
 _/etc/diskhb/key_
 	The keys of sealed volumes; see *diskhb.toml*(5).

@@ -96,8 +96,9 @@ mode 0640. A daemon reads it whenever it opens a sealed volume. It has 32 to 655
 *openssl rand -hex 32* prints it; empty lines and comments after # are ignored. A volume names its key by an id, and a new
 volume gets the last key.
 
-A file with any other content, such as a copy of Corosync's authkey, is one secret, from which one key is derived. Do not append a key to
-such a file: that changes the derived key. See _security.md_ of the documentation.
+A file with any other content is refused for a new seal, unless it is Corosync's authkey. It still opens a volume that was sealed
+with it, with a warning: its whole content is one secret, from which one key is derived. Do not append a key to such a file, since
+that changes the derived key. See _security.md_ of the documentation.
 
 # [[ring]]
 

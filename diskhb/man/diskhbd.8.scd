@@ -84,10 +84,11 @@ diskhbd refuses an existing interface of that name that is not a TUN, or that an
 
 # NODES
 
-diskhbd uses the nodes that corosync.conf listed when it was started or reloaded. It checks the file every
-two seconds and at each status request. While the file lists other nodes, the log and *diskhb status*
-show which were added, removed or changed (*node_list* with *--json*). A new node shows *hears us: no* for each
-node on which diskhbd has not been reloaded yet.
+diskhbd follows the node list by itself. It checks corosync.conf every two seconds, and reloads as soon as the running
+Corosync has the nodes of that file. Until then, the log and *diskhb status* show which nodes were added, removed or changed
+(*node_list* with *--json*). A reload that fails, as for want of a slot, is tried again.
+
+If corosync.conf is gone and Corosync does not run for about ten seconds, as on a node that pcs has removed, diskhbd stops.
 
 _operating.md_ of the documentation has the steps to add and remove a node.
 

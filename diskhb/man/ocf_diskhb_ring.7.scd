@@ -49,7 +49,8 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 	A change to false deletes the attribute.
 
 *follow* (false)
-	Whether *diskhb status* says "degraded" while a floating address on Corosync's ports would not move. *diskhb setup* sets it.
+	Whether *diskhb status* says "degraded" while a floating address on Corosync's ports would not move. *diskhb setup* sets it,
+	and creates the rules for later addresses only while it is true.
 
 *socket* (/run/diskhb/diskhbd.sock)
 	The control socket of diskhbd.
