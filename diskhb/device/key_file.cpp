@@ -13,8 +13,9 @@
 namespace diskhb::device {
 
 result<std::vector<format::shared_key>> read_keys(const volume_key& source) {
-    const owned_fd file(source.secret.empty() ? open(source.file.c_str(), O_RDONLY | O_CLOEXEC)
-                                              : -1);
+    // Without O_NONBLOCK, opening a pipe would wait for a writer.
+    const owned_fd file(
+        source.secret.empty() ? open(source.file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1);
     if (source.secret.empty() && !file) {
         return errno == ENOENT ? errc::key_missing : errc::key_denied;
     }
@@ -23,6 +24,7 @@ result<std::vector<format::shared_key>> read_keys(const volume_key& source) {
     if (!file) {
         return format::parse_keys(source.secret);
     }
+    (void)fcntl(file.get(), F_SETFL, 0);
     std::vector<char> content(format::key_file_bytes_max + 1);
     std::size_t size = 0;
     ssize_t got = 0;

@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "device/io_error.hpp"
+#include "format/seal_key.hpp"
 
 namespace diskhb::device {
 namespace {
@@ -61,6 +62,9 @@ setup_error volume_error(const std::string& path, const boost::system::error_cod
         case errc::key_invalid:
         case errc::key_wrong:
             return {exit_permission, fmt::format("{}: {}", path, error.message())};
+        case errc::no_cipher:
+            return {exit_config, fmt::format("{}: {} OpenSSL says: {}", path, error.message(),
+                                             format::refusal_of_openssl())};
         case errc::forged:
             return {exit_format, fmt::format("{}: its superblock was changed without the key; find "
                                              "out who can write to it, then format it again",

@@ -173,6 +173,15 @@ format::superblock make_superblock(const std::string& cluster_name,
 boost::system::error_code write_volume(block_device& device, const format::superblock& content,
                                        const format_options& options) {
     auto clear = extents_to_clear(content.geometry, device.size_bytes(), options.fill_rings);
+    // Before the earlier superblock, so that a format that is interrupted finds the logs again.
+    if (const auto& earlier = options.erased) {
+        const std::uint64_t block = content.geometry.block_bytes;
+        const std::uint64_t begin = earlier->table_offset() / block * block;
+        const std::uint64_t logs_end = earlier->logs_offset() + earlier->slots * earlier->log_bytes;
+        const std::uint64_t end =
+            std::min(logs_end + block - 1, device.size_bytes()) / block * block;
+        clear.insert(clear.begin(), {begin, end - std::min(begin, end)});
+    }
     return volume_writer(device, content, options, std::move(clear))
         .run({content.geometry.superblock_copy_offset(), 0});
 }

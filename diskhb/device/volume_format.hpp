@@ -43,6 +43,7 @@ struct format_options {
     // Whether to zero each log in full instead of only its first block. On a file system, this
     // allocates all blocks of the file now instead of during the first lap.
     bool fill_rings = false;
+    std::optional<format::geometry> erased{};  // of an earlier volume whose logs must not remain
     // Called between the steps of write_volume() to flush the device's cache.
     std::function<boost::system::error_code()> flush;
     // Called repeatedly with the number of bytes processed so far and the total.

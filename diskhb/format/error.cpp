@@ -97,6 +97,10 @@ description describe(errc code) noexcept {
                     "A key file must have 32 to 65536 bytes, and a list of keys 64 hexadecimal "
                     "digits on each line; copy /etc/diskhb/key from another node, or make a new "
                     "one with openssl rand -hex 32."};
+        case errc::no_cipher:
+            return {"no_cipher",
+                    "OpenSSL refuses AES-256 or HKDF with SHA-256, which a seal needs; correct the "
+                    "providers in openssl.cnf."};
         case errc::key_wrong:
             return {"key_wrong",
                     "The volume is sealed with a key that is not in the key file; copy "

@@ -2,6 +2,7 @@
 #include "format/seal_key.hpp"
 
 #include <openssl/crypto.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/kdf.h>
 
@@ -19,7 +20,7 @@ std::span<const std::byte> bytes_of(std::string_view text) noexcept {
     return std::as_bytes(std::span(text));
 }
 
-// OpenSSL fails here only without memory, or if the host forbids SHA-256.
+// OpenSSL fails here only without memory; see refusal_of_openssl().
 void hkdf(std::span<const std::byte> secret, std::span<const std::byte> salt,
           std::span<const std::byte> info, std::span<std::uint8_t> into) noexcept {
     // A thread that hangs in I/O may still seal a block while the process exits.
@@ -77,7 +78,8 @@ result<std::vector<shared_key>> listed_keys(std::string_view content) {
 
 }  // namespace
 
-seal_key::seal_key(std::span<const std::uint8_t, seal_key_bytes> bytes) {
+seal_key::seal_key(std::span<const std::uint8_t, seal_key_bytes> bytes, bool is_listed)
+    : is_listed_(is_listed) {
     std::ranges::copy(bytes, bytes_.begin());
     std::array<std::uint8_t, sizeof(std::uint32_t)> name{};
     derive(bytes_of("diskhb"), bytes_of("key id"), name);
@@ -97,7 +99,30 @@ void seal_key::derive(std::span<const std::byte> salt, std::span<const std::byte
     hkdf(std::as_bytes(std::span(bytes_)), salt, info, into);
 }
 
+std::string refusal_of_openssl() {
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+    const auto has = [](auto fetch, auto release, const char* name) {
+        auto* const found = fetch(nullptr, name, nullptr);
+        const bool is_there = found != nullptr;
+        release(found);
+        return is_there;
+    };
+    if (has(EVP_KDF_fetch, EVP_KDF_free, "HKDF") && has(EVP_MD_fetch, EVP_MD_free, "SHA256") &&
+        has(EVP_CIPHER_fetch, EVP_CIPHER_free, "AES-256-GCM") &&
+        has(EVP_CIPHER_fetch, EVP_CIPHER_free, "AES-256-ECB")) {
+        return {};
+    }
+    const char* detail = "";
+    const char* const reason = ERR_reason_error_string(ERR_peek_last_error_data(&detail, nullptr));
+    auto text = std::string(reason == nullptr ? "no reason" : reason) + ": " + detail;
+    ERR_clear_error();
+    return text;
+}
+
 result<std::vector<shared_key>> parse_keys(std::string_view content) {
+    if (!refusal_of_openssl().empty()) {
+        return errc::no_cipher;
+    }
     if (content.size() < seal_key_bytes || content.size() > key_file_bytes_max) {
         return errc::key_invalid;
     }
@@ -105,7 +130,7 @@ result<std::vector<shared_key>> parse_keys(std::string_view content) {
     if (keys && keys->empty()) {
         std::array<std::uint8_t, seal_key_bytes> bytes{};
         hkdf(bytes_of(content), bytes_of("diskhb"), bytes_of("key"), bytes);
-        keys->push_back(std::make_shared<const seal_key>(bytes));
+        keys->push_back(std::make_shared<const seal_key>(bytes, false));
     }
     return keys;
 }

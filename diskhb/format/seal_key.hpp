@@ -20,13 +20,15 @@ inline constexpr std::size_t key_file_bytes_max = 65536;
 
 class seal_key {
   public:
-    explicit seal_key(std::span<const std::uint8_t, seal_key_bytes> bytes);
+    explicit seal_key(std::span<const std::uint8_t, seal_key_bytes> bytes, bool is_listed = true);
     ~seal_key();
     seal_key(const seal_key&) = delete;
     seal_key& operator=(const seal_key&) = delete;
 
     // Names the key on a volume, and tells nothing about it. Never 0.
     std::uint32_t id() const noexcept { return id_; }
+    // False if it is derived from the whole content of a file.
+    bool is_listed() const noexcept { return is_listed_; }
     // As in a key file, with the end of the line.
     std::string line() const;
     // HKDF with SHA-256.
@@ -36,12 +38,16 @@ class seal_key {
   private:
     std::array<std::uint8_t, seal_key_bytes> bytes_{};
     std::uint32_t id_ = 0;
+    bool is_listed_;
 };
 using shared_key = std::shared_ptr<const seal_key>;
 
+// Why OpenSSL does not offer the algorithms of the seal; empty if it does.
+std::string refusal_of_openssl();
+
 // The keys in the content of a key file: one for each line of 64 hexadecimal digits, if all other
-// lines are empty or comments; otherwise one that is derived from the whole content. Error:
-// key_invalid.
+// lines are empty or comments; otherwise one that is derived from the whole content. Errors:
+// key_invalid, no_cipher.
 result<std::vector<shared_key>> parse_keys(std::string_view content);
 
 }  // namespace diskhb::format

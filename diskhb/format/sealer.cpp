@@ -23,7 +23,7 @@ constexpr int tag_bytes = 16;
 // A key serves 2^24 sequence numbers, so that nonces of 96 bits do not collide by chance.
 constexpr unsigned era_shift = 24;
 
-// OpenSSL fails only without memory, or if the host forbids AES.
+// OpenSSL fails only without memory; see refusal_of_openssl().
 void require(int outcome) noexcept { DISKHB_ASSERT(outcome == 1); }
 
 const unsigned char* chars(const std::byte* bytes) noexcept {

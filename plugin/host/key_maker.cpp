@@ -36,23 +36,41 @@ format::shared_key newest_key(const std::string& file) {
     if (keys) {
         return keys->back();
     }
+    if (keys.error() == errc::no_cipher) {
+        throw volume_error(file, keys.error());
+    }
     const char* const why =
-        keys.error() == errc::key_missing ? "no such file; make a key with openssl rand -hex 32"
-        : keys.error() == errc::key_denied
-            ? "cannot be read; name a file, and run this as root"
-            : "is neither a list of keys of 64 hexadecimal digits, nor a secret of 32 to 65536 "
-              "bytes; make a key with openssl rand -hex 32";
+        keys.error() == errc::key_missing  ? "no such file; make a key with openssl rand -hex 32"
+        : keys.error() == errc::key_denied ? "cannot be read; name a file, and run this as root"
+                                           : "is not a list of keys, with 64 hexadecimal digits on "
+                                             "each line; make a key with openssl rand -hex 32";
     throw setup_error(keys.error() == errc::key_denied ? exit_permission : exit_config,
                       fmt::format("{}: {}", file, why));
 }
 
+format::shared_key key_to_seal_with(const std::string& file, const std::string& authkey) {
+    auto key = newest_key(file);
+    const auto of_corosync = read_keys({authkey});
+    if (!key->is_listed() && !(of_corosync && of_corosync->back()->line() == key->line())) {
+        throw setup_error(exit_config, file +
+                                           ": is not a list of keys, with 64 hexadecimal digits on "
+                                           "each line; make a key with openssl rand -hex 32");
+    }
+    return key;
+}
+
 void make_key_file(const std::string& file, const std::string& authkey) {
+    if (!is_there(file)) {
+        write_key_file(file, newest_key(authkey)->line());
+    }
+}
+
+void write_key_file(const std::string& file, const std::string& content) {
     if (is_there(file)) {
         return;
     }
-    const auto key = newest_key(authkey);
     make_folder(std::filesystem::absolute(file).parent_path());
-    replace_file(file, key->line(), 0640);
+    replace_file(file, content, 0640);
     // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread looks up a group
     const group* const daemons = getgrnam(daemon::service_account);
     if (daemons != nullptr && chown(file.c_str(), geteuid(), daemons->gr_gid) != 0) {

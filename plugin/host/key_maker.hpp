@@ -19,7 +19,18 @@ std::string key_source(const std::string& file, const std::string& authkey);
 // The key for a new volume: the last in the file. Throws setup_error.
 format::shared_key newest_key(const std::string& file);
 
-// Writes `file`, for root and the daemons' group, unless it exists. Throws setup_error.
+// The same, but only the authkey may be a raw secret: any other is a mistake, and may be guessed.
+format::shared_key key_to_seal_with(const std::string& file, const std::string& authkey);
+
+// Such a file still opens the volumes that were sealed with it.
+inline std::string raw_key_text(const std::string& file) {
+    return file +
+           " is not a list of keys, so its whole content serves as the key; unless that is random, "
+           "change the key as in /usr/share/doc/diskhb/security.md";
+}
+
+// These write `file`, for root and the daemons' group, unless it exists. They throw setup_error.
 void make_key_file(const std::string& file, const std::string& authkey);
+void write_key_file(const std::string& file, const std::string& content);
 
 }  // namespace diskhb::cli

@@ -56,6 +56,7 @@ enum class errc {
     key_wrong = 53,     // the volume is sealed with another key
     not_sealed = 54,    // the volume is not sealed, but must be
     unknown_seal = 55,  // the volume has a kind of seal unknown to this program
+    no_cipher = 56,     // OpenSSL refuses the algorithms of the seal
 
     // The volume requires a feature unknown to this program. The feature's bit number (0 .. 63) is
     // added to these values, see unknown_feature_bit().

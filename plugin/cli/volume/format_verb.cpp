@@ -385,13 +385,17 @@ int run_upgrade(const format_command& command) {
     return exit_ok;
 }
 
+std::string authkey_here() {
+    try {
+        return authkey_of(corosync::read_corosync_conf(corosync_path_default));
+    } catch (const setup_error&) {
+        return authkey_of({});
+    }
+}
+
 // For --seal: this node's key file, or the authkey from which that will be made.
 std::string source_of_key() {
-    std::error_code ignored;
-    const auto authkey = authkey_of(std::filesystem::exists(corosync_path_default, ignored)
-                                        ? corosync::read_corosync_conf(corosync_path_default)
-                                        : corosync::corosync_conf());
-    auto source = key_source(key_file_default, authkey);
+    auto source = key_source(key_file_default, authkey_here());
     if (source.empty()) {
         throw setup_error(exit_config,
                           fmt::format("--seal: there is neither {} nor an authkey of Corosync; run "
@@ -404,7 +408,7 @@ std::string source_of_key() {
 int run_format(const format_command& command) {
     check_usage(command);
     const auto source = command.seal && command.key.empty() ? source_of_key() : command.key;
-    const auto key = source.empty() ? nullptr : newest_key(source);
+    const auto key = source.empty() ? nullptr : key_to_seal_with(source, authkey_here());
     refuse_unshared(command);
     const claim claimed(command.path);
     const auto object = path_of(claimed);
@@ -428,8 +432,14 @@ int run_format(const format_command& command) {
     if (key && command.key.empty()) {
         make_key_file(key_file_default, source);
     }
-    write(command, claimed,
-          [&](const auto& options) { return device::write_volume(*device, superblock, options); });
+    write(command, claimed, [&](device::format_options options) {
+        const auto any =
+            device::read_superblocks(*device, io_timeout, format::decode_any_superblock);
+        if (superblock.is_sealed() && any.either()) {
+            options.erased = any.either()->geometry;
+        }
+        return device::write_volume(*device, superblock, options);
+    });
     report(command, superblock);
     if (key && !command.json) {
         say(command.path, fmt::format("each node needs the key in {}, with the group diskhb and "

@@ -44,6 +44,7 @@ const std::map<std::string, std::pair<errc, int>> every_error = {
     {"key_wrong", {errc::key_wrong, 53}},
     {"not_sealed", {errc::not_sealed, 54}},
     {"unknown_seal", {errc::unknown_seal, 55}},
+    {"no_cipher", {errc::no_cipher, 56}},
 };
 
 TEST(error, keeps_its_name_and_number) {
@@ -67,7 +68,7 @@ TEST(error, has_a_unique_one_sentence_message) {
 }
 
 TEST(error, with_an_unknown_value_is_reported_as_unknown) {
-    for (const int value : {0, 12, 19, 28, 49, 56, 255, 384, -1}) {
+    for (const int value : {0, 12, 19, 28, 49, 57, 255, 384, -1}) {
         EXPECT_STREQ(error_name(static_cast<errc>(value)), "unknown") << value;
         EXPECT_EQ(error_category().message(value), "Unknown error.");
     }
