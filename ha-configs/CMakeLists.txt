@@ -41,11 +41,11 @@ function(install_page source destination)
     install(FILES ${adapted} DESTINATION ${destination} COMPONENT diskhb)
 endfunction()
 install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
-foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/emergency admin/faulty-network
-        admin/limits admin/messages admin/metrics
+foreach(page CHANGELOG admin/ansible admin/by-hand admin/choosing admin/drill admin/emergency admin/faulty-network
+        admin/limits admin/messages admin/metrics admin/proxmox
         admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/routes
         admin/security admin/services admin/setup admin/status admin/storage admin/suitable-storage admin/timers
-        admin/troubleshooting admin/two-sites
+        admin/troubleshooting admin/two-nodes admin/two-sites
         design/architecture design/channel design/path-choice
         design/engine design/format design/glossary design/hacking
         design/library design/quorum design/replication design/timeouts)
@@ -137,7 +137,7 @@ corosync-qdevice. This package contains a unit of that name that starts and
 stops diskhb-quorumd, so that pcs can start and stop a cluster with a quorum
 device on a shared disk.")
 set(CPACK_DEBIAN_QDEVICE-SHIM_PACKAGE_CONTROL_EXTRA "")
-foreach(script postinst postrm)
+foreach(script postinst prerm postrm)
     configure_file(${control}/diskhb-qdevice-shim.${script}
         ${CMAKE_CURRENT_BINARY_DIR}/diskhb-qdevice-shim/${script} COPYONLY)
     list(APPEND CPACK_DEBIAN_QDEVICE-SHIM_PACKAGE_CONTROL_EXTRA

@@ -37,7 +37,7 @@ def upgrade(lab):
 
 def needed(lab):
     """dpkg does not remove diskhb while the node depends on its ring or its vote; removed and installed again, both come back"""
-    node, remove = lab.n1, "dpkg -r diskhb-resource-agents diskhb"
+    node, remove = lab.n1, "DISKHB_FORCE_REMOVAL=1 dpkg -r diskhb-resource-agents diskhb"
 
     def require_refusal(reason):
         code, said = node.call(remove)
@@ -65,13 +65,13 @@ def removal(lab):
     start_pacemaker(lab, "primitive diskhb-ring ocf:diskhb:ring op monitor interval=10s", "clone diskhb-ring-clone diskhb-ring")
     expect(300, "the agent runs on both", lambda: node.call("crm_resource --locate -r diskhb-ring")[1].count("on: n") == 2)
     began = pace.now()
-    code, said = node.call("apt-get remove -y diskhb", timeout=600)
+    code, said = node.call("DISKHB_FORCE_REMOVAL=1 apt-get remove -y diskhb", timeout=600)
     remedy = [line for line in said.splitlines() if line.lstrip().startswith("crm_resource ")]
     if code == 0 or not remedy:
         raise Failed("removed while a resource runs" if code == 0 else f"refused without a remedy: {said[-300:]}")
     whole(lab, 30)
     node.run(" && ".join(remedy), timeout=300)
-    node.run("apt-get purge -y diskhb diskhb-resource-agents", timeout=600)
+    node.run("DISKHB_FORCE_REMOVAL=1 apt-get purge -y diskhb diskhb-resource-agents", timeout=600)
     left = node.run("pgrep -a diskhb; find /etc /usr /var/lib /run -xdev -name '*diskhb*' ! -name '*by-partlabel*'; "
                     "ip -brief link show type tun").strip()
     if left:
