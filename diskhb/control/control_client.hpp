@@ -29,7 +29,7 @@ class control_client {
     nlohmann::ordered_json demand(const nlohmann::ordered_json& request,
                                   std::chrono::milliseconds timeout);
     // Returns the reply, or throws like demand().
-    json accepted(json reply) const;
+    nlohmann::ordered_json accepted(nlohmann::ordered_json reply) const;
 
   private:
     void send_line(const std::string& line);

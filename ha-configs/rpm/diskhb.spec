@@ -20,7 +20,7 @@
 %global reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 Name:           diskhb
-Version:        0.2.1
+Version:        0.3.0
 Release:        1%{?dist}
 Summary:        Corosync links and a quorum device over a shared disk
 License:        BSD-3-Clause
@@ -147,6 +147,7 @@ fi
 %preun
 [ "$1" -eq 0 ] || exit 0
 # rpm continues with this package even if the agents, which need it, have refused their removal.
+%{helpers}/package-hook check-unused || exit 1
 [ ! -e %{helpers}/check-agents-removal ] || %{helpers}/check-agents-removal || exit 1
 if [ -d /run/systemd/system ]; then
     %{helpers}/package-hook check-removal || exit 1
@@ -160,6 +161,7 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %{reload_units}
 
 %preun resource-agents
+[ "$1" -ne 0 ] || %{helpers}/package-hook check-unused || exit 1
 [ "$1" -ne 0 ] || %{helpers}/check-agents-removal
 
 %post qdevice-shim
@@ -167,6 +169,7 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %{reload_units}
 
 %preun qdevice-shim
+[ "$1" -ne 0 ] || %{helpers}/package-hook check-unused || exit 1
 # Not stopped: that would also stop diskhb-quorumd.
 [ "$1" -ne 0 ] || systemctl --quiet --no-reload disable corosync-qdevice.service || :
 
@@ -225,7 +228,7 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %doc %{documents}/examples/talk.cpp
 
 %changelog
-* Thu Dec 31 2026 diskhb maintainers <diskhb@example.org> - 0.2.1-1
+* Thu Dec 31 2026 diskhb maintainers <diskhb@example.org> - 0.3.0-1
 - See CHANGELOG.md in the manual.
 
 * Mon Dec 28 2026 diskhb maintainers <diskhb@example.org> - 0.2.0-1

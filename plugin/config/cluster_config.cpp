@@ -74,16 +74,22 @@ std::string read_text(const std::string& path) {
 
 void refuse_deep_keys(std::string_view text, const std::string& path) {
     std::size_t parts = 1;
-    char end = 0;  // of the string or comment that is being skipped
+    std::string_view end;  // of the string or comment that is being skipped
     for (std::size_t at = 0; at < text.size(); ++at) {
-        if (text[at] == '\n' || (end == 0 && text[at] == ',')) {
+        const auto rest = text.substr(at);
+        const auto repeats = std::min(rest.substr(0, 5).find_first_not_of(rest[0]),
+                                      std::min<std::size_t>(rest.size(), 5));
+        if ((rest[0] == '\n' && end.size() < 3) || (end.empty() && rest[0] == ',')) {
             parts = 1;
-            end = 0;
-        } else if (end != 0) {
-            end = text[at] == end ? '\0' : end;
-            at += end == '"' && text[at] == '\\' ? 1 : 0;
-        } else if (text[at] == '"' || text[at] == '\'' || text[at] == '#') {
-            end = text[at] == '#' ? '\n' : text[at];
+            end = {};
+        } else if (!end.empty() && rest.starts_with(end)) {
+            at += end.size() == 3 ? repeats - 1 : 0;  // the string itself may end in two quotes
+            end = {};
+        } else if (!end.empty()) {
+            at += end[0] == '"' && rest[0] == '\\' ? 1 : 0;
+        } else if (rest[0] == '"' || rest[0] == '\'' || rest[0] == '#') {
+            end = rest[0] == '#' ? "\n" : rest.substr(0, repeats < 3 ? 1 : 3);
+            at += end.size() - 1;
         } else if (text[at] == '.' && ++parts > key_parts_max) {
             throw setup_error(
                 exit_config,
@@ -188,6 +194,11 @@ void refuse_invisible(const std::string& path, const std::vector<std::string>& v
                             printable(volume), what));
         }
     }
+}
+
+std::string for_this_host(const std::string& message) {
+    return access(corosync::proxmox_master_path, F_OK) == 0 ? corosync::naming_master(message)
+                                                            : message;
 }
 
 }  // namespace diskhb::daemon

@@ -84,4 +84,7 @@ std::string read_socket(toml_section& section, const char* fallback);
 // checks: a daemon goes on with its other volumes.
 void refuse_invisible(const std::string& path, const std::vector<std::string>& volumes);
 
+// The message about a value in corosync.conf, with the file that must be edited here.
+std::string for_this_host(const std::string& message);
+
 }  // namespace diskhb::daemon

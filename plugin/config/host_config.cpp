@@ -60,6 +60,10 @@ std::vector<std::string> host_config::shared_volumes() const {
     return all;
 }
 
+std::string host_config::quorum_socket() const {
+    return root["quorum"]["socket"].value_or(std::string(quorumd::quorum_socket_default));
+}
+
 const host_config& host_config::with_ring() const {
     if (rings.empty()) {
         throw setup_error(exit_config, fmt::format("{}: no [[ring]] is configured", path));

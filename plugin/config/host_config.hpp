@@ -37,6 +37,7 @@ struct host_config {
     std::vector<std::string> quorum_volumes;  // those that [quorum] names, also the new ones
 
     std::vector<unsigned> links() const;
+    std::string quorum_socket() const;
     bool avoids_faulty_network() const {
         return root["paths"]["avoid_faulty_network"].value_or(false);
     }

@@ -27,6 +27,7 @@ inline constexpr std::uint32_t score_max = 1000000;
 struct heuristic {
     std::string name;
     std::vector<std::string> words;  // program and arguments; run without a shell
+    bool operator==(const heuristic&) const = default;
 };
 
 // Heuristics as in corosync-qdevice(8). A node whose commands all succeed counts as if its score
@@ -40,6 +41,7 @@ struct heuristics_config {
     milliseconds timeout{5000};        // limit for a periodic run
     milliseconds sync_timeout{15000};  // limit for a run in Corosync's sync phase
     std::vector<heuristic> commands;   // all must exit with status 0
+    bool operator==(const heuristics_config&) const = default;
 };
 const char* name_of(heuristics_config::when mode) noexcept;
 
@@ -107,6 +109,8 @@ quorum_config with_nodes_of_now(const quorum_config& config, const quorum_host& 
 // to start and shows the first one) or suboptimal (advice). One line each: the
 // setting, its value, and what to do.
 std::vector<finding> check(const quorum_config& config);
+
+bool has_wrong_votes(mode how, unsigned nodes, unsigned votes);
 
 // Returns a multi-line description for the administrator: what the daemon would do,
 // and how its timeouts are related.

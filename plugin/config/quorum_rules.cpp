@@ -21,10 +21,13 @@ std::vector<finding> device_findings(const quorum_config& config) {
                         device.provider));
     }
     if (device.model.empty()) {
-        errors.emplace_back(
-            "has no quorum device: add one with quorum.device.model set to disk, or disable "
-            "diskhb-quorumd");
-    } else if (device.model != "disk") {
+        // Without a device, two_node is right.
+        return {{finding::severity::error,
+                 config.corosync_conf_path +
+                     ": has no quorum device: diskhb setup --apply removes [quorum] and the agent "
+                     "diskhb-quorum, and with --quorum it adds the device"}};
+    }
+    if (device.model != "disk") {
         errors.push_back(
             fmt::format("quorum.device.model is '{}': set it to disk, so that Corosync and its "
                         "tools can identify the device",
@@ -53,6 +56,9 @@ std::vector<finding> device_findings(const quorum_config& config) {
     }
     if (const auto misfit = check_votes(config.how, nodes, device.votes)) {
         add(finding::severity::advice, *misfit);
+        if (has_wrong_votes(config.how, nodes, device.votes)) {
+            found.back().at_best = protection::degraded;
+        }
     }
     // Below the number of nodes, a minority could be quorate without the disk.
     if (const unsigned given = device.expected_votes.value_or(expected); given != expected) {
@@ -94,6 +100,10 @@ std::string heuristics_text(const heuristics_config& heuristics) {
 }
 
 }  // namespace
+
+bool has_wrong_votes(mode how, unsigned nodes, unsigned votes) {
+    return nodes >= 2 && votes != (how == mode::tie_breaker ? 1 : nodes - 1);
+}
 
 std::vector<finding> check(const quorum_config& config) {
     std::vector<finding> found = device_findings(config);

@@ -78,11 +78,13 @@ struct cluster_output {
 };
 BOOST_DESCRIBE_STRUCT(cluster_output, (), (cluster_name, node, nodes, error, pacemaker))
 
-// The data that `diskhb status --cluster` adds to diskhbd's reply.
+// The data that `diskhb status` adds to diskhbd's reply.
 struct cluster_addition {
-    std::optional<cluster_output> cluster;
+    std::optional<cluster_output> cluster;  // with --cluster
+    std::string state{};                    // as in cluster_check_output
+    std::string reason{};
 };
-BOOST_DESCRIBE_STRUCT(cluster_addition, (), (cluster))
+BOOST_DESCRIBE_STRUCT(cluster_addition, (), (cluster, state, reason))
 
 struct status_output : ring_daemon_status, cluster_addition {};
 BOOST_DESCRIBE_STRUCT(status_output, (ring_daemon_status, cluster_addition), ())

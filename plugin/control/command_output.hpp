@@ -21,8 +21,9 @@ struct diagnostic_output {
     std::string severity;  // "error", "unknown", "advice", "note"
     std::string text;
     std::string subject;  // "configuration", "ring", "network", "quorum", "storage", "firewall"
+    std::optional<std::string> state{};  // the best that a cluster with this finding can have
 };
-BOOST_DESCRIBE_STRUCT(diagnostic_output, (), (severity, text, subject))
+BOOST_DESCRIBE_STRUCT(diagnostic_output, (), (severity, text, subject, state))
 
 struct check_output : command_output {
     bool safe = false;

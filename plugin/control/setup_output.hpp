@@ -17,14 +17,27 @@ struct node_row {
 };
 BOOST_DESCRIBE_STRUCT(node_row, (), (node, name, network, ring, volume, vote))
 
+// The volumes that diskhb.toml names for one use. All nodes must have the same `identity`.
+struct named_volumes {
+    std::string use;  // "link 1", "the quorum disk"
+    std::string paths;
+    std::string identity;
+};
+BOOST_DESCRIBE_STRUCT(named_volumes, (), (use, paths, identity))
+
 struct cluster_check_output : check_output {
     std::string state;  // "protected", "degraded", "not protected", "unknown"
     std::string reason;
     std::vector<node_row> nodes;
     std::uint32_t corosync_conf_digest = 0;  // the same for files with the same values
+    std::vector<named_volumes> volumes{};
+    std::optional<std::vector<std::string>> config_lines{};  // diskhb.toml, for a new node
+    std::optional<std::string>
+        shared_keys{};  // of diskhb.toml, which must be the same on all nodes
 };
 BOOST_DESCRIBE_STRUCT(cluster_check_output, (check_output),
-                      (state, reason, nodes, corosync_conf_digest))
+                      (state, reason, nodes, corosync_conf_digest, volumes, config_lines,
+                       shared_keys))
 
 // What a node tells the others beside its view of the links.
 struct node_note {
@@ -33,8 +46,9 @@ struct node_note {
     bool ring_stands_back = false;
     std::vector<std::string> problems;          // of a diskhbd that runs
     std::optional<cluster_check_output> check;  // only on request
+    std::vector<std::uint32_t> late{};          // nodes that miss read_deadline_ms
 };
-BOOST_DESCRIBE_STRUCT(node_note, (), (ring_use, choice, ring_stands_back, problems, check))
+BOOST_DESCRIBE_STRUCT(node_note, (), (ring_use, choice, ring_stands_back, problems, check, late))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"
@@ -49,9 +63,10 @@ struct setup_output : command_output {
     // Only in a plan, and only if it changes them: the new content of the files.
     std::optional<std::string> corosync_conf;
     std::optional<std::string> config;
+    std::optional<std::string> present_conf;  // in a plan: corosync.conf as it is
 };
 BOOST_DESCRIBE_STRUCT(setup_output, (command_output),
                       (state, changed, needs_all, price, steps, notes, waiting_for, error,
-                       exit_code, corosync_conf, config))
+                       exit_code, corosync_conf, config, present_conf))
 
 }  // namespace diskhb::control

@@ -76,7 +76,10 @@ int run_app(CLI::App& app, int argc, char** argv, const std::function<int()>& ru
         return problem.get_exit_code() == 0 ? app.exit(problem)
                                             : fail(app, usage_text(app, problem), exit_usage);
     } catch (const setup_error& problem) {
-        return fail(app, problem.what(), problem.exit_code());
+        return fail(
+            app,
+            problem.exit_code() == exit_config ? for_this_host(problem.what()) : problem.what(),
+            problem.exit_code());
     } catch (const std::exception& problem) {
         return fail(app, problem.what(), exit_failed);
     }

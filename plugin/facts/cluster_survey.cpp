@@ -36,11 +36,10 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
                            problem.what(), "", "quorum"};
     }
     picture.wants_vote |= conf.nodes.empty() && picture.votes && picture.votes->has_device;
-    if (picture.wants_vote && config.has_quorum) {
-        const auto path =
-            config.root["quorum"]["socket"].value_or(std::string(quorumd::quorum_socket_default));
-        picture.quorum =
-            ask_status_if_any<control::quorum_daemon_status>(path, std::chrono::seconds(1)).status;
+    if (picture.wants_vote && config.text) {
+        picture.quorum = ask_status_if_any<control::quorum_daemon_status>(config.quorum_socket(),
+                                                                          std::chrono::seconds(1))
+                             .status;
     }
     if (found.daemon.status && found.daemon.status->paths) {
         picture.evidence = found.daemon.status->paths->evidence;
@@ -56,7 +55,9 @@ void ask_others(cluster_picture& picture, const host_config& config, const std::
     try {
         auto told = picture.silence ? cluster_picture() : ask_cluster(config, socket, with_checks);
         picture.views.merge(told.views);
-        picture.notes.merge(told.notes);
+        told.notes.erase(picture.local_node_id);
+        told.notes.merge(picture.notes);
+        picture.notes = std::move(told.notes);
         picture.dlm.merge(told.dlm);
     } catch (const setup_error&) {
         // What the others know stays unknown.

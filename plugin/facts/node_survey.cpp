@@ -12,12 +12,13 @@
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
-#include "plugin/facts/quorum_survey.hpp"
+#include "plugin/facts/start_survey.hpp"
 #include "plugin/health/dlm_check.hpp"
 #include "plugin/health/relay_firewall.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/dlm.hpp"
 #include "plugin/host/firewall_reader.hpp"
+#include "plugin/host/key_maker.hpp"
 #include "plugin/host/last_drill.hpp"
 #include "plugin/host/path_silence.hpp"
 #include "plugin/host/peer_obstacles.hpp"
@@ -37,15 +38,6 @@ bool exists_anywhere(std::initializer_list<const char*> paths) {
         std::error_code ignored;
         return fs::exists(fs::symlink_status(path, ignored));
     });
-}
-
-// Without systemd, something else starts the daemons, so assume that they are enabled.
-bool is_enabled(const std::string& unit) {
-    if (!exists_anywhere({"/run/systemd/system"})) {
-        return true;
-    }
-    const auto path = "/etc/systemd/system/corosync.service.wants/" + unit;
-    return exists_anywhere({path.c_str()});
 }
 
 void look_at_volumes(const std::vector<configured_ring>& rings, const std::string& sys_root,
@@ -75,7 +67,7 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
 }
 
 void look_at_peers(const control::peers_status& peers, const daemon::firewall& firewall,
-                   std::vector<finding>& found) {
+                   std::vector<finding>& found, bool& has_peers) {
     const auto advise = [&](const std::string& text) {
         found.push_back({finding::severity::advice, "peers: " + text, "", "firewall"});
     };
@@ -98,7 +90,10 @@ void look_at_peers(const control::peers_status& peers, const daemon::firewall& f
                             path.node, path.address, peers.port, peers.interface));
         }
     }
-    std::ranges::for_each(daemon::peer_obstacles(sources, peers.interface, firewall), advise);
+    for (const finding& each : daemon::peer_obstacles(sources, peers.interface, firewall)) {
+        found.push_back(each);
+        has_peers &= each.level() == protection::full;
+    }
 }
 
 void look_at_firewall(const daemon::firewall& firewall, setup_check_facts& input) {
@@ -106,7 +101,7 @@ void look_at_firewall(const daemon::firewall& firewall, setup_check_facts& input
         return;
     }
     if (input.status->peers) {
-        look_at_peers(*input.status->peers, firewall, input.of_host);
+        look_at_peers(*input.status->peers, firewall, input.of_host, input.users.has_peers);
     }
     for (const auto& route : input.status->routes) {
         if (const auto warning = relay_firewall_warning(route, firewall); !warning.empty()) {
@@ -135,21 +130,14 @@ dlm_facts find_dlm_facts(const corosync::corosync_conf& conf, const daemon::fire
 void look_at_files(const host_config& config, bool is_watch, setup_check_facts& input) {
     const auto add = [&](const std::string& text,
                          finding::severity how_bad = finding::severity::error) {
-        input.of_host.push_back({how_bad, text});
+        input.of_local_files.push_back({how_bad, text});
     };
     const auto& path = input.conf.path;
-    auto host = daemon::real_host();
-    host.corosync_conf = [&](const std::string&) { return input.conf; };
-    std::ranges::for_each(refusals_of(config, host), add);
-    if (input.conf.has_our_device() && !config.has_quorum) {
-        add(config.path +
-            ": has no [quorum], but corosync.conf has the quorum device; run diskhb setup again");
-    }
     for (const auto& file : {config.path, path}) {
         if (!daemon::why_closed_to_service(file, daemon::volume_access::read).empty()) {
             add(
                 fmt::format("{}: the daemons' user {} is not allowed to read it: give the file "
-                            "mode 644, and its folders mode 755",
+                            "mode 644, and its folders mode 755, or run diskhb setup --apply",
                             file, daemon::service_account));
         }
     }
@@ -162,11 +150,11 @@ void look_at_files(const host_config& config, bool is_watch, setup_check_facts& 
             master && master->values() != input.conf.values()) {
             add(
                 fmt::format("{} differs from its master {}, which may replace it; run diskhb setup "
-                            "again, or make both the same",
+                            "--apply, or make both the same",
                             path, master->path));
         }
         if (const auto why = refusal_of_corosync(daemon::read_text(path)); !why.empty()) {
-            add(fmt::format("{}: Corosync would refuse it: {}", path, why));
+            input.refusals.push_back(fmt::format("{}: Corosync would refuse it: {}", path, why));
         }
     } catch (const setup_error& problem) {
         add(problem.what(), problem.exit_code() == exit_config ? finding::severity::error
@@ -191,7 +179,11 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
         if (!keys || std::ranges::none_of(*keys, fits)) {
             const auto error = keys ? errc::key_wrong : keys.error();
             add(error == errc::key_denied ? finding::severity::unknown : finding::severity::error,
-                fmt::format("{}: {}", ring.volume, error.message()));
+                fmt::format(
+                    "{}: {}{}", ring.volume, error.message(),
+                    error == errc::key_missing ? " diskhb setup --apply tries to get it." : ""));
+        } else if (!keys->front()->is_listed()) {
+            add(finding::severity::advice, raw_key_text(key.file));
         }
     }
     std::error_code missing;
@@ -209,10 +201,9 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
     }
 }
 
-// What the sandbox of diskhb-watch hides: the volumes and Pacemaker's configuration.
-void look_as_root(const host_config& config, setup_check_facts& input) {
+// The same on all nodes, and diskhb-watch may not read Pacemaker's configuration.
+void look_at_services(const host_config& config, setup_check_facts& input) {
     input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
-    input.users = find_network_users(input.conf, config, input.status);
     const service_facts& services = input.cluster.services;
     for (const service& each : services.services) {
         std::ranges::move(findings_of(each, services.has_pcs), std::back_inserter(input.of_host));
@@ -222,21 +213,6 @@ void look_as_root(const host_config& config, setup_check_facts& input) {
             {finding::severity::advice,
              "HA does not recover the guests of a node that has lost its network",
              "set max_on_ring_s = 20 under [paths] in diskhb.toml on all nodes", "network"});
-    }
-    if (daemon::is_in_maintenance()) {
-        input.closed.emplace_back(std::string("the volumes were not checked: ") +
-                                  daemon::maintenance_text);
-        return;
-    }
-    look_at_volumes(config.rings, "/sys", input);
-    try {
-        for (auto& each :
-             config.has_quorum ? check_quorum(survey_quorum(config)) : std::vector<finding>()) {
-            each.subject = "quorum";
-            input.of_host.push_back(std::move(each));
-        }
-    } catch (const setup_error& problem) {
-        input.of_host.push_back({finding::severity::error, problem.what()});
     }
 }
 
@@ -268,8 +244,9 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
     input.avoids_faulty_network = config.avoids_faulty_network();
     input.has_shim = find_qdevice_unit() == qdevice_unit::shim;
-    input.is_enabled = is_enabled("diskhbd.service");
-    input.is_quorum_enabled = is_enabled("diskhb-quorumd.service");
+    input.has_crmsh = exists_anywhere({"/usr/sbin/crm"});
+    input.has_master = config.corosync_conf == corosync_path_default &&
+                       exists_anywhere({corosync::proxmox_master_path});
     auto answers = ask_here(config, input.conf, socket);
     input.status = std::move(answers.daemon.status);
     input.status_problem = answers.daemon.problem;
@@ -278,8 +255,19 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     input.cluster = answers.cluster;
     look_at_files(config, is_watch, input);
     look_at_key(config.key, input);
-    if (!is_watch) {
-        look_as_root(config, input);
+    survey_start(config, is_watch, input);
+    if (daemon::is_in_maintenance()) {
+        input.closed.emplace_back(std::string("the volumes were not checked: ") +
+                                  daemon::maintenance_text);
+    } else {
+        look_at_volumes(config.rings, "/sys", input);
+    }
+    if (!config.rings.empty()) {
+        input.users = find_network_users(input.conf, config, input.status);
+        input.users.is_cib_closed &= !is_watch;
+    }
+    if (!is_watch && !config.rings.empty()) {
+        look_at_services(config, input);
     }
     const auto firewall = daemon::read_firewall();
     look_at_firewall(firewall, input);
@@ -292,7 +280,9 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     }
     std::ranges::move(check_dlm(dlm), std::back_inserter(input.of_host));
     if (input.links) {
-        take_running_crypto(input.conf.totem);
+        const auto& running = input.in_force.emplace(ask_values());
+        input.totem_in_file = input.conf.totem;
+        corosync::set_crypto(input.conf.totem, running.crypto, corosync::is_encryption_enforced());
     }
     return input;
 }

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include "plugin/config/sbd_settings.hpp"
 #include "plugin/host/path_silence.hpp"
-#include "plugin/host/service_account.hpp"
+#include "plugin/host/volume_check.hpp"
 #include "plugin/volume/device_facts.hpp"
 #include "plugin/volume/device_identity.hpp"
 #include "plugin/volume/quorum_report.hpp"
@@ -30,10 +30,13 @@ quorum_volume_facts read_quorum_volume(const std::string& path,
     quorum_volume_facts facts;
     facts.path = path;
     try {
-        const auto volume =
-            open_with_key(path, config.key, device::volume_use::reading, config.cluster_name);
-        facts.content = volume.superblock;
-        facts.slots = read_quorum_table(path, volume);
+        const auto volume = daemon::check_volume(
+            path, {.cluster_name = config.cluster_name, .key = config.key, .only_looks = true});
+        if (!volume) {
+            throw volume_error(path, {ENOENT, boost::system::system_category()});
+        }
+        facts.content = volume->superblock;
+        facts.slots = read_quorum_table(path, *volume);
         facts.owners = facts.slots.front().slots;
         facts.device = quorumd::identify_device(path);
         facts.paths = path_silences(device_number(path));
@@ -42,8 +45,6 @@ quorum_volume_facts read_quorum_volume(const std::string& path,
                 "{}: read-only ({}), but every node must write to it: map it read-write on this "
                 "host (blockdev --setrw, or at the array)",
                 path, why);
-        } else {
-            facts.error = daemon::why_closed_to_service(path, daemon::volume_access::write);
         }
     } catch (const setup_error& problem) {
         facts.error = problem.what();
@@ -61,7 +62,7 @@ std::vector<sbd_device_facts> read_sbd_devices() {
     return devices;
 }
 
-quorum_check_facts survey_quorum(const host_config& config) {
+quorum_check_facts survey_quorum(const host_config& config, bool with_sbd) {
     quorum_check_facts input;
     input.config = quorumd::config_in(config.root, config.path, quorumd::real_quorum_host());
     input.conf = corosync::read_corosync_conf(input.config.corosync_conf_path);
@@ -71,7 +72,9 @@ quorum_check_facts survey_quorum(const host_config& config) {
     for (const auto& path : input.config.volumes) {
         input.volumes.push_back(read_quorum_volume(path, input.config));
     }
-    input.sbd_devices = read_sbd_devices();
+    if (with_sbd) {
+        input.sbd_devices = read_sbd_devices();
+    }
     return input;
 }
 

@@ -72,6 +72,7 @@ class question {
             const auto check = note.check ? note.check : known.check;
             known = note.check ? known : note;
             known.check = check;
+            look();
         }
     }
 
@@ -181,8 +182,8 @@ std::string view_text(const cluster_picture& picture, std::uint32_t node_id,
     return text;
 }
 
-control::cluster_view output_of(const drill::view& view, std::uint32_t node_id,
-                                const watch::node_names& names) {
+control::cluster_view view_output(const drill::view& view, std::uint32_t node_id,
+                                  const watch::node_names& names) {
     const watch::interconnect_state state{view.corosync, view.runs_on, view.is_quorate,
                                           node_id,       view.members, view.others};
     control::cluster_view output;
@@ -232,7 +233,7 @@ control::cluster_output output_of(const cluster_picture& picture) {
         node.name = watch::name_of_node(node_id, picture.names);
         if (const auto found = picture.views.find(node_id); found != picture.views.end()) {
             node.answers = true;
-            node.view = output_of(found->second, node_id, picture.names);
+            node.view = view_output(found->second, node_id, picture.names);
         }
     }
     return output;

@@ -119,7 +119,7 @@ void group_agent::answer(std::uint64_t token) {
                     daemon::is_in_maintenance()
                         ? "the node is in maintenance"
                         : "diskhbd is not responding" + (problem.empty() ? "" : ": " + problem)};
-                options_.send(drill::encode(message_of(note_of(own))));
+                options_.send(drill::encode(message_of(note_of(own, links_))));
                 measure_and_send(std::make_shared<drill::view>(make_view(token, own)));
             }
         });

@@ -2,6 +2,6 @@
 # Facts in, findings out; no I/O.
 target_sources(diskhb_cli PRIVATE
     cib.cpp cluster_check.cpp cluster_picture.cpp dlm_check.cpp drill_check.cpp
-    findings.cpp maintenance_check.cpp
+    faults.cpp findings.cpp maintenance_check.cpp
     network_needs.cpp protection.cpp quorum_check.cpp quorum_waits.cpp relay_firewall.cpp
-    seal_check.cpp service_rules.cpp setup_check.cpp verdict.cpp)
+    reboot_check.cpp seal_check.cpp service_rules.cpp setup_check.cpp verdict.cpp)

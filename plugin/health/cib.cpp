@@ -26,12 +26,16 @@ std::vector<cib_element> elements_of(const std::string& cib) {
     return elements;
 }
 
-cib_agents agents_in(const std::string& cib) {
+cib_agents agents_in(const std::string& cib, bool only_of_quorum) {
     cib_agents found;
     std::vector<std::string> prefixes = {"diskhb-", "#health-diskhb"};  // of their node attributes
+    if (only_of_quorum) {
+        prefixes = {"diskhb-quorum-"};
+    }
     const auto elements = elements_of(cib);
     for (const auto& each : elements) {
-        if (each.tag.starts_with("primitive ") && each["provider"] == "diskhb") {
+        if (each.tag.starts_with("primitive ") && each["provider"] == "diskhb" &&
+            (!only_of_quorum || each["type"] == "quorum")) {
             found.primitives.push_back(each["id"]);
             found.types.push_back(each["type"]);
             std::ranges::copy(each.path, std::back_inserter(found.ids));

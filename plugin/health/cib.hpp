@@ -28,6 +28,6 @@ struct cib_agents {
     std::vector<std::string> ids;         // also of their clones and groups
     std::string dependant;                // the id of a constraint or rule that needs one of them
 };
-cib_agents agents_in(const std::string& cib);
+cib_agents agents_in(const std::string& cib, bool only_of_quorum = false);
 
 }  // namespace diskhb::cli

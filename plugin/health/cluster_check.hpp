@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `diskhb check`: joins the findings of all nodes, and prints them. Pure functions; thread-safe.
+// Joins the findings of all nodes to one level, and prints them. Pure functions; thread-safe.
 #pragma once
 
 #include "plugin/health/protection.hpp"
@@ -9,16 +9,16 @@ namespace diskhb::cli {
 struct cluster_check {
     cluster_state state;
     std::vector<finding> findings;  // sorted by severity
-    std::uint32_t conf_digest = 0;
+    control::cluster_check_output own{};
 
-    bool is_fine() const;
+    bool is_fine() const { return state.level == protection::full; }
 };
 
-// Adds the findings of the other members, or that they have not sent any.
-void add_other_nodes(cluster_check& check, const cluster_picture& picture);
+// The present, and the next reboot by the checks in the notes: of this node, or of all members.
+cluster_check judge_all(const cluster_picture& picture, bool with_others);
 
 control::cluster_check_output output_of(const cluster_check& check);
-std::string to_text(const cluster_check& check);
+std::string to_text(const cluster_check& check, bool with_notes);
 
 // The exit code and the line of a monitoring plugin.
 std::pair<int, std::string> for_nagios(const cluster_check& check);

@@ -47,43 +47,59 @@ node_facts facts_in(const ring_answer& daemon, const corosync::link_report& link
 
 }  // namespace
 
-answer cluster_picture::reach(std::uint32_t one, std::uint32_t other,
-                              bool watch::node_view::*way) const {
-    auto known = answer::unknown;
-    for (const auto& [from, to] : {std::pair(one, other), std::pair(other, one)}) {
-        const auto view = views.find(from);
-        if (view == views.end() || view->second.corosync != watch::corosync_state::running) {
-            continue;
-        }
-        const auto& others = view->second.others;
-        if (const auto seen = std::ranges::find(others, to, &watch::node_view::node_id);
-            seen != others.end()) {
-            known = (*seen).*way && known != answer::no ? answer::yes : answer::no;
+// Corosync also has the vote by count or by an override, which says nothing about the disk.
+answer cluster_picture::disk_vote(std::uint32_t node_id) const {
+    if (!votes || !votes->has_device || !votes->voters.contains(node_id)) {
+        return answer::no;
+    }
+    if (!quorum || (quorum->mode != "tie-breaker" && quorum->vote.basis != "word" &&
+                    quorum->vote.basis != "count")) {
+        return answer::yes;
+    }
+    if (!quorum->ready && node_id != local_node_id) {
+        return answer::unknown;
+    }
+    const auto node = std::ranges::find(quorum->nodes, node_id, &control::quorum_node::node);
+    return node != quorum->nodes.end() && node->vote == "yes" && node->state != "silent"
+               ? answer::yes
+               : answer::no;
+}
+
+fault_list faults_of(const cluster_picture& picture) {
+    using enum fault_kind;
+    fault_list found;
+    for (const auto& [node_id, view] : picture.views) {
+        found.add(node_id, view);
+    }
+    for (const auto& [node_id, note] : picture.notes) {
+        for (const std::uint32_t other : note.late) {
+            found.add({late, node_id, other});
         }
     }
-    return known;
+    const auto own = picture.local_node_id;
+    const auto& votes = picture.votes;
+    for (const auto& [node_id, name] : picture.names) {
+        const bool is_reached = node_id == own ||
+                                found.reach(own, node_id, no_network) == answer::yes ||
+                                found.reach(own, node_id, no_link) == answer::yes;
+        if (votes ? !votes->members.contains(node_id) : !is_reached) {
+            found.add({absent, node_id});
+        } else if (votes && picture.wants_vote && picture.disk_vote(node_id) == answer::no) {
+            found.add({no_vote, node_id});
+        }
+    }
+    if (votes && !votes->is_quorate) {
+        found.add({no_quorum, own});
+    }
+    return found;
 }
 
 drill::view view_of(const ring_answer& daemon, const corosync::link_report& links,
                     const std::vector<unsigned>& ring_links) {
-    const auto facts = facts_in(daemon, links, ring_links);
-    drill::view view;
-    view.corosync = watch::corosync_state::running;
-    for (const auto& ring : facts.rings) {
-        view.rings.push_back(
-            {static_cast<std::uint8_t>(ring.link), ring.works, 0, ring.interface, ring.problem});
-    }
-    for (const auto& peer : facts.peers) {
-        view.others.push_back(
-            {peer.node_id, peer.on_network || peer.on_ring, peer.on_network, peer.on_ring});
-        if (peer.heard) {
-            view.heard.push_back(peer.node_id);
-        }
-    }
-    return view;
+    return view_of(facts_in(daemon, links, ring_links));
 }
 
-control::node_note note_of(const ring_answer& daemon) {
+control::node_note note_of(const ring_answer& daemon, const corosync::link_report& links) {
     control::node_note note;
     if (!daemon.status) {
         return note;
@@ -109,6 +125,11 @@ control::node_note note_of(const ring_answer& daemon) {
     if (status.paths) {
         std::ranges::copy(status.paths->failures, std::back_inserter(note.problems));
     }
+    for (const auto& peer : facts_in(daemon, links, {}).peers) {
+        if (peer.late) {
+            note.late.push_back(peer.node_id);
+        }
+    }
     std::erase(note.problems, "");
     return note;
 }
@@ -121,7 +142,7 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
         picture.cluster_name = daemon.status->cluster_name;
     }
     picture.views[own] = view_of(daemon, links, ring_links);
-    picture.notes[own] = note_of(daemon);
+    picture.notes[own] = note_of(daemon, links);
     picture.unsealed = daemon.status ? unsealed_rings(*daemon.status) : std::vector<finding>();
     picture.in_maintenance = links.in_maintenance;
     if (daemon.why == absence::maintenance && !links.is_in_maintenance(own)) {
@@ -137,15 +158,15 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
 }
 
 std::string ring_need(const cluster_picture& picture, bool must_know_all) {
+    const auto faults = faults_of(picture);
     std::string doubt;
     for (auto one = picture.names.begin(); one != picture.names.end(); ++one) {
         for (auto other = std::next(one); other != picture.names.end(); ++other) {
             const auto pair = picture.name(one->first) + " and " + picture.name(other->first);
-            const auto network =
-                picture.reach(one->first, other->first, &watch::node_view::on_network);
+            const auto network = faults.reach(one->first, other->first, fault_kind::no_network);
             if (network == answer::no &&
-                (must_know_all || picture.reach(one->first, other->first,
-                                                &watch::node_view::on_ring) == answer::yes)) {
+                (must_know_all ||
+                 faults.reach(one->first, other->first, fault_kind::no_link) == answer::yes)) {
                 return pair + " depend on the ring; repair the network between them first";
             }
             if (network == answer::unknown && must_know_all && doubt.empty()) {
@@ -169,12 +190,8 @@ std::string missing_members(const cluster_picture& picture) {
         return "it is not known whether all nodes are members: " +
                picture.silence.value_or(finding()).line();
     }
-    for (const auto& [node_id, name] : picture.names) {
-        if (!picture.votes->members.contains(node_id)) {
-            return picture.name(node_id) + " is not a member; start it first";
-        }
-    }
-    return {};
+    const auto absent = faults_of(picture).select({fault_kind::absent});
+    return absent.empty() ? "" : absent.front().text(picture.names) + "; start it first";
 }
 
 }  // namespace diskhb::cli

@@ -7,6 +7,7 @@
 #include "plugin/control/finding.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/setup_output.hpp"
+#include "plugin/health/faults.hpp"
 #include "plugin/health/service_rules.hpp"
 #include "plugin/model/answers.hpp"
 #include "plugin/model/event_text.hpp"
@@ -34,17 +35,17 @@ struct cluster_picture {
     bool wants_vote = false;     // corosync.conf has our quorum device
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
-    // Whether two nodes reach each other this way. knet counts a link as connected only while its
-    // pings are answered, so one of them can tell; if they disagree, the worse answer counts.
-    answer reach(std::uint32_t one, std::uint32_t other, bool watch::node_view::*way) const;
+    answer disk_vote(std::uint32_t node_id) const;
 };
+
+fault_list faults_of(const cluster_picture& picture);
 
 using ring_answer = status_answer<control::ring_daemon_status>;
 
 // A node's view and note, from the reply of its diskhbd and from its links.
 drill::view view_of(const ring_answer& daemon, const corosync::link_report& links,
                     const std::vector<unsigned>& ring_links);
-control::node_note note_of(const ring_answer& daemon);
+control::node_note note_of(const ring_answer& daemon, const corosync::link_report& links);
 
 // Adds what this node knows by itself.
 void add_own_sight(cluster_picture& picture, const ring_answer& daemon,

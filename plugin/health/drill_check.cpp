@@ -8,6 +8,7 @@
 
 #include "plugin/config/path_config.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
+#include "plugin/health/faults.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
@@ -21,14 +22,18 @@ constexpr std::uint32_t copies_ms =
 
 class drill_checker {
   public:
-    explicit drill_checker(const drill_facts& facts) : facts_(facts) {}
+    explicit drill_checker(const drill_facts& facts) : facts_(facts) {
+        for (const auto& [node_id, view] : facts.views) {
+            faults_.add(node_id, view);
+        }
+    }
 
     std::vector<finding> make() {
         check_quorum();
         check_answers();
-        check_ways("network", &watch::node_view::on_network,
+        check_ways("network", fault_kind::no_network,
                    "the network is already degraded: repair it before a drill");
-        check_ways("ring", &watch::node_view::on_ring,
+        check_ways("ring", fault_kind::no_link,
                    "Corosync has no connection over the ring: see diskhb status");
         check_rings();
         check_heard();
@@ -116,14 +121,10 @@ class drill_checker {
         }
     }
 
-    void check_ways(const char* what, bool watch::node_view::*is_up, const char* advice) {
+    void check_ways(const char* what, fault_kind loss, const char* advice) {
         std::vector<std::string> wrong;
-        for (const auto& [node_id, view] : facts_.views) {
-            for (const auto& other : view.others) {
-                if (!(other.*is_up)) {
-                    wrong.push_back(fmt::format("{} to {}", name(node_id), name(other.node_id)));
-                }
-            }
+        for (const fault& each : faults_.select({loss})) {
+            wrong.push_back(fmt::format("{} to {}", name(each.node), name(each.other)));
         }
         if (!wrong.empty()) {
             wrong = {fmt::format("not connected: {}; {}", fmt::join(wrong, ", "), advice)};
@@ -134,14 +135,15 @@ class drill_checker {
 
     void check_rings() {
         std::vector<std::string> wrong;
+        for (const fault& each : faults_.select({fault_kind::broken_ring})) {
+            wrong.push_back(each.text(facts_.names));
+        }
         std::uint32_t slowest_us = 0;
         const auto limit_us = facts_.limits.hop_max_ms * 1000;
         for (const auto& [node_id, view] : facts_.views) {
             for (const auto& ring : view.rings) {
                 slowest_us = std::max(slowest_us, ring.round_trip_us);
-                if (!ring.works) {
-                    wrong.push_back(fmt::format("{}: {}", name(node_id), ring.problem));
-                } else if (ring.round_trip_us / 2 > limit_us) {
+                if (ring.round_trip_us / 2 > limit_us) {
                     wrong.push_back(
                         fmt::format("{}: ring {} is too slow: a round trip takes {:.0f} ms, more "
                                     "than twice {} ms",
@@ -158,17 +160,12 @@ class drill_checker {
     void check_heard() {
         std::vector<std::string> wrong;
         std::vector<std::string> blind;
-        for (const auto& [node_id, view] : facts_.views) {
-            // Without a working ring, a node hears no other node, even if all nodes are alive.
-            if (std::ranges::none_of(view.rings, &drill::ring_view::works)) {
-                blind.push_back(name(node_id));
-                continue;
-            }
-            for (const auto& node : facts_.conf.nodes) {
-                if (node.node_id != node_id && std::ranges::count(view.heard, node.node_id) == 0) {
-                    wrong.push_back(
-                        fmt::format("{} does not hear {}", name(node_id), name(node.node_id)));
-                }
+        // Without a working ring, a node hears no other node, even if all nodes are alive.
+        for (const fault& each : faults_.select({fault_kind::blind, fault_kind::unheard})) {
+            if (each.kind == fault_kind::blind) {
+                blind.push_back(name(each.node));
+            } else if (!faults_.has(fault_kind::blind, each.node)) {
+                wrong.push_back(each.text(facts_.names));
             }
         }
         if (wrong.empty() && !blind.empty()) {
@@ -231,6 +228,7 @@ class drill_checker {
     }
 
     const drill_facts& facts_;
+    fault_list faults_;
     std::vector<finding> checks_;
 };
 

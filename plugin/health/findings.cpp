@@ -25,7 +25,7 @@ void finding_list::add(finding found) {
     found.text = printable(found.text);
     found.fix = printable(found.fix);
     found.subject = found.subject.empty() ? subject_ : printable(found.subject);
-    if (std::ranges::count(list_, found.text, &finding::text) == 0) {
+    if (std::ranges::count(list_, found.line(), &finding::line) == 0) {
         list_.push_back(std::move(found));
     }
 }
@@ -50,7 +50,8 @@ control::check_output output_of(std::span<const finding> diagnostics) {
     output.safe = is_safe(diagnostics);
     output.unknown = static_cast<std::uint64_t>(count(diagnostics, severity::unknown));
     for (const auto& each : diagnostics) {
-        output.findings.push_back({name_of(each.how_bad), each.line(), each.subject});
+        output.findings.push_back(
+            {name_of(each.how_bad), each.line(), each.subject, name_of(each.level())});
     }
     return output;
 }

@@ -43,12 +43,13 @@ std::string network_refusal(const maintenance_facts& facts) {
 }
 
 std::string missing_ring(const node_facts& node) {
-    if (!node.rings.front().works) {
-        return node.rings.front().problem;
+    const auto faults = faults_of(node);
+    if (const auto broken = faults.select({fault_kind::broken_ring}); !broken.empty()) {
+        return broken.front().problem;
     }
     for (const auto& peer : node.peers) {
-        const bool is_expected = peer.on_network && (peer.heard || !peer.in_maintenance);
-        if (is_expected && !(peer.heard && peer.on_ring)) {
+        if (faults.lacks_spare(node.node_id, peer.node_id) &&
+            (peer.heard || !peer.in_maintenance)) {
             return fmt::format("ring {} does not reach node {}", node.rings.front().interface,
                                peer.node_id);
         }

@@ -31,10 +31,10 @@ void add_device_need(const char* kind, const network_device& target, const findi
                           name + ": cannot check whether it is reached over Corosync's network; "
                                  "check this host's addresses, routes and name resolution"}});
     } else {
-        needs.push_back(
-            {name,
-             {consequence.how_bad, fmt::format("{} is reached only over Corosync's network: {}",
-                                               name, consequence.text)}});
+        needs.push_back({name, finding{consequence.how_bad,
+                                       fmt::format("{} is reached only over Corosync's network: {}",
+                                                   name, consequence.text)}
+                                   .leaving(consequence.at_best)});
     }
 }
 
@@ -126,11 +126,13 @@ std::vector<network_need> needs_of(const network_users& users) {
     constexpr auto advice = finding::severity::advice;
     std::vector<network_need> needs;
     for (const auto& volume : users.volumes) {
-        add_device_need("the volume", volume,
-                        {finding::severity::error,
-                         "its ring fails with the network and PROTECTS NOTHING; move the storage "
-                         "to a separate network"},
-                        needs);
+        add_device_need(
+            "the volume", volume,
+            finding{finding::severity::error,
+                    "its ring fails with the network and PROTECTS NOTHING; move the storage "
+                    "to a separate network"}
+                .leaving(protection::none),
+            needs);
     }
     if ((users.has_dlm || !users.dlm_lockspaces.empty()) && !users.dlm_uses_sctp) {
         needs.push_back(dlm_need(users));

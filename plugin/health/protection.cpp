@@ -12,19 +12,28 @@
 namespace diskhb::cli {
 namespace {
 
-using node_way = bool watch::node_view::*;
-constexpr node_way by_network = &watch::node_view::on_network;
-constexpr node_way by_ring = &watch::node_view::on_ring;
+using node_way = fault_kind;
+constexpr node_way by_network = fault_kind::no_network;
+constexpr node_way by_ring = fault_kind::no_link;
 constexpr const char* not_known = "unknown";
 
+// How a node reaches the other members in one way.
+enum class way_state { ok, lost, partial, faulty, unused, not_told };
+constexpr std::array way_words = {"ok", "lost", "partial", "faulty", "-", not_known};
+bool is_broken(way_state state) { return state == way_state::lost || state == way_state::partial; }
+
+// Words the faults for a person: one finding for each cause.
 class cluster_judge {
   public:
-    explicit cluster_judge(const cluster_picture& picture) : picture_(picture) {
+    explicit cluster_judge(const cluster_picture& picture)
+        : picture_(picture),
+          faults_(faults_of(picture)),
+          wants_ring_(!picture.wants_vote ||
+                      std::ranges::any_of(picture.views, [](const auto& each) {
+                          return !each.second.rings.empty();
+                      })) {
         for (const auto& [node_id, name] : picture.names) {
-            const bool is_reached = node_id == picture.local_node_id ||
-                                    picture.reach(picture.local_node_id, node_id,
-                                                  &watch::node_view::is_member) == answer::yes;
-            if (picture.votes ? picture.votes->members.contains(node_id) : is_reached) {
+            if (!faults_.has(fault_kind::absent, node_id)) {
                 members_.push_back(node_id);
             }
         }
@@ -49,15 +58,17 @@ class cluster_judge {
                 add(protection::degraded, {advice, of(node_id, note.ring_use), "", "network"});
             }
         }
-        judge_services();
-        for (const auto& [level, found] : concerns_) {
-            state_.findings.push_back(found);
+        // No fault goes unsaid.
+        if (concerns_.empty() && !faults_.all().empty()) {
+            add(protection::degraded, {advice, faults_.all().begin()->text(picture_.names),
+                                       "check the storage and its load", "storage"});
         }
-        state_.level = concerns_.empty() ? protection::full : concerns_.begin()->first;
-        state_.reason = concerns_.empty()
-                            ? fmt::format("cluster {} keeps running if its network fails",
-                                          printable(picture_.cluster_name))
-                            : state_.findings.front().line();
+        judge_services();
+        state_.reason = fmt::format("cluster {} {}", printable(picture_.cluster_name),
+                                    wants_ring_ ? "keeps running if its network fails"
+                                                : "has the vote of its quorum disk, and no ring");
+        state_.add(std::move(concerns_));
+        state_.local_node_id = picture_.local_node_id;
         state_.unsealed = picture_.unsealed;
         return std::move(state_);
     }
@@ -67,10 +78,7 @@ class cluster_judge {
 
     void add(protection level, finding found) {
         found.text = printable(found.text);
-        if (std::ranges::none_of(concerns_,
-                                 [&](const auto& each) { return each.second == found; })) {
-            concerns_.emplace(level, std::move(found));
-        }
+        concerns_.push_back(std::move(found).leaving(level));
     }
     bool is_member(std::uint32_t node_id) const {
         return std::ranges::count(members_, node_id) != 0;
@@ -86,8 +94,8 @@ class cluster_judge {
         return found == picture_.views.end() ? nullptr : &found->second;
     }
     bool is_blind(std::uint32_t node_id) const {
-        return view(node_id) != nullptr &&
-               std::ranges::none_of(view(node_id)->rings, &drill::ring_view::works);
+        return faults_.has(fault_kind::blind, node_id) ||
+               (view(node_id) != nullptr && view(node_id)->rings.empty());
     }
     bool is_heard(std::uint32_t node_id) const {
         return std::ranges::any_of(picture_.views, [&](const auto& each) {
@@ -99,7 +107,7 @@ class cluster_judge {
     std::vector<std::uint32_t> where(std::uint32_t node_id, node_way way, answer wanted) const {
         std::vector<std::uint32_t> found;
         std::ranges::copy_if(members_, std::back_inserter(found), [&](auto other) {
-            return other != node_id && picture_.reach(node_id, other, way) == wanted;
+            return other != node_id && faults_.reach(node_id, other, way) == wanted;
         });
         return found;
     }
@@ -120,12 +128,13 @@ class cluster_judge {
         return found;
     }
 
-    std::string word(std::uint32_t node_id, node_way way) const {
-        return is_cut_off(node_id, way)                   ? "lost"
-               : !gaps(node_id, way).empty()              ? "partial"
-               : members_.size() == 1                     ? "-"
-               : where(node_id, way, answer::yes).empty() ? not_known
-                                                          : "ok";
+    way_state state_of(std::uint32_t node_id, node_way way) const {
+        using enum way_state;
+        return is_cut_off(node_id, way)                                   ? lost
+               : !gaps(node_id, way).empty()                              ? partial
+               : members_.size() == 1 || (way == by_ring && !wants_ring_) ? unused
+               : where(node_id, way, answer::yes).empty()                 ? not_told
+                                                                          : ok;
     }
 
     void judge_corosync() {
@@ -140,15 +149,16 @@ class cluster_judge {
         if (picture_.silence) {
             add(picture_.silence->how_bad == error ? protection::none : protection::unknown,
                 *picture_.silence);
-        } else if (picture_.votes && !picture_.votes->is_quorate) {
-            add(protection::none, {error, picture_.name(picture_.local_node_id) + " has no quorum",
-                                   picture_.wants_vote ? "see /usr/share/doc/diskhb/emergency.md"
-                                                       : "see corosync-quorumtool",
-                                   "quorum"});
+        } else if (faults_.has(fault_kind::no_quorum, picture_.local_node_id)) {
+            add(protection::none,
+                {error, picture_.name(picture_.local_node_id) + " has no quorum",
+                 picture_.wants_vote ? "see /usr/share/doc/diskhb/emergency.md"
+                                     : "start the other nodes, or repair the network",
+                 "quorum"});
         } else if (picture_.votes && picture_.wants_vote && !picture_.votes->has_device) {
             add(protection::degraded,
                 {error, "the running Corosync lacks the quorum device of corosync.conf",
-                 "run diskhb setup again", "quorum"});
+                 run_setup_text, "quorum"});
         }
         if (!picture_.in_maintenance.empty()) {
             add(protection::planned,
@@ -205,9 +215,9 @@ class cluster_judge {
     }
 
     void judge_daemon(std::uint32_t node_id, const drill::view& seen) {
-        if (seen.rings.empty()) {
-            add(protection::none, {error, "diskhb.toml has no [[ring]]",
-                                   "run diskhb setup for the steps to add one", "configuration"});
+        if (seen.rings.empty() && wants_ring_) {
+            add(protection::none, {error, of(node_id, "diskhb.toml has no [[ring]]"),
+                                   "run diskhb setup --volume LUN --apply", "configuration"});
         }
         for (const auto& ring : seen.rings) {
             if (!ring.works && !is_in_maintenance(node_id)) {
@@ -215,8 +225,9 @@ class cluster_judge {
                 // sentence, as about the key, has its own remedy.
                 add(is_blind(node_id) ? protection::none : protection::degraded,
                     {error, of(node_id, ring.problem),
-                     ring.interface.empty() || ring.problem.ends_with('.') ? ""
-                                                                           : "check its storage",
+                     ring.interface.empty()        ? "diskhb setup --apply starts it"
+                     : ring.problem.ends_with('.') ? ""
+                                                   : "check its storage",
                      ring.interface.empty() ? "ring" : "storage"});
             }
         }
@@ -231,43 +242,36 @@ class cluster_judge {
             "-"};
     }
 
+    struct member {
+        std::uint32_t node = 0;
+        std::string name;
+        way_state network{};
+        way_state ring{};
+    };
+
     control::node_row judge_member(std::uint32_t node_id) {
-        const auto name = picture_.name(node_id);
-        control::node_row row{
-            node_id, name, word(node_id, by_network), word(node_id, by_ring), volume_word(node_id),
-            "-"};
-        if (row.network == "lost" || row.network == "partial") {
+        member row{node_id, picture_.name(node_id), state_of(node_id, by_network),
+                   state_of(node_id, by_ring)};
+        if (is_broken(row.network)) {
             judge_network(row);
         }
-        if (row.ring == "lost" || row.ring == "partial" ||
-            (view(node_id) == nullptr && !is_heard(node_id))) {
+        if (is_broken(row.ring) || (view(node_id) == nullptr && !is_heard(node_id))) {
             judge_ring(row);
         }
-        if (picture_.votes && picture_.wants_vote) {
-            row.vote = picture_.votes->has_device && picture_.votes->voters.contains(node_id)
-                           ? disk_vote(node_id)
-                           : "no";
+        if (faults_.has(fault_kind::no_vote, node_id) && !is_in_maintenance(node_id)) {
+            add(protection::degraded,
+                {error, row.name + " has no vote of the quorum disk",
+                 "check its storage, or run diskhb setup --apply there", "quorum"});
         }
-        if (row.vote == "no" && !is_in_maintenance(node_id)) {
-            add(protection::degraded, {error, name + " has no vote of the quorum disk",
-                                       "run diskhb quorum status there", "quorum"});
-        }
-        return row;
-    }
-
-    // Corosync also has the vote by count or by an override, which says nothing about the disk.
-    std::string disk_vote(std::uint32_t node_id) const {
-        const auto& own = picture_.quorum;
-        if (!own || (own->mode != "tie-breaker" && own->vote.basis != "word" &&
-                     own->vote.basis != "count")) {
-            return "yes";
-        }
-        if (!own->ready && node_id != picture_.local_node_id) {
-            return not_known;
-        }
-        const auto node = std::ranges::find(own->nodes, node_id, &control::quorum_node::node);
-        return node != own->nodes.end() && node->vote == "yes" && node->state != "silent" ? "yes"
-                                                                                          : "no";
+        const auto word = [](way_state state) {
+            return way_words.at(static_cast<std::size_t>(state));
+        };
+        return {node_id,
+                row.name,
+                word(row.network),
+                word(row.ring),
+                wants_ring_ ? volume_word(node_id) : "-",
+                picture_.votes && picture_.wants_vote ? name_of(picture_.disk_vote(node_id)) : "-"};
     }
 
     std::string volume_word(std::uint32_t node_id) const {
@@ -287,10 +291,10 @@ class cluster_judge {
         return is_heard(node_id) ? "ok" : cannot_tell ? not_known : "silent";
     }
 
-    void judge_network(control::node_row& row) {
+    void judge_network(member& row) {
         const auto missing = where(row.node, by_network, answer::no);
         const bool is_carried = std::ranges::any_of(missing, [&](auto other) {
-            return picture_.reach(row.node, other, by_ring) == answer::yes;
+            return faults_.reach(row.node, other, by_ring) == answer::yes;
         });
         const bool is_general =
             std::ranges::all_of(members_, [&](auto each) { return is_cut_off(each, by_network); });
@@ -299,13 +303,14 @@ class cluster_judge {
             !choice.choice.empty() && !choice.ring_stands_back) {
             // Only this node's view tells faulty from sound. It has sound ways too, so its own
             // port works.
-            const bool is_witness = row.node == picture_.local_node_id && row.network == "partial";
-            row.network = is_witness ? "ok" : "faulty";
+            const bool is_witness =
+                row.node == picture_.local_node_id && row.network == way_state::partial;
+            row.network = is_witness ? way_state::ok : way_state::faulty;
             return;
         }
         const auto what =
             is_general ? "the cluster has lost its network"
-            : row.network == "lost"
+            : row.network == way_state::lost
                 ? row.name + " has lost its network"
                 : fmt::format("{} has no network to {}", row.name,
                               watch::names_of_nodes(gaps(row.node, by_network), picture_.names));
@@ -315,11 +320,11 @@ class cluster_judge {
     }
 
     // Adds nothing if another finding has the cause.
-    void judge_ring(const control::node_row& row) {
+    void judge_ring(const member& row) {
         auto missing = where(row.node, by_ring, answer::no);
         std::erase_if(missing, [&](auto other) {
             return is_blind(other) || is_in_maintenance(other) ||
-                   (is_cut_off(other, by_ring) && row.ring != "lost");
+                   (is_cut_off(other, by_ring) && row.ring != way_state::lost);
         });
         const bool is_unheard =
             view(row.node) == nullptr && !is_heard(row.node) && !is_blind(picture_.local_node_id);
@@ -350,14 +355,16 @@ class cluster_judge {
             } else {
                 add(protection::none,
                     {error, name + " is not heard over the volume",
-                     "check that diskhbd is running there and uses the same volume", "ring"});
+                     "check its storage, or run diskhb setup --apply there", "ring"});
             }
         }
     }
 
     const cluster_picture& picture_;
+    const fault_list faults_;
+    const bool wants_ring_;  // a quorum disk alone is a set-up too
     std::vector<std::uint32_t> members_;
-    std::multimap<protection, finding> concerns_;
+    std::vector<finding> concerns_;
     cluster_state state_;
 };
 
@@ -367,10 +374,17 @@ cluster_state judge_cluster(const cluster_picture& picture) {
     return cluster_judge(picture).make();
 }
 
-const char* name_of(protection level) noexcept {
-    constexpr std::array names = {"not protected", "not protected", "degraded", "unknown",
-                                  "protected"};
-    return names[static_cast<std::size_t>(level)];
+void cluster_state::add(std::vector<finding> more) {
+    std::ranges::stable_sort(more, {}, &finding::level);
+    if (!has_fault() && !more.empty() && more.front().level() < level) {
+        level = more.front().level();
+        reason = more.front().line();
+        findings.insert(findings.begin(), more.front());
+    }
+    std::ranges::copy_if(more, std::back_inserter(findings), [&](const finding& each) {
+        return each.level() != protection::full &&
+               std::ranges::count(findings, each.line(), &finding::line) == 0;
+    });
 }
 
 std::string headline(const cluster_state& state) {
@@ -379,7 +393,7 @@ std::string headline(const cluster_state& state) {
            ": " + state.reason + "\n";
 }
 
-std::string to_text(const cluster_state& state, std::uint32_t local_node_id) {
+std::string to_text(const cluster_state& state) {
     table rows({{"node", 0, true},
                 {"network", 0, true},
                 {"ring", 0, true},
@@ -389,7 +403,7 @@ std::string to_text(const cluster_state& state, std::uint32_t local_node_id) {
         return word == "ok" || word == "yes" || word == "-" ? word : in_colour(colour::bad, word);
     };
     for (const auto& row : state.rows) {
-        rows.add({printable(row.name) + (row.node == local_node_id ? " (here)" : ""),
+        rows.add({printable(row.name) + (row.node == state.local_node_id ? " (here)" : ""),
                   cell(row.network), cell(row.ring), cell(row.volume), cell(row.vote)});
     }
     auto text = headline(state) + (state.rows.empty() ? "" : rows.text(0));

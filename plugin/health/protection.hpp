@@ -7,26 +7,26 @@
 
 namespace diskhb::cli {
 
-// From the worst to the best. `planned`: not protected, because of maintenance.
-enum class protection { none, planned, degraded, unknown, full };
-
 struct cluster_state {
     protection level = protection::full;
     std::string reason;             // for `level`, with what to do
     std::vector<finding> findings;  // the one that gives the reason comes first
     std::vector<control::node_row> rows;
     std::vector<finding> unsealed{};  // does not change the level
+    std::uint32_t local_node_id = 0;
+
+    // Findings set the level. A fault of the present keeps it, since the status looks no further.
+    void add(std::vector<finding> more);
+    bool has_fault() const { return level <= protection::degraded; }
 };
 
+// The present.
 cluster_state judge_cluster(const cluster_picture& picture);
 
-// "protected", "degraded", "not protected" or "unknown".
-const char* name_of(protection level) noexcept;
-
-// That word and the reason, in one line.
+// The level and the reason, in one line.
 std::string headline(const cluster_state& state);
 
 // The headline, a row for each node, and a few further findings.
-std::string to_text(const cluster_state& state, std::uint32_t local_node_id);
+std::string to_text(const cluster_state& state);
 
 }  // namespace diskhb::cli

@@ -7,11 +7,13 @@
 #include <algorithm>
 #include <set>
 
+#include "base/crc32c.hpp"
 #include "plugin/corosync/conf/iops_advice.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 #include "plugin/health/drill_check.hpp"
 #include "plugin/health/protection.hpp"
+#include "plugin/health/reboot_check.hpp"
 #include "plugin/health/seal_check.hpp"
 
 namespace diskhb::cli {
@@ -28,15 +30,16 @@ class setup_checker {
     explicit setup_checker(const setup_check_facts& input) : input_(input) {}
 
     std::vector<finding> make() {
-        found_.add(judge_cluster(picture_of(input_)).findings);
         found_.turn_to("configuration");
+        found_.add(check_reboot(input_));
         found_.add(input_.of_host);
-        check_corosync_conf();
+        if (!input_.ring_links.empty()) {
+            check_corosync_conf();
+        }
         for (const auto link : input_.ring_links) {
             check_link(link);
         }
         found_.add(slow_links(input_.conf, input_.ring_links, input_.avoids_faulty_network));
-        check_services();
         found_.turn_to("storage");
         check_volumes();
         check_unseen_volumes();
@@ -53,9 +56,17 @@ class setup_checker {
             found_.add(each.found);
         }
         check_choice_of_paths();
-        found_.turn_to("quorum");
-        check_quorum_device();
-        return found_.take();
+        finding_list all;
+        all.turn_to("configuration");
+        all.add(input_.of_local_files);
+        for (finding each : found_.take()) {
+            if (input_.has_master) {
+                each.text = corosync::naming_master(each.text);
+                each.fix = corosync::naming_master(each.fix);
+            }
+            all.add(each);
+        }
+        return all.take();
     }
 
   private:
@@ -87,9 +98,8 @@ class setup_checker {
     void check_link(unsigned link) {
         const auto& conf = input_.conf;
         if (link >= conf.links.size() || !conf.links[link].configured) {
-            add(severity::error,
-                fmt::format("{}: there is no link {} for the ring: give each node a ring{}_addr",
-                            conf.path, link, link));
+            add(severity::error, fmt::format("{}: there is no link {} for the ring; {}", conf.path,
+                                             link, run_setup_text));
             return;
         }
         if (corosync::network_links(conf, input_.ring_links).empty()) {
@@ -105,7 +115,7 @@ class setup_checker {
                              : std::span<const control::ring_status>();
     }
 
-    // The slowest I/O comes and goes with the load, so it gives only advice. If diskhbd is not
+    // The slowest I/O comes and goes with the load, so it gives only a note. If diskhbd is not
     // responding, assumes a fast volume.
     void check_timers(unsigned link) {
         const auto ring = std::ranges::find(rings(), link, &control::ring_status::link);
@@ -134,34 +144,23 @@ class setup_checker {
                                                us / 1000);
             for (const auto& each :
                  corosync::check_timers(input_.conf, link, {us, us}, advised, input_.ring_links)) {
-                const bool is_unsafe = is_usual && each.how_bad == severity::error;
                 // check_corosync_conf() reports the cipher.
                 if ((keys.insert(each.subject).second || is_usual) &&
                     each.subject != "totem.crypto_cipher") {
-                    add(is_unsafe ? severity::error : severity::advice,
-                        fmt::format("{} = {}: {}{}; fix: {}", each.subject, each.value, each.text,
-                                    sample, each.fix));
+                    add_timer(each, sample);
                 }
             }
         }
     }
 
-    void check_quorum_device() {
-        if (!input_.conf.has_our_device()) {
-            return;
-        }
-        if (input_.has_pcs && !input_.has_shim) {
-            add(severity::advice,
-                "pcs is installed, and corosync.conf has a quorum device, but "
-                "corosync-qdevice.service "
-                "is not the substitute of diskhb: without that, pcs cluster start does not start "
-                "Pacemaker; install diskhb-qdevice-shim");
-        }
-        if (!input_.is_quorum_enabled) {
-            add(severity::error,
-                "diskhb-quorumd is not set to start with Corosync: run systemctl enable "
-                "diskhb-quorumd");
-        }
+    // The set-up keeps a token that is safe, so a longer one is no advice.
+    void add_timer(const finding& each, const std::string& sample) {
+        const bool is_note =
+            !sample.empty() || (each.subject == "totem.token" && each.how_bad != severity::error);
+        const bool is_mended = each.subject.ends_with("knet_link_priority");
+        add(is_note ? severity::note : each.how_bad,
+            fmt::format("{} = {}: {}{}; {}", each.subject, each.value, each.text, sample,
+                        is_mended ? run_setup_text : "fix in corosync.conf: " + each.fix));
     }
 
     void check_volumes() {
@@ -305,13 +304,6 @@ class setup_checker {
         }
     }
 
-    void check_services() {
-        if (!input_.is_enabled) {
-            add(severity::error,
-                "diskhbd is not set to start with Corosync: run systemctl enable diskhbd");
-        }
-    }
-
     void check_choice_of_paths() {
         if (!input_.status || !input_.status->paths) {
             return;
@@ -379,13 +371,28 @@ std::vector<finding> slow_links(const corosync::corosync_conf& conf,
                      avoids_faulty_network ? "" : "; set avoid_faulty_network in diskhb.toml")}};
 }
 
-std::vector<finding> check_setup(const setup_check_facts& input) {
-    return setup_checker(input).make();
+control::cluster_check_output check_node(const setup_check_facts& input) {
+    crc32c sum;
+    for (const auto& [path, value] : input.conf.values()) {
+        const auto line = fmt::format("{}: {}\n", path, value);
+        sum.update(std::as_bytes(std::span(line)));
+    }
+    control::cluster_check_output output{
+        output_of(setup_checker(input).make()), "", "", {}, sum.value()};
+    output.shared_keys = input.shared_keys;
+    for (const auto& [use, each] : input.volumes) {
+        if (!each.identity.empty()) {
+            output.volumes.push_back({use, each.in_file, each.identity});
+        }
+    }
+    return output;
 }
 
-std::string setup_check_text(std::span<const finding> diagnostics) {
-    return findings_text(diagnostics,
-                         "the cluster will keep running over its ring if the network fails");
+std::vector<finding> check_setup(const setup_check_facts& input) {
+    finding_list all;
+    all.add(judge_cluster(picture_of(input)).findings);
+    all.add(setup_checker(input).make());
+    return all.take();
 }
 
 }  // namespace diskhb::cli

@@ -26,8 +26,18 @@ struct ring_volume_paths {
     bool is_loop = false;  // a loop device
 };
 
+// The volumes of a ring, or those of the quorum disk with its mode.
+struct volumes_of_use {
+    std::string in_file = "nothing";
+    std::string in_force = "nothing";
+    answer is_in_force = answer::unknown;  // whether these are the same
+    std::string identity;                  // of those in the file, if all nodes share them
+};
+
 struct setup_check_facts {
-    corosync::corosync_conf conf;
+    corosync::corosync_conf conf;  // with cipher and hash of the running Corosync
+    corosync::totem_values totem_in_file;
+    std::optional<values_in_force> in_force;
     std::vector<unsigned> ring_links;    // from diskhb.toml
     std::vector<std::string> read_only;  // volumes without write access: path and reason
     std::vector<std::string> unseen;     // volumes that could not be examined: path and reason
@@ -42,10 +52,16 @@ struct setup_check_facts {
     cluster_picture cluster;                     // what Corosync and the other nodes have told
     std::uint64_t poll_idle_us = 10000;          // the receivers' idle polling interval
     bool has_pcs = false;
-    bool avoids_faulty_network = false;  // by diskhb.toml
-    bool has_shim = false;               // our substitute for corosync-qdevice is installed
-    bool is_enabled = true;              // diskhbd is started with Corosync
-    bool is_quorum_enabled = true;       // diskhb-quorumd is started with Corosync
+    bool has_crmsh = false;
+    bool has_master = false;                  // Proxmox VE replaces corosync.conf by its own copy
+    bool avoids_faulty_network = false;       // by diskhb.toml
+    bool has_shim = false;                    // our substitute for corosync-qdevice is installed
+    std::optional<bool> has_quorum_table;     // diskhb.toml; unset if there is no such file
+    std::vector<std::string> disabled_units;  // that are needed
+    std::vector<std::string> refusals;        // of the daemons' start checks
+    std::vector<finding> of_local_files;      // these name no master
+    std::map<std::string, volumes_of_use> volumes;  // by use
+    std::optional<std::string> shared_keys;         // see cluster_check_output
 };
 
 cluster_picture picture_of(const setup_check_facts& input);
@@ -55,9 +71,9 @@ std::vector<finding> slow_links(const corosync::corosync_conf& conf,
                                 const std::vector<unsigned>& ring_links,
                                 bool avoids_faulty_network);
 
-// Returns the findings, sorted by severity.
+// What this node adds to judge_all(): all but the faults of the present.
+control::cluster_check_output check_node(const setup_check_facts& input);
+// With those faults, sorted by severity.
 std::vector<finding> check_setup(const setup_check_facts& input);
-// Several lines of text: the findings and a summary.
-std::string setup_check_text(std::span<const finding> diagnostics);
 
 }  // namespace diskhb::cli

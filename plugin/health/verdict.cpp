@@ -121,9 +121,10 @@ std::string problems_of(const node_facts& facts) {
     return fmt::format("{}", fmt::join(problems, "; "));
 }
 
-std::string reason_of(const node_report& report, const node_facts& facts) {
+std::string reason_of(const node_report& report, const node_facts& facts,
+                      const fault_list& faults) {
     const auto silent = names_where(
-        facts, [](const auto& peer) { return peer.on_network && !(peer.heard && peer.on_ring); });
+        facts, [&](const auto& peer) { return faults.lacks_spare(facts.node_id, peer.node_id); });
     const auto late = names_where(facts, [](const auto& peer) { return peer.late; });
     const auto cut = names_where(facts, [](const auto& peer) {
         return peer.heard && !peer.on_network && !peer.path.ring_stands_back;
@@ -191,9 +192,9 @@ void apply_standing_back(const node_facts& facts, node_report& report) {
 }
 
 // A node in maintenance is never `isolated`: red health would stop the resources of the last node.
-void apply_maintenance(const node_facts& facts, node_report& report) {
-    const auto is_explained = [](const peer_facts& peer) {
-        return !peer.on_network || (peer.heard && peer.on_ring) || peer.in_maintenance;
+void apply_maintenance(const node_facts& facts, const fault_list& faults, node_report& report) {
+    const auto is_explained = [&](const peer_facts& peer) {
+        return !faults.lacks_spare(facts.node_id, peer.node_id) || peer.in_maintenance;
     };
     report.maintenance =
         !report.spare && (facts.in_maintenance ||
@@ -290,21 +291,53 @@ node_facts without_drill(node_facts facts, std::uint32_t drilled_id) {
     return facts;
 }
 
+drill::view view_of(const node_facts& facts) {
+    drill::view view;
+    view.corosync = watch::corosync_state::running;
+    for (const auto& ring : facts.rings) {
+        view.rings.push_back(
+            {static_cast<std::uint8_t>(ring.link), ring.works, 0, ring.interface, ring.problem});
+    }
+    for (const auto& peer : facts.peers) {
+        view.others.push_back(
+            {peer.node_id, peer.on_network || peer.on_ring, peer.on_network, peer.on_ring});
+        if (peer.heard) {
+            view.heard.push_back(peer.node_id);
+        }
+    }
+    return view;
+}
+
+fault_list faults_of(const node_facts& facts) {
+    fault_list found;
+    found.add(facts.node_id, view_of(facts));
+    for (const auto& peer : facts.peers) {
+        if (peer.late) {
+            found.add({fault_kind::late, facts.node_id, peer.node_id});
+        }
+    }
+    return found;
+}
+
 node_report judge(const node_facts& facts) {
+    using enum fault_kind;
+    const auto faults = faults_of(facts);
     node_report report;
-    report.storage = std::any_of(facts.rings.begin(), facts.rings.end(),
-                                 [](const ring_facts& ring) { return ring.works; });
+    report.storage = !faults.has(blind, facts.node_id);
     unsigned connected = 0;
     unsigned cut = 0;  // nodes that are alive but unreachable over the network
     for (const auto& peer : facts.peers) {
-        report.peers_heard += peer.heard ? 1 : 0;
-        report.peers_late += peer.late ? 1 : 0;
-        connected += peer.on_network ? 1 : 0;
-        report.sees_any = report.sees_any || peer.heard || peer.on_network;
-        const bool is_alive = peer.heard || (peer.unseen && peer.path.ring_stands_back);
-        cut += is_alive && !peer.on_network ? 1 : 0;
-        report.on_ring = report.on_ring || (peer.on_ring && !peer.on_network);
-        report.spare = report.spare && (!peer.on_network || (peer.heard && peer.on_ring));
+        const auto has = [&](fault_kind kind) {
+            return faults.has(kind, facts.node_id, peer.node_id);
+        };
+        report.peers_heard += has(unheard) ? 0 : 1;
+        report.peers_late += has(late) ? 1 : 0;
+        connected += has(no_network) ? 0 : 1;
+        report.sees_any |= !has(unheard) || !has(no_network);
+        const bool is_alive = !has(unheard) || (peer.unseen && peer.path.ring_stands_back);
+        cut += is_alive && has(no_network) ? 1 : 0;
+        report.on_ring |= has(no_network) && !has(no_link);
+        report.spare &= !faults.lacks_spare(facts.node_id, peer.node_id);
     }
     if (report.storage) {
         report.network = !corosync::is_network_lost(connected, cut);
@@ -318,8 +351,8 @@ node_report judge(const node_facts& facts) {
         report.how = report.network ? verdict::storage_lost : verdict::isolated;
     }
     apply_standing_back(facts, report);
-    apply_maintenance(facts, report);
-    report.reason = with_choices(reason_of(report, facts), facts);
+    apply_maintenance(facts, faults, report);
+    report.reason = with_choices(reason_of(report, facts, faults), facts);
     return report;
 }
 

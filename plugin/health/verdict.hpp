@@ -11,6 +11,7 @@
 #include "control/ring_status.hpp"
 #include "plugin/control/command_output.hpp"
 #include "plugin/corosync/link_states.hpp"
+#include "plugin/health/faults.hpp"
 
 namespace diskhb::cli {
 
@@ -72,6 +73,10 @@ node_facts facts_without_daemon(std::vector<ring_facts> rings, const corosync::l
 // The facts as they would be without a drill that has cut the network of `drilled_id` (0: of every
 // node). All that the drill does not explain remains.
 node_facts without_drill(node_facts facts, std::uint32_t drilled_id);
+
+drill::view view_of(const node_facts& facts);
+// Those that this node can see by itself.
+fault_list faults_of(const node_facts& facts);
 
 struct node_report {
     verdict how = verdict::ok;

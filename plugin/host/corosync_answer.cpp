@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include <boost/algorithm/string/replace.hpp>
 #include <chrono>
+#include <fstream>
 #include <future>
 #include <memory>
 #include <thread>
@@ -86,19 +87,27 @@ result<corosync::quorum_state> read_quorum_state() {
 }
 
 // Corosync's map has only the keys that the file had at the last reload.
-result<std::map<std::string, std::string>> read_crypto_keys() {
+result<values_in_force> read_values() {
     boost::asio::io_context never_run;
     corosync::cmap map(never_run, {});
     if (const auto error = map.connect()) {
         return error;
     }
-    std::map<std::string, std::string> keys;
+    values_in_force values;
     for (const char* const key : corosync::crypto_keys) {
         if (const auto value = map.text(key)) {
-            keys[key] = *value;
+            values.crypto[key] = *value;
         }
     }
-    return keys;
+    for (unsigned link = 0; link < corosync::link_count_max; ++link) {
+        if (const auto port = map.number(fmt::format("totem.interface.{}.mcastport", link))) {
+            values.ports[link] = *port;
+        }
+    }
+    if (const auto version = map.number("totem.config_version")) {
+        values.config_version = *version;
+    }
+    return values;
 }
 
 }  // namespace
@@ -111,10 +120,7 @@ vote_count ask_votes(const corosync::link_report& links) {
     return ask_in_time<vote_count>([links] { return read_votes(links); });
 }
 
-void take_running_crypto(corosync::totem_values& totem) {
-    corosync::set_crypto(totem, ask_in_time<std::map<std::string, std::string>>(read_crypto_keys),
-                         corosync::is_encryption_enforced());
-}
+values_in_force ask_values() { return ask_in_time<values_in_force>(read_values); }
 
 bool ask_quorate() {
     using corosync::quorum_state;
@@ -163,6 +169,17 @@ setup_error connection_error(const corosync::error_code& error) {
     const bool is_running = error == corosync::to_error(CS_ERR_NO_SPACE);
     return setup_error(exit_no_daemon, fmt::format("Corosync: {}{}", error.message(),
                                                    is_running ? "" : "; is it running?"));
+}
+
+bool is_corosync_running() {
+    // Its abstract socket is listed for every user, and ends with the process.
+    std::ifstream sockets("/proc/net/unix");
+    for (std::string word; sockets >> word;) {
+        if (word.substr(0, word.find('@', 1)) == "@cfg") {
+            return true;
+        }
+    }
+    return !sockets.eof();
 }
 
 }  // namespace diskhb::cli

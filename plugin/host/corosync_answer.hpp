@@ -23,8 +23,8 @@ vote_count ask_votes(const corosync::link_report& links);
 // Whether this node is quorate, as Pacemaker sees it. Otherwise like ask_corosync().
 bool ask_quorate();
 
-// Replaces the cipher and the hash by those that the running Corosync uses.
-void take_running_crypto(corosync::totem_values& totem);
+// Like ask_corosync().
+values_in_force ask_values();
 
 // Why Corosync would reject this corosync.conf (corosync(8), -t); empty if it would not. Throws
 // setup_error if that cannot be found out.
@@ -32,5 +32,8 @@ std::string refusal_of_corosync(const std::string& conf_text);
 
 // The exit code and the message for a failed connection to Corosync.
 setup_error connection_error(const corosync::error_code& error);
+
+// Even if it does not answer. True if that is not known.
+bool is_corosync_running();
 
 }  // namespace diskhb::cli

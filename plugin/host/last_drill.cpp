@@ -51,7 +51,7 @@ finding last_drill_finding(last_drill last, std::time_t now) {
                         last_drill_path));
     }
     if (*last == 0) {
-        return advise("no drill has passed on this node yet");
+        return {finding::severity::note, advise("no drill has passed on this node yet").text};
     }
     const auto text = "the last drill passed at " + time_text(static_cast<std::uint64_t>(*last));
     if (*last > now) {

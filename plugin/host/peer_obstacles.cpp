@@ -70,12 +70,16 @@ std::string obstacle_for(const firewall_table& table, firewall_packet packet,
     return {};
 }
 
-std::string first_obstacle(const firewall_table& table, firewall_packet packet,
-                           const std::string& ring) {
+std::vector<std::uint16_t> ports_to_try(const firewall_table& table) {
     std::vector<std::uint16_t> ports(ports_always_tried.begin(), ports_always_tried.end());
     std::ranges::copy(table.ports(), std::back_inserter(ports));
     ports.resize(std::min(ports.size(), tried_ports_max));
-    for (const auto port : ports) {
+    return ports;
+}
+
+std::string first_obstacle(const firewall_table& table, firewall_packet packet,
+                           const std::string& ring) {
+    for (const auto port : ports_to_try(table)) {
         for (const char* const protocol : {"tcp", "udp"}) {
             for (const bool is_established : {false, true}) {
                 std::tie(packet.port, packet.protocol, packet.is_established) =
@@ -105,7 +109,62 @@ std::optional<net::ip_address> other_source(net::netlink& kernel, const net::ip_
     return error == 0 && way.source != own ? way.source : std::nullopt;
 }
 
+// Of "192.0.2.1", "192.0.2.1:1024-2047" or "[2001:db8::1]:1024".
+std::optional<net::ip_address> address_in(const std::string& target) {
+    const auto whole = net::parse_ip_address(target);
+    return whole ? whole
+                 : net::parse_ip_address(target.starts_with('[')
+                                             ? target.substr(1, target.find(']') - 1)
+                                             : target.substr(0, target.find(':')));
+}
+
+// Why the ring would not carry what an unbound socket sends to `remote`; empty if it would.
+std::string wrong_source(const peer_network& ordinary, const std::vector<net::ip_address>& carried,
+                         const std::set<std::string>& translated) {
+    const auto remote = net::to_string(ordinary.remote);
+    for (const auto& target : translated) {
+        if (std::ranges::count(carried, address_in(target).value_or(net::ip_address())) == 0) {
+            return fmt::format(
+                "source NAT gives connections to {0} the source address {1}, which the ring does "
+                "not "
+                "carry, so they hang without the network; exempt {0} from that rule",
+                remote, target);
+        }
+    }
+    return std::ranges::count(carried, ordinary.local) != 0
+               ? ""
+               : fmt::format(
+                     "connections to {0} get the source address {1}, which the ring does not "
+                     "carry, "
+                     "since it is not among the first {2} addresses of {3}; see ip route get {0}, "
+                     "and "
+                     "give that route the source {4}, or bind the services to it",
+                     remote, net::to_string(ordinary.local), net::floating_most, ordinary.interface,
+                     net::to_string(carried.front()));
+}
+
 }  // namespace
+
+std::set<std::string> translated_sources(const std::vector<firewall_table>& tables,
+                                         const peer_network& network,
+                                         const std::string& ring_interface) {
+    std::set<std::string> found;
+    for (const auto& table : tables) {
+        for (const auto port : ports_to_try(table)) {
+            for (const auto& interface : {network.interface, ring_interface}) {
+                for (const char* const protocol : {"tcp", "udp"}) {
+                    found.insert(
+                        table
+                            .follow({packet_direction::outgoing, interface, network.local.family,
+                                     network.local, network.remote, protocol, port})
+                            .new_source);
+                }
+            }
+        }
+    }
+    found.erase("");
+    return found;
+}
 
 words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_network& network,
                          const std::string& ring_interface) {
@@ -122,8 +181,8 @@ words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_n
     return found;
 }
 
-words peer_obstacles(const address_pairs& sources, const std::string& ring_interface,
-                     const firewall& of_host) {
+std::vector<finding> peer_obstacles(const address_pairs& sources, const std::string& ring_interface,
+                                    const firewall& of_host) {
     if (sources.empty()) {
         return {};
     }
@@ -131,6 +190,10 @@ words peer_obstacles(const address_pairs& sources, const std::string& ring_inter
     std::set<std::string> lines;         // several addresses may give the same one
     std::set<net::ip_address> followed;  // through the firewall
     std::set<std::string> strict;
+    std::vector<finding> all;
+    const auto advice = [](const std::string& text) {
+        return finding{finding::severity::advice, "peers: " + printable(text), "", "firewall"};
+    };
     net::netlink kernel;
     if (kernel.has_foreign_peer_rules()) {
         found.push_back(
@@ -150,15 +213,16 @@ words peer_obstacles(const address_pairs& sources, const std::string& ring_inter
             continue;
         }
         const auto ordinary = other_source(kernel, source, remote);
-        if (ordinary && !sources.contains(*ordinary) &&
-            std::ranges::count(net::floating_beside(source, own->interface_index, present),
-                               *ordinary) == 0) {
-            lines.insert(fmt::format(
-                "connections to {0} get the source address {1}, which the ring does not carry, "
-                "since it is not among the first {2} addresses of {3}; see ip route get {0}, and "
-                "give that route the source {4}, or bind the services to it",
-                net::to_string(remote), net::to_string(*ordinary), net::floating_most,
-                own->interface, net::to_string(source)));
+        std::vector carried{source};
+        std::ranges::copy(net::floating_beside(source, own->interface_index, present),
+                          std::back_inserter(carried));
+        std::ranges::transform(sources, std::back_inserter(carried),
+                               &address_pairs::value_type::first);
+        const peer_network way{own->interface, ordinary.value_or(source), remote};
+        if (const auto why =
+                wrong_source(way, carried, translated_sources(of_host.tables, way, ring_interface));
+            !why.empty()) {
+            all.push_back(advice(why).leaving(protection::degraded));
         }
         for (const auto& local : {source, ordinary.value_or(source)}) {
             if (followed.insert(local).second) {
@@ -184,8 +248,8 @@ words peer_obstacles(const address_pairs& sources, const std::string& ring_inter
                                     ring_interface, problem));
     }
     std::ranges::copy(lines, std::back_inserter(found));
-    std::ranges::transform(found, found.begin(), [](const auto& each) { return printable(each); });
-    return found;
+    std::ranges::transform(found, std::back_inserter(all), advice);
+    return all;
 }
 
 }  // namespace diskhb::daemon

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "plugin/control/finding.hpp"
 #include "plugin/model/firewall.hpp"
 #include "plugin/net/ip_address.hpp"
 
@@ -26,12 +27,19 @@ std::vector<std::string> firewall_obstacles(const std::vector<firewall_table>& t
                                             const peer_network& network,
                                             const std::string& ring_interface);
 
+// What source NAT makes of the source of new connections, on the network or on the ring. A pure
+// function.
+std::set<std::string> translated_sources(const std::vector<firewall_table>& tables,
+                                         const peer_network& network,
+                                         const std::string& ring_interface);
+
 // For each address of this node, the addresses of the other nodes on that network.
 using address_pairs = std::multimap<net::ip_address, net::ip_address>;
 
 // One line with a remedy for each finding: a missing address, a source of ordinary connections that
 // the ring does not carry, a strict rp_filter, firewall rules, or a firewall that cannot be read.
-std::vector<std::string> peer_obstacles(const address_pairs& sources,
-                                        const std::string& ring_interface, const firewall& of_host);
+// Only a wrong source is certain to do harm, and so only that lowers the level.
+std::vector<finding> peer_obstacles(const address_pairs& sources, const std::string& ring_interface,
+                                    const firewall& of_host);
 
 }  // namespace diskhb::daemon

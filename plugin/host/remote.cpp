@@ -4,8 +4,75 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace diskhb::cli {
+namespace {
+
+// A forced command or another shell does not print this.
+constexpr std::string_view greeting = "diskhb-runs-here\n";
+
+std::string in_quotes(const std::string& word) { return daemon::command_line({word}); }
+
+// The shell tests this, and not diskhb, so that it also guards a node of an older version.
+void set_identity(remote_node& remote, const corosync::conf_node& node,
+                  const corosync::corosync_conf& conf) {
+    remote.node_id = node.node_id;
+    const auto file = in_quotes(conf.path);
+    if (!conf.totem.cluster_name.empty()) {
+        remote.is_of_cluster =
+            fmt::format(R"(sed -n 's/^.*cluster_name\s*:\s*//;T;s/\s*$//p' {} | grep -qxF -- {})",
+                        file, in_quotes(conf.totem.cluster_name));
+    }
+    for (const auto& other : conf.nodes) {
+        if (other.name != node.name) {
+            remote.is_of_cluster += " && [ \"$h\" != " + in_quotes(other.name) + " ]";
+        }
+    }
+    // A clone of the cluster has the same names, and the same addresses on its ring.
+    const auto* const first = std::ranges::find(node.ring_address, false, &std::string::empty);
+    if (const auto address = first == node.ring_address.end()
+                                 ? std::nullopt
+                                 : net::resolve(*first, conf.totem.ip_version)) {
+        remote.has_address = "ip -o address show to " + net::to_string(*address) + " | grep -q .";
+    }
+}
+
+daemon::program_call ssh_call(const remote_node& node, const std::string& host,
+                              const std::vector<std::string>& command) {
+    std::vector<std::string> words{"ssh", "-T", "-oBatchMode=yes",
+                                   fmt::format("-oConnectTimeout={}", ssh_timeout.count())};
+    // Proxmox VE keeps the key of each node there, and nowhere else.
+    const auto known = "/etc/pve/nodes/" + node.name + "/ssh_known_hosts";
+    if (std::error_code ignored; std::filesystem::exists(known, ignored)) {
+        words.insert(words.end(), {"-oUserKnownHostsFile=" + known, "-oHostKeyAlias=" + node.name});
+    }
+    const auto script = fmt::format(
+        "h=$(uname -n); {} && {} || {{ echo \"the host $h answers, which is not this node of this "
+        "cluster\" >&2; exit 1; }}; "
+        "command -v {} >/dev/null || {{ echo diskhb is not installed there >&2; exit 1; }}; echo "
+        "{}; exec {}",
+        node.is_of_cluster, net::parse_ip_address(host) ? "true" : node.has_address,
+        in_quotes(command.front()), greeting.substr(0, greeting.size() - 1),
+        daemon::command_line(command));
+    words.insert(words.end(), {"--", host, daemon::command_line({"sh", "-c", script})});
+    return {words};
+}
+
+// Drops what a login script has printed.
+daemon::program_result after_greeting(daemon::program_result result) {
+    if (const auto at = result.output.find(greeting); at != std::string::npos) {
+        result.output.erase(0, at + greeting.size());
+        return result;
+    }
+    const auto said = result.output.substr(0, std::min<std::size_t>(result.output.find('\n'), 200));
+    return {ssh_failed, "", "",
+            result.problem.empty() || !said.empty()
+                ? fmt::format("ssh did not run diskhb, but answered '{}' {}", said, result.problem)
+                : result.problem};
+}
+
+}  // namespace
 
 void remote_node::throw_if_failed() const {
     if (result.problem.empty()) {
@@ -28,6 +95,7 @@ std::vector<remote_node> other_nodes(const corosync::corosync_conf& conf) {
         std::erase(hosts, "");
         if (&node != own && !hosts.empty()) {
             nodes.push_back({hosts.front(), hosts});
+            set_identity(nodes.back(), node, conf);
         }
     }
     return nodes;
@@ -36,6 +104,11 @@ std::vector<remote_node> other_nodes(const corosync::corosync_conf& conf) {
 void run_on(std::vector<remote_node>& nodes, std::vector<std::string> arguments,
             std::chrono::seconds timeout) {
     arguments.insert(arguments.begin(), daemon::own_program());
+    run_command_on(nodes, arguments, timeout);
+}
+
+void run_command_on(std::vector<remote_node>& nodes, const std::vector<std::string>& command,
+                    std::chrono::seconds timeout) {
     std::vector<remote_node*> left;
     for (auto& node : nodes) {
         left.push_back(&node);
@@ -43,14 +116,12 @@ void run_on(std::vector<remote_node>& nodes, std::vector<std::string> arguments,
     for (std::size_t attempt = 0; !left.empty() && daemon::has_program("ssh"); ++attempt) {
         std::vector<daemon::program_call> calls;
         for (const auto* const node : left) {
-            calls.push_back({{"ssh", "-T", "-oBatchMode=yes",
-                              fmt::format("-oConnectTimeout={}", ssh_timeout.count()), "--",
-                              node->hosts[attempt], daemon::command_line(arguments)}});
+            calls.push_back(ssh_call(*node, node->hosts[attempt], command));
         }
         auto results = daemon::run_programs(calls, timeout + ssh_timeout);
         for (std::size_t index = 0; index < left.size(); ++index) {
             auto& node = *left[index];
-            std::swap(node.result, results[index]);
+            results[index] = std::exchange(node.result, after_greeting(results[index]));
             if (node.is_reached()) {
                 std::swap(node.hosts.front(), node.hosts[attempt]);
             } else if (attempt != 0) {

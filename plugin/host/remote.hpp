@@ -15,6 +15,10 @@ struct remote_node {
     std::string name;
     std::vector<std::string> hosts;  // to try in this order; the one that has answered comes first
     daemon::program_result result{ssh_failed, "", "", "ssh is not installed"};
+    std::uint32_t node_id = 0;
+    // Shell commands that fail on any other host. The second is needed only if ssh is given a name.
+    std::string is_of_cluster = "true";
+    std::string has_address = "true";
 
     bool is_reached() const { return result.exit_code != ssh_failed; }
     // The problem of the last run, in the words of diskhb if it has given any. Throws it as a
@@ -26,7 +30,11 @@ struct remote_node {
 std::vector<remote_node> other_nodes(const corosync::corosync_conf& conf);
 
 // Runs this program with these arguments on all of the nodes at once, and sets their results.
+// A node counts as reached only if the command has run there, and on no other host.
 void run_on(std::vector<remote_node>& nodes, std::vector<std::string> arguments,
             std::chrono::seconds timeout);
+// The same for any command.
+void run_command_on(std::vector<remote_node>& nodes, const std::vector<std::string>& command,
+                    std::chrono::seconds timeout);
 
 }  // namespace diskhb::cli

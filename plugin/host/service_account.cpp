@@ -75,7 +75,7 @@ std::string why_closed_to_service(const std::string& path, volume_access how,
 
 std::string why_key_is_closed(const std::string& path) {
     const auto why = why_closed_to_service(path, volume_access::read);
-    return why.empty() ? why : why + ", and its mode to 640";
+    return why.empty() ? why : why + ", and its mode to 640, as diskhb setup --apply does";
 }
 
 }  // namespace diskhb::daemon

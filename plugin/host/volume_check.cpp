@@ -11,25 +11,53 @@
 #include "device/volume_error.hpp"
 #include "plugin/host/service_account.hpp"
 
+namespace diskhb::daemon {
+
+std::optional<checked_volume> check_volume(const std::string& path, const volume_demand& demand) {
+    using enum device::path_source::access;
+    const bool writes = demand.access == volume_access::write && !demand.only_looks;
+    device::path_source source(path, writes ? read_write : read_only);
+    const auto& key = demand.key;
+    auto opened =
+        device::open_volume(source, "", device::volume_timeout, device::volume_use::writing, key);
+    if (opened.has_error() && opened.error() == boost::system::errc::no_such_file_or_directory) {
+        return std::nullopt;
+    }
+    if (!opened) {
+        throw device::volume_error(path, opened.error());
+    }
+    const auto& found = opened->superblock;
+    if (found.cluster_name != demand.cluster_name) {
+        throw setup_error(exit_cluster,
+                          fmt::format("{}: belongs to cluster '{}', but corosync.conf is for "
+                                      "cluster '{}': set the right volume in diskhb.toml",
+                                      path, found.cluster_name, demand.cluster_name));
+    }
+    for (const auto& why : {why_closed_to_service(path, demand.access),
+                            found.is_sealed() ? why_key_is_closed(key.file) : ""}) {
+        if (!why.empty()) {
+            throw setup_error(exit_permission, why);
+        }
+    }
+    const auto slots =
+        device::read_slots(*opened->device, found, demand.table, device::volume_timeout);
+    if (!slots) {
+        throw device::volume_error(path, slots.error());
+    }
+    for (const std::uint32_t id : demand.nodes) {
+        if (slots->slot_of(id) == format::no_slot) {
+            throw setup_error(exit_config, path + ": " + format::no_slot_text(*slots, id));
+        }
+    }
+    return checked_volume{std::move(*opened), *slots};
+}
+
+}  // namespace diskhb::daemon
+
 namespace diskhb::ringd {
 namespace {
 
-using access = device::path_source::access;
-
-struct checked_volume : format::superblock {
-    format::slot_map slots;
-};
-
-void check_slots(const daemon_config& config, const ring_config& ring,
-                 const format::slot_map& slots) {
-    auto nodes = ring.engine.peers;
-    nodes.insert(nodes.begin(), config.node_id);
-    for (const std::uint32_t id : nodes) {
-        if (slots.slot_of(id) == format::no_slot) {
-            throw setup_error(exit_config, ring.volume + ": " + format::no_slot_text(slots, id));
-        }
-    }
-}
+using daemon::checked_volume;
 
 // A node is read from the slot that it has on our send volume.
 void check_same_slots(const receive_volume& area, const format::slot_map& theirs,
@@ -44,42 +72,6 @@ void check_same_slots(const receive_volume& area, const format::slot_map& theirs
                     area.path, id, ours.slot_of(id), send_path));
         }
     }
-}
-
-// Opens and checks a volume. Returns nullopt if the volume does not exist.
-std::optional<checked_volume> look_at(const daemon_config& config, const std::string& path,
-                                      access how) {
-    device::path_source source(path, how);
-    const auto& key = config.rings.front().engine.key;
-    const auto opened =
-        device::open_volume(source, "", device::volume_timeout, device::volume_use::writing, key);
-    if (opened.has_error() && opened.error() == boost::system::errc::no_such_file_or_directory) {
-        return std::nullopt;
-    }
-    if (!opened) {
-        throw device::volume_error(path, opened.error());
-    }
-    const auto& found = opened->superblock;
-    if (found.cluster_name != config.cluster_name) {
-        throw setup_error(exit_cluster,
-                          fmt::format("{}: belongs to cluster '{}', but corosync.conf is for "
-                                      "cluster '{}': set the right volume in diskhb.toml",
-                                      path, found.cluster_name, config.cluster_name));
-    }
-    const auto needed =
-        how == access::read_write ? daemon::volume_access::write : daemon::volume_access::read;
-    for (const auto& why : {daemon::why_closed_to_service(path, needed),
-                            found.is_sealed() ? daemon::why_key_is_closed(key.file) : ""}) {
-        if (!why.empty()) {
-            throw setup_error(exit_permission, why);
-        }
-    }
-    const auto slots = device::read_slots(*opened->device, found, format::block_kind::table,
-                                          device::volume_timeout);
-    if (!slots) {
-        throw device::volume_error(path, slots.error());
-    }
-    return checked_volume{found, *slots};
 }
 
 std::string geometry_text(const format::geometry& geometry) {
@@ -113,7 +105,8 @@ std::string check_receive_volumes(const daemon_config& config, const ring_config
                                   const std::optional<checked_volume>& send) {
     std::string text;
     for (const auto& area : ring.roles.receive_from) {
-        const auto found = look_at(config, area.path, access::read_only);
+        const auto found = daemon::check_volume(
+            area.path, {config.cluster_name, ring.engine.key, daemon::volume_access::read});
         if (!found) {
             text += fmt::format(
                 "ring {}: {} is missing; data from nodes {} will be received once it appears\n",
@@ -121,11 +114,11 @@ std::string check_receive_volumes(const daemon_config& config, const ring_config
             continue;
         }
         if (send) {
-            check_receive_volume(area.path, *found, ring.volume, *send);
+            check_receive_volume(area.path, found->superblock, ring.volume, send->superblock);
             check_same_slots(area, found->slots, ring.volume, send->slots);
         }
         text += fmt::format("ring {}: {} is a copy of volume {}\n", ring.interface, area.path,
-                            format::to_string(found->volume_uuid));
+                            format::to_string(found->superblock.volume_uuid));
     }
     return text;
 }
@@ -143,31 +136,32 @@ void refuse_twin(const ring_config& ring, const format::superblock& found,
     }
 }
 
-std::string check_ring(const daemon_config& config, const ring_config& ring,
-                       std::map<std::string, std::string>& paths) {
-    const auto found = look_at(config, ring.volume, access::read_write);
-    std::string text;
-    if (found) {
-        refuse_twin(ring, *found, paths);
-        check_slots(config, ring, found->slots);
-        text = fmt::format("ring {}: {} is a volume of cluster '{}' with {} slots\n",
-                           ring.interface, ring.volume, found->cluster_name, found->geometry.slots);
-    } else {
-        text = fmt::format("ring {}: {} is missing; this node joins the ring when it appears\n",
-                           ring.interface, ring.volume);
-    }
-    return text + check_receive_volumes(config, ring, found);
-}
-
 }  // namespace
 
-std::string check_volumes(const daemon_config& config) {
-    std::string text;
+checked_rings check_volumes(const daemon_config& config, bool only_looks) {
+    checked_rings checked;
     std::map<std::string, std::string> paths;
     for (const auto& ring : config.rings) {
-        text += check_ring(config, ring, paths);
+        daemon::volume_demand demand{.cluster_name = config.cluster_name,
+                                     .key = ring.engine.key,
+                                     .only_looks = only_looks,
+                                     .nodes = ring.engine.peers};
+        demand.nodes.insert(demand.nodes.begin(), config.node_id);
+        const auto found = daemon::check_volume(ring.volume, demand);
+        if (found) {
+            refuse_twin(ring, found->superblock, paths);
+            checked.uuids[ring.link] = format::to_string(found->superblock.volume_uuid);
+            checked.text += fmt::format("ring {}: {} is a volume of cluster '{}' with {} slots\n",
+                                        ring.interface, ring.volume, config.cluster_name,
+                                        found->superblock.geometry.slots);
+        } else {
+            checked.text +=
+                fmt::format("ring {}: {} is missing; this node joins the ring when it appears\n",
+                            ring.interface, ring.volume);
+        }
+        checked.text += check_receive_volumes(config, ring, found);
     }
-    return text;
+    return checked;
 }
 
 }  // namespace diskhb::ringd

@@ -48,4 +48,11 @@ struct status_answer {
     absence why = absence::stopped;
 };
 
+// The values in which a node that starts must agree with those that run.
+struct values_in_force {
+    std::map<std::string, std::string> crypto;  // as given, by key
+    std::map<unsigned, std::uint64_t> ports;    // likewise, by link
+    std::uint64_t config_version = 0;
+};
+
 }  // namespace diskhb::cli

@@ -29,6 +29,7 @@ struct chain_walk {
     const firewall_table& table;
     const firewall_packet& packet;
     bool changes_tracking = false;
+    std::string new_source{};
 
     // Returns accept, drop, or none. Targets of iptables like LOG are not chains.
     rule_action enter(const std::string& name, int jumps) {
@@ -42,6 +43,7 @@ struct chain_walk {
                 continue;
             }
             changes_tracking |= rule.changes_tracking;
+            new_source = new_source.empty() ? rule.new_source : new_source;
             const auto action = rule.target.empty() ? rule.action : enter(rule.target, jumps + 1);
             if (action != none || rule.action == go_to) {
                 return action == leave ? none : action;
@@ -126,7 +128,7 @@ firewall_outcome firewall_table::follow(const firewall_packet& packet) const {
             return {chain_name, action == rule_action::none, walk.changes_tracking};
         }
     }
-    return {"", false, walk.changes_tracking};
+    return {"", false, walk.changes_tracking, walk.new_source};
 }
 
 std::set<std::uint16_t> firewall_table::ports() const {
@@ -150,6 +152,12 @@ std::set<std::uint16_t> firewall_table::ports() const {
 std::string firewall_table::accept_command(const std::string& chain, const firewall_packet& packet,
                                            const std::string& protocol) const {
     const bool is_outgoing = packet.is_outgoing();
+    if (is_of_proxmox()) {
+        return fmt::format(
+            "add \"{} ACCEPT -i {}{}\" under [RULES] in /etc/pve/firewall/cluster.fw",
+            is_outgoing ? "OUT" : "IN", packet.interface,
+            protocol.empty() ? "" : fmt::format(" -p {} -dport {}", protocol, packet.port));
+    }
     if (chains.contains("ufw-user-input") || chains.contains("ufw6-user-input")) {
         return fmt::format("ufw prepend allow {} on {}", is_outgoing ? "out" : "in",
                            packet.interface);

@@ -22,6 +22,7 @@ struct firewall_outcome {
     std::string chain;  // the chain at a hook that drops the packet; empty if the packet passes
     bool is_by_policy = false;
     bool changes_tracking = false;  // a rule has set a conntrack zone, or turned tracking off
+    std::string new_source{};       // see firewall_rule
 
     bool is_dropped() const { return !chain.empty(); }
 };
@@ -34,6 +35,9 @@ struct firewall_table {
     firewall_outcome follow(const firewall_packet& packet) const;
     // The destination ports in the rules; of a range, the first one.
     std::set<std::uint16_t> ports() const;
+    bool is_of_proxmox() const {
+        return chains.contains("PVEFW-INPUT") || name.ends_with(" proxmox-firewall");
+    }
     bool is_of_firewalld() const { return name.ends_with(" firewalld"); }
     // The command that lets `chain` accept all packets with this packet's interface and direction,
     // or only those of one IP protocol, if the program can do that.

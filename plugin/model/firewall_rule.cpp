@@ -78,6 +78,12 @@ class rule_parser {
             rule_.action = rule_action::accept;
         } else if (is_one_of(word, {"drop", "reject", "DROP", "REJECT"})) {
             rule_.action = rule_action::drop;
+        } else if (is_one_of(word, {"snat", "SNAT", "masquerade", "MASQUERADE"})) {
+            // To masquerade is to take the interface's own address.
+            rule_.action = rule_action::accept;
+            while (take_if({"ip", "ip6", "prefix", "to", "--to-source"})) {
+            }
+            rule_.new_source = is_one_of(word, {"snat", "SNAT"}) ? take() : "";
         } else if (is_one_of(word, {"return", "RETURN"})) {
             rule_.action = rule_action::leave;
         } else if (is_one_of(word, {"zone", "notrack", "CT", "NOTRACK"})) {
@@ -279,11 +285,11 @@ std::optional<bool> is_met(const firewall_condition& condition, const firewall_p
 }  // namespace
 
 bool firewall_rule::matches(const firewall_packet& packet) const {
-    const bool may_favor =
-        action == rule_action::accept && std::ranges::any_of(conditions, [](const auto& each) {
-            return each.field == packet_field::input_interface ||
-                   each.field == packet_field::output_interface;
-        });
+    const bool may_favor = action == rule_action::accept && new_source.empty() &&
+                           std::ranges::any_of(conditions, [](const auto& each) {
+                               return each.field == packet_field::input_interface ||
+                                      each.field == packet_field::output_interface;
+                           });
     return std::ranges::all_of(
         conditions, [&](const auto& each) { return is_met(each, packet).value_or(may_favor); });
 }

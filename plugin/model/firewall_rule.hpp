@@ -60,6 +60,7 @@ struct firewall_rule {
     rule_action action = rule_action::none;
     std::string target;  // of jump and go_to
     bool changes_tracking = false;
+    std::string new_source{};  // of source NAT, as the rule has it
 
     // A condition that cannot be judged counts as met only in a rule that tests an interface and
     // accepts: such a rule may treat the network better than the ring.

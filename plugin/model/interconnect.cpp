@@ -177,7 +177,8 @@ void interconnect::look_at_ways(steady_time now) {
             look_at(memory.network, node.on_network, is_settled, node.node_id, network_lost,
                     network_back);
             if (node.on_ring || now >= memory.planned_until) {
-                look_at(memory.ring, node.on_ring, is_settled, node.node_id, ring_lost, ring_back);
+                look_at(memory.ring, node.on_ring, is_settled && !ring_links_.empty(), node.node_id,
+                        ring_lost, ring_back);
             }
         }
     }

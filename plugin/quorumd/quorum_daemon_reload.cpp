@@ -28,6 +28,13 @@ bool has_all(const std::vector<cluster_node>& nodes, const std::vector<std::uint
     });
 }
 
+auto settings_of(const quorum_config& config) {
+    return std::tie(config.corosync_conf_path, config.control_socket, config.cluster_name,
+                    config.node_id, config.nodes, config.volumes, config.new_volumes, config.how,
+                    config.ties.by, config.ties.list, config.score, config.times,
+                    config.device.votes, config.heuristics, config.key.allows_unsealed);
+}
+
 }  // namespace
 
 // Called when the quorum device has been registered, and after Corosync has reloaded corosync.conf.
@@ -128,9 +135,10 @@ void quorum_daemon::read_nodes() {
     }
     for (const auto& each : check(config_)) {
         if (each.how_bad == finding::severity::error) {
-            log_.error("diskhb-quorumd keeps running, but a restart would fail: {}", each.text);
+            log_.error("diskhb-quorumd keeps running, but a restart would fail: {}",
+                       daemon::for_this_host(each.text));
         } else {
-            log_.warn("{}", each.text);
+            log_.warn("{}", daemon::for_this_host(each.text));
         }
     }
 }
@@ -194,7 +202,12 @@ void quorum_daemon::compare_with_file() {
         const auto fresh = read_quorum_config(config_.path, real_quorum_host());
         if (const auto error = first_error(check(fresh)); !error.empty()) {
             log_.error("diskhb-quorumd keeps running, but a restart would fail: {}", error);
-        } else if (describe(fresh) == describe(config_)) {
+        } else if (fresh.volumes != config_.volumes) {
+            log_.warn(
+                "{} names other volumes than at the start: {}; only diskhb quorum volumes changes "
+                "them safely",
+                config_.path, fmt::join(fresh.volumes, ", "));
+        } else if (settings_of(fresh) == settings_of(config_)) {
             log_.info("no other changes in {} or {}", config_.path, config_.corosync_conf_path);
         } else {
             log_.warn("{} or {} has changed; restart diskhb-quorumd to apply the change",

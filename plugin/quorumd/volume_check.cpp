@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/clock.hpp"
-#include "plugin/host/service_account.hpp"
+#include "plugin/host/volume_check.hpp"
 #include "plugin/quorumd/volume/disk_thread.hpp"
 #include "plugin/quorumd/volume/disk_volume.hpp"
 
@@ -63,19 +63,13 @@ std::string check_volumes(const quorum_config& config) {
         if (failure && failure->is_lasting) {
             throw setup_error(failure->exit_code, failure->text);
         }
-        for (const auto& node : config.nodes) {
-            if (!failure && volume.slots().slot_of(node.node_id) == format::no_slot) {
-                throw setup_error(
-                    exit_config,
-                    options.path + ": " + format::no_slot_text(volume.slots(), node.node_id));
-            }
-        }
-        auto closed = daemon::why_closed_to_service(options.path, daemon::volume_access::write);
-        if (closed.empty() && !failure && volume.is_sealed()) {
-            closed = daemon::why_key_is_closed(config.key.file);
-        }
-        if (!closed.empty()) {
-            throw setup_error(exit_permission, closed);
+        if (!failure) {
+            daemon::volume_demand demand{.cluster_name = config.cluster_name,
+                                         .key = config.key,
+                                         .table = format::block_kind::quorum};
+            std::ranges::transform(config.nodes, std::back_inserter(demand.nodes),
+                                   &cluster_node::node_id);
+            daemon::check_volume(options.path, demand);
         }
         text += failure ? fmt::format("{}; the daemon would start without it\n", failure->text)
                         : fmt::format("{}: belongs to cluster '{}' and has a slot for every node\n",

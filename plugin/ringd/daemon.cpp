@@ -16,6 +16,7 @@
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/host/corosync_answer.hpp"
 
 namespace diskhb::ringd {
 
@@ -135,7 +136,7 @@ void ring_daemon::run() {
         for (auto& ring : rings_) {
             ring->check_interface();
         }
-        look_at_nodes();
+        follow_corosync();
     });
     daemon::repeat(loop_, resolve_interval, [this] {
         if (!config_.unresolved.empty()) {
@@ -182,7 +183,7 @@ void ring_daemon::reload(bool was_asked) {
 void ring_daemon::on_reload(const daemon_config& fresh, bool was_asked) {
     if (!was_asked && compare_nodes(config_.nodes, fresh.nodes) != node_list_difference()) {
         // diskhbd started this reload by itself, to resolve names. It applies changes to the
-        // nodelist only when the administrator requests a reload.
+        // nodelist only when Corosync has them, or when the administrator asks.
         return;
     }
     auto change = ringd::take_nodes(config_, fresh);
@@ -253,6 +254,34 @@ void ring_daemon::take_nodes(node_list_change change) {
     paths_->take_config(config_);
     if (peers_) {
         peers_->take_paths();
+    }
+}
+
+void ring_daemon::follow_corosync() {
+    constexpr unsigned patience = 5;  // looks
+    const auto difference = nodes_.look(config_.nodes).difference;
+    const auto running = paths_->links();
+    // A reload that has failed, as for want of a slot, may succeed later.
+    const bool is_due = difference != followed_ ||
+                        (!reload_error_.empty() && ++looks_since_followed_ % patience == 0);
+    if (!difference.empty() && is_due && is_in_force(nodes_.nodes_in_file(), running)) {
+        followed_ = difference;
+        reload(true);
+        return;
+    }
+    followed_ = difference.empty() ? difference : followed_;
+    look_at_nodes();
+    // pcs deletes the file of a node that it removes. The next node with this id needs the slot.
+    looks_without_cluster_ =
+        nodes_.is_file_gone() && running.local_node_id == 0 && !cli::is_corosync_running()
+            ? looks_without_cluster_ + 1
+            : 0;
+    if (looks_without_cluster_ == patience) {
+        log_.warn(
+            "{} is gone, and Corosync does not run: stopping; diskhb setup --remove --apply cleans "
+            "up",
+            config_.corosync_conf_path);
+        loop_.stop();
     }
 }
 

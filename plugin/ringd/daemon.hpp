@@ -47,6 +47,7 @@ class ring_daemon {
     void on_reload(const daemon_config& fresh, bool was_asked);
     void take_nodes(node_list_change change);
     void look_at_nodes();
+    void follow_corosync();
     control::node_list_status node_list();
     // Logs what has changed in the rings. Returns one line for systemd with the state of each ring.
     std::string log_changes();
@@ -71,8 +72,11 @@ class ring_daemon {
     // Also used by reload(), which may wait for name resolution.
     boost::asio::thread_pool ping_threads_;
     node_list_watch nodes_;
-    std::string nodes_text_;    // the last text that was logged about the node list
-    std::string reload_error_;  // error from the last reload; empty if it succeeded
+    std::string nodes_text_;         // the last text that was logged about the node list
+    std::string reload_error_;       // error from the last reload; empty if it succeeded
+    node_list_difference followed_;  // by the last reload that nobody asked for
+    unsigned looks_since_followed_ = 0;
+    unsigned looks_without_cluster_ = 0;
     bool is_reloading_ = false;
     bool is_reload_waiting_ = false;  // the administrator asked for one meanwhile
     net::netlink kernel_;

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "device/key_file.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/config/tuning_config.hpp"
 #include "plugin/daemon/process.hpp"
@@ -13,6 +14,7 @@
 #include "plugin/host/address_conflict.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/firewall_reader.hpp"
+#include "plugin/host/key_maker.hpp"
 #include "plugin/host/peer_obstacles.hpp"
 #include "plugin/host/volume_check.hpp"
 #include "plugin/ringd/daemon.hpp"
@@ -24,6 +26,12 @@ using namespace diskhb::daemon;
 using namespace diskhb::ringd;
 
 void warn(const std::string& text) { print_safely(text.empty() ? "" : "warning: " + text); }
+
+std::string key_warning(const daemon_config& config) {
+    const auto& key = config.rings.front().engine.key;
+    const auto keys = device::read_keys(key);
+    return keys && !keys->front()->is_listed() ? cli::raw_key_text(key.file) : "";
+}
 
 // diskhbd reads only a part of corosync.conf. Not for its start: the ring must not wait for
 // Corosync.
@@ -61,10 +69,11 @@ int check(const daemon_config& config, const std::string& path) {
     }
     const auto rules = sources.empty() ? firewall{} : read_firewall();
     for (const auto& each : peer_obstacles(sources, route_interface_of(config.peers.ring), rules)) {
-        warn("peers: " + each);
+        warn(each.text);
     }
+    warn(key_warning(config));
     print_safely(describe(config));
-    print_safely(check_volumes(config));
+    print_safely(check_volumes(config).text);
     have_corosync_test(config.corosync_conf_path);
     return exit_ok;
 }
@@ -85,6 +94,11 @@ int run(const program_options& chosen) {
         if (const auto warning = ttl_warning(ring.interface, ring.engine); !warning.empty()) {
             log->warn("{}", warning);
         }
+    }
+    // A process that has read a key writes no core file, so it does not without need.
+    const bool is_sealed = config->rings.front().engine.key.requires_seal();
+    if (const auto warning = is_sealed ? key_warning(*config) : ""; !warning.empty()) {
+        log->warn("{}", warning);
     }
     keep_memory(*log);
     if (!config->peers.ring.empty()) {

@@ -284,7 +284,7 @@ std::optional<std::string> check_votes(mode which, unsigned nodes, unsigned vote
                        votes >= nodes  ? "even all nodes together need diskhb-quorumd"
                        : votes > right ? "a majority needs the disk"
                                        : "fewer nodes may fail than in this mode",
-                       breaks_ties ? "correct it" : "remove the key, so that Corosync computes it");
+                       run_setup_text);
 }
 
 }  // namespace diskhb::quorumd

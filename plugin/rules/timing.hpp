@@ -59,6 +59,8 @@ struct timings {
     // Replaces `drop` for a lone survivor. It covers the default path failovers of FC, iSCSI and
     // NVMe.
     milliseconds hold{30000};
+
+    bool operator==(const timings&) const = default;
 };
 
 // Valid range for `interval`.

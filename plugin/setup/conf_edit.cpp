@@ -17,13 +17,6 @@ namespace diskhb::cli {
 
 namespace {
 
-// Corosync rejects these options together with a quorum device (exec/votequorum.c), except
-// expected_votes. That one is removed because it omits the device's votes; without it, Corosync
-// computes the total itself.
-constexpr std::array keys_without_device = {"two_node",          "auto_tie_breaker",
-                                            "last_man_standing", "last_man_standing_window",
-                                            "allow_downscale",   "expected_votes"};
-
 using corosync::line_kind;
 
 // Edits corosync.conf line by line: replaces and removes lines, and inserts text after them. Lines
@@ -277,6 +270,12 @@ struct conf_versions {
     bool has_same_size() const { return now.nodes.size() == before.nodes.size(); }
 };
 
+conf_versions versions_of(const corosync::corosync_conf& conf, const conf_record& record) {
+    const auto name = fmt::format("a backup of {}", conf.path);
+    return {corosync::parse_corosync_conf(record.before, name),
+            corosync::parse_corosync_conf(record.with, name), conf};
+}
+
 void restore_totem(line_editor& file, const conf_versions& versions) {
     std::vector<std::string> keys = {"token", "token_retransmits_before_loss_const", "join"};
     // The former consensus timeout only suits the former token timeout.
@@ -383,33 +382,44 @@ std::string with_version(std::string_view text, const std::string& path, std::ui
     return file.text();
 }
 
-std::string foreign_difference(const corosync::corosync_conf& one,
-                               const corosync::corosync_conf& other) {
-    constexpr std::array totem_keys = {"totem.token", "totem.consensus", "totem.join",
-                                       "totem.config_version",
-                                       "totem.token_retransmits_before_loss_const"};
-    for (const auto& [own, theirs] :
-         {std::pair(one.values(), other.values()), std::pair(other.values(), one.values())}) {
-        for (const auto& [path, value] : own) {
-            const auto found = theirs.find(path);
-            const bool is_ours =
-                std::ranges::count(totem_keys, path) != 0 || path.starts_with("totem.interface.") ||
-                path.starts_with("quorum.") ||
-                (path.starts_with("nodelist.") && path.ends_with("_addr") && found == theirs.end());
-            if (!is_ours && (found == theirs.end() || found->second != value)) {
-                return path;
-            }
+std::string with_value(std::string_view text, const std::string& path, const std::string& key,
+                       const std::optional<std::string>& value) {
+    // Between two edits, the nodes may differ in their links.
+    const auto conf = corosync::parse_conf_text(text, path);
+    line_editor file(text, conf);
+    const auto section = key.substr(0, key.rfind('.'));
+    const auto line = key.substr(section.size() + 1) + ": " + value.value_or("");
+    const auto* const given = file.find(key);
+    if (given != nullptr && value) {
+        file.replace(*given, line);
+    } else if (given != nullptr) {
+        conf.values(section + ".").size() == 1 ? file.remove_sections(key) : file.remove(*given);
+    } else if (value && file.has_any(section + ".")) {
+        file.add_after(file.place_in(section), line);
+    } else if (value) {
+        const bool is_link = section.starts_with("totem.interface.");
+        const auto& place = is_link ? place_in_totem(file) : file.place_in("quorum");
+        file.add_after(place, is_link ? "interface {" : "device {");
+        if (is_link && !key.ends_with(".linknumber")) {
+            file.add_after(place, fmt::format("    linknumber: {}", section.back()));
         }
+        file.add_after(place, "    " + line);
+        file.add_after(place, "}");
     }
-    return {};
+    return file.text();
+}
+
+std::string without_device(std::string_view text, const corosync::corosync_conf& conf,
+                           const conf_record& record) {
+    line_editor file(text, conf);
+    remove_device(file, versions_of(conf, record));
+    return file.text();
 }
 
 std::string undone(std::string_view text, const corosync::corosync_conf& conf,
                    const std::vector<unsigned>& ring_links, bool with_device,
                    const conf_record& record) {
-    const auto name = fmt::format("a backup of {}", conf.path);
-    const conf_versions versions{corosync::parse_corosync_conf(record.before, name),
-                                 corosync::parse_corosync_conf(record.with, name), conf};
+    const auto versions = versions_of(conf, record);
     line_editor file(text, conf);
     for (const auto link : ring_links) {
         file.remove_sections(fmt::format("totem.interface.{}.", link));

@@ -16,6 +16,13 @@
 
 namespace diskhb::cli {
 
+// Corosync rejects these options together with a quorum device (exec/votequorum.c), except
+// expected_votes. That one is removed because it omits the device's votes; without it, Corosync
+// computes the total itself.
+inline constexpr std::array keys_without_device = {"two_node",          "auto_tie_breaker",
+                                                   "last_man_standing", "last_man_standing_window",
+                                                   "allow_downscale",   "expected_votes"};
+
 struct device_values {
     unsigned votes = 0;  // 0: Corosync computes them, and follows the nodelist
     std::uint32_t timeout_ms = 0;
@@ -41,10 +48,9 @@ std::string edited(std::string_view text, const corosync::corosync_conf& conf,
 std::uint64_t version_of(const corosync::corosync_conf& conf);
 std::string with_version(std::string_view text, const std::string& path, std::uint64_t version);
 
-// A key in which the files differ, and which set-up and removal never change; empty if there is
-// none.
-std::string foreign_difference(const corosync::corosync_conf& one,
-                               const corosync::corosync_conf& other);
+// Sets or deletes one key. The section of a link or of the device comes and goes with its keys.
+std::string with_value(std::string_view text, const std::string& path, const std::string& key,
+                       const std::optional<std::string>& value);
 
 // The text of corosync.conf before `diskhb setup`, and with its changes.
 struct conf_record {
@@ -58,5 +64,9 @@ struct conf_record {
 std::string undone(std::string_view text, const corosync::corosync_conf& conf,
                    const std::vector<unsigned>& ring_links, bool with_device,
                    const conf_record& record);
+
+// The same for the device alone.
+std::string without_device(std::string_view text, const corosync::corosync_conf& conf,
+                           const conf_record& record);
 
 }  // namespace diskhb::cli

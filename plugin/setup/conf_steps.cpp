@@ -3,24 +3,58 @@
 
 #include <fmt/format.h>
 
+#include "plugin/setup/conf_agreement.hpp"
+
 namespace diskhb::cli {
+namespace {
+
+// pvecm takes the same lock. Touching it frees one that has expired. Each write to the master takes
+// effect at once, so it gets the whole file by a rename.
+constexpr const char* write_master = R"(lock=${2%/*}/priv/lock/file-corosync_conf tries=0
+mkdir -p "${lock%/*}"
+until mkdir "$lock" 2>/dev/null; do
+    [ $((tries += 1)) -le 130 ] || { echo "$lock stays locked, or there is no quorum" >&2; exit 1; }
+    touch -c -d @0 "$lock" 2>/dev/null || true
+    sleep 1
+done
+trap 'rmdir "$lock"' EXIT
+[ "$3" = 0 ] || grep -qx "\s*config_version:\s*$3\s*" "$2" || { echo "$2 has changed meanwhile" >&2; exit 1; }
+cp "$1" "$2.diskhb"
+mv "$2.diskhb" "$2")";
+
+// A node that has lost its diskhb.toml cannot tell the rings from the further networks.
+std::vector<unsigned> rings_in(const plan_facts& input, const setup_plan& plan) {
+    auto links = input.config.links();
+    if (!input.wish.remove) {
+        links.push_back(plan.link);
+    } else if (!input.config.text) {
+        links = {1, 2, 3, 4, 5, 6, 7};
+    }
+    return links;
+}
+
+}  // namespace
+
+void refuse_other_conf(const plan_facts& input, const setup_plan& plan,
+                       const corosync::corosync_conf& other, const std::string& name) {
+    if (const auto key = foreign_difference(input.conf, other, rings_in(input, plan));
+        !key.empty()) {
+        throw setup_error(
+            exit_config,
+            fmt::format("{} on {} differs from {} in {}; make them the same first", input.conf.path,
+                        input.node.value_or(corosync::conf_node()).name, name, key));
+    }
+}
 
 corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& wanted,
                                     setup_plan& plan) {
     const auto& path = input.conf.path;
-    const auto refuse_other = [&](const corosync::corosync_conf& other, const std::string& name) {
-        if (const auto key = foreign_difference(input.conf, other); !key.empty()) {
-            throw setup_error(
-                exit_config,
-                fmt::format("{} differs from {} in {}; make them the same first", path, name, key));
-        }
-    };
     plan.new_conf = wanted;
     auto version = version_of(input.conf);
     // Proxmox VE takes a new master only with a higher version.
     bool must_raise = wanted != input.conf_text;
     if (input.master) {
-        refuse_other(*input.master, "its master " + input.master->path);
+        refuse_other_conf(input, plan, *input.master, "its master " + input.master->path);
         must_raise |=
             input.master->values() != input.conf.values() && version_of(*input.master) >= version;
         version = std::max(version, version_of(*input.master));
@@ -28,20 +62,11 @@ corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& 
     if (must_raise) {
         plan.new_conf = with_version(wanted, path, version + 1);
     }
-    auto planned =
-        corosync::parse_corosync_conf(plan.new_conf, path, corosync::is_encryption_enforced());
     if (input.agreed) {
-        // Any member of the process group can send a text, so only the keys of the set-up may
-        // change.
-        auto agreed =
-            corosync::parse_corosync_conf(*input.agreed, path, corosync::is_encryption_enforced());
-        refuse_other(agreed, "that of another node");
-        if (agreed.values() != planned.values()) {
-            plan.new_conf = *input.agreed;
-            planned = std::move(agreed);
-        }
+        plan.new_conf = with_values_of(corosync::parse_corosync_conf(*input.agreed, path),
+                                       plan.new_conf, rings_in(input, plan));
     }
-    return planned;
+    return corosync::parse_corosync_conf(plan.new_conf, path, corosync::is_encryption_enforced());
 }
 
 std::vector<setup_action> push_actions(const plan_facts& input) {
@@ -69,9 +94,8 @@ setup_action retire_plan(const plan_facts& input) {
 setup_step reload_step(const plan_facts& input, precondition needs) {
     std::vector<setup_action> actions;
     if (input.master) {
-        // Each write to the master takes effect at once, so it gets the whole file by a rename.
-        const auto fresh = input.master->path + ".new";
-        actions = {{{"cp", input.conf.path, fresh}}, {{"mv", fresh, input.master->path}}};
+        actions = {{{"sh", "-ec", write_master, "write-master", input.conf.path, input.master->path,
+                     std::to_string(version_of(*input.master))}}};
     }
     actions.push_back({{"corosync-cfgtool", "-R"}});
     const auto first = input.master ? "write " + input.master->path + ", and " : "";

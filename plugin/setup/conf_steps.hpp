@@ -7,7 +7,11 @@
 
 namespace diskhb::cli {
 
-// Sets plan.new_conf: the agreed text, or `wanted` with a higher config_version if that is a
+// Throws setup_error(exit_config) if there is a foreign_difference(). `name` says whose file it is.
+void refuse_other_conf(const plan_facts& input, const setup_plan& plan,
+                       const corosync::corosync_conf& other, const std::string& name);
+
+// Sets plan.new_conf: `wanted` with the agreed values, and a higher config_version if that is a
 // change. Throws setup_error(exit_config) if the files of the nodes, or the master, differ in other
 // keys.
 corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& wanted,

@@ -221,6 +221,14 @@ std::map<std::uint32_t, std::string> ring_addresses(const plan_facts& input, uns
                                           input.conf.path, link, above, above));
         }
     }
+    // corosync.conf has lost a ring that diskhbd still serves.
+    if (const auto served = input.served.find(link);
+        served != input.served.end() && input.wish.mends &&
+        std::ranges::all_of(input.conf.nodes, [&](const auto& node) {
+            return served->second.contains(node.node_id);
+        })) {
+        return served->second;
+    }
     const bool is_v6 =
         input.conf.totem.ip_version == net::ip_preference::v6_only && input.wish.network.empty();
     const auto stem = is_v6 ? "" : choose_network(input);

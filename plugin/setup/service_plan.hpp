@@ -10,10 +10,10 @@ namespace diskhb::cli {
 // The table [paths] of a new set-up.
 std::string paths_section(const plan_facts& input, bool with_quorum);
 
-// The rules come only with the agent. So an older cluster gets none unasked, and a rule that was
-// deleted stays so.
-bool creates_ring_agent(const plan_facts& input);
-std::vector<setup_action> create_rules(const plan_facts& input);
+// Those that get a rule unless it would move something: a cluster that has older agents must ask.
+std::vector<service> services_to_rule(const plan_facts& input);
+// `has_acted`: the steps before it may have mended what made an agent fail.
+setup_step agent_step(const plan_facts& input, bool with_quorum, bool has_acted);
 
 // Adds to the price and the notes. `config` and `conf` are as planned.
 void describe_services(const plan_facts& input, const host_config& config,

@@ -6,12 +6,12 @@
 #include <filesystem>
 
 #include "plugin/control/quorum_status.hpp"
-#include "plugin/health/protection.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
+#include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/setup_survey.hpp"
 #include "plugin/setup/team.hpp"
 #include "plugin/text/interrupt.hpp"
@@ -31,6 +31,8 @@ void perform(const std::vector<setup_action>& actions) {
     for (const auto& action : actions) {
         if (!action.authkey.empty()) {
             make_key_file(action.file, action.authkey);
+        } else if (action.is_key) {
+            write_key_file(action.file, action.content);
         } else if (!action.file.empty()) {
             make_folder(std::filesystem::path(action.file).parent_path());
             replace_file(action.file, action.content);
@@ -40,10 +42,12 @@ void perform(const std::vector<setup_action>& actions) {
         }
         const auto done = daemon::run_one({action.command, "", true}, command_timeout);
         if (!done.problem.empty() && !action.may_fail) {
-            throw setup_error(
-                exit_failed,
-                fmt::format("{} failed: {}", daemon::command_line(action.command).substr(0, 120),
-                            done.problem));
+            throw setup_error(exit_failed,
+                              fmt::format("{} failed: {}",
+                                          action.command.front() == "sh"
+                                              ? action.command.at(3)
+                                              : daemon::command_line(action.command).substr(0, 120),
+                                          done.problem));
         }
     }
 }
@@ -64,8 +68,12 @@ class setup_job {
             output_.needs_all = input_.running_links && meet(together || plan_.needs_all);
             output_.waiting_for.clear();
             tell("running");
-            agree();
+            agree(output_.needs_all);
             take_steps();
+            if (plan_.next) {
+                agree(true);
+                take_steps();
+            }
             tell(output_.waiting_for.empty() ? "done" : "waiting");
         } catch (const setup_error& problem) {
             output_.error =
@@ -148,13 +156,17 @@ class setup_job {
         }
     }
 
-    // Checks on all nodes before the first change, then chooses one corosync.conf for all.
-    void agree() {
+    // Checks on all nodes before the first change, then chooses the values for all.
+    void agree(bool is_outdated) {
         const auto checked = step([&](team_message& own) {
-            input_ = output_.needs_all ? survey_for_plan(input_.wish) : input_;
+            input_ = is_outdated ? survey_for_plan(input_.wish) : input_;
             plan_again();
             test_conf();
             own.has_pacemaker = input_.has_pacemaker;
+            own.conf = input_.conf_text;
+            own.drops_device = plan_.next != nullptr;
+            own.volume_uuid = input_.volume_uuid;
+            own.key_id = input_.key_id;
             std::ranges::transform(input_.host_networks, std::back_inserter(own.networks),
                                    [](const auto& each) { return net::to_string(each); });
             own.networks.resize(std::min(own.networks.size(), networks_max));
@@ -163,6 +175,7 @@ class setup_job {
                       return each.second.has_pacemaker;
                   })->first;
         for (const auto& [node_id, message] : checked) {
+            input_.must_drop_device |= message.drops_device;
             for (const auto& text : message.networks) {
                 input_.other_networks.push_back(
                     net::parse_ip_prefix(text).value_or(net::ip_prefix()));
@@ -171,6 +184,7 @@ class setup_job {
         record(
             (input_.is_sealed ? "format and seal " : "format ") + input_.wish.volume,
             step([&](team_message& own) {
+                refuse_differences(checked);
                 own.has_acted = plan_.format && own_id_ == leader_;
                 perform(own.has_acted ? std::vector{*plan_.format} : std::vector<setup_action>());
             }));
@@ -192,8 +206,31 @@ class setup_job {
             test_conf();
         });
         output_.price = plan_.price;
-        output_.notes = plan_.notes;
+        std::ranges::copy_if(plan_.notes, std::back_inserter(output_.notes), [&](const auto& each) {
+            return std::ranges::count(output_.notes, each) == 0;
+        });
         tell("running");
+    }
+
+    // The node that formats compares itself with all others, and so finds any difference.
+    void refuse_differences(const messages& all) const {
+        for (const auto& [node_id, message] : all) {
+            // Version 0.2.0 sends neither file nor key.
+            if (node_id == own_id_ || message.conf.empty()) {
+                continue;
+            }
+            const auto& name = names_.at(node_id);
+            refuse_other_conf(input_, plan_,
+                              corosync::parse_corosync_conf(message.conf, input_.conf.path),
+                              "that on " + name);
+            if (plan_.format && input_.is_sealed && message.volume_uuid.empty() &&
+                message.key_id != input_.key_id) {
+                throw setup_error(exit_permission,
+                                  fmt::format("{} has another key for the volume than this node; "
+                                              "copy {} to all nodes, or delete it on all",
+                                              name, input_.config.key.file));
+            }
+        }
     }
 
     void make_offer(team_message& own) {
@@ -262,14 +299,10 @@ class setup_job {
 
     std::string why_not_ready() {
         survey_running(input_);
-        const auto& own = input_.cluster.views.at(input_.cluster.local_node_id);
-        if (std::ranges::none_of(own.rings, &drill::ring_view::works)) {
-            return own.rings.empty() ? "diskhbd does not answer" : own.rings.front().problem;
-        }
-        for (const auto& [node_id, name] : names_) {
-            if (node_id != own_id_ && std::ranges::count(own.heard, node_id) == 0) {
-                return name + " is not heard over the volume";
-            }
+        if (const auto found =
+                faults_of(input_.cluster).select({fault_kind::blind, fault_kind::unheard});
+            !found.empty()) {
+            return found.front().text(names_);
         }
         return input_.conf.has_our_device() ? why_not_voting() : "";
     }
@@ -284,17 +317,21 @@ class setup_job {
     // Alone, this node does not wait for nodes that have not begun.
     std::string why_not_protecting() {
         survey_running(input_);
-        const auto state = judge_cluster(input_.cluster);
+        using enum fault_kind;
+        const auto faults = input_.cluster.silence ? fault_list() : faults_of(input_.cluster);
         output_.waiting_for.clear();
-        std::string why;
-        for (const auto& row : state.rows) {
-            if (!output_.needs_all && row.node != own_id_ &&
-                (row.volume == "silent" || row.network == "down")) {
-                output_.waiting_for.push_back(row.name);
-            } else if (row.ring != "ok" || row.vote == "no") {
-                why = state.reason;
+        for (const auto& [node_id, name] : names_) {
+            const bool has_not_begun =
+                faults.has(absent, node_id) ||
+                (faults.has(unheard, own_id_, node_id) && !faults.has(blind, own_id_)) ||
+                (input_.wish.mends && faults.has(no_vote, node_id) &&
+                 !faults.has(no_vote, own_id_));
+            if (has_not_begun && !output_.needs_all) {
+                output_.waiting_for.push_back(name);
             }
         }
+        const auto found = faults.select({absent, blind, no_link, no_vote});
+        const auto why = found.empty() ? "" : found.front().text(names_);
         return output_.waiting_for.empty() ? why : "";
     }
 
@@ -311,10 +348,10 @@ class setup_job {
         }
         if (needed == precondition::released) {
             return is_released(input_) ? ""
-                                       : "Corosync has not confirmed that ring and quorum device "
-                                         "are gone; look for a failed reload in its log";
+                                       : "Corosync has not confirmed the removal; look for a "
+                                         "failed reload in its log";
         }
-        const auto now = plan_removal(input_);
+        const auto now = input_.wish.remove ? plan_removal(input_) : plan_device_removal(input_);
         return now.obstacles.empty() ? "" : now.obstacles.front().what();
     }
 
@@ -322,7 +359,8 @@ class setup_job {
         if (needed == precondition::none) {
             return;
         }
-        if (!input_.wish.remove) {
+        const bool removes = input_.wish.remove || plan_.next;
+        if (!removes) {
             input_.conf = corosync::parse_corosync_conf(plan_.new_conf, input_.conf.path);
             input_.config = parse_host_config(plan_.new_config, input_.config.path);
             // Time for a new diskhbd to hear the others.
@@ -334,7 +372,7 @@ class setup_job {
         const auto why =
             wait_while(timeout, false, [&] { return interrupted ? "" : why_unmet(needed); });
         if (!why.empty()) {
-            throw setup_error(input_.wish.remove ? exit_unsafe : exit_failed, why);
+            throw setup_error(removes ? exit_unsafe : exit_failed, why);
         }
     }
 

@@ -2,6 +2,7 @@
 #include "plugin/setup/setup_plan.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -11,6 +12,8 @@
 #include "plugin/health/relay_firewall.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/config_edit.hpp"
+#include "plugin/setup/growth.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_quorum.hpp"
@@ -43,29 +46,32 @@ std::string new_config(const plan_facts& input, unsigned link) {
             : fmt::format("\n[corosync]\nconf = {}\n", toml_string(input.conf.path)));
 }
 
-// The agents only watch, so a stop that fails is no reason to fence the node.
-setup_action create_agent(const std::string& type, const char* interval) {
-    const auto xml = fmt::format(
-        R"(<clone id="diskhb-{0}-clone"><primitive id="diskhb-{0}" class="ocf" provider="diskhb" type="{0}">)"
-        R"({2}<operations><op id="diskhb-{0}-monitor" name="monitor" interval="{1}" timeout="60s"/>)"
-        R"(<op id="diskhb-{0}-start" name="start" interval="0s" timeout="60s"/>)"
-        R"(<op id="diskhb-{0}-stop" name="stop" interval="0s" timeout="60s" on-fail="block"/>)"
-        R"(</operations></primitive></clone>)",
-        type, interval,
-        type != "ring"
-            ? ""
-            : R"(<instance_attributes id="diskhb-ring-parameters">)"
-              R"(<nvpair id="diskhb-ring-follow" name="follow" value="true"/></instance_attributes>)");
-    return {{"cibadmin", "--create", "--scope", "resources", "--xml-text", xml}};
+// A daemon that still runs knows what the file has lost.
+std::string new_quorum_table(const plan_facts& input) {
+    const bool has_one_vote =
+        input.conf.find("quorum.device.votes") == "1" && input.conf.nodes.size() > 2;
+    std::string mode = has_one_vote ? "tie-breaker" : "last-man-standing";
+    mode = input.wish.quorum_mode.empty() ? mode : input.wish.quorum_mode;
+    word_list volumes{toml_string(input.wish.volume)};
+    if (const auto& running = input.cluster.quorum) {
+        mode = running->mode;
+        volumes.clear();
+        std::ranges::transform(running->volumes, std::back_inserter(volumes),
+                               [](const auto& each) { return toml_string(each.path); });
+    }
+    return fmt::format("\n[quorum]\nmode = {}\nvolumes = [{}]\n", toml_string(mode),
+                       fmt::join(volumes, ", "));
 }
 
 class planner {
   public:
     explicit planner(const plan_facts& input)
-        : input_(input), with_quorum_(input.wish.with_quorum || input.conf.has_our_device()) {}
+        : input_(input),
+          with_quorum_(wants_device(input)),
+          with_ring_(!input.wish.mends || !input.config.rings.empty()) {}
 
     setup_plan make() {
-        plan_.link = link_of_ring(input_);
+        plan_.link = with_ring_ ? link_of_ring(input_) : 0;
         plan_files();
         refuse_what_the_daemons_would();
         add_file_steps();
@@ -74,8 +80,10 @@ class planner {
         add_agent_step();
         add_obstacles();
         add_price();
-        add_notes();
-        describe_services(input_, config_, conf_, plan_);
+        if (with_ring_) {
+            add_notes();
+            describe_services(input_, config_, conf_, plan_);
+        }
         const auto& wish = input_.wish;
         plan_.request = fmt::format("--interface {} --link {}{}{}{}", wish.interface, plan_.link,
                                     !with_quorum_                       ? ""
@@ -90,7 +98,7 @@ class planner {
     }
 
   private:
-    bool adds_link() const { return !is_used(input_.conf, plan_.link); }
+    bool adds_link() const { return with_ring_ && !is_used(input_.conf, plan_.link); }
     bool adds_device() const { return with_quorum_ && !input_.conf.has_our_device(); }
     bool is_unfinished() const { return !input_.planned_text.empty(); }
     bool lacks_device() const {
@@ -99,7 +107,8 @@ class planner {
 
     // The link may have come from another node already.
     bool is_first_setup() const {
-        return input_.config.rings.size() <= 1 &&
+        return !input_.wish.mends && !input_.is_config_borrowed &&
+               input_.config.rings.size() <= 1 &&
                (adds_link() || (input_.interfaces.empty() && !input_.record &&
                                 !input_.active_units.contains("diskhbd")));
     }
@@ -128,15 +137,16 @@ class planner {
         if (input_.config.text && !input_.config.root.contains("paths") && is_first_setup()) {
             text += paths_section(input_, with_quorum_);
         }
-        if (with_quorum_ && !input_.config.has_quorum) {
-            text += fmt::format(
-                "{}\n[quorum]\nmode = \"{}\"\nvolumes = [{}]\n", text.ends_with('\n') ? "" : "\n",
-                input_.wish.quorum_mode.empty() ? "last-man-standing" : input_.wish.quorum_mode,
-                toml_string(input_.wish.volume));
+        if (changes_mode(input_)) {
+            text = with_mode(text, input_.config.path, input_.wish.quorum_mode);
+        } else if (const auto theirs = quorum_tables(input_.their_config);
+                   with_quorum_ && !input_.config.has_quorum && !theirs.empty()) {
+            text += "\n" + theirs;
+        } else if (with_quorum_ && !input_.config.has_quorum) {
+            text += (text.ends_with('\n') ? "" : "\n") + new_quorum_table(input_);
         }
         config_ = text == input_.config.text ? input_.config
                                              : parse_host_config(text, input_.config.path);
-        refuse_other_mode(input_, config_);
         auto wanted = input_.conf_text;
         if (adds_link()) {
             if (input_.has_dlm_on_tcp) {
@@ -147,12 +157,15 @@ class planner {
                     "/etc/dlm/dlm.conf on all nodes, start the cluster, and run this again");
             }
             wanted = with_link();
+        } else if (with_ring_) {
+            wanted = with_fit_networks(input_, wanted, config_);
         }
         conf_ = settle_conf(input_, adds_device() ? with_device(input_, wanted, config_) : wanted,
                             plan_);
-        must_reload_ = plan_.new_conf != input_.conf_text || is_master_behind(input_, conf_) ||
-                       lacks_device() || is_unfinished() ||
-                       (input_.running_links && !input_.running_links->contains(plan_.link));
+        must_reload_ =
+            plan_.new_conf != input_.conf_text || is_master_behind(input_, conf_) ||
+            lacks_device() || is_unfinished() ||
+            (with_ring_ && input_.running_links && !input_.running_links->contains(plan_.link));
         // A link does no harm on a node that is not ready for it. The device does, and so does a
         // second link in the place of one that this node's file has lost.
         const bool is_known =
@@ -181,7 +194,7 @@ class planner {
 
     void add_file_steps() {
         const auto& path = config_.path;
-        if (input_.volume_uuid.empty()) {
+        if (input_.volume_uuid.empty() && !input_.wish.mends) {
             plan_.format = {{daemon::own_program(), "format", input_.wish.volume, "--cluster",
                              input_.conf.totem.cluster_name, "--slots",
                              std::to_string(input_.slots)}};
@@ -194,18 +207,35 @@ class planner {
         }
         auto& config =
             add_step("write " + path + (input_.is_sealed ? ", and the key beside it" : ""));
-        if (plan_.new_config != input_.config.text) {
+        if (!input_.is_in_config(plan_.new_config)) {
             config.actions = {{{}, false, path, plan_.new_config}};
-            plan_.undo = {input_.config.text ? setup_action{{}, false, path, *input_.config.text}
-                                             : setup_action{{"rm", "-f", path}}};
+            plan_.undo = {input_.config.text && !input_.is_config_borrowed
+                              ? setup_action{{}, false, path, *input_.config.text}
+                              : setup_action{{"rm", "-f", path}}};
         }
         if (!input_.authkey.empty()) {
             config.actions.push_back({{}, false, key_file, "", input_.authkey});
         }
+        if (!input_.found_keys.empty()) {
+            config.actions.push_back(
+                {.command = {}, .file = key_file, .content = input_.found_keys, .is_key = true});
+        }
+        config.what = config.actions.empty() ? "let the daemons read their files" : config.what;
+        for (const word_list& command : input_.repairs) {
+            config.actions.push_back({command});
+        }
+        // No daemon starts while one with the former mode lives.
+        if (changes_mode(input_)) {
+            config.actions.push_back({{"systemctl", "stop", "diskhb-quorumd.service"}});
+        }
         auto& slots = add_step("give each node a slot on the volume");
         slots.is_for_one = true;
+        for (const std::uint32_t node_id : input_.departed) {
+            slots.actions.push_back({{daemon::own_program(), "slot", "remove",
+                                      std::to_string(node_id), "--config", path}});
+        }
         if (input_.lacks_slots) {
-            slots.actions = {{{daemon::own_program(), "slot", "add", "--config", path}}};
+            slots.actions.push_back({{daemon::own_program(), "slot", "add", "--config", path}});
         }
     }
 
@@ -225,7 +255,7 @@ class planner {
         if (adds_device()) {
             plan_.undo.push_back(retire_plan(input_));
         }
-        if (adds_device() && input_.planned_text != plan_.new_conf) {
+        if (adds_device() && (input_.planned_text != plan_.new_conf || changes_mode(input_))) {
             step.actions = announce_plan(input_, plan_.new_conf);
             if (input_.active_units.contains("diskhb-quorumd")) {
                 step.actions.push_back({{"systemctl", "restart", "diskhb-quorumd.service"}});
@@ -243,9 +273,11 @@ class planner {
                               ? push_actions(input_)
                               : std::vector<setup_action>();
         const bool is_joint = plan_.needs_all || input_.agreed;
-        auto& step = add_step((writes ? "write " + path + ", and " : "") + "start diskhbd",
-                              is_joint && with_quorum_ ? precondition::voting : precondition::none);
-        if (writes) {
+        auto& step =
+            add_step(!writes ? "start diskhbd"
+                             : "write " + path + (adds_link() ? ", and start diskhbd" : ""),
+                     is_joint && with_quorum_ ? precondition::voting : precondition::none);
+        if (writes && (input_.record || adds_link() || (adds_device() && !input_.wish.mends))) {
             // The record leads back to the file before the first run.
             const auto before = input_.record ? undone(input_.conf_text, input_.conf,
                                                        config_.links(), true, *input_.record)
@@ -253,21 +285,27 @@ class planner {
             step.actions = {{{"cp", "-p", path, path + before_suffix}},
                             {{"cp", "-p", path, path + with_suffix}},
                             {{}, false, path + before_suffix, before},
-                            {{}, false, path + with_suffix, plan_.new_conf},
-                            {{}, false, path, plan_.new_conf}};
+                            {{}, false, path + with_suffix, plan_.new_conf}};
+        }
+        if (writes) {
+            step.actions.push_back({.command = {}, .file = path, .content = plan_.new_conf});
             plan_.undo.push_back({{}, false, path, input_.conf_text});
             std::ranges::copy(push, std::back_inserter(plan_.undo));
         }
         std::ranges::copy(push, std::back_inserter(step.actions));
         const bool is_first_ring = adds_link() && config_.rings.size() == 1;
-        start(step, "diskhbd", is_first_ring);
+        if (with_ring_) {
+            start(step, "diskhbd", is_first_ring);
+        }
         if (is_first_ring) {
             std::ranges::move(network_cleanup(input_, {input_.wish.interface}),
                               std::back_inserter(plan_.undo));
         }
         auto& reload = plan_.steps.emplace_back(
             reload_step(input_, is_joint ? precondition::ready : precondition::none));
-        reload.actions.resize(must_reload_ || input_.agreed ? reload.actions.size() : 0);
+        if (!must_reload_ && !input_.agreed) {
+            reload.actions.clear();
+        }
         auto& watch = add_step("start diskhb-watch");
         if (!input_.active_units.contains("diskhb-watch") || must_reload_) {
             watch.actions = {{{"systemctl", "enable", "diskhb-watch.service"}},
@@ -279,21 +317,11 @@ class planner {
     }
 
     void add_agent_step() {
-        auto& step = add_step("create the resource agents", precondition::protecting);
-        step.is_for_one = true;
-        step.actions = create_rules(input_);
-        const auto present = agents_in(input_.cib).types;
-        for (const auto& [type, interval] : {std::pair("ring", "5s"), std::pair("quorum", "10s")}) {
-            const bool is_wanted =
-                !input_.wish.without_agents && (with_quorum_ || type == std::string("ring"));
-            if (is_wanted && input_.has_pacemaker && std::ranges::count(present, type) == 0) {
-                step.actions.push_back(create_agent(type, interval));
-            }
-        }
-        // The rules work only once the agents run.
-        if (creates_ring_agent(input_) && !input_.services.services.empty()) {
-            step.actions.push_back({{"crm_resource", "--wait", "--timeout", "30s"}, true});
-        }
+        const bool has_acted = plan_.changes_anything();
+        plan_.steps.push_back(agent_step(
+            input_,
+            with_quorum_ && (!input_.wish.mends || (adds_device() && !input_.config.has_quorum)),
+            has_acted));
     }
 
     void add_obstacles() {
@@ -306,14 +334,19 @@ class planner {
             input_.conf.path +
                 ": this host is not in the nodelist: neither its name nor its addresses are there");
         add(!input_.volume_problem.empty(), exit_volume, input_.volume_problem);
+        add(input_.wish.mends && input_.volume_uuid.empty(), exit_format,
+            input_.wish.volume +
+                " is not a volume of this cluster, and only --volume formats one; correct " +
+                config_.path);
         require_programs(input_, {"systemctl", "corosync", "corosync-cfgtool"}, plan_);
         add(!plan_.steps.back().actions.empty() && !input_.programs.contains("ocf:diskhb"),
             exit_failed,
             "the agents are missing: run apt-get install diskhb-resource-agents on every node, or "
             "add --no-agents");
         // pcs starts corosync-qdevice for any device, and no Pacemaker if that fails.
-        const bool needs_shim =
-            adds_device() && input_.programs.contains("pcs") && input_.wish.shell != "crm";
+        const bool needs_shim = (adds_device() || (with_quorum_ && input_.wish.mends &&
+                                                   !input_.programs.contains("crm"))) &&
+                                input_.programs.contains("pcs") && input_.wish.shell != "crm";
         add(needs_shim && input_.qdevice != qdevice_unit::shim, exit_failed,
             fmt::format("pcs needs a substitute for the service corosync-qdevice: {}run apt-get "
                         "install diskhb-qdevice-shim on every node",
@@ -325,7 +358,7 @@ class planner {
     }
 
     void add_price() {
-        if (plan_.new_conf == input_.conf_text) {
+        if (!adds_link() && !adds_device()) {
             return;
         }
         const auto death_s = [](const corosync::corosync_conf& conf) {
@@ -336,6 +369,9 @@ class planner {
                         death_s(conf_), death_s(input_.conf),
                         adds_link() && !input_.measured ? ", unless the volume is slow" : ""));
         const auto nodes = conf_.nodes.size();
+        if (adds_device() && is_unfinished()) {
+            plan_.price.emplace_back("Below, \"before\" is the cluster without a quorum disk.");
+        }
         if (adds_device()) {
             std::ranges::move(
                 quorum_price(input_.conf, planned_quorum(input_, conf_, config_).config),
@@ -344,6 +380,9 @@ class planner {
             plan_.price.emplace_back(
                 "Quorum stays as it is. With --quorum=tie-breaker, half of the nodes could go on "
                 "too.");
+        }
+        if (!with_ring_) {
+            return;
         }
         const auto daemon = ringd::config_in(config_.root, config_.path, host_with(input_, conf_));
         const bool has_peers = !daemon.peers.ring.empty();
@@ -373,6 +412,17 @@ class planner {
         std::ranges::move(slow_links(conf_, config_.links(), config_.avoids_faulty_network()),
                           std::back_inserter(found));
         std::ranges::transform(found, std::back_inserter(plan_.notes), &finding::line);
+        if (input_.wish.mends && !config_.root["paths"]["avoid_faulty_network"]) {
+            plan_.notes.emplace_back(
+                "the ring can also make up for a network that loses packets; to ask for that, set "
+                "avoid_faulty_network = true under [paths] in diskhb.toml on all nodes, and reload "
+                "diskhbd");
+        }
+        if (adds_link() &&
+            std::ranges::any_of(input_.firewall.tables, &daemon::firewall_table::is_of_proxmox)) {
+            plan_.notes.emplace_back(
+                "accept the ports above under [RULES] in /etc/pve/firewall/cluster.fw");
+        }
         if (adds_link() && config_.rings.size() > 1) {
             plan_.notes.emplace_back(
                 "to start the new ring, run on each node in turn: diskhb check --ring-idle && "
@@ -382,6 +432,7 @@ class planner {
 
     const plan_facts& input_;
     const bool with_quorum_;
+    const bool with_ring_;
     setup_plan plan_;
     host_config config_;            // as planned
     corosync::corosync_conf conf_;  // as planned
@@ -396,5 +447,11 @@ bool setup_plan::changes_anything() const {
 }
 
 setup_plan plan_setup(const plan_facts& input) { return planner(input).make(); }
+
+setup_plan plan_for(const plan_facts& input) {
+    return input.wish.remove     ? plan_removal(input)
+           : drops_device(input) ? plan_device_removal(input)
+                                 : plan_setup(input);
+}
 
 }  // namespace diskhb::cli

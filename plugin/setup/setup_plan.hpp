@@ -4,6 +4,7 @@
 // each. Pure functions, except that the daemons' readers may resolve host names; thread-safe.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -24,16 +25,21 @@ using word_list = std::vector<std::string>;
 inline constexpr const char* before_suffix = ".before-diskhb";
 inline constexpr const char* with_suffix = ".with-diskhb";
 
+// The removal puts diskhb.toml and the key aside.
+inline constexpr const char* removed_suffix = ".removed";
+
 // The command line.
 struct setup_wish {
     bool remove = false;
-    std::string shell;  // "pcs" or "crm", if the administrator has named one
+    bool mends = false;  // no volume was named: the cluster has diskhb, and gets nothing new
+    std::string shell;   // "pcs" or "crm", if the administrator has named one
     std::string volume;
     std::string interface = "dhb0";
     std::optional<unsigned> link;
     std::string network;  // "10.9.1.0/24"; empty: choose a free one
     bool with_quorum = false;
-    std::string quorum_mode;  // empty: that of diskhb.toml, or else last-man-standing
+    std::string quorum_mode;      // empty: that of diskhb.toml, or else last-man-standing
+    bool without_quorum = false;  // --quorum=none
     bool without_agents = false;
     bool without_peers = false;
     bool keep_timers = false;
@@ -46,6 +52,10 @@ struct setup_wish {
 struct plan_facts {
     setup_wish wish;
     host_config config;
+    bool is_config_borrowed =
+        false;                 // this node has no diskhb.toml, so `config` is that of the others
+    std::string their_config;  // that file, if this node's lacks something
+    bool has_cluster = true;   // false if corosync.conf is gone, and Corosync does not run
     corosync::corosync_conf conf;
     std::string conf_text;
     std::optional<corosync::corosync_conf> master;  // of Proxmox VE
@@ -54,6 +64,8 @@ struct plan_facts {
     std::optional<corosync::conf_node> node;        // unset if this host is not in the cluster
 
     cluster_picture cluster;
+    std::map<unsigned, std::map<std::uint32_t, std::string>>
+        served;                                       // diskhbd's addresses, by link and node
     std::optional<std::set<unsigned>> running_links;  // unset if Corosync is not responding
     std::string cib;                                  // Pacemaker's configuration; empty if unknown
     bool has_pacemaker = false;                       // it runs
@@ -78,10 +90,20 @@ struct plan_facts {
     bool lacks_slots = false;    // a node needs `diskhb slot add`
     bool is_sealed = false;      // the volume is, or will be
     std::string authkey;         // to make the key file from; empty if that is not needed
+    std::string found_keys;      // the same, if only another node or an earlier set-up has the key
+    std::uint32_t key_id = 0;    // for a new volume
+    bool has_key = false;
+    std::vector<word_list> repairs;  // commands that this host needs before its daemons can start
+    std::vector<std::uint32_t> departed;  // nodes whose slots are needed
     std::optional<corosync::ring_times> measured;
 
     // The new corosync.conf, once the nodes have agreed on it.
     std::optional<std::string> agreed;
+    bool must_drop_device = false;  // another node does
+
+    bool is_in_config(const std::string& text) const {
+        return !is_config_borrowed && text == config.text;
+    }
 };
 
 // Runs a command, or writes a file.
@@ -91,6 +113,7 @@ struct setup_action {
     std::string file{};
     std::string content{};
     std::string authkey{};  // `file` is a key file that is made from this, before any command
+    bool is_key = false;    // `content` is that of a key file
 };
 
 // What a node waits for before a step.
@@ -100,7 +123,7 @@ enum class precondition {
     ready,        // its daemons hear all nodes, and vote
     protecting,   // the running Corosync uses ring and vote on all nodes
     independent,  // the cluster needs neither a ring nor the vote
-    released,     // the running Corosync has neither a ring nor the quorum device
+    released,     // the running Corosync no longer has what is removed
 };
 
 struct setup_step {
@@ -123,7 +146,8 @@ struct setup_plan {
     std::vector<std::uint64_t> rank;  // all nodes take the new_conf with the highest
     word_list price;
     word_list notes;
-    std::vector<setup_error> obstacles;  // why the steps must not be taken now
+    std::vector<setup_error> obstacles;      // why the steps must not be taken now
+    std::shared_ptr<const setup_plan> next;  // set if these steps only take the device out
 
     bool changes_anything() const;
 };
@@ -131,6 +155,9 @@ struct setup_plan {
 // These throw setup_error if the wish cannot be fulfilled with these files.
 setup_plan plan_setup(const plan_facts& input);
 setup_plan plan_removal(const plan_facts& input);
+// Votes cannot change safely in place, so a new mode or number begins with this too.
+setup_plan plan_device_removal(const plan_facts& input);
+setup_plan plan_for(const plan_facts& input);
 
 // Throws setup_error(exit_config) for a cluster that cannot have a ring.
 void refuse_unfit(const corosync::corosync_conf& conf);
@@ -140,7 +167,7 @@ void refuse_unfit(const corosync::corosync_conf& conf);
 std::string why_dependent(const corosync::corosync_conf& conf, const cluster_picture& cluster,
                           bool has_ring);
 
-// Whether the running Corosync is known to have neither a ring nor our quorum device.
+// Whether the running Corosync is known to lack our quorum device, and in a removal the rings.
 bool is_released(const plan_facts& input);
 
 }  // namespace diskhb::cli

@@ -55,20 +55,51 @@ std::chrono::milliseconds best_sync_timeout(const quorumd::quorum_config& draft,
     return std::max(best, draft.times.sync_timeout);
 }
 
+// Between the removal of a device and its return, the planned file has it.
+corosync::corosync_conf conf_with_device(const plan_facts& input) {
+    return input.conf.has_our_device() || input.planned_text.empty()
+               ? input.conf
+               : corosync::parse_corosync_conf(input.planned_text,
+                                               input.conf.path + quorumd::planned_suffix);
+}
+
 }  // namespace
 
 std::string mode_in(const host_config& config) {
     return config.root["quorum"]["mode"].value_or(std::string("last-man-standing"));
 }
 
-void refuse_other_mode(const plan_facts& input, const host_config& config) {
+bool wants_device(const plan_facts& input) {
+    return !input.wish.without_quorum &&
+           (input.wish.with_quorum || conf_with_device(input).has_our_device());
+}
+
+bool changes_mode(const plan_facts& input) {
     const auto& wanted = input.wish.quorum_mode;
-    if (!wanted.empty() && wanted != mode_in(config)) {
-        throw setup_error(exit_config,
-                          fmt::format("{}: the quorum disk has the mode {}, not {}; to change "
-                                      "that, run diskhb setup --remove --all --apply first",
-                                      config.path, printable(mode_in(config)), wanted));
+    return input.config.has_quorum && !wanted.empty() && wanted != mode_in(input.config);
+}
+
+bool drops_device(const plan_facts& input) {
+    const auto& conf = input.conf;
+    if (input.must_drop_device || !wants_device(input)) {
+        return input.must_drop_device || conf.has_our_device() ||
+               (input.config.has_quorum && (input.wish.mends || input.wish.without_quorum));
     }
+    if (!conf.has_our_device()) {
+        return !input.planned_text.empty() && input.cluster.votes &&
+               input.cluster.votes->has_device;
+    }
+    // A mode that was only edited into the file is no wish.
+    const auto& running = input.cluster.quorum;
+    const auto mode = running ? running->mode : mode_in(input.config);
+    const auto nodes = static_cast<unsigned>(conf.nodes.size());
+    using enum quorumd::mode;
+    const bool is_wrong =
+        quorumd::has_wrong_votes(mode == name_of(tie_breaker) ? tie_breaker : last_man_standing,
+                                 nodes, conf.number("quorum.device.votes").value_or(nodes - 1));
+    const auto& wanted = input.wish.quorum_mode;
+    return input.config.has_quorum &&
+           (is_wrong || changes_mode(input) || (!wanted.empty() && wanted != mode));
 }
 
 bool suits_tie_breaker(const corosync::corosync_conf& conf) {
@@ -145,6 +176,10 @@ std::string with_device(const plan_facts& input, const std::string& text,
     constexpr std::uint32_t usual_timeout_ms = 5000;
     auto& device = change.device.emplace(device_values{
         0, std::clamp<std::uint32_t>(conf.totem.token_ms, usual_timeout_ms, 60000), 15000});
+    const auto former = conf_with_device(input);
+    device.timeout_ms = former.number("quorum.device.timeout").value_or(device.timeout_ms);
+    device.sync_timeout_ms =
+        former.number("quorum.device.sync_timeout").value_or(device.sync_timeout_ms);
     const auto draft = [&] {
         return planned_quorum(input,
                               corosync::parse_corosync_conf(edited(text, conf, change), conf.path),

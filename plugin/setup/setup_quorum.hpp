@@ -13,8 +13,11 @@ std::string with_device(const plan_facts& input, const std::string& text,
 
 // The value of `mode` in [quorum].
 std::string mode_in(const host_config& config);
-// Throws setup_error(exit_config) if the wish names another mode than `config`.
-void refuse_other_mode(const plan_facts& input, const host_config& config);
+// Whether the cluster shall have the device in the end, and in another mode than now.
+bool wants_device(const plan_facts& input);
+bool changes_mode(const plan_facts& input);
+// Whether it must first lose the device, or what is left of one.
+bool drops_device(const plan_facts& input);
 // Whether a tie-breaker would only add to this cluster's quorum.
 bool suits_tie_breaker(const corosync::corosync_conf& conf);
 // What the device gives and takes, in sentences.

@@ -29,6 +29,21 @@ void look_at_slots(plan_facts& input) {
         volumes.push_back(
             {input.wish.volume, format::slot_map(input.slots), format::slot_map(input.slots)});
     }
+    // A node that has left keeps its slot until another one needs it.
+    const auto owners = volumes.front().both();
+    std::size_t taken = nodes.size();
+    input.departed.clear();
+    for (format::slot_index slot = 0; slot < owners.slots(); ++slot) {
+        const auto& owner = owners.owner(slot);
+        if (owner.is_proven() && !nodes.contains(owner.node_id) && ++taken > owners.slots() &&
+            nodes.size() <= owners.slots()) {
+            input.departed.push_back(owner.node_id);
+            input.lacks_slots = true;
+        }
+    }
+    if (input.lacks_slots) {
+        return;
+    }
     for (const auto& [id, slot] : assign_slots(volumes, nodes, nodes)) {
         for (const auto& volume : volumes) {
             input.lacks_slots = input.lacks_slots || volume.ring.slot_of(id) != slot ||

@@ -11,9 +11,10 @@
 #include "plugin/facts/network_users.hpp"
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/facts/service_survey.hpp"
+#include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/firewall_reader.hpp"
-#include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"
+#include "plugin/setup/node_supply.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_slots.hpp"
@@ -36,6 +37,14 @@ void survey_files(plan_facts& input) {
                                   : std::filesystem::absolute(wish.conf).string();
     // The daemons may not read the master, which the plan writes anyway.
     path = path == corosync::proxmox_master_path ? corosync_path_default : path;
+    input.has_key = is_there(input.config.key.file);
+    // As after pcs cluster destroy. Another --corosync is rather a mistake.
+    if (wish.remove && path == input.config.corosync_conf && !is_there(path) &&
+        !ask_here({}, {}, wish.socket).links && !is_corosync_running()) {
+        input.has_cluster = false;
+        input.conf.path = path;
+        return;
+    }
     input.conf_text = daemon::read_text(path);
     input.conf =
         corosync::parse_corosync_conf(input.conf_text, path, corosync::is_encryption_enforced());
@@ -106,6 +115,13 @@ void survey_services(plan_facts& input) {
 void survey_running(plan_facts& input) {
     const auto answers = ask_here(input.config, input.conf, input.wish.socket);
     input.cluster = answers.cluster;
+    const auto ours = answers.daemon.status.value_or(control::ring_daemon_status());
+    for (const auto& ring : ours.rings) {
+        auto& addresses = input.served[ring.link] = {{ours.node, ring.address}};
+        for (const auto& peer : ring.peers) {
+            addresses[peer.node] = peer.address;
+        }
+    }
     input.services = survey_service_rules(input.cib, input.conf, answers.links);
     if (!answers.links) {
         input.running_links.reset();
@@ -138,8 +154,10 @@ void survey_volume(plan_facts& input) {
             throw volume_error(volume, opened.error());
         }
     } else if (opened->superblock.cluster_name != name) {
-        throw setup_error(exit_cluster, fmt::format("{}: belongs to cluster '{}', not to '{}'",
-                                                    volume, opened->superblock.cluster_name, name));
+        throw setup_error(exit_cluster,
+                          fmt::format("{}: belongs to cluster '{}', not to '{}'; if that cluster "
+                                      "is gone, run diskhb format --force on it",
+                                      volume, opened->superblock.cluster_name, name));
     }
     const auto unseen = why_unseen(volume);
     const auto read_only = unseen.empty() ? why_read_only(volume) : "";
@@ -148,23 +166,14 @@ void survey_volume(plan_facts& input) {
         : !read_only.empty()
             ? fmt::format("{}: read-only ({}), but every node must write to it", volume, read_only)
             : "";
-    const auto& key = input.config.key;
-    const auto key_path = key_source(key.file, authkey_of(input.conf));
-    // With a shell, one node adds a further ring for all, and could not give the others a key.
-    const bool is_alone = !input.wish.shell.empty() && input.config.rings.size() > 1;
-    input.is_sealed = opened ? opened->superblock.is_sealed()
-                             : key_path == key.file || (!key_path.empty() && !is_alone);
-    input.authkey = input.is_sealed && key_path != key.file ? key_path : "";
-    const volume_key own{key_path.empty() ? key.file : key_path, "", key.allows_unsealed};
-    if (const auto locked = opened ? try_key(volume, opened->superblock, own) : std::nullopt) {
-        input.volume_problem = locked->what();
-    }
+    find_key(input, opened ? std::optional(opened->superblock) : std::nullopt);
     input.lacks_slots = false;
     look_at_slots(input);
 }
 
 void measure_for_plan(plan_facts& input) {
     if (input.volume_uuid.empty() || input.wish.seconds == 0 ||
+        (input.wish.mends && input.config.rings.empty()) ||
         is_used(input.conf, link_of_ring(input))) {
         return;
     }
@@ -185,9 +194,15 @@ void measure_for_plan(plan_facts& input) {
 plan_facts survey_for_plan(const setup_wish& wish) {
     plan_facts input;
     input.wish = wish;
+    if (wish.mends && !is_there(wish.config) && !is_there(corosync_path_default)) {
+        find_config(input);  // asks for --volume
+    }
     survey_files(input);
     if (!wish.remove) {
-        refuse_unfit(input.conf);
+        find_config(input);
+        if (!wish.mends || !input.config.rings.empty()) {
+            refuse_unfit(input.conf);
+        }
         survey_volume(input);
         const auto users = find_network_users(input.conf, {}, {});
         input.has_dlm_on_tcp =
@@ -197,10 +212,13 @@ plan_facts survey_for_plan(const setup_wish& wish) {
     survey_network(input);
     survey_services(input);
     survey_running(input);
-    if (wish.remove ? input.has_pacemaker : creates_ring_agent(input)) {
+    if (!wish.remove) {
+        find_repairs(input);
+    }
+    if (input.has_pacemaker) {
         input.effect_of_rules = effect_of_change(
             input.cib, wish.remove ? without_rules(input.cib)
-                                   : with_rules(input.cib, input.services.services));
+                                   : with_rules(input.cib, services_to_rule(input)));
     }
     return input;
 }

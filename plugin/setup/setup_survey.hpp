@@ -18,8 +18,4 @@ void survey_volume(plan_facts& input);
 // Measures a volume that is formatted, if the ring's timers are still to be chosen.
 void measure_for_plan(plan_facts& input);
 
-inline setup_plan plan_for(const plan_facts& input) {
-    return input.wish.remove ? plan_removal(input) : plan_setup(input);
-}
-
 }  // namespace diskhb::cli

@@ -27,10 +27,12 @@ struct team_message {
     std::vector<std::string> networks;
     std::vector<std::uint64_t> rank;
     std::string conf;
+    bool drops_device = false;
+    std::uint32_t key_id = 0;  // of the key that a new volume would get
 };
 BOOST_DESCRIBE_STRUCT(team_message, (),
                       (request, step, exit_code, error, has_acted, has_pacemaker, volume_uuid,
-                       networks, rank, conf))
+                       networks, rank, conf, drops_device, key_id))
 
 // A node has left in the middle of a step, so nobody knows what it has done.
 class team_broken : public setup_error {

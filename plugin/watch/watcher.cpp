@@ -14,6 +14,7 @@
 #include "plugin/host/drill_mark.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/watch/event_hook.hpp"
+#include "plugin/watch/level_server.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -55,6 +56,13 @@ class watcher {
     }
 
     int run() {
+        try {
+            if (command_.serve) {
+                levels_.emplace(session_.loop(), command_.config, command_.socket);
+            }
+        } catch (const setup_error& problem) {
+            fmt::print(stderr, "diskhb: the metrics will lack the level: {}\n", problem.what());
+        }
         // Tell systemd that the watch is ready, even if Corosync is not running yet.
         daemon::notify_ready("waiting for Corosync");
         session_.run();
@@ -64,7 +72,8 @@ class watcher {
 
   private:
     static cluster_session::options options_of(const watch_command& command) {
-        return {.config = read_host_config(command.config).with_ring(),
+        const auto config = read_host_config(command.config);
+        return {.config = config.has_quorum ? config : config.with_ring(),
                 .socket = command.socket,
                 .poll_interval = std::chrono::milliseconds(command.interval_ms),
                 .in_group = command.serve,
@@ -81,6 +90,9 @@ class watcher {
 
     void report_event(watch::interconnect_event event) {
         const auto at = std::chrono::system_clock::now();
+        if (levels_) {
+            levels_->forget();
+        }
         event.cause = cause_of(event, command_.socket);
         if (event.cause.empty() && drilled_node()) {
             event.cause = "a drill is running";
@@ -124,6 +136,7 @@ class watcher {
     watch_command command_;
     cluster_session session_;
     std::optional<watch::event_hook> hook_;
+    std::optional<level_server> levels_;
     const bool is_journal_ = daemon::is_journal(STDOUT_FILENO);
     int exit_code_ = exit_ok;
 };

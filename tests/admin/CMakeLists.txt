@@ -39,6 +39,8 @@ add_admin_test(from_clone 3600)
 add_admin_test(machines 1500)
 add_admin_test(first_setup 1500 pcs)
 add_admin_test(first_setup 1500 crm)
+add_admin_test(life 3000 ring)
+add_admin_test(life 3000 tie-breaker)
 
 # Expects that no ping over a loop device is lost, which does not hold on a busy machine.
 set_tests_properties(admin.rootless PROPERTIES RUN_SERIAL ON)
@@ -46,7 +48,8 @@ set(daemons admin.watchdog admin.journal admin.accidents admin.inputs admin.seal
 set_tests_properties(admin.setup_files_Apply PROPERTIES ${DISKHB_WAITS})
 set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
 # Clusters in containers.
-set(clusters admin.from_clone admin.machines admin.first_setup_pcs admin.first_setup_crm)
+set(clusters admin.from_clone admin.machines admin.first_setup_pcs admin.first_setup_crm
+    admin.life_ring admin.life_tie-breaker)
 set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
 set_property(TEST admin.rootless admin.setup_files_Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)

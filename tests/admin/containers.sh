@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# Two machines, n1 and n2: containers that systemd boots from layers of debian.sh, and queries of
+# The machines n1, n2 and so on: containers that systemd boots from layers of debian.sh, and queries of
 # their cluster. Sourced after debian.sh. Skips the test if the host has no cgroup2.
 # shellcheck disable=SC2154  # folder, pid: of checks.sh
 declare -A init=() # the process 1 of each machine, as seen from here
@@ -17,7 +17,7 @@ clean_more() {
         wait "${pid[$name]}"
         unset "pid[$name]"
     done
-    unlayer n1 n2
+    unlayer n[1-9]
     # The groups are empty as soon as the last process is gone. Removes them from the leaves up.
     within 5 empty_cgroups
     umount "$folder/cgroup"
@@ -60,10 +60,10 @@ enter_machine() { # NAME ROOT LOOP...
     exec env -i container=lab PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd </dev/null >/dev/null 2>&1
 }
 boot() { # NAME LOOP...: boots the layer of this name, with these disks
-    rm "$1/usr/sbin/policy-rc.d" && echo "$1" >"$1/etc/hostname" &&
+    rm -f "$1/usr/sbin/policy-rc.d" && echo "$1" >"$1/etc/hostname" &&
         printf '%032x\n' "$((${1#n} + 4711))" >"$1/etc/machine-id" || return 1
     # Do not trigger events for the devices of the host.
-    ln -s /dev/null "$1/etc/systemd/system/systemd-udev-trigger.service"
+    ln -sf /dev/null "$1/etc/systemd/system/systemd-udev-trigger.service"
     mkdir "$folder/cgroup/$cgroup/$1" || return 1
     # Enters a control group before the namespace is created: it becomes the root of the machine's
     # groups.

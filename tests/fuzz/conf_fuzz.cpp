@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/content_of.hpp"
+#include "plugin/setup/conf_agreement.hpp"
 #include "plugin/setup/conf_edit.hpp"
 #include "support/source_path.hpp"
 #include "target.hpp"
@@ -86,7 +87,8 @@ conf result_of(const std::string& text, const conf& before) {
         std::fputs(text.c_str(), stderr);
     }
     require(after.has_value(), "an edited file parses");
-    require(cli::foreign_difference(before, *after).empty(), "only the keys of the set-up change");
+    require(cli::foreign_difference(before, *after, {0, 1, 2, 3, 4, 5, 6, 7}).empty(),
+            "only the keys of the set-up change");
     return std::move(*after);
 }
 

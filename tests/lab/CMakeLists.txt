@@ -297,6 +297,17 @@ foreach(kind pcs crm plain proxmox cloud ipv6 no_ssh at_once)
     add_lab_test(setup_${kind} 900 setup/test_one_command.py ${kind})
 endforeach()
 add_lab_test(setup_status 900 setup/test_status.py)
+foreach(part guards status mends alone)
+    add_lab_test(mending_${part} 900 setup/test_mending.py ${part})
+    side_by_side(WAITS mending_${part})
+endforeach()
+add_lab_test(setup_pvecm 900 setup/test_pvecm.py)
+add_lab_test(setup_pvecm_quorum 900 setup/test_pvecm.py --quorum)
+add_lab_test(setup_modes_2 1800 setup/test_modes.py 2)
+add_lab_test(setup_modes_4 1800 setup/test_modes.py 4)
+add_lab_test(setup_changes 3000 setup/test_changes.py 1 200 10)
+side_by_side(WAITS setup_pvecm setup_pvecm_quorum setup_modes_2 setup_modes_4)
+side_by_side(STREAMS setup_changes)
 add_lab_test(setup_refusals 600 setup/test_interrupted.py 3 refusals)
 add_lab_test(setup_reboot 600 setup/test_interrupted.py 3 reboot)
 add_lab_test(setup_removal 600 setup/test_interrupted.py 3 removal)
@@ -399,7 +410,8 @@ set(slow
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
     quorum_succession quorum_tie_breaker
     quorum_survivors_3 ${half_broken} story_4 story_29 story_39 faults_stutter faults_loss-30 faults_large
-    faults_installed faults_client copies_told copies_slow-link guest channel seal_packets setup_pcs pacemaker_drill)
+    faults_installed faults_client copies_told copies_slow-link guest channel seal_packets setup_pcs pacemaker_drill
+    mending_guards mending_status)
 foreach(label quick slow)
     list(TRANSFORM ${label} PREPEND lab.)
     set_property(TEST ${${label}} APPEND PROPERTY LABELS ${label})

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb check: checks configuration, ring, quorum, storage and firewall on all nodes.
 #include <fmt/format.h>
+#include <sstream>
 
-#include "base/crc32c.hpp"
-#include "base/printable.hpp"
 #include "diskhb/copy.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/node_survey.hpp"
+#include "plugin/facts/protection_survey.hpp"
 #include "plugin/health/cluster_check.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/table.hpp"
@@ -20,39 +20,37 @@ struct check_command {
     std::string socket = control_socket_default;
     bool local = false;
     bool for_watch = false;
+    bool for_status = false;
+    bool for_metrics = false;
+    bool verbose = false;
     bool ring_idle = false;
     bool nagios = false;
     bool json = false;
 };
 
-std::uint32_t digest_of(const corosync::corosync_conf& conf) {
-    crc32c sum;
-    for (const auto& [path, value] : conf.values()) {
-        const auto line = fmt::format("{}: {}\n", path, value);
-        sum.update(std::as_bytes(std::span(line)));
+// The process that asks judges the cluster itself.
+control::cluster_check_output check_this_node(const check_command& command) {
+    try {
+        const auto config = read_host_config(command.config);
+        auto input = survey_node(config, command.socket, command.for_watch);
+        if (command.for_status && (input.users.has_dlm || input.users.dlm_uses_sctp)) {
+            ask_others(input.cluster, config, command.socket);
+            add_dlm_of_cluster(input);
+        }
+        auto output = check_node(input);
+        constexpr std::size_t config_bytes_max = 16 << 10;  // leaves room in one message
+        if (const auto text = config.text.value_or(""); text.size() <= config_bytes_max) {
+            auto& lines = output.config_lines.emplace();
+            std::istringstream rest(text);
+            for (std::string line; std::getline(rest, line);) {
+                std::ranges::replace(line, '\t', ' ');
+                lines.push_back(line.substr(0, line.find('\r')));
+            }
+        }
+        return output;
+    } catch (const setup_error& problem) {
+        return {output_of(std::vector{finding_of(problem)}), "", "", {}};
     }
-    return sum.value();
-}
-
-cluster_check check_cluster(const check_command& command) {
-    const auto config = read_host_config(command.config);
-    auto input = survey_node(config, command.socket, command.for_watch);
-    const bool asks_others = !command.local && !command.for_watch;
-    if (asks_others) {
-        ask_others(input.cluster, config, command.socket, true);
-        add_dlm_of_cluster(input);
-    }
-    cluster_check check{judge_cluster(input.cluster), check_setup(input), digest_of(input.conf)};
-    if (asks_others) {
-        add_other_nodes(check, input.cluster);
-    } else if (command.for_watch) {
-        // The node that asks judges the cluster itself.
-        std::erase_if(check.findings, [&](const auto& each) {
-            return std::ranges::count(check.state.findings, each) != 0;
-        });
-        check.state = {};
-    }
-    return check;
 }
 
 int run_check(const check_command& command) {
@@ -66,14 +64,16 @@ int run_check(const check_command& command) {
         fmt::print("nothing needs the ring now\n");
         return exit_ok;
     }
+    if (command.for_watch || command.for_status) {
+        print_output(check_this_node(command));
+        return exit_ok;
+    }
     cluster_check check;
     try {
-        check = check_cluster(command);
+        check = check_cluster(read_host_config(command.config), command.socket, !command.local,
+                              command.for_metrics);
     } catch (const setup_error& problem) {
-        const bool is_wrong = problem.exit_code() == exit_config;
-        check.findings = {{is_wrong ? finding::severity::error : finding::severity::unknown,
-                           printable(problem.what()), "", "configuration"}};
-        check.state = {protection::unknown, check.findings.front().text, {}, {}};
+        check = {protection_without_files(problem, command.socket), {finding_of(problem)}};
     }
     if (command.nagios) {
         const auto [code, line] = for_nagios(check);
@@ -83,7 +83,7 @@ int run_check(const check_command& command) {
     if (command.json) {
         print_output(output_of(check));
     } else {
-        fmt::print("{}", folded(to_text(check), terminal_width()));
+        fmt::print("{}", folded(to_text(check, command.verbose), terminal_width()));
     }
     return check.is_fine() ? exit_ok : exit_failed;
 }
@@ -103,6 +103,9 @@ verb add_check(CLI::App& app) {
         ->add_flag("--ring-idle", options->ring_idle,
                    "only check that nothing needs the ring now; otherwise exit with 10")
         ->excludes(json, nagios);
+    command->add_flag("-v,--verbose", options->verbose, "also print the notes");
+    command->add_flag("--for-status", options->for_status, "")->group("");
+    command->add_flag("--for-metrics", options->for_metrics, "")->group("");
     command->add_flag("--for-watch", options->for_watch, "")->group("");
     command->add_option("--config", options->config, "diskhb.toml")->capture_default_str();
     add_socket_option(*command, options->socket);

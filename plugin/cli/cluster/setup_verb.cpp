@@ -2,18 +2,23 @@
 // diskhb setup: adds ring, quorum device and agents to a running cluster, or removes them.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <filesystem>
 
 #include "diskhb/copy.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/facts/cluster_survey.hpp"
+#include "plugin/facts/protection_survey.hpp"
 #include "plugin/health/protection.hpp"
 #include "plugin/host/remote.hpp"
+#include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/growth.hpp"
 #include "plugin/setup/job_process.hpp"
 #include "plugin/setup/setup_survey.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
+#include "plugin/text/waiting.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -38,11 +43,12 @@ word_list arguments_of(const setup_wish& wish) {
     };
     add(!wish.shell.empty(), {"--" + wish.shell});
     add(wish.remove, {"--remove"});
-    add(!wish.remove, {"--volume", wish.volume});
+    add(!wish.remove && !wish.mends, {"--volume", wish.volume});
     add(wish.interface != usual.interface, {"--interface", wish.interface});
     add(wish.link.has_value(), {"--link", std::to_string(wish.link.value_or(0))});
     add(!wish.network.empty(), {"--network", wish.network});
     add(wish.with_quorum, {wish.quorum_mode.empty() ? "--quorum" : "--quorum=" + wish.quorum_mode});
+    add(wish.without_quorum, {"--quorum=none"});
     add(wish.without_agents, {"--no-agents"});
     add(wish.without_peers, {"--no-peers"});
     add(wish.keep_timers, {"--keep-timers"});
@@ -73,7 +79,7 @@ void refuse_bad_options(const setup_command& command) {
         throw setup_error(exit_usage,
                           fmt::format("--interface '{}' {}", command.interface, problem));
     }
-    if (!command.remove && !command.check && !command.volume.starts_with('/')) {
+    if (!command.remove && !command.check && !command.mends && !command.volume.starts_with('/')) {
         throw setup_error(exit_usage,
                           "--volume: name the shared block device by its absolute path, preferably "
                           "under /dev/disk/by-id");
@@ -84,18 +90,13 @@ void refuse_bad_options(const setup_command& command) {
 int run_node_check(const setup_command& command) {
     auto config = read_host_config_if_any(command.config);
     config.corosync_conf = command.conf.empty() ? config.corosync_conf : command.conf;
-    auto input = survey_node(config, command.socket);
-    if (input.users.has_dlm || input.users.dlm_uses_sctp) {
-        ask_others(input.cluster, config, command.socket);
-        add_dlm_of_cluster(input);
-    }
-    const auto found = check_setup(input);
+    const auto check = check_cluster(config, command.socket, false);
     if (command.json) {
-        print_output(output_of(found));
+        print_output<control::check_output>(output_of(check));
     } else {
-        fmt::print("{}", folded(setup_check_text(found), terminal_width()));
+        fmt::print("{}", folded(to_text(check, true), terminal_width()));
     }
-    return is_safe(found) ? exit_ok : exit_failed;
+    return check.is_fine() ? exit_ok : exit_failed;
 }
 
 void print_lines(const word_list& lines, const char* prefix, std::size_t from = 0) {
@@ -133,38 +134,44 @@ control::setup_output output_of(const plan_facts& input, const setup_plan& plan)
         output.steps.push_back((input.is_sealed ? "format and seal " : "format ") +
                                input.wish.volume + ", which must be empty, and measure it");
     }
-    for (const auto& step : plan.steps) {
-        if (!step.actions.empty()) {
-            output.steps.push_back(step.what);
+    for (const auto* part = &plan; part != nullptr; part = part->next.get()) {
+        for (const auto& step : part->steps) {
+            if (!step.actions.empty()) {
+                output.steps.push_back(step.what);
+            }
         }
     }
     if (!plan.obstacles.empty()) {
         output.error = plan.obstacles.front().what();
         output.exit_code = plan.obstacles.front().exit_code();
     }
-    if (plan.new_conf != input.conf_text) {
-        output.corosync_conf = plan.new_conf;
+    const auto& last = plan.next ? *plan.next : plan;
+    if (last.new_conf != input.conf_text) {
+        output.corosync_conf = last.new_conf;
     }
-    if (!input.wish.remove && plan.new_config != input.config.text) {
-        output.config = plan.new_config;
+    if (!input.wish.remove && !input.is_in_config(last.new_config)) {
+        output.config = last.new_config;
     }
+    output.present_conf = input.conf_text;
     return output;
 }
 
 // All is a comment but the last line, so that a shell can read the plan.
 void print_plan(const setup_command& command, const plan_facts& input,
-                const control::setup_output& output) {
+                const control::setup_output& output, const word_list& ssh_notes) {
     print_lines(output.error.empty() ? word_list()
                                      : word_list{"Do not run these steps now: " + output.error},
                 "# ");
     print_lines(output.changed ? output.price : word_list{"There is nothing to change."}, "# ");
     print_lines(output.notes, "# ! ");
+    print_lines(command.mends && !output.changed ? how_to_add_node(input) : word_list(), "# ");
     for (std::size_t index = 0; index < output.steps.size(); ++index) {
         print_lines({fmt::format("{}. {}", index + 1, output.steps[index])}, "# ");
     }
     print_diff(input.conf.path, output.corosync_conf);
     print_diff(input.config.path, output.config);
     if (!output.waiting_for.empty()) {
+        print_lines(ssh_notes, "# ");
         print_lines({fmt::format("Run it also on {}, in any order; the last node finishes the job.",
                                  fmt::join(output.waiting_for, ", "))},
                     "# ");
@@ -178,12 +185,8 @@ void print_plan(const setup_command& command, const plan_facts& input,
 }
 
 control::setup_output answer_of(const remote_node& node) {
-    // A login script may print lines before the answer.
-    const auto& text = node.result.output;
     control::setup_output output;
-    control::read_json(
-        control::json::parse(text.substr(std::min(text.size(), text.find("{\n"))), nullptr, false),
-        output);
+    control::read_json(control::json::parse(node.result.output, nullptr, false), output);
     if (output.state.empty()) {
         node.throw_if_failed();
         throw setup_error(exit_failed,
@@ -195,13 +198,19 @@ control::setup_output answer_of(const remote_node& node) {
 
 // Has each node that ssh reaches make its plan, and adds it to `own`. Returns these nodes.
 std::vector<remote_node> plan_on_others(const setup_command& command, const plan_facts& input,
-                                        control::setup_output& own) {
+                                        const setup_plan& plan, control::setup_output& own,
+                                        word_list& ssh_notes) {
     auto nodes = other_nodes(input.conf);
     if (command.remove ? command.all : !command.local && command.shell.empty()) {
         auto unmeasured = command;
         unmeasured.seconds = 0;
         run_on(nodes, joined(arguments_of(unmeasured), {"--local", "--json"}),
                std::chrono::seconds(60));
+        for (const auto& node : nodes) {
+            if (!node.is_reached()) {
+                ssh_notes.push_back(fmt::format("ssh to {}: {}", node.name, node.result.problem));
+            }
+        }
     }
     for (const auto& node : nodes) {
         if (!node.is_reached()) {
@@ -209,6 +218,16 @@ std::vector<remote_node> plan_on_others(const setup_command& command, const plan
             continue;
         }
         const auto theirs = answer_of(node);
+        if (theirs.present_conf) {
+            refuse_other_conf(input, plan,
+                              corosync::parse_corosync_conf(*theirs.present_conf, input.conf.path),
+                              "that on " + node.name);
+        }
+        for (const auto& step : theirs.steps) {
+            if (std::ranges::count(own.steps, step) == 0) {
+                own.steps.push_back(node.name + ": " + step);
+            }
+        }
         own.changed |= theirs.changed;
         own.needs_all |= theirs.needs_all;
         if (own.error.empty()) {
@@ -241,15 +260,24 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
                    : is_alone
                        ? "diskhb is removed here; run the same on each node that has diskhb.toml"
                        : "diskhb is removed from all nodes; the volume is unchanged");
+        print_lines(output.changed ? word_list{"The volume keeps its last packets. When no node "
+                                               "uses it, blkdiscard -z wipes it."}
+                                   : word_list(),
+                    "");
     } else {
         const auto config = read_host_config(command.config);
-        const auto state = judge_cluster(
-            ask_here(config, corosync::read_corosync_conf(input.conf.path), command.socket)
-                .cluster);
+        cluster_state state;
+        // The watches and agents have only just started.
+        wait_while(std::chrono::seconds(output.changed && input.running_links ? 10 : 0), false,
+                   [&] {
+                       state = survey_protection(config, command.socket);
+                       return state.level == protection::full ? "" : state.reason;
+                   });
         fmt::print("{}{}", folded(headline(state), terminal_width()),
-                   !output.changed                   ? "Nothing was changed.\n"
-                   : state.level == protection::full ? "Next, prove it: diskhb drill\n"
-                                                     : "");
+                   !output.changed ? "Nothing was changed.\n"
+                   : state.level == protection::full && !config.rings.empty()
+                       ? "Next, prove it: diskhb drill\n"
+                       : "");
     }
 }
 
@@ -315,6 +343,10 @@ void refuse_failed_plan(const setup_command& command, const control::setup_outpu
 int run_setup(setup_command command) {
     command.shell = command.pcs ? "pcs" : command.crm ? "crm" : "";
     refuse_bad_options(command);
+    // Over ssh, a relative path would begin at root's home.
+    for (std::string* const path : {&command.config, &command.conf, &command.socket}) {
+        *path = path->empty() ? "" : std::filesystem::absolute(*path).lexically_normal().string();
+    }
     if (command.check) {
         return run_node_check(command);
     }
@@ -328,10 +360,11 @@ int run_setup(setup_command command) {
         }
         const auto plan = plan_for(input);
         auto output = output_of(input, plan);
-        const auto others = plan_on_others(command, input, output);
+        word_list ssh_notes;
+        const auto others = plan_on_others(command, input, plan, output, ssh_notes);
         if (!command.apply) {
-            output.waiting_for.resize(output.changed ? output.waiting_for.size() : 0);
-            command.json ? print_output(output) : print_plan(command, input, output);
+            output.waiting_for = output.changed ? output.waiting_for : word_list();
+            command.json ? print_output(output) : print_plan(command, input, output, ssh_notes);
         }
         refuse_failed_plan(command, output);
         if (!command.apply) {
@@ -342,6 +375,8 @@ int run_setup(setup_command command) {
         output.steps = done = joined(done, output.steps);
         output.changed |= !done.empty();
         if (output.state != "waiting" || !reaches_all || attempt == attempts_max) {
+            output.notes =
+                joined(output.notes, output.state == "waiting" ? ssh_notes : word_list());
             return report(command, input, plan.link, output);
         }
     }
@@ -351,10 +386,11 @@ int run_setup(setup_command command) {
 void read_quorum_flag(const std::string& value, setup_wish& wish) {
     const bool is_mode = value == "tie-breaker" || value == "last-man-standing";
     wish.quorum_mode = is_mode ? value : "";
-    wish.with_quorum = true;
-    if (!is_mode && !CLI::detail::lexical_cast(value, wish.with_quorum)) {
-        throw CLI::ValidationError(
-            fmt::format("'{}' is no mode; use tie-breaker or last-man-standing", printable(value)));
+    wish.without_quorum = value == "none";
+    wish.with_quorum = !wish.without_quorum;
+    if (!is_mode && !wish.without_quorum && !CLI::detail::lexical_cast(value, wish.with_quorum)) {
+        throw CLI::ValidationError(fmt::format(
+            "'{}' is no mode; use tie-breaker, last-man-standing or none", printable(value)));
     }
 }
 
@@ -364,10 +400,13 @@ verb add_setup(CLI::App& app) {
     auto options = std::make_shared<setup_command>();
     options->socket = control_socket_default;
     CLI::App* const command = app.add_subcommand(
-        "setup", "Add a ring and a quorum disk to a running cluster, or remove them");
-    command->add_option("--volume", options->volume, "the shared block device");
+        "setup", "Add a ring and a quorum disk to a cluster, or mend or remove them");
+    command->add_option("--volume", options->volume,
+                        "the shared block device; without it, mend what the cluster has");
     command->add_flag("--quorum")
-        ->description("add a quorum disk: --quorum=tie-breaker, or else last-man-standing")
+        ->description(
+            "add a quorum disk, or change its mode: =tie-breaker, =last-man-standing (the default) "
+            "or =none")
         ->each(
             [wish = options.get()](const std::string& value) { read_quorum_flag(value, *wish); });
     command->add_flag("--apply", options->apply, "take the steps; without it, only print the plan");
@@ -404,7 +443,10 @@ verb add_setup(CLI::App& app) {
     command->add_flag("--together", options->together, "")->group("");
     remove->excludes("--check", "--volume", "--interface", "--link", "--network", "--quorum",
                      "--no-agents", "--no-peers");
-    return {command, [options] { return run_setup(*options); }};
+    return {command, [options, command] {
+                options->mends = !options->remove && command->count("--volume") == 0;
+                return run_setup(*options);
+            }};
 }
 
 }  // namespace diskhb::cli

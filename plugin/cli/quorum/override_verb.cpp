@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <thread>
 
 #include "base/printable.hpp"
@@ -153,8 +154,8 @@ class overrider {
         });
         auto others = other_nodes(conf);
         run_on(others,
-               {"quorum", "override", "--apply", "--local", "--config", command_.config, "--socket",
-                command_.socket,
+               {"quorum", "override", "--apply", "--local", "--config",
+                std::filesystem::absolute(command_.config), "--socket", command_.socket,
                 fmt::format("--powered-off={}", fmt::join(request_.powered_off, ","))},
                std::chrono::seconds(static_cast<std::int64_t>(command_.timeout_s)));
         std::vector<std::string> left;

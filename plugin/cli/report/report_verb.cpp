@@ -4,6 +4,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <future>
 #include <memory>
 
@@ -80,7 +81,7 @@ std::vector<control::report_node> collect_reports(const report_command& command)
     std::vector<std::string> words{"report",
                                    "--print",
                                    "--json",
-                                   "--config=" + options.config,
+                                   "--config=" + std::filesystem::absolute(options.config).string(),
                                    fmt::format("--hours={}", options.hours),
                                    fmt::format("--timeout={}", options.timeout_s)};
     if (options.no_journal) {

@@ -240,23 +240,42 @@ maintenance_facts turn_all(const maintenance_command& command, bool is_on) {
     const std::string word = is_on ? "on" : "off";
     auto there = std::async(std::launch::async, [&] {
         run_on(others,
-               {"maintenance", word, "--config", command.config, "--timeout",
-                std::to_string(command.timeout_s)},
+               {"maintenance", word, "--config", std::filesystem::absolute(command.config),
+                "--timeout", std::to_string(command.timeout_s)},
                std::chrono::seconds(3 * command.timeout_s + 60));
     });
     (is_on ? turn_on : turn_off)(command);
     there.get();
+    // Corosync shows who is in maintenance, whatever ssh has said.
+    maintenance_facts facts;
     std::vector<std::string> missing;
     for (const auto& node : others) {
-        node.is_reached() ? node.throw_if_failed() : missing.push_back(printable(node.name));
+        if (node.is_reached()) {
+            node.throw_if_failed();
+        }
     }
+    wait_while(peers_delay, false, [&] {
+        facts = gather_maintenance(command);
+        missing.clear();
+        for (const auto& node : others) {
+            const auto links =
+                std::ranges::find(facts.links.others, node.node_id, &corosync::node_links::node_id);
+            const bool is_seen = links != facts.links.others.end() && links->reachable;
+            if (is_seen ? facts.links.is_in_maintenance(node.node_id) != is_on
+                        : !node.is_reached()) {
+                missing.push_back(printable(
+                    node.name + (node.is_reached() ? "" : " (" + node.result.problem + ")")));
+            }
+        }
+        return missing.empty() ? "" : missing.front();
+    });
     if (!missing.empty()) {
-        throw setup_error(exit_failed,
-                          fmt::format("maintenance is {1}, except on {0}, which ssh does not "
-                                      "reach; run diskhb maintenance {1} there",
-                                      fmt::join(missing, ", "), word));
+        throw setup_error(
+            exit_failed,
+            fmt::format("maintenance is {1}, except on {0}; run diskhb maintenance {1} there",
+                        fmt::join(missing, ", "), word));
     }
-    return gather_maintenance(command);
+    return facts;
 }
 
 }  // namespace

@@ -388,8 +388,8 @@ void add_quorum(const sampler& out, const control::quorum_daemon_status& status)
 
 std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
                          const std::optional<control::quorum_daemon_status>& quorum,
-                         last_drill drill_passed,
-                         const std::optional<std::string>& in_maintenance) {
+                         last_drill drill_passed, const std::optional<std::string>& in_maintenance,
+                         protection level) {
     metric_families families;
     const sampler out{families, "diskhb_"};
     add_daemon(out, ring);
@@ -418,6 +418,13 @@ std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
         .gauge("maintenance",
                "Whether this node is in maintenance, and therefore not protected by diskhb.",
                in_maintenance.has_value());
+    for (const protection each : named_levels) {
+        out.with("state", name_of(each))
+            .gauge("protection",
+                   "The first words of diskhb status, as diskhb-watch finds them: 1 for the "
+                   "current state, 0 for the others.",
+                   each == level);
+    }
     std::string text;
     for (const auto& [name, lines] : families) {
         text += lines;

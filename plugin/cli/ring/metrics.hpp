@@ -16,6 +16,7 @@ namespace diskhb::cli {
 // name of this node, and unset unless the node is in maintenance.
 std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
                          const std::optional<control::quorum_daemon_status>& quorum,
-                         last_drill drill_passed, const std::optional<std::string>& in_maintenance);
+                         last_drill drill_passed, const std::optional<std::string>& in_maintenance,
+                         protection level);
 
 }  // namespace diskhb::cli

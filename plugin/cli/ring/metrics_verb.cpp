@@ -20,6 +20,7 @@
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/file.hpp"
+#include "plugin/watch/level_server.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -48,7 +49,8 @@ std::string gather(const metrics_command& command) {
     if (daemon::is_in_maintenance()) {
         std::ifstream(daemon::maintenance_path) >> name.emplace();
     }
-    return metrics_text(ring.status, quorum.status, read_last_drill(), name);
+    return metrics_text(ring.status, quorum.status, read_last_drill(), name,
+                        ask_level(command.sockets.ring));
 }
 
 tcp::endpoint parse_endpoint(const std::string& text) {

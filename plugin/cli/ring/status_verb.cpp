@@ -17,7 +17,7 @@
 #include "plugin/cli/ring/peer_text.hpp"
 #include "plugin/cli/ring/route_text.hpp"
 #include "plugin/config/cluster_config.hpp"
-#include "plugin/facts/cluster_survey.hpp"
+#include "plugin/facts/protection_survey.hpp"
 #include "plugin/group/cluster_status.hpp"
 #include "plugin/health/protection.hpp"
 #include "plugin/host/daemon_status.hpp"
@@ -189,17 +189,31 @@ std::string status_lines(const control::ring_daemon_status& status) {
 
 using lazy_config = std::shared_future<host_config>;
 
-// The headline and the rows. Without the files, this node's Corosync and diskhbd still tell much.
-std::string summary(const status_command& command, const lazy_config& config) {
-    cluster_picture picture;
-    std::string text;
+cluster_state summary(const status_command& command, const lazy_config& config) {
     try {
-        picture = survey_cluster(config.get(), command.socket);
+        return survey_protection(config.get(), command.socket);
     } catch (const setup_error& problem) {
-        picture = ask_here({}, {}, command.socket).cluster;
-        text = fmt::format("also: {}\n", printable(problem.what()));
+        return protection_without_files(problem, command.socket);
     }
-    return to_text(judge_cluster(picture), picture.local_node_id) + text;
+}
+
+// A quorum disk without a ring has no diskhbd; its own daemon says who this node is.
+control::json daemon_reply(const status_command& command, const lazy_config& config) {
+    std::string socket;
+    try {
+        socket = config.get().rings.empty() && config.get().has_quorum
+                     ? config.get().quorum_socket()
+                     : "";
+    } catch (const setup_error&) {
+        socket.clear();  // the summary names the problem
+    }
+    if (socket.empty() || status_reply_if_any(command.socket, "diskhbd", status_timeout).status) {
+        return status_reply(command.socket, "diskhbd");
+    }
+    control::ring_daemon_status status;
+    static_cast<control::daemon_status&>(status) =
+        read_status<control::daemon_status>(status_reply(socket, "diskhb-quorumd"));
+    return control::as_json(status);
 }
 
 // The replies from the other nodes and from Pacemaker, or the reason why a reply is missing. A
@@ -227,7 +241,7 @@ cluster_answer ask_around(const status_command& command, const lazy_config& conf
 int run_status(const status_command& command) {
     const lazy_config config = std::async(std::launch::deferred, read_host_config, command.config);
     if (!command.json) {
-        fmt::print("{}", folded(summary(command, config), terminal_width()));
+        fmt::print("{}", folded(to_text(summary(command, config)), terminal_width()));
     }
     cluster_answer cluster;
     if (command.cluster) {
@@ -235,7 +249,7 @@ int run_status(const status_command& command) {
     }
     control::json reply;
     try {
-        reply = status_reply(command.socket, "diskhbd");
+        reply = daemon_reply(command, config);
     } catch (const setup_error& problem) {
         // Print the state of the cluster even if diskhbd is not responding, because that is when it
         // matters most.
@@ -250,9 +264,10 @@ int run_status(const status_command& command) {
         throw;
     }
     if (command.json) {
-        if (command.cluster) {
-            reply.update(control::as_json(control::cluster_addition{std::move(cluster.output)}));
-        }
+        const auto state = summary(command, config);
+        reply.update(control::as_json(control::cluster_addition{
+            command.cluster ? std::optional(cluster.output) : std::nullopt, name_of(state.level),
+            state.reason}));
         print_json(reply);
         return exit_ok;
     }

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <cerrno>
 #include <cstring>
 
@@ -144,8 +145,9 @@ knet_link read_link(const corosync_conf& conf, std::size_t number, std::uint32_t
     knet_link link;
     link.port = static_cast<std::uint16_t>(number_or(
         conf, key("mcastport"), default_port + static_cast<std::uint32_t>(number), 65535));
-    link.priority =
-        static_cast<std::uint8_t>(number_or(conf, key("knet_link_priority"), 1, UINT8_MAX));
+    // Corosync takes 0 for 1, so no link can rank below the default.
+    link.priority = static_cast<std::uint8_t>(
+        std::max(1U, number_or(conf, key("knet_link_priority"), 1, UINT8_MAX)));
     link.transport = word_or(conf, key("knet_transport"), "udp", {"udp", "sctp"});
     link.pong_count = number_or(conf, key("knet_pong_count"), pong_count_default);
     link.ping_timeout_ms = number_or(conf, key("knet_ping_timeout"), token_ms / link.pong_count);
@@ -265,6 +267,15 @@ corosync_conf read_corosync_conf(const std::string& path) {
     return parse_corosync_conf(
         read_config_file(path, "; diskhb reads the nodes and their addresses from it"), path,
         is_encryption_enforced());
+}
+
+std::string naming_master(std::string message) {
+    const std::string master = proxmox_master_path;
+    if (message.find(master) == std::string::npos) {
+        boost::replace_all(message, "/etc/corosync/corosync.conf:", master + ":");
+        boost::replace_all(message, "in corosync.conf", "in " + master);
+    }
+    return message;
 }
 
 }  // namespace diskhb::corosync

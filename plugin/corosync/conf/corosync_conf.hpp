@@ -119,6 +119,9 @@ corosync_conf parse_corosync_conf(std::string_view text, const std::string& path
 std::string read_config_file(const std::string& path, const char* if_missing);
 corosync_conf read_corosync_conf(const std::string& path);
 
+// The message as it must read on Proxmox VE, where an edit of the local file would not last.
+std::string naming_master(std::string message);
+
 // Used to find this host in the nodelist.
 struct host_identity {
     std::string node_name;                   // uname -n

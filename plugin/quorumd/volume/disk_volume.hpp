@@ -31,7 +31,6 @@ class disk_volume {
     const std::optional<disk_failure>& failure() const noexcept { return guard_.failure(); }
 
     const format::uuid& uuid() const noexcept { return guard_.superblock().volume_uuid; }
-    bool is_sealed() const noexcept { return guard_.superblock().is_sealed(); }
     // The result of the last read: slots_max entries, which are empty for slots
     // that this volume does not have.
     std::span<const sighting> table() const noexcept { return table_; }

@@ -151,6 +151,20 @@ std::string to_text(const node_list_difference& difference) {
     return text;
 }
 
+bool is_in_force(const std::vector<conf_node>& nodes, const corosync::link_report& running) {
+    const auto fits = [](const std::string& written, const corosync::link_state& link) {
+        const auto address = net::parse_ip_address(written);
+        return link.enabled == !written.empty() &&
+               (!address || address == net::parse_ip_address(link.peer_address));
+    };
+    return nodes.size() == running.others.size() + 1 &&
+           find(nodes, running.local_node_id) != nullptr &&
+           std::ranges::all_of(running.others, [&](const corosync::node_links& other) {
+               const auto* const node = find(nodes, other.node_id);
+               return node != nullptr && std::ranges::equal(node->ring_address, other.links, fits);
+           });
+}
+
 void set_nodes(ring_config& ring, const ring_config& from) {
     ring.peers = from.peers;
     ring.engine.peers = from.engine.peers;
@@ -217,7 +231,7 @@ std::string to_text(const node_list_watch::report& report, const std::string& pa
         return {};
     }
     return fmt::format(
-        "{} in {}, but diskhbd still uses the old node list: run systemctl reload diskhbd if "
+        "{} in {}, but diskhbd still uses the old node list: run corosync-cfgtool -R if "
         "that file is right",
         to_text(report.difference), path);
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "plugin/config/ring_config.hpp"
+#include "plugin/corosync/link_states.hpp"
 
 namespace diskhb::ringd {
 
@@ -26,6 +27,10 @@ node_list_difference compare_nodes(const std::vector<corosync::conf_node>& befor
                                    const std::vector<corosync::conf_node>& now);
 // A string such as "node 4 was added, nodes 2, 3 were removed"; empty if there is no difference.
 std::string to_text(const node_list_difference& difference);
+
+// Whether Corosync runs with these nodes, and with their links.
+bool is_in_force(const std::vector<corosync::conf_node>& nodes,
+                 const corosync::link_report& running);
 
 // The running configuration, updated with the nodes from a new configuration.
 struct node_list_change {
@@ -54,6 +59,8 @@ class node_list_watch {
     explicit node_list_watch(std::string path) : path_(std::move(path)) {}
 
     const report& look(const std::vector<corosync::conf_node>& in_use);
+    const std::vector<corosync::conf_node>& nodes_in_file() const { return nodes_; }
+    bool is_file_gone() const { return seen_ == file_state(); }
 
   private:
     struct file_state {

@@ -37,6 +37,7 @@ class path_service {
     // These are at most one step old.
     control::paths_status report() const;
     network_findings findings() const;
+    corosync::link_report links() const { return corosync_.latest().links; }
     link_monitor::answer corosync() const { return corosync_.latest(); }
     std::set<net::ip_address> own_addresses() const {
         return corosync().links.local_addresses(ring_links_);

@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Labs with the faults of a switch port that leave it half working, and what diskhbd says about its paths."""
-import json
 import os
 import signal
-import socket
 import subprocess
 import time
 
@@ -35,21 +33,9 @@ def knows_paths(node):
         return b"avoid_faulty_network" in file.read()
 
 
-def _status(node):
-    with socket.socket(socket.AF_UNIX) as control:
-        control.settimeout(10)
-        try:
-            control.connect(node.holder.path("/run/diskhb/diskhbd.sock"))
-        except (FileNotFoundError, ConnectionRefusedError):
-            return {}  # it is starting
-        control.sendall(b'{"verb":"status"}\n')
-        shown = control.makefile().readline()
-    return json.loads(shown or "{}")
-
-
 def paths(node):
     """The paths in the status of the node's diskhbd, by the id of the other node."""
-    return {path["node"]: path for path in _status(node).get("paths", {}).get("nodes", [])}
+    return {path["node"]: path for path in node.daemon_status().get("paths", {}).get("nodes", [])}
 
 
 def write_conf(lab, nodes, ids):
@@ -63,7 +49,7 @@ def write_conf(lab, nodes, ids):
 def reload_diskhbd(nodes, ids):
     """Reloads diskhbd on these nodes, and waits until each serves `ids`."""
     def serves(node):
-        return sorted([node.id, *(peer["node"] for peer in _status(node)["rings"][0]["peers"])]) == ids
+        return sorted([node.id, *(peer["node"] for peer in node.daemon_status()["rings"][0]["peers"])]) == ids
 
     for node in nodes:
         node.send_signal("diskhbd", signal.SIGHUP)

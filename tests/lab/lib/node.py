@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import time
 from dataclasses import dataclass
@@ -293,10 +294,24 @@ class Node:
             raise LabError(f"{self.name}: diskhb ping says {done.stdout!r} {done.stderr!r}") \
                 from None
 
+    def daemon_status(self):
+        """The reply of diskhbd. Unlike `diskhb status`, this does not make all nodes check themselves."""
+        with socket.socket(socket.AF_UNIX) as control:
+            control.settimeout(10)
+            try:
+                control.connect(self.holder.path("/run/diskhb/diskhbd.sock"))
+            except (FileNotFoundError, ConnectionRefusedError):
+                return {}  # it is starting
+            control.sendall(b'{"verb":"status"}\n')
+            shown = control.makefile().readline()
+        return json.loads(shown or "{}")
+
     def ring_status(self):
-        """The first ring in the output of `diskhb status --json`."""
-        return json.loads(self.run([self.lab.binary("bin/diskhb"), "status",
-                                    "--json"]).stdout)["rings"][0]
+        """The first ring in that reply."""
+        rings = self.daemon_status().get("rings")
+        if not rings:
+            raise LabError(f"diskhbd on {self.name} does not answer")
+        return rings[0]
 
     def ring_counters(self):
         """The counters of diskhbd, named as in diskhb/include/diskhb/counters.hpp."""

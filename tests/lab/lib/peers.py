@@ -28,7 +28,7 @@ def diskhb(node, *words):
 
 def paths(node):
     """The addresses in the status of diskhbd; empty if it does not answer."""
-    return json.loads(diskhb(node, "status", "--json").stdout or "{}").get("peers", {}).get("paths", [])
+    return node.daemon_status().get("peers", {}).get("paths", [])
 
 
 def wait_way(lab, way, cut_off=None):

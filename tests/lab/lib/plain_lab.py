@@ -29,6 +29,7 @@ printf 'HostKey /run/ssh-key\\nAuthorizedKeysFile {key}.pub\\nStrictModes no\\nU
 printf 'IdentityFile /run/ssh-key\\nUserKnownHostsFile /run/known-ssh-hosts\\n' >/etc/ssh/ssh_config
 echo "* $(cat {key}.pub)" >/run/known-ssh-hosts
 sed -i 's/^root:[^:]*/root:*/' /etc/shadow
+sed -i '/^root:/s,[^:]*$,/bin/sh,' /etc/passwd  # bash would run the host's .bashrc
 """
 
 # Proxmox VE copies its master over the node's file, unless that has a higher config_version.

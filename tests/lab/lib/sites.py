@@ -214,8 +214,7 @@ class Sites(Lab):
 
     def ring_status(self, node):
         """The status of the ring according to diskhbd."""
-        done = node.run([self.binary("bin/diskhb"), "status", "--json"])
-        return json.loads(done.stdout)["rings"][0]
+        return node.ring_status()
 
     def hub_listens(self, address, port):
         """Whether a process listens on this address."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""n4 joins the cluster, but diskhbd is not reloaded on the others, or only on some. Then the network fails.
+"""n4 joins the cluster, but a mistake in diskhb.toml keeps diskhbd from following, on all others or on one. Then the network fails.
 
 A diskhbd with the old node list has no ring to n4. The ring must not join nodes that Corosync could then reach
 only in part: each partition must form, and stay.
@@ -10,6 +10,8 @@ from fault_lab import reload_diskhbd, write_conf
 from meter import memberships
 from sandbox import wait_until
 from scenario import run, token_ms
+
+TOML = "/etc/diskhb/diskhb.toml"
 
 
 def check_partitions(lab, report, cut, partitions):
@@ -39,7 +41,9 @@ def forgotten_reload(lab, report):
     others[0].run(["corosync-cfgtool", "-R"])
     reload_diskhbd(others, [1, 2, 3])
 
-    report.step("n4 is added, and no diskhbd is reloaded")
+    report.step("n4 is added, and no diskhbd can follow")
+    for node in others:
+        node.run(["sh", "-c", f"echo mistake >/run/mistake; mount --bind /run/mistake {TOML}"])
     write_conf(lab, lab.nodes, [1, 2, 3, 4])
     others[0].run(["corosync-cfgtool", "-R"])
     last.boot()
@@ -49,6 +53,8 @@ def forgotten_reload(lab, report):
 
     report.step("all but n3 are reloaded")
     write_conf(lab, others, [1, 2, 3, 4])
+    for node in others[:2]:
+        node.run(["umount", TOML])
     reload_diskhbd(others[:2], [1, 2, 3, 4])
     check_partitions(lab, report, "all", [[1, 2, 3], [4]])
 

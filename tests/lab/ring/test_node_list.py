@@ -3,11 +3,10 @@
 CPG stream.
 
 diskhbd must continue on the other nodes: no message is lost, the ring drops and rejects nothing,
-and its interface and incarnation stay the same. Until diskhbd is reloaded, its status must name the
+and its interface and incarnation stay the same. Until Corosync or diskhbd is reloaded, its status must name the
 node that was removed or added. While only one of Corosync and diskhbd has been reloaded, diskhbd must
 still know the links to the other nodes, and must not fill Corosync's log.
 """
-import json
 
 import config
 from fault_lab import paths, reload_diskhbd, write_conf
@@ -19,8 +18,7 @@ BAD = ("dropped_", "rejected_", "lost_", "refused_")
 
 
 def status(node):
-    return json.loads(node.run([node.lab.binary("bin/diskhb"), "status",
-                                "--json"]).stdout)
+    return node.daemon_status()
 
 
 def bad_counters(node):
@@ -43,7 +41,7 @@ def check_named(report, nodes, key, node_id):
         report.check(not seen["is_current"] and seen[key] == [node_id],
                      f"{node.name} names another node than n{node_id}: {seen}")
         text = node.run([node.lab.binary("bin/diskhb"), "status"]).stdout
-        report.check(f"node {node_id} was {key}" in text and "reload diskhbd" in text,
+        report.check(f"node {node_id} was {key}" in text and "corosync-cfgtool -R" in text,
                      f"{node.name}: diskhb status does not say what to do:\n{text}")
 
 
@@ -81,8 +79,7 @@ def node_list(lab, report):
     write_conf(lab, others, [1, 2, 3])
     check_named(report, others, "removed", 4)
     others[0].run(["corosync-cfgtool", "-R"])
-    check_lists_differ(report, stream, others)
-    reload_diskhbd(others, [1, 2, 3])
+    wait_until(lambda: all(status(node)["node_list"]["is_current"] for node in others), 30, "diskhbd to follow Corosync", 0.5)
     check_routes(report, others, last, False)
     stream.run_for(3)
     report.step("the ring carries without it")

@@ -63,6 +63,7 @@ def body(lab, report):
     for name in ("diskhbd", "diskhb-quorumd"):
         wait_until(lambda: "copy /etc/diskhb/key" in last.log_text(f"/var/log/{name}.log"), 20, f"the remedy in the log of {name}")
         report.measured(name, last.log_tail(f"/var/log/{name}.log", 1))
+    first.end_process("sshd")  # the set-up would fetch the key
     for command in (["check"], words):
         code, text = said(last, *command)
         print(text)

@@ -8,30 +8,19 @@ quorum, as they would without diskhb, and the same command must then finish the 
     test_interrupted.py 3 removal                        no file has the device, and two nodes boot
 """
 import re
-import subprocess
 import sys
 import time
 
 import config
-from plain_lab import CONF, PATH, PlainLab, diskhb
+from plain_lab import CONF, PlainLab, diskhb
 from sandbox import wait_until
 from scenario import run
+from traps import TRAPS, kill_setup, run_until
 
 NODES, VICTIM = int(sys.argv[1]), sys.argv[2]
 # The command before which the set-up stands still, by the step that it has then taken.
 STEPS = {"checked": "corosync -t", "configured": "cp -p", "planned": "--now diskhb-quorumd", "quorum": "before-diskhb",
          "written": "--now diskhbd", "voting": "corosync-cfgtool -R", "reloaded": "systemctl enable diskhb-watch"}
-TRAPS = """
-mount -t tmpfs tmpfs /usr/local/sbin
-for name in corosync cp systemctl corosync-cfgtool; do
-    cat >/usr/local/sbin/$name <<END
-#!/bin/sh
-while [ -s /run/trap ] && echo "$name \\$*" | grep -qF -f /run/trap; do : >/run/trapped; sleep 0.1; done
-exec $(PATH=/usr/sbin:/usr/bin command -v $name) "\\$@"
-END
-    chmod 755 /usr/local/sbin/$name
-done
-"""
 
 
 def command(lab):
@@ -68,17 +57,7 @@ def finish(lab, report, before):
 
 def begin(lab, step, nodes, words=None):
     """Starts the set-up, and returns when these nodes stand still at the step."""
-    for node in nodes:
-        node.run(["sh", "-c", 'rm -f /run/trapped; echo "$0" >/run/trap', STEPS[step]])
-    running = lab.nodes[1].popen(["env", PATH, "diskhb", *(words or command(lab))], stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    waiting = nodes[:1] if step == "voting" else nodes
-    wait_until(lambda: all(node.run(["test", "-e", "/run/trapped"], check=False).returncode == 0 for node in waiting), 120, f"the step {step}", 0.3)
-    return running
-
-
-def kill_setup(lab):
-    for node in lab.nodes:
-        lab.kill(node, "diskhb setup|/usr/local/sbin/(cp|systemctl|corosync-cfgtool|corosync -t)")
+    return run_until(lab.nodes[1], words or command(lab), STEPS[step], nodes)
 
 
 def watch_minority(report, node):

@@ -120,7 +120,7 @@ class Player:
         for node in self.askable():
             if not found:
                 shown[node.id] = await self.stage.status(node)
-                found += rules.protected(node.id, shown[node.id])
+                found += rules.protected(node.id, shown[node.id], any(each.id in self.stage.lab.shape["old"] for each in self.stage.lab.members()))
         return found
 
     async def repair(self):

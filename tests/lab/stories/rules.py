@@ -457,8 +457,10 @@ def whole(record, now):
             yield Violation(RECOVERY, f"{fault['part']} of n{fault['nodes'][0]} is {fault['how']}")
 
 
-def protected(asked, shown):
-    if shown["verdict"] != "protected":
+def protected(asked, shown, has_old=False):
+    """The watch of c227ce85 cannot check its node, and the status must say so."""
+    is_unchecked = shown["verdict"] == "unknown" and "not checked" in shown["headline"]
+    if not (is_unchecked if has_old else shown["verdict"] == "protected"):
         yield Violation(RECOVERY, f"n{asked} says: {shown['headline']}")
 
 

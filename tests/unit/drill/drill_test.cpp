@@ -469,7 +469,8 @@ TEST(last_drill, counts_only_if_it_is_known_recent_and_in_the_past) {
     EXPECT_EQ(cli::last_drill_finding(limit, now).how_bad, finding::severity::note);
     for (const auto& last : std::vector<cli::last_drill>{std::nullopt, 0, now + 1, limit - 1}) {
         EXPECT_TRUE(cli::is_drill_due(last, now));
-        EXPECT_EQ(cli::last_drill_finding(last, now).how_bad, finding::severity::advice);
+        EXPECT_EQ(cli::last_drill_finding(last, now).how_bad,
+                  last == 0 ? finding::severity::note : finding::severity::advice);
     }
 }
 

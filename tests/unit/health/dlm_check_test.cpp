@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "plugin/facts/network_users.hpp"
+#include "plugin/host/dlm.hpp"
 
 namespace diskhb::cli::dlm_check_test {
 namespace {

@@ -54,10 +54,7 @@ class protection_test : public testing::Test {
 
     cluster_check checked() {
         picture_.votes = votes_;
-        const auto state = judge_cluster(picture_);
-        cluster_check check{state, state.findings, 7};
-        add_other_nodes(check, picture_);
-        return check;
+        return judge_all(picture_, true);
     }
     std::string first_line() { return headline(checked().state); }
     std::string row(std::size_t id) {
@@ -171,13 +168,30 @@ TEST_F(protection_test, is_not_safe_unless_each_node_was_checked) {
     EXPECT_FALSE(checked().is_fine());
 }
 
+TEST_F(protection_test, compares_the_volumes_that_the_nodes_would_start_with) {
+    for (auto& [id, note] : picture_.notes) {
+        note.check.emplace().volumes = {{"link 1", fmt::format("/dev/sd{}", id), "a"}};
+    }
+    EXPECT_TRUE(checked().is_fine());
+    picture_.notes[4].check.emplace().volumes = {{"link 1", "/dev/sd1", "b"}};
+    EXPECT_THAT(first_line(), StartsWith("degraded: after a reboot, n4 would use /dev/sd1 (b)"));
+}
+
+TEST_F(protection_test, names_a_finding_of_several_nodes_once) {
+    for (const std::uint32_t id : {2U, 3U, 5U}) {
+        picture_.notes[id].check.emplace().findings = {
+            {"advice", fmt::format("takes 225{} ms", id), ""}, {"note", "hidden", ""}};
+    }
+    EXPECT_THAT(to_text(checked(), false), StartsWith("advice  n2, n3, n5: takes 2252 ms\nsafe: "));
+}
+
 TEST_F(protection_test, fits_24_lines_of_80_columns_when_all_is_broken) {
     votes_.voters.clear();
     for (std::uint32_t id = 1; id <= 5; ++id) {
         silence(id);
         picture_.views[id].rings[0] = {1, false, 0, "dhb0", std::string(150, 'x')};
     }
-    const auto text = folded(to_text(checked().state, 1), 80);
+    const auto text = folded(to_text(checked().state), 80);
     EXPECT_LE(std::ranges::count(text, '\n'), 23) << text;
 }
 

@@ -140,9 +140,9 @@ TEST_F(quorum_check_of, wrong_votes_reports_the_correct_number) {
                 Contains(HasSubstr("needs quorum.device.votes = 1, not 2")));
 }
 
-TEST_F(quorum_check_of, a_missing_device_asks_for_its_model) {
+TEST_F(quorum_check_of, a_missing_device_names_the_command) {
     conf_text = replaced(conf_text, "model: disk", "");
-    EXPECT_THAT(told(severity::error), Contains(HasSubstr("quorum.device.model")));
+    EXPECT_THAT(told(severity::error), Contains(HasSubstr("with --quorum it adds the device")));
 }
 
 TEST_F(quorum_check_of, a_missing_provider_names_it) {

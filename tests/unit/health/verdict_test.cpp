@@ -5,9 +5,11 @@
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <random>
 
 #include "diskhb/error.hpp"
 #include "plugin/cli/quorum/quorum_status_text.hpp"
+#include "plugin/health/cluster_check.hpp"
 #include "plugin/health/setup_check.hpp"
 
 namespace diskhb::cli {
@@ -407,6 +409,71 @@ std::string first_error(const setup_check_facts& input) {
     return is_safe(diagnostics) ? std::string() : diagnostics.front().line();
 }
 
+std::string setup_check_text(const std::vector<finding>& found) { return findings_text(found, ""); }
+
+cluster_check judged_whole(const setup_check_facts& input) {
+    auto picture = picture_of(input);
+    picture.notes[1].check = check_node(input);
+    return judge_all(picture, false);
+}
+
+TEST(one_judgement, status_check_nagios_and_verdict_agree_on_generated_facts) {
+    std::set<protection> seen;
+    for (unsigned seed = 0; seed < 5000; ++seed) {
+        SCOPED_TRACE(seed);
+        std::mt19937 dice(seed);
+        const auto rarely = [&] { return dice() % 14 == 0; };
+        view present{rarely() ? "volume_lost" : "running", !rarely(), rarely() ? 3000.0 : 0.0, {}};
+        for (auto peers = 1 + dice() % 4; peers > 0; --peers) {
+            present.peers.push_back({!rarely(), !rarely(), rarely()});
+        }
+        auto input = good_setup();
+        input.status = present.status();
+        input.links = present.links();
+        bool is_one_down = false;
+        for (auto& other : input.links->others) {
+            other.links[1].connected ^= rarely();
+            is_one_down |= !other.links[0].connected && !other.links[1].connected;
+        }
+        input.refusals.resize(rarely() ? 1 : 0, "a daemon would not start");
+        input.volumes["link 1"].is_in_force = rarely() ? answer::no : answer::yes;
+        input.unseen.resize(rarely() ? 1 : 0, "/dev/x");
+        const bool would_return = input.refusals.empty() && input.unseen.empty() &&
+                                  input.volumes["link 1"].is_in_force == answer::yes;
+
+        const auto now = judge_cluster(picture_of(input));
+        const auto check = judged_whole(input);
+        const auto level = check.state.level;
+        const auto report = judge(facts_of(*input.status, *input.links, ""));
+        // A node that is down is no fault of this one.
+        ASSERT_EQ(now.level == protection::full, !report.is_degraded() && !is_one_down)
+            << now.reason;
+        ASSERT_TRUE(report.storage || level == protection::none);
+        ASSERT_EQ(level == protection::full, now.level == protection::full && would_return);
+        ASSERT_TRUE(!now.has_fault() || level == now.level);
+        ASSERT_EQ(output_of(check).safe, level == protection::full);
+        const int code = for_nagios(check).first;
+        ASSERT_EQ(code == 0, level == protection::full);
+        ASSERT_EQ(code == 3, level == protection::unknown);
+        ASSERT_TRUE(code == 2 || level != protection::none);
+        seen.insert(level);
+    }
+    EXPECT_EQ(seen.size(), named_levels.size());
+}
+
+TEST(one_judgement, a_volume_behind_the_network_protects_nothing) {
+    auto input = good_setup();
+    input.users.volumes = {{"/dev/x", {{"iSCSI", "192.0.2.9", answer::yes}}}};
+    EXPECT_EQ(judged_whole(input).state.level, protection::none);
+}
+
+TEST(one_judgement, names_the_master_on_proxmox) {
+    auto input = good_setup();
+    input.has_master = true;
+    input.refusals = {"/etc/corosync/corosync.conf: quorum.two_node is set"};
+    EXPECT_EQ(judged_whole(input).state.reason, "/etc/pve/corosync.conf: quorum.two_node is set");
+}
+
 TEST(setup_check, finds_nothing_unsafe_in_a_good_cluster) {
     EXPECT_EQ(first_error(good_setup()), "");
     EXPECT_NE(setup_check_text(check_setup(good_setup())).find("safe"), std::string::npos);
@@ -479,7 +546,7 @@ TEST(setup_check, reports_unsafe_settings) {
     EXPECT_NE(first_error(input).find("node 4 was added"), std::string::npos);
 
     input = good_setup();
-    input.is_enabled = false;
+    input.disabled_units = {"diskhbd"};
     EXPECT_NE(first_error(input).find("systemctl enable diskhbd"), std::string::npos);
 
     input = good_setup();
@@ -496,13 +563,15 @@ TEST(setup_check, reports_unsafe_settings) {
 
     input = good_setup();
     input.conf.items.push_back({"quorum.device.model", "disk", 1});
-    input.is_quorum_enabled = false;
+    input.disabled_units = {"diskhb-quorumd"};
     EXPECT_NE(first_error(input).find("systemctl enable diskhb-quorumd"), std::string::npos);
 
-    // Without diskhb-qdevice-shim, `pcs cluster start` does not start Pacemaker. The check reports
-    // that as advice, not as an error.
-    input.is_quorum_enabled = true;
+    // Without diskhb-qdevice-shim, `pcs cluster start` does not start Pacemaker. Beside crmsh,
+    // pcs may be unused.
+    input.disabled_units.clear();
     input.has_pcs = true;
+    EXPECT_NE(first_error(input).find("diskhb-qdevice-shim"), std::string::npos);
+    input.has_crmsh = true;
     EXPECT_EQ(first_error(input), "");
     EXPECT_NE(setup_check_text(check_setup(input)).find("diskhb-qdevice-shim"), std::string::npos);
 }

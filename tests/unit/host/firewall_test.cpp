@@ -31,6 +31,30 @@ std::string in_chain(const std::string& hook, const std::string& rules,
                                "\n\t}\n}\n"));
 }
 
+TEST(source_nat, is_followed_for_the_connections_to_another_node) {
+    const auto sources = [](const std::string& rules) {
+        return translated_sources(
+            parse_iptables("iptables", "*nat\n:POSTROUTING ACCEPT\n-A POSTROUTING " + rules +
+                                           " -j SNAT --to-source 10.0.0.9\n"),
+            {"eth0", *net::parse_ip_address("192.0.2.1"), *net::parse_ip_address("192.0.2.2")},
+            "dhb0r");
+    };
+    for (const char* const hits : {"-o eth0", "-d 192.0.2.0/24", "-p tcp --dport 5432"}) {
+        EXPECT_THAT(sources(hits), testing::ElementsAre("10.0.0.9")) << hits;
+    }
+    for (const char* const misses : {"-o eth1", "-s 172.17.0.0/16", "-o eth0 -m mark --mark 1",
+                                     "-d 192.0.2.2 -j RETURN\n-A POSTROUTING"}) {
+        EXPECT_THAT(sources(misses), testing::IsEmpty()) << misses;
+    }
+}
+
+TEST(proxmox_firewall, gets_its_rules_in_its_own_file) {
+    EXPECT_THAT(
+        obstacles(parse_iptables(
+            "iptables", "*filter\n:INPUT DROP\n:PVEFW-INPUT -\n-A INPUT -i eth0 -j ACCEPT\n")),
+        HasSubstr("/etc/pve/firewall/cluster.fw"));
+}
+
 std::string in_iptables(const std::string& saved) {
     return obstacles(parse_iptables("iptables", saved));
 }

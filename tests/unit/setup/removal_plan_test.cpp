@@ -13,6 +13,7 @@ using testing::StartsWith;
 class removal_test : public testing::Test {
   protected:
     removal_test() {
+        input.wish.remove = true;
         input.cluster.votes->needed = 3;
         input.cluster.views[3] = input.cluster.views[1];
     }
@@ -77,6 +78,9 @@ TEST_F(removal_test, stops_the_daemons_of_a_node_that_has_lost_its_file) {
 }
 
 TEST_F(removal_test, bars_minorities_before_any_file_loses_the_device) {
+    input.wish.shell = "pcs";
+    input.programs.insert("pcs");
+    input.has_pacemaker = true;
     EXPECT_THAT(actions_of(plan_removal(input)),
                 testing::ContainsRegex("write [^\n]*conf.next-diskhb\nwrite [^\n]*corosync.conf\n"
                                        "corosync-cfgtool -R\n.*rm -f [^\n]*conf.next-diskhb\n"));

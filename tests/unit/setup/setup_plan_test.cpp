@@ -3,6 +3,7 @@
 
 #include "plan_fixture.hpp"
 #include "plugin/health/drill_check.hpp"
+#include "plugin/setup/conf_agreement.hpp"
 #include "plugin/setup/conf_steps.hpp"
 
 namespace diskhb::cli {
@@ -149,7 +150,7 @@ TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
     input.master = input.conf;
     input.master->path = corosync::proxmox_master_path;
     const auto plan = plan_setup(input);
-    EXPECT_THAT(actions_of(plan), HasSubstr(".new /etc/pve/corosync.conf\ncorosync-cfgtool -R\n"));
+    EXPECT_THAT(actions_of(plan), HasSubstr(" /etc/pve/corosync.conf 3\ncorosync-cfgtool -R\n"));
     EXPECT_EQ(version_of(planned_conf(input)), 4U);
     EXPECT_EQ(planned_conf(input).links[0].ping_timeout_ms, input.conf.links[0].ping_timeout_ms);
 
@@ -167,11 +168,85 @@ TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
 
 TEST(setup_plan, takes_no_text_of_another_node_that_changes_other_keys) {
     auto input = plain_cluster(3);
-    input.agreed = plan_setup(plain_cluster(3, "    token: 9000\n")).new_conf;
-    EXPECT_EQ(plan_setup(input).new_conf, input.agreed);
-    input.agreed = plan_setup(input).new_conf + "logging {\n    logfile: /etc/passwd\n}\n";
+    const auto offered = plan_setup(plain_cluster(3, "    token: 9000\n")).new_conf;
+    input.agreed = "# Theirs.\n" + offered;
+    EXPECT_EQ(planned_conf(input).values(), corosync::parse_corosync_conf(offered, "").values());
+    EXPECT_THAT(plan_setup(input).new_conf, Not(HasSubstr("Theirs")));
+    for (const char* const stray : {"expected_votes: 1", "two_node: 1", "last_man_standing: 1",
+                                    "device {\nheuristics {\nexec_x: 1\n}\n}"}) {
+        input.agreed = fmt::format("{}quorum {{\n{}\n}}\n", offered, stray);
+        EXPECT_THAT(refusal_of(input), HasSubstr("another node in quorum.")) << stray;
+    }
+    input.agreed = offered + "logging {\n    logfile: /etc/passwd\n}\n";
     EXPECT_THAT(refusal_of(input),
                 HasSubstr("differs from that of another node in logging.logfile"));
+}
+
+TEST(setup_plan, explains_only_the_differences_of_an_unfinished_run) {
+    const auto input = plain_cluster(3);
+    const auto with = [&](const char* more) {
+        return corosync::parse_corosync_conf(input.conf_text + more, "");
+    };
+    EXPECT_EQ(foreign_difference(input.conf, planned_conf(input), {1}), "");
+    EXPECT_EQ(foreign_difference(input.conf, with("quorum {\nexpected_votes: 1\n}\n"), {1}),
+              "quorum.expected_votes");
+    EXPECT_EQ(foreign_difference(input.conf, with("totem {\ntoken: 9000\n}\n"), {1}),
+              "totem.token");
+    EXPECT_EQ(foreign_difference(with("uidgid {\nuid: root\n}\n"),
+                                 with("uidgid {\nuid: nobody\nuid: root\n}\n"), {1}),
+              "uidgid.uid");
+    // A node that has joined later takes the former values from one that has a record.
+    EXPECT_EQ(with_values_of(input.conf, plan_setup(input).new_conf, {1}), input.conf_text);
+}
+
+plan_facts mending(unsigned nodes) {
+    auto input = after(plain_cluster(nodes), plan_setup(plain_cluster(nodes)));
+    input.wish.mends = true;
+    input.wish.with_quorum = false;
+    input.has_pacemaker = true;
+    return input;
+}
+
+TEST(mending, adds_nothing_unasked_and_never_formats) {
+    auto input = mending(3);
+    input.config =
+        parse_host_config("[[ring]]\nlink = 1\nvolume = \"/dev/q\"\n[quorum]\n", "d.toml");
+    input.services.services = {{"web", "diskhb-cut-off"}};
+    EXPECT_EQ(actions_of(plan_for(input)), "");
+    EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("avoid_faulty_network")));
+    input.volume_uuid.clear();
+    EXPECT_FALSE(plan_for(input).format);
+    EXPECT_THAT(refusal_of(input), HasSubstr("only --volume formats"));
+}
+
+TEST(mending, gives_a_rule_to_a_later_address_but_none_that_was_deleted) {
+    auto input = mending(3);
+    input.cib =
+        R"(<primitive id="r" provider="diskhb" type="ring" description="diskhb setup has made rules for: web; "/>)";
+    input.services = {{{"web", "diskhb-cut-off"}, {"we", "diskhb-cut-off"}}, true};
+    EXPECT_THAT(actions_of(plan_for(input)),
+                testing::AllOf(HasSubstr("for: web; we; "), HasSubstr("follow-we\""),
+                               Not(HasSubstr("follow-web"))));
+}
+
+TEST(mending, changes_votes_only_by_removing_the_device_under_its_guard) {
+    std::vector inputs(2, mending(4));
+    inputs[0].wish.quorum_mode = "tie-breaker";
+    set_conf(inputs[1], with_value(inputs[1].conf_text, "", "quorum.device.votes", "4"));
+    for (const auto& input : inputs) {
+        const auto plan = plan_for(input);
+        ASSERT_TRUE(plan.next && plan.needs_all);
+        EXPECT_THAT(plan.new_conf, Not(HasSubstr("device")));
+        EXPECT_THAT(
+            actions_of(plan),
+            ContainsRegex(
+                "write [^\n]*next-diskhb\nwrite [^\n]*conf\n.*-R\nsystemctl stop [^\n]*\n$"));
+        EXPECT_THAT(plan.next->new_conf,
+                    testing::AllOf(HasSubstr("model: disk"), Not(HasSubstr("votes: 4"))));
+    }
+    auto odd = mending(3);
+    odd.wish.quorum_mode = "tie-breaker";
+    EXPECT_THROW(plan_for(odd), setup_error);
 }
 
 TEST(setup_plan, takes_no_other_product_for_ours) {
@@ -190,6 +265,7 @@ TEST(setup_plan, takes_no_other_product_for_ours) {
     input.wish.with_quorum = false;
     auto done = after(input, plan_setup(input));
     EXPECT_THAT(done.config.text.value_or(""), Not(HasSubstr("[quorum]")));
+    done.wish.remove = true;
     EXPECT_EQ(plan_removal(done).new_conf, input.conf_text);
 }
 

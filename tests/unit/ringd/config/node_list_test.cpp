@@ -143,8 +143,8 @@ TEST_F(node_list_file, shows_what_differs_from_the_nodes_in_use) {
     EXPECT_EQ(watch.look(in_use).difference.added, (ids{3, 4}));
     EXPECT_THAT(to_text(watch.look(in_use), path_),
                 HasSubstr("nodes 3, 4 were added in " + path_ +
-                          ", but diskhbd still uses the old node list: run systemctl "
-                          "reload diskhbd if that file is right"));
+                          ", but diskhbd still uses the old node list: run corosync-cfgtool -R if "
+                          "that file is right"));
     const auto reloaded = config_of({1, 2, 3, 4}).nodes;
     EXPECT_EQ(to_text(watch.look(reloaded), path_), "") << "without reading the file again";
     write(conf_of({1, 2, 3, 4}, "192.0.9"));

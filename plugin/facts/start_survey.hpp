@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Finds out what the daemons of this node would do at their next start. Not thread-safe.
+#pragma once
+
+#include "plugin/config/host_config.hpp"
+#include "plugin/health/setup_check.hpp"
+
+namespace diskhb::cli {
+
+// Adds refusals, units and volumes to the answers of the running daemons in `input`.
+void survey_start(const host_config& config, bool is_watch, setup_check_facts& input);
+
+}  // namespace diskhb::cli

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/setup/config_edit.hpp"
+
+#include <sstream>
+
+#include "plugin/config/cluster_config.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+// Replaces each line by what `edit` returns for it. That also gets the line's table and its start,
+// both without blanks and quotes.
+template <class Edit>
+std::string with_lines(const std::string& text, Edit edit) {
+    std::string result;
+    std::string table;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) {
+        auto bare = line.substr(0, line.find('#'));
+        std::erase_if(bare, [](char each) {
+            return std::string_view(" \t\r\"'").find(each) != std::string_view::npos;
+        });
+        table = bare.starts_with('[') ? bare : table;
+        result += edit(line + "\n", table, bare);
+    }
+    return result;
+}
+
+bool is_of_quorum(const std::string& table) {
+    return table == "[quorum]" || table.starts_with("[quorum.");
+}
+
+std::string proven(const std::string& text, const toml::table& wanted, const std::string& path) {
+    if (daemon::parse_toml(text, path) != wanted) {
+        throw setup_error(exit_config, path +
+                                           ": cannot be edited; write the keys of the quorum disk "
+                                           "below a line [quorum], one on each line");
+    }
+    return text;
+}
+
+}  // namespace
+
+std::string quorum_tables(const std::string& text) {
+    return with_lines(text, [](const std::string& line, const auto& table, const auto&) {
+        return is_of_quorum(table) ? line : "";
+    });
+}
+
+std::string without_quorum_tables(const std::string& text, const std::string& path) {
+    auto wanted = daemon::parse_toml(text, path);
+    wanted.erase("quorum");
+    const auto edit = [](const std::string& line, const auto& table, const auto& bare) {
+        return is_of_quorum(table) && !bare.empty() ? "# " + line : line;
+    };
+    return proven(with_lines(text, edit), wanted, path);
+}
+
+std::string with_mode(const std::string& text, const std::string& path, const std::string& mode) {
+    auto wanted = daemon::parse_toml(text, path);
+    if (auto* const quorum = wanted["quorum"].as_table()) {
+        quorum->insert_or_assign("mode", mode);
+    }
+    const auto edit = [&](const std::string& line, const auto& table, const auto& bare) {
+        if (bare == "[quorum]") {
+            return line + "mode = \"" + mode + "\"\n";
+        }
+        return table == "[quorum]" && bare.starts_with("mode=") ? "" : line;
+    };
+    return proven(with_lines(text, edit), wanted, path);
+}
+
+}  // namespace diskhb::cli

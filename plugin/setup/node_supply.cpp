@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/setup/node_supply.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <filesystem>
+
+#include "base/content_of.hpp"
+#include "plugin/facts/cluster_survey.hpp"
+#include "plugin/host/key_maker.hpp"
+#include "plugin/host/remote.hpp"
+#include "plugin/host/service_account.hpp"
+#include "plugin/setup/setup_quorum.hpp"
+#include "plugin/volume/volume_access.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+// Empty unless all other nodes that have a file have the same settings.
+std::string config_of_others(const plan_facts& input) {
+    auto cluster = ask_here(input.config, input.conf, input.wish.socket).cluster;
+    ask_others(cluster, input.config, input.wish.socket, true);
+    host_config first;
+    for (const auto& [node_id, note] : cluster.notes) {
+        const auto& check = note.check;
+        if (!check) {
+            continue;
+        }
+        const auto& lines = check->config_lines;
+        if (!lines) {
+            continue;
+        }
+        const auto theirs =
+            parse_host_config(fmt::format("{}\n", fmt::join(*lines, "\n")), input.config.path);
+        // Root writes the corosync.conf that the file names. A site has volumes of its own.
+        if ((first.text && first.root != theirs.root) || theirs.corosync_conf != input.conf.path ||
+            !std::ranges::all_of(theirs.rings, &configured_ring::is_shared)) {
+            return {};
+        }
+        first = theirs;
+    }
+    return first.text.value_or("");
+}
+
+// Only keys that open the volume are taken, so it does not matter who offers them.
+std::string keys_from_elsewhere(const plan_facts& input, format::superblock& volume) {
+    const auto opens = [&](const std::string& keys) {
+        return !keys.empty() && !try_key("", volume, {"", keys});
+    };
+    const auto& file = input.config.key.file;
+    if (auto former = content_of(file + removed_suffix); opens(former)) {
+        return former;
+    }
+    auto others = other_nodes(input.conf);
+    run_command_on(others, {"cat", file}, ssh_timeout);
+    const auto found =
+        std::ranges::find_if(others, [&](const auto& node) { return opens(node.result.output); });
+    return found == others.end() ? "" : found->result.output;
+}
+
+// A node that was away may have missed a change. Its file must not decide for the cluster.
+void refuse_outdated(const plan_facts& input) {
+    const auto& own = input.config;
+    const auto theirs = parse_host_config(input.their_config, own.path);
+    const bool has_other_mode = own.has_quorum && theirs.has_quorum &&
+                                mode_in(own) != mode_in(theirs) && input.wish.quorum_mode.empty() &&
+                                !input.wish.without_quorum;
+    if (has_other_mode || (own.rings.empty() && !theirs.rings.empty())) {
+        throw setup_error(
+            exit_config,
+            fmt::format("{}: differs from that of the other nodes in {}; delete the file that is "
+                        "out of date, and run this again",
+                        own.path, has_other_mode ? "the mode of the quorum disk" : "[[ring]]"));
+    }
+}
+
+}  // namespace
+
+void find_config(plan_facts& input) {
+    auto& wish = input.wish;
+    auto& config = input.config;
+    const bool may_have_ring =
+        std::ranges::count(input.conf.links, true, &corosync::knet_link::configured) > 1;
+    if ((input.conf.has_our_device() && (!config.has_quorum || wish.mends)) ||
+        (!config.text && may_have_ring)) {
+        input.their_config = config_of_others(input);
+    }
+    if (!config.text && !input.their_config.empty()) {
+        auto theirs = parse_host_config(input.their_config, config.path);
+        if (wish.mends || std::ranges::count(theirs.shared_volumes(), wish.volume) != 0) {
+            config = std::move(theirs);
+            input.is_config_borrowed = true;
+        }
+    }
+    if (!wish.mends) {
+        return;
+    }
+    if (config.shared_volumes().empty()) {
+        throw setup_error(
+            exit_usage,
+            fmt::format(
+                "--volume: name the shared block device by its absolute path, preferably under "
+                "/dev/disk/by-id; if the cluster has diskhb, copy {} from another node instead",
+                config.path));
+    }
+    refuse_outdated(input);
+    auto ring = std::ranges::find(config.rings, wish.interface, &configured_ring::interface);
+    ring = ring == config.rings.end() ? config.rings.begin() : ring;
+    const bool has_ring = ring != config.rings.end() && !ring->written.empty();
+    wish.volume = has_ring ? ring->written.front() : config.shared_volumes().front();
+    wish.interface = has_ring ? ring->interface : wish.interface;
+}
+
+void find_key(plan_facts& input, std::optional<format::superblock> volume) {
+    const auto& key = input.config.key;
+    const auto authkey = authkey_of(input.conf);
+    const auto source =
+        key_source(key.file, authkey.empty() ? key_source(key.file + removed_suffix, "") : authkey);
+    // With a shell, one node adds a further ring for all, and could not give the others a key.
+    const bool is_alone = !input.wish.shell.empty() && input.config.rings.size() > 1;
+    input.is_sealed =
+        volume ? volume->is_sealed() : source == key.file || (!source.empty() && !is_alone);
+    input.authkey = input.is_sealed && source != key.file ? source : "";
+    if (!volume) {
+        // A user who may not read the key can still see the plan.
+        const bool can_read = input.is_sealed && access(source.c_str(), R_OK) == 0;
+        input.key_id = can_read ? key_to_seal_with(source, authkey)->id() : 0;
+        return;
+    }
+    const auto locked = try_key(input.wish.volume, *volume,
+                                {source.empty() ? key.file : source, "", key.allows_unsealed});
+    input.found_keys =
+        locked && input.is_sealed && source != key.file ? keys_from_elsewhere(input, *volume) : "";
+    if (!input.found_keys.empty()) {
+        input.authkey.clear();
+    } else if (locked) {
+        input.volume_problem = locked->what();
+    }
+}
+
+void find_repairs(plan_facts& input) {
+    for (const std::filesystem::path file : {input.config.path, input.conf.path}) {
+        const auto is_closed = [](const std::string& path) {
+            return !daemon::why_closed_to_service(path, daemon::volume_access::read).empty();
+        };
+        // For the group only: corosync.conf may hold a key.
+        for (const std::string path : {file.parent_path(), file}) {
+            if (input.wish.mends && is_closed(file) && is_closed(path) &&
+                std::filesystem::exists(path)) {
+                input.repairs.insert(input.repairs.end(), {{"chgrp", daemon::service_account, path},
+                                                           {"chmod", "g+rX", path}});
+            }
+        }
+    }
+    if (const auto& key = input.config.key.file;
+        input.has_key && !daemon::why_key_is_closed(key).empty()) {
+        input.repairs.insert(input.repairs.end(),
+                             {{"chgrp", daemon::service_account, key}, {"chmod", "640", key}});
+    }
+    // See how_to_add_node().
+    const auto own = input.node.value_or(corosync::conf_node());
+    for (const unsigned link : input.master ? input.config.links() : std::vector<unsigned>()) {
+        const auto lent =
+            std::ranges::find(input.addresses, net::parse_ip_address(own.ring_address.at(link)),
+                              &net::interface_address::address);
+        if (lent != input.addresses.end() && lent->interface == "lo" &&
+            !input.active_units.contains("diskhbd")) {
+            input.repairs.push_back(
+                {"ip", "address", "delete",
+                 fmt::format("{}/{}", own.ring_address.at(link), lent->prefix_bits), "dev", "lo"});
+            input.addresses.erase(lent);
+        }
+    }
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/watch/level_server.hpp"
+
+#include <filesystem>
+
+#include "plugin/group/group_agent.hpp"
+#include "plugin/host/daemon_status.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+// A check makes all nodes work, so its result serves several scrapes.
+constexpr std::chrono::seconds level_lasts{30};
+constexpr std::chrono::seconds level_timeout{4};
+
+std::string level_socket(const std::string& beside) {
+    return std::filesystem::path(beside).replace_filename("diskhb-watch.sock");
+}
+
+}  // namespace
+
+level_server::level_server(boost::asio::io_context& loop, const std::string& config,
+                           const std::string& socket)
+    : loop_(loop),
+      call_{{daemon::own_program(), "check", "--for-metrics", "--json", "--config", config,
+             "--socket", socket}},
+      server_(loop, "diskhb-watch", level_socket(socket),
+              [this](const auto&, auto answer) { take(std::move(answer)); }) {}
+
+void level_server::take(daemon::control_server::answer_function answer) {
+    const auto now = std::chrono::steady_clock::now();
+    if (waiting_.empty() && now < valid_until_) {
+        answer(reply_);
+        return;
+    }
+    waiting_.push_back(std::move(answer));
+    if (waiting_.size() == 1) {
+        valid_until_ = now + level_lasts;
+        check_ = std::make_unique<daemon::running_program>(
+            loop_, call_, check_timeout, [this] { finish(check_->finish().output); });
+    }
+}
+
+void level_server::finish(const std::string& output) {
+    const auto told =
+        read_status<control::cluster_check_output>(control::json::parse(output, nullptr, false));
+    reply_ = control::json{{"ok", true}, {"state", told.state}}.dump();
+    for (const auto& answer : std::exchange(waiting_, {})) {
+        answer(reply_);
+    }
+}
+
+protection ask_level(const std::string& socket) {
+    try {
+        const auto reply = status_reply(level_socket(socket), "diskhb-watch", level_timeout);
+        return level_named(read_status<control::cluster_check_output>(reply).state);
+    } catch (const setup_error&) {
+        return protection::unknown;
+    }
+}
+
+}  // namespace diskhb::cli

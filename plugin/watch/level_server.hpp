@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Tells `diskhb metrics` the level of protection. That program answers HTTP, and so may use neither
+// Corosync nor the key. Runs on the thread of its io_context.
+#pragma once
+
+#include "plugin/control/finding.hpp"
+#include "plugin/daemon/control_server.hpp"
+#include "plugin/host/programs.hpp"
+
+namespace diskhb::cli {
+
+class level_server {
+  public:
+    // Listens beside `socket`, which is diskhbd's. Throws setup_error.
+    level_server(boost::asio::io_context& loop, const std::string& config,
+                 const std::string& socket);
+
+    // The cluster has changed.
+    void forget() { valid_until_ = {}; }
+
+  private:
+    void take(daemon::control_server::answer_function answer);
+    void finish(const std::string& output);
+
+    boost::asio::io_context& loop_;
+    daemon::program_call call_;
+    std::vector<daemon::control_server::answer_function> waiting_;
+    std::string reply_;
+    std::chrono::steady_clock::time_point valid_until_;
+    std::unique_ptr<daemon::running_program> check_;
+    daemon::control_server server_;
+};
+
+// The client's side; `unknown` if the watch does not answer in time.
+protection ask_level(const std::string& socket);
+
+}  // namespace diskhb::cli
