@@ -186,6 +186,7 @@ void ring_daemon::on_reload(const daemon_config& fresh, bool was_asked) {
         // nodelist only when Corosync has them, or when the administrator asks.
         return;
     }
+    followed_ = fresh.nodes;
     auto change = ringd::take_nodes(config_, fresh);
     const auto nodes = to_text(change.nodes);
     const auto needs_restart = change.needs_restart;
@@ -261,15 +262,17 @@ void ring_daemon::follow_corosync() {
     constexpr unsigned patience = 5;  // looks
     const auto difference = nodes_.look(config_.nodes).difference;
     const auto running = paths_->links();
-    // A reload that has failed, as for want of a slot, may succeed later.
-    const bool is_due = difference != followed_ ||
-                        (!reload_error_.empty() && ++looks_since_followed_ % patience == 0);
-    if (!difference.empty() && is_due && is_in_force(nodes_.nodes_in_file(), running)) {
-        followed_ = difference;
+    // A reload that has failed may succeed later: the node gets its slot, or the file is put back.
+    const bool has_failed = !reload_error_.empty();
+    const bool is_new = !compare_nodes(followed_, nodes_.nodes_in_file()).empty();
+    const bool is_due = difference.empty()
+                            ? has_failed && is_new
+                            : is_new || (has_failed && ++looks_since_followed_ % patience == 0);
+    if (is_due && is_in_force(nodes_.nodes_in_file(), running)) {
+        followed_ = nodes_.nodes_in_file();
         reload(true);
         return;
     }
-    followed_ = difference.empty() ? difference : followed_;
     look_at_nodes();
     // pcs deletes the file of a node that it removes. The next node with this id needs the slot.
     looks_without_cluster_ =

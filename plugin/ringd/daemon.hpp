@@ -72,9 +72,9 @@ class ring_daemon {
     // Also used by reload(), which may wait for name resolution.
     boost::asio::thread_pool ping_threads_;
     node_list_watch nodes_;
-    std::string nodes_text_;         // the last text that was logged about the node list
-    std::string reload_error_;       // error from the last reload; empty if it succeeded
-    node_list_difference followed_;  // by the last reload that nobody asked for
+    std::string nodes_text_;    // the last text that was logged about the node list
+    std::string reload_error_;  // error from the last reload; empty if it succeeded
+    std::vector<corosync::conf_node> followed_ = config_.nodes;  // what the last reload has tried
     unsigned looks_since_followed_ = 0;
     unsigned looks_without_cluster_ = 0;
     bool is_reloading_ = false;

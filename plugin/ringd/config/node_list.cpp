@@ -152,16 +152,21 @@ std::string to_text(const node_list_difference& difference) {
 }
 
 bool is_in_force(const std::vector<conf_node>& nodes, const corosync::link_report& running) {
-    const auto fits = [](const std::string& written, const corosync::link_state& link) {
-        const auto address = net::parse_ip_address(written);
-        return link.enabled == !written.empty() &&
-               (!address || address == net::parse_ip_address(link.peer_address));
+    const auto fits = [&](std::uint32_t node_id, const corosync::node_links& other,
+                          std::string corosync::link_state::*end) {
+        const auto is_written = [&](const std::string& written, const corosync::link_state& link) {
+            const auto address = net::parse_ip_address(written);
+            return link.enabled == !written.empty() &&
+                   (!address || address == net::parse_ip_address(link.*end));
+        };
+        const auto* const node = find(nodes, node_id);
+        return node != nullptr && std::ranges::equal(node->ring_address, other.links, is_written);
     };
     return nodes.size() == running.others.size() + 1 &&
            find(nodes, running.local_node_id) != nullptr &&
            std::ranges::all_of(running.others, [&](const corosync::node_links& other) {
-               const auto* const node = find(nodes, other.node_id);
-               return node != nullptr && std::ranges::equal(node->ring_address, other.links, fits);
+               return fits(other.node_id, other, &corosync::link_state::peer_address) &&
+                      fits(running.local_node_id, other, &corosync::link_state::local_address);
            });
 }
 

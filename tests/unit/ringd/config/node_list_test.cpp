@@ -56,6 +56,21 @@ TEST(node_list, applies_added_and_removed_nodes_without_a_restart) {
     EXPECT_EQ(to_text(change.nodes), "node 4 was added, node 2 was removed");
 }
 
+TEST(node_list, is_in_force_only_if_corosync_has_both_ends_of_each_link) {
+    corosync::link_report running{1, {{2, true, {}}}, {}};
+    running.others[0].links[0] = {true, true, "192.0.2.1", "192.0.2.2", 0};
+    running.others[0].links[1] = {true, true, "10.9.1.1", "10.9.1.2", 0};
+    EXPECT_TRUE(is_in_force(config_of({1, 2}).nodes, running));
+    EXPECT_FALSE(is_in_force(config_of({1, 2, 3}).nodes, running));
+    for (const auto index : {0U, 1U}) {
+        for (const auto* const address : {"", "192.0.2.9"}) {
+            auto nodes = config_of({1, 2}).nodes;
+            nodes.at(index).ring_address[0] = address;
+            EXPECT_FALSE(is_in_force(nodes, running)) << index << address;
+        }
+    }
+}
+
 TEST(node_list, asks_for_a_restart_after_a_changed_key_but_at_no_number_of_nodes) {
     for (const std::string key :
          {"", "poll_spare_ms = 100\n", "poll_idle_ms = 2\n", "ttl_ms = 450\n",
