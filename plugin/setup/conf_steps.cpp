@@ -49,6 +49,10 @@ void refuse_other_conf(const plan_facts& input, const setup_plan& plan,
 corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& wanted,
                                     setup_plan& plan) {
     const auto& path = input.conf.path;
+    for (const auto& [name, text] : input.overwritten) {
+        refuse_other_conf(input, plan, corosync::parse_corosync_conf(text, path),
+                          "that on " + name);
+    }
     plan.new_conf = wanted;
     auto version = version_of(input.conf);
     // Proxmox VE takes a new master only with a higher version.

@@ -59,9 +59,11 @@ struct plan_facts {
     corosync::corosync_conf conf;
     std::string conf_text;
     std::optional<corosync::corosync_conf> master;  // of Proxmox VE
-    std::optional<conf_record> record;              // from an earlier run on this node
-    std::string planned_text;                       // left by a run that has not finished
-    std::optional<corosync::conf_node> node;        // unset if this host is not in the cluster
+    std::map<std::string, std::string>
+        overwritten;                          // the files that a shell would replace, by node
+    std::optional<conf_record> record;        // from an earlier run on this node
+    std::string planned_text;                 // left by a run that has not finished
+    std::optional<corosync::conf_node> node;  // unset if this host is not in the cluster
 
     cluster_picture cluster;
     std::map<unsigned, std::map<std::uint32_t, std::string>>

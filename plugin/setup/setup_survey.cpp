@@ -14,6 +14,8 @@
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/firewall_reader.hpp"
 #include "plugin/host/programs.hpp"
+#include "plugin/host/remote.hpp"
+#include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/service_plan.hpp"
@@ -108,6 +110,23 @@ void survey_services(plan_facts& input) {
     input.cib = input.has_pacemaker ? results.back().output : stored_cib();
     input.qdevice = find_qdevice_unit();
     input.is_in_maintenance = daemon::is_in_maintenance();
+}
+
+// A shell copies the whole file, so the others are read first, on the way that it takes.
+void survey_overwritten(plan_facts& input) {
+    constexpr std::chrono::seconds timeout{60};
+    auto nodes = other_nodes(input.conf);
+    if (input.wish.shell == "crm") {
+        run_command_on(nodes, {"cat", input.conf.path}, timeout);
+    }
+    for (auto& node : nodes) {
+        if (input.wish.shell == "pcs") {
+            node.result = daemon::run_one({{"pcs", "cluster", "corosync", node.name}}, timeout);
+        }
+        if (node.result.exit_code == 0) {
+            input.overwritten[node.name] = node.result.output;
+        }
+    }
 }
 
 }  // namespace
@@ -211,6 +230,9 @@ plan_facts survey_for_plan(const setup_wish& wish) {
     }
     survey_network(input);
     survey_services(input);
+    if (!push_actions(input).empty()) {
+        survey_overwritten(input);
+    }
     survey_running(input);
     if (!wish.remove) {
         find_repairs(input);

@@ -47,6 +47,7 @@ for name in systemctl crm pcs corosync-cfgtool; do
     cat >/run/bin/$name <<END
 #!/bin/sh
 case \\$1 in is-*) exit 1 ;; esac
+[ "\\$1 \\$2" != "cluster corosync" ] || exec cat /run/theirs
 echo "$name \\$*" >>{CALLS}
 ! grep -qsxF "$name \\$*" {FAILING}
 END
