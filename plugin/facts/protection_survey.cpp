@@ -11,10 +11,12 @@
 namespace diskhb::cli {
 namespace {
 
-control::cluster_check_output check_in_child(const host_config& config, const std::string& socket) {
-    const auto done = daemon::run_one({{daemon::own_program(), "check", "--for-status", "--json",
-                                        "--config", config.path, "--socket", socket}},
-                                      check_timeout);
+control::cluster_check_output check_in_child(const host_config& config, const std::string& socket,
+                                             bool is_watch) {
+    const auto done =
+        daemon::run_one({{daemon::own_program(), "check", is_watch ? "--for-watch" : "--for-status",
+                          "--json", "--config", config.path, "--socket", socket}},
+                        check_timeout);
     std::optional<control::cluster_check_output> told;
     if (control::read_json(control::json::parse(done.output, nullptr, false), told) && told) {
         return *told;
@@ -27,9 +29,9 @@ control::cluster_check_output check_in_child(const host_config& config, const st
 
 }  // namespace
 
-cluster_check check_cluster(const host_config& config, const std::string& socket, bool with_others,
-                            bool is_watch) {
-    auto input = survey_node(config, socket, is_watch);
+cluster_check check_cluster(const host_config& config, const std::string& socket,
+                            bool with_others) {
+    auto input = survey_node(config, socket);
     auto& picture = input.cluster;
     if (with_others || input.users.has_dlm || input.users.dlm_uses_sctp) {
         ask_others(picture, config, socket, with_others);
@@ -39,7 +41,8 @@ cluster_check check_cluster(const host_config& config, const std::string& socket
     return judge_all(picture, with_others);
 }
 
-cluster_state survey_protection(const host_config& config, const std::string& socket) {
+cluster_state survey_protection(const host_config& config, const std::string& socket,
+                                bool is_watch) {
     auto picture =
         ask_here(config, corosync::read_corosync_conf(config.corosync_conf), socket).cluster;
     if (picture.silence || judge_cluster(picture).has_fault()) {
@@ -48,7 +51,7 @@ cluster_state survey_protection(const host_config& config, const std::string& so
             return state;
         }
     }
-    auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket);
+    auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket, is_watch);
     ask_others(picture, config, socket, true);
     picture.notes[picture.local_node_id].check = own.get();
     return judge_all(picture, true).state;

@@ -9,13 +9,13 @@ namespace diskhb::cli {
 
 // These throw setup_error if corosync.conf cannot be read.
 
-// Looks at everything, and waits for a volume that hangs. `is_watch`: see survey_node().
-cluster_check check_cluster(const host_config& config, const std::string& socket, bool with_others,
-                            bool is_watch = false);
+// Looks at everything, and waits for a volume that hangs.
+cluster_check check_cluster(const host_config& config, const std::string& socket, bool with_others);
 
 // Gives the same level. But it looks at the next reboot only if the present has no fault, and waits
-// for no volume.
-cluster_state survey_protection(const host_config& config, const std::string& socket);
+// for no volume. `is_watch`: see survey_node().
+cluster_state survey_protection(const host_config& config, const std::string& socket,
+                                bool is_watch = false);
 
 // What is known if the files cannot be read.
 cluster_state protection_without_files(const setup_error& problem, const std::string& socket);

@@ -70,8 +70,10 @@ int run_check(const check_command& command) {
     }
     cluster_check check;
     try {
-        check = check_cluster(read_host_config(command.config), command.socket, !command.local,
-                              command.for_metrics);
+        const auto config = read_host_config(command.config);
+        check = command.for_metrics
+                    ? cluster_check{survey_protection(config, command.socket, true), {}}
+                    : check_cluster(config, command.socket, !command.local);
     } catch (const setup_error& problem) {
         check = {protection_without_files(problem, command.socket), {finding_of(problem)}};
     }

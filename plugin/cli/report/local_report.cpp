@@ -153,7 +153,7 @@ class report_collector {
     void plan_rings() {
         const auto config = "--config=" + options_.config;
         plan_verb("status.txt", {"status", "--verbose", config}, "control.socket");
-        plan_verb("check.txt", {"check", "--local", config}, "control.socket");
+        plan_verb("check.txt", {"check", "--local", "--verbose", config}, "control.socket");
         plan_verb("status.json", {"status", "--json"}, "control.socket");
         plan_verb("cluster.txt", {"status", "--cluster", config}, "control.socket");
         plan_verb("verdict.txt", {"verdict", config}, "control.socket");
