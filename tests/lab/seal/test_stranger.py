@@ -229,6 +229,8 @@ class Trial:
 
 
 def sealed(lab, report):
+    for node in lab.nodes:
+        node.start_process("diskhb-watch", [lab.binary("bin/diskhb"), "watch", "--serve"])
     trial = Trial(lab, report)
     end = time.monotonic() + (600 if SOAK and PART == "both" else 0)
     while not report.problems:

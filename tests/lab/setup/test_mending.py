@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What changes in a cluster after its set-up, what the status says then, and what diskhb setup --apply mends.
 
-    test_mending.py guards|status|mends|alone
+    test_mending.py guards|status|mends|slots|alone
 """
 import re
 import sys
@@ -165,6 +165,24 @@ def mends(lab, report):
     typed(first, *MEND, code=5, says="only --volume formats")
 
 
+def slots(lab, report):
+    """A new node needs the slot of one that has left."""
+    first, second, third = lab.nodes
+    typed(first, "format", LUN, "--cluster", "lab", "--slots", "3", "--seal")
+    lab.set_up("--quorum")
+    conf, before = first.log_text(CONF), quorum_losses(first)
+    lab.power_off(third)
+    shell(third, "rm -rf /etc/diskhb/* /var/lib/diskhb/* /etc/systemd/system/corosync.service.wants")
+    lab.edit_conf(lambda text: without_node(text, "n3"), [first, second])
+    wait_for_status(first)
+    lab.edit_conf(lambda _: conf.replace("nodeid: 3", "nodeid: 70"))
+    lab.boot(third)
+    wait_until(lambda: len(first.members()) == 3, 60, "the new node")
+    typed(third, *MEND)
+    wait_for_status(first)
+    report.check_law(quorum_losses(first) == before, "the new node has cost quorum")
+
+
 def without_ring(text):
     return re.sub(r".*ring1_addr.*\n|interface \{\s*linknumber: 1[^}]*\}", "", text)
 
@@ -194,7 +212,7 @@ def alone(lab, report):
 
 def body(lab, report):
     lab.install()
-    {part.__name__: part for part in (guards, status, mends, alone)}[sys.argv[1]](lab, report)
+    {part.__name__: part for part in (guards, status, mends, slots, alone)}[sys.argv[1]](lab, report)
 
 
 run(f"mending_{sys.argv[1]}", body, kind=LivingLab, nodes=2 if sys.argv[1] == "alone" else 3)
