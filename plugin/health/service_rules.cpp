@@ -76,11 +76,11 @@ class service_reader {
         service found{id, (prefix.empty() ? "diskhb" : prefix) + "-cut-off"};
         const auto tied = tied_to(id);
         for (const auto& each : elements_) {
-            read_option(each, tied, found);
+            take_option(each, tied, found);
             if (each.is("rsc_location")) {
                 const auto placed = resources_in(each);
                 if (std::ranges::find_first_of(placed, tied) != placed.end()) {
-                    read_location(each, placed.contains(id), found);
+                    take_location(each, placed.contains(id), found);
                 }
             }
         }
@@ -156,7 +156,7 @@ class service_reader {
         return tied;
     }
 
-    void read_option(const cib_element& each, const std::set<std::string>& tied,
+    void take_option(const cib_element& each, const std::set<std::string>& tied,
                      service& found) const {
         const auto& top = each.path.front();
         const auto name = each["name"];
@@ -179,7 +179,7 @@ class service_reader {
         }
     }
 
-    void read_location(const cib_element& location, bool is_own, service& found) const {
+    void take_location(const cib_element& location, bool is_own, service& found) const {
         const auto& id = location.path.front();
         bool is_about_network = false;
         std::set<long> scores{0};

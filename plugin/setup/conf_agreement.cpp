@@ -25,7 +25,7 @@ occasion occasion_of(const std::string& key, const std::vector<unsigned>& rings)
         return occasion::mending;
     }
     const bool is_of_ring =
-        key.starts_with("nodelist.node.") && std::ranges::any_of(rings, [&](unsigned link) {
+        key.starts_with("nodelist.") && std::ranges::any_of(rings, [&](unsigned link) {
             return name == fmt::format("ring{}_addr", link);
         });
     if (is_of_ring || (is_of_link && is({"knet_pong_count"})) ||
@@ -37,6 +37,20 @@ occasion occasion_of(const std::string& key, const std::vector<unsigned>& rings)
         (key == "quorum.device." + name && is({"model", "votes", "timeout", "sync_timeout"})) ||
         (key == "quorum." + name && std::ranges::count(keys_without_device, name) != 0);
     return is_of_device ? occasion::device : occasion::never;
+}
+
+// A removal takes the whole section of a ring or of the device, with the administrator's keys.
+bool has_left_with_section(const std::string& key, const corosync::corosync_conf& with,
+                           const corosync::corosync_conf& rest,
+                           const std::vector<unsigned>& rings) {
+    const auto has_left = [&](const std::string& section) {
+        return key.starts_with(section) && rest.values(section).empty();
+    };
+    return (with.has_our_device() && has_left("quorum.device.")) ||
+           std::ranges::any_of(rings, [&](unsigned link) {
+               return is_used(with, link) && !is_used(rest, link) &&
+                      has_left(fmt::format("totem.interface.{}.", link));
+           });
 }
 
 // Each value of a repeated key counts, as in a uidgid section.
@@ -95,7 +109,9 @@ std::string foreign_difference(const corosync::corosync_conf& one,
         explained.insert(occasion::device);
     }
     for (const auto& key : differing_keys(one, other)) {
-        if (!explained.contains(occasion_of(key, rings))) {
+        if (!explained.contains(occasion_of(key, rings)) &&
+            !has_left_with_section(key, one, other, rings) &&
+            !has_left_with_section(key, other, one, rings)) {
             return key;
         }
     }

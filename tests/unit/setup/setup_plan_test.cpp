@@ -195,6 +195,11 @@ TEST(setup_plan, explains_only_the_differences_of_an_unfinished_run) {
     EXPECT_EQ(foreign_difference(with("uidgid {\nuid: root\n}\n"),
                                  with("uidgid {\nuid: nobody\nuid: root\n}\n"), {1}),
               "uidgid.uid");
+    const auto* const port = "totem {\ninterface {\nlinknumber: 1\nmcastport: 6000\n}\n}\n";
+    const auto with_port = corosync::parse_corosync_conf(plan_setup(input).new_conf + port, "");
+    EXPECT_EQ(foreign_difference(with_port, input.conf, {1}), "") << "a removal has taken it";
+    EXPECT_EQ(foreign_difference(with_port, planned_conf(input), {1}),
+              "totem.interface.1.mcastport");
     // A node that has joined later takes the former values from one that has a record.
     EXPECT_EQ(with_values_of(input.conf, plan_setup(input).new_conf, {1}), input.conf_text);
 }
