@@ -101,6 +101,13 @@ bool has_keepalive_size(std::size_t size, const knet_traits& knet) noexcept {
            has_encrypted_size(size, knet_pmtud_reply_bytes, knet);
 }
 
+// knet cuts messages by the lowest MTU of all links, and by its least one after a node has joined.
+bool may_be_full(std::size_t size, std::uint32_t data_mtu) noexcept {
+    constexpr std::size_t least_mtu_bytes = 576;
+    return size >= fragment_bytes_least &&
+           (size <= least_mtu_bytes || size >= std::min(data_mtu, mtu_bytes_min));
+}
+
 bool is_icmp(const ip_packet& packet) noexcept {
     return packet.protocol ==
            (packet.source.family == ip_family::v4 ? protocol_icmp : protocol_icmpv6);
@@ -232,8 +239,7 @@ knet_kind kind_of(std::span<const std::byte> payload, const knet_traits& knet,
         return knet_kind::mtu_probe;
     }
     // The last fragment of a message can have any size, but follows a full one.
-    return has_keepalive_size(payload.size(), knet) &&
-                   previous_bytes < std::max<std::size_t>(data_mtu, fragment_bytes_least)
+    return has_keepalive_size(payload.size(), knet) && !may_be_full(previous_bytes, data_mtu)
                ? knet_kind::ping
                : knet_kind::data;
 }

@@ -296,6 +296,8 @@ TEST(knet_kind, tells_encrypted_pings_and_large_probes_from_data) {
     };
     EXPECT_EQ(kind(80, 1200), knet_kind::ping);
     EXPECT_EQ(kind(80, 1472), knet_kind::data) << "a last fragment";
+    EXPECT_EQ(kind(80, 544), knet_kind::data) << "a node has joined, and knet has reset its MTU";
+    EXPECT_EQ(kind(80, 1360), knet_kind::data) << "another link has a lower MTU";
     EXPECT_EQ(kind(128, 0), knet_kind::data);
     EXPECT_EQ(kind(1472, 0), knet_kind::data);
     EXPECT_EQ(kind(1488, 0), knet_kind::mtu_probe);
