@@ -10,6 +10,12 @@ namespace diskhb::quorumd {
 using format::vote_state;
 
 poll_actions poll_plan::step(const poll_input& input, std::uint64_t now_ns) {
+    // After its timeout, as in a pause of the machine, votequorum drops the vote: that is a "no".
+    if (last_ && last_->was_accepted && last_->request.cast_vote && last_->request.ring == ring_ &&
+        now_ns > last_->answered_ns + 2 * options_.interval_ns) {
+        standing_no_ = poll_request{ring_, false, std::nullopt};
+        last_.reset();
+    }
     std::visit([&](const auto& what) { take(what, now_ns); }, input);
     poll_actions actions;
     actions.wake_ns = next_change_ns(now_ns);

@@ -103,6 +103,17 @@ TEST_F(poll_plan_test, polls_a_new_order_at_once) {
     EXPECT_EQ(at(1003, order(3, first_ring, vote_state::no)).poll, no(first_ring, 3));
 }
 
+TEST_F(poll_plan_test, resumes_a_lapsed_vote_only_with_the_token) {
+    join();
+    at(1001, order(1, first_ring, vote_state::yes, 90000));
+    answer(yes(first_ring, 1));
+    EXPECT_EQ(at(11000).poll, yes(first_ring, 1));
+    answer(yes(first_ring, 1));
+    EXPECT_EQ(at(21001).poll, withdrawal(first_ring));
+    EXPECT_TRUE(answer(withdrawal(first_ring)).needs_token);
+    EXPECT_EQ(at(21002, token_was_seen{}).poll, yes(first_ring, 1));
+}
+
 TEST_F(poll_plan_test, begins_no_vote_while_the_token_is_lost) {
     join();
     at(1001, order(1, first_ring, vote_state::no));
