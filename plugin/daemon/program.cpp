@@ -23,8 +23,9 @@ namespace {
 // Prints a fatal error. Without a level prefix, the journal would record a line from
 // stderr as informational.
 int fail(const CLI::App& app, const std::string& text, int exit_code) {
-    fmt::print(stderr, "{}{}: {}\n", is_journal(STDERR_FILENO) ? SD_ERR : "", app.get_name(),
-               printable(text));
+    const auto line = fmt::format("{}{}: {}\n", is_journal(STDERR_FILENO) ? SD_ERR : "",
+                                  app.get_name(), printable(text));
+    (void)std::fputs(line.c_str(), stderr);  // fmt::print would throw on a full disk
     return exit_code;
 }
 

@@ -89,7 +89,12 @@ bool has_program(const std::string& name) {
     return false;
 }
 
-std::string own_program() { return std::filesystem::read_symlink("/proc/self/exe"); }
+std::string own_program() {
+    // The kernel adds this when an upgrade has replaced the file.
+    constexpr std::string_view replaced = " (deleted)";
+    const std::string path = std::filesystem::read_symlink("/proc/self/exe");
+    return path.substr(0, path.size() - (path.ends_with(replaced) ? replaced.size() : 0));
+}
 
 std::string command_line(const std::vector<std::string>& words) {
     constexpr const char* plain =
