@@ -44,6 +44,8 @@ enter_machine() { # NAME ROOT LOOP...
         mount -t tmpfs -o mode=755 none "$machine/run" || exit 1
     # The machine must not change the settings of the kernel.
     mount --bind "$machine/proc/sys" "$machine/proc/sys" && mount -o remount,bind,ro "$machine/proc/sys" || exit 1
+    # A Pacemaker that panics would reset the host by this file.
+    [ ! -e "$machine/proc/sysrq-trigger" ] || mount --bind /dev/null "$machine/proc/sysrq-trigger" || exit 1
     mkdir "$machine/dev/net" "$machine/dev/shm" "$machine/dev/pts"
     for device in null:1:3 zero:1:5 full:1:7 random:1:8 urandom:1:9 tty:5:0 net/tun:10:200; do
         IFS=: read -r path major minor <<<"$device"
