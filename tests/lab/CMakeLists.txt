@@ -124,7 +124,7 @@ add_lab_test(volume_faults 400 ring/test_volume_faults.py)
 add_lab_test(upgrade 900 ring/test_upgrade.py feature)
 add_lab_test(upgrade_reference 3600 ring/test_upgrade.py reference)
 add_lab_test(upgrade_release 3600 ring/test_upgrade.py release)
-long_run_only(upgrade_release)
+side_by_side(LOADED upgrade_reference upgrade_release)
 add_lab_test(volume_replaced 400 ring/test_volume_replaced.py)
 add_lab_test(ring_stall 300 ring/test_ring_stall.py)
 add_lab_test(slewed_clock 300 ring/test_host_faults.py slewed_clock)
@@ -303,11 +303,12 @@ foreach(part guards status mends slots alone)
 endforeach()
 add_lab_test(setup_pvecm 900 setup/test_pvecm.py)
 add_lab_test(setup_pvecm_quorum 900 setup/test_pvecm.py --quorum)
+add_lab_test(setup_inherited 1800 setup/test_inherited.py)
 add_lab_test(setup_modes_2 1800 setup/test_modes.py 2)
 add_lab_test(setup_modes_4 1800 setup/test_modes.py 4)
 add_lab_test(setup_changes 3000 setup/test_changes.py 1 200 10)
 side_by_side(WAITS setup_pvecm setup_pvecm_quorum setup_modes_2 setup_modes_4)
-side_by_side(STREAMS setup_changes)
+side_by_side(STREAMS setup_changes setup_inherited)
 add_lab_test(setup_refusals 600 setup/test_interrupted.py 3 refusals)
 add_lab_test(setup_reboot 600 setup/test_interrupted.py 3 reboot)
 add_lab_test(setup_removal 600 setup/test_interrupted.py 3 removal)
@@ -427,5 +428,5 @@ set_property(TEST lab.cuts_3_nodes lab.drill_timer lab.quorum_split_lowest lab.q
 long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted demo_two_sites quorum_split_highest
     quorum_split_three quorum_defaults quorum_volume_of_three quorum_daemon_at_once
     quorum_partly_connected lifecycle
-    quorum_ring_apart sites sites_5_ms sites_storage routes_priority upgrade upgrade_reference
+    quorum_ring_apart sites sites_5_ms sites_storage routes_priority upgrade
     spin_tmpfs spin_control spare_plain spare_8_nodes ipv6_spare ipv6_cuts)
