@@ -12,6 +12,7 @@ end_if_failed() {
     for name in "${!init[@]}"; do
         echo "== $name"
         on "$name" journalctl --no-pager --lines 40
+        [ "$shell" != pcs ] || on "$name" tail --lines 20 /var/log/pcsd/pcsd.log
         on "$name" timeout 20 crm_mon --one-shot --inactive
     done
     finish
