@@ -147,7 +147,8 @@ void add_obstacles(const plan_facts& input, const corosync::corosync_conf& plann
         plan.obstacles.emplace_back(
             exit_unsafe,
             fmt::format("without the rules {}*, Pacemaker would act ({}); wait until no "
-                        "node has diskhb-cut-off=1, or delete them yourself",
+                        "node has diskhb-cut-off=1 and set a resource-stickiness, or delete "
+                        "them yourself",
                         rule_id_prefix, input.effect_of_rules));
     }
     if (!plan.steps.front().actions.empty() && !input.has_pacemaker) {
