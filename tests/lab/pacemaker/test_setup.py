@@ -128,6 +128,8 @@ def remove(administrator, before):
     # The first run cannot write the file, after it has deleted the agents.
     read_only = ["unshare", "--mount", "sh", "-c",
                  'mount --bind -o ro /etc/corosync /etc/corosync && exec "$@"', "sh"]
+    for node in lab.nodes[1:]:  # with a quorum disk, the removal waits for all nodes
+        node.run(REMOVE, timeout_s=600)
     administrator.fails(first, read_only + REMOVE, "Read-only file system", 9)
     for node in [*lab.nodes, first]:
         node.run(REMOVE, timeout_s=600)
