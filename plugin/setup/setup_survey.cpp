@@ -118,11 +118,17 @@ void survey_overwritten(plan_facts& input) {
     auto nodes = other_nodes(input.conf);
     if (input.wish.shell == "crm") {
         run_command_on(nodes, {"cat", input.conf.path}, timeout);
-    }
-    for (auto& node : nodes) {
-        if (input.wish.shell == "pcs") {
-            node.result = daemon::run_one({{"pcs", "cluster", "corosync", node.name}}, timeout);
+    } else if (input.wish.shell == "pcs") {
+        std::vector<daemon::program_call> calls;
+        for (const auto& node : nodes) {
+            calls.push_back({{"pcs", "cluster", "corosync", node.name}});
         }
+        auto results = daemon::run_programs(calls, timeout);
+        for (std::size_t index = 0; index < nodes.size(); ++index) {
+            nodes[index].result = std::move(results[index]);
+        }
+    }
+    for (const auto& node : nodes) {
         if (node.result.exit_code == 0) {
             input.overwritten[node.name] = node.result.output;
         }
