@@ -13,7 +13,7 @@ from sandbox import wait_until
 HERE = os.path.dirname(os.path.abspath(__file__))
 UPGRADE_BUILD = os.path.join(HERE, "../ring/upgrade_build")
 AVOID = "avoid_faulty_network = true\n"
-LAST_RELEASE = "1ae713054de9d1d2e80db7f1b0f7a6c017230f02"  # 0.2.0
+LAST_RELEASE = "0.2.0"
 
 
 def reference_build(*commit):

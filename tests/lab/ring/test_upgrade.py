@@ -29,7 +29,7 @@ FEATURE = "test"
 REFERENCE_RING = ["set_datagrams", "daemon_messages"]
 RING = [*REFERENCE_RING, "notes"]
 QUORUM = ["succession"]
-RELEASE = "1ae713054de9d1d2e80db7f1b0f7a6c017230f02"
+RELEASE = "0.2.0"
 HERE = os.path.dirname(os.path.abspath(__file__))
 CUT_S = 3
 # Time until every node has read and acknowledged the first block of a restarted node.
