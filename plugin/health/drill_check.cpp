@@ -174,8 +174,10 @@ class drill_checker {
             return;
         }
         if (!wrong.empty()) {
-            wrong = {fmt::format("{}: check that diskhbd is running on these nodes",
-                                 fmt::join(wrong, ", "))};
+            wrong = {
+                fmt::format("{}: check that diskhbd is running on these nodes, and that their "
+                            "storage answers in time",
+                            fmt::join(wrong, ", "))};
         }
         add_of_nodes("volume", wrong, "every node hears every other node over the volume");
     }
