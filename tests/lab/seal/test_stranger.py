@@ -4,7 +4,7 @@
     test_stranger.py packets   each kind of write is rejected, and no packet of the stranger arrives
     test_stranger.py votes     none gives the vote to a node that is cut off
     test_stranger.py both      both in turn; for 10 minutes with DISKHB_SOAK=1
-    test_stranger.py control   on an unsealed volume, the same writes get through
+    test_stranger.py control   on an unsealed volume, the same forgeries get through
 """
 import collections
 import json
@@ -108,7 +108,7 @@ class Trial:
         self.case.note("protected again after", 1000 * (time.monotonic() - began))
 
     def restart_ring_under_a_recording(self):
-        """diskhbd stops on all nodes. One starts, and finds the others as they were before."""
+        """diskhbd stops on all nodes. One starts, and finds the others as they were before. Returns its counters."""
         self.report.step("a diskhbd that starts is shown a recording")
         first, *others = self.lab.nodes
         stranger = self.stranger
@@ -122,11 +122,13 @@ class Trial:
         wait_until(lambda: os.path.exists(first.holder.path("/run/diskhb/diskhbd.sock")), 15, "the socket of diskhbd")
         wait_until(lambda: first.ring_status()["state"] == "running", 20, "the ring of the first node")
         stranger.keep_on(stranger.earlier_incarnations, 1.5)
+        counters = first.ring_counters()
         stranger.put_back(stopped)
         for node in others:
             node.start_diskhbd()
         self.wait_packets()
         stranger.remember_the_present()
+        return counters
 
     def restart_quorumd(self, nodes):
         stranger = self.stranger
@@ -248,8 +250,9 @@ def control(lab, report):
     trial = Trial(lab, report)
     stranger = trial.stranger
     lab.witnesses.remove(trial.case.watch)
-    trial.restart_ring_under_a_recording()
-    report.check(trial.received()["replayed"], "no replayed packet has arrived")
+    # A recording has no echo of the new daemon, so even without a seal its packets count as too old.
+    report.check(trial.restart_ring_under_a_recording()["dropped_expired_receive"], "no packet of the recording was read")
+    trial.check_unharmed("the recording")
     stranger.slots, stranger.tables = range(len(lab.nodes)), [TABLE]
     for kind, write in (("damaged", stranger.flipped_batches_with_checksum), ("planted", stranger.unsealed_packets_and_farewells)):
         wait_until(lambda: stranger.keep_on(write, 0.5) or trial.received()[kind], 30, f"a {kind} packet")
