@@ -52,8 +52,11 @@ answer cluster_picture::disk_vote(std::uint32_t node_id) const {
     if (!votes || !votes->has_device || !votes->voters.contains(node_id)) {
         return answer::no;
     }
-    if (!quorum || (quorum->mode != "tie-breaker" && quorum->vote.basis != "word" &&
-                    quorum->vote.basis != "count")) {
+    if (!quorum) {
+        return is_tie_breaker || is_unfinished ? answer::unknown : answer::yes;
+    }
+    if (quorum->mode != "tie-breaker" && quorum->vote.basis != "word" &&
+        quorum->vote.basis != "count") {
         return answer::yes;
     }
     if (!quorum->ready && node_id != local_node_id) {

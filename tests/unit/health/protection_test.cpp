@@ -90,6 +90,12 @@ TEST_F(protection_test, names_what_the_quorum_disk_waits_for) {
     EXPECT_THAT(first_line(), HasSubstr("waits for n5, which ran last"));
 }
 
+TEST_F(protection_test, takes_no_vote_by_count_for_that_of_the_disk) {
+    picture_.quorum.reset();  // as in maintenance
+    picture_.is_tie_breaker = true;
+    EXPECT_EQ(row(3), "ok ok ok unknown");
+}
+
 TEST_F(protection_test, calls_a_healthy_cluster_protected) {
     EXPECT_THAT(first_line(), StartsWith("protected: cluster tide"));
     EXPECT_EQ(row(3), "ok ok ok yes");
