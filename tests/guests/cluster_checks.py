@@ -64,7 +64,7 @@ def clocks(lab):
 
 
 def pause(lab):
-    """The only member is paused for 30 s and 120 s while another partition starts: one of them gives up quorum and resource"""
+    """The only member is paused while a stale node starts, which waits; after an override, one of them gives up quorum and resource"""
     # The session must survive the pause, as with FC or a virtual disk. During a new login, the vote would expire by itself.
     lab.array.run("echo 0 | tee /sys/kernel/config/target/iscsi/*/tpgt_1/acls/*/attrib/nopin_timeout")
     start_pacemaker(lab, DUMMY)
@@ -81,9 +81,12 @@ def pause(lab):
         lab.n1.pause()
         lab.n2.run("systemctl start corosync pacemaker")
         pace.sleep(began + seconds - pace.now())
+        if last(lab.n2)["dummy"] or alone(lab.n2):
+            raise Failed("n2 has not waited for n1, which ran last")
+        if seconds == 120:  # the administrator takes the paused machine for one that is off
+            lab.n2.run("diskhb quorum override --powered-off n1 --apply", timeout=300)
+            expect(120, "n2 has taken over the resource", lambda: last(lab.n2)["dummy"])
         taken, went_on = last(lab.n2)["dummy"], pace.now()
-        if seconds == 120 and not taken:
-            raise Failed("n2 has not taken over the resource")
         lab.n1.go_on()
         pace.sleep(45)
         double = both_quorate(lab, went_on)

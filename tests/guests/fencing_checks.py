@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Pacemaker, with SBD on another partition of the ring's disk, as in ha-configs/examples/beside-sbd.*"""
 
-from cluster import (DUMMY, EXAMPLES, STORAGE, Failed, boot_of, expect, expect_restart, expect_takeover, last, on_both,
+from cluster import (DUMMY, EXAMPLES, STORAGE, Failed, Stream, boot_of, expect, expect_restart, expect_takeover, last, on_both,
                      online, start_pacemaker, whole, without)
 from cluster_checks import network
 from pace import pace
@@ -24,6 +24,7 @@ def start_sbd(lab):
     lab.on_nodes(f"cp {EXAMPLES}/beside-sbd.default /etc/default/sbd && systemctl stop corosync && systemctl enable sbd && "
                  "systemctl start corosync")
     whole(lab)
+    lab.on_nodes(f"corosync-cmapctl -s totem.seqno_unchanged_const u32 {Stream.FEW_ROUNDS}")
     start_pacemaker(lab, "property stonith-enabled=true stonith-timeout=60s", "primitive fencing stonith:external/sbd", DUMMY)
     expect(200, "the resource runs", lambda: any(last(node)["dummy"] for node in lab.nodes))
     lab.on_nodes("sync")
