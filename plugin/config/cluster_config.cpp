@@ -86,7 +86,8 @@ void refuse_deep_keys(std::string_view text, const std::string& path) {
             at += end.size() == 3 ? repeats - 1 : 0;  // the string itself may end in two quotes
             end = {};
         } else if (!end.empty()) {
-            at += end[0] == '"' && rest[0] == '\\' ? 1 : 0;
+            const bool is_escape = end[0] == '"' && rest[0] == '\\';
+            at += static_cast<std::size_t>(is_escape);
         } else if (rest[0] == '"' || rest[0] == '\'' || rest[0] == '#') {
             end = rest[0] == '#' ? "\n" : rest.substr(0, repeats < 3 ? 1 : 3);
             at += end.size() - 1;

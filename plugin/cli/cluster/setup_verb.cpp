@@ -238,6 +238,18 @@ std::vector<remote_node> plan_on_others(const setup_command& command, const plan
     return nodes;
 }
 
+void print_removed(const setup_command& command, const control::setup_output& output) {
+    const bool is_alone = !output.needs_all && !command.all;
+    fmt::print("{}: {}\n", in_colour(colour::good, "done"),
+               !output.changed ? "there is nothing to remove on this node"
+               : is_alone ? "diskhb is removed here; run the same on each node that has diskhb.toml"
+                          : "diskhb is removed from all nodes; the volume is unchanged");
+    print_lines(output.changed ? word_list{"The volume keeps its last packets. When no node "
+                                           "uses it, blkdiscard -z wipes it."}
+                               : word_list(),
+                "");
+}
+
 void print_end(const setup_command& command, const plan_facts& input, unsigned link,
                const control::setup_output& output) {
     print_lines(output.notes, "! ");
@@ -254,16 +266,7 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
         fmt::print("diskhb {}{} --apply\n", daemon::command_line(arguments_of(next)),
                    command.local ? " --local" : "");
     } else if (command.remove) {
-        const bool is_alone = !output.needs_all && !command.all;
-        fmt::print("{}: {}\n", in_colour(colour::good, "done"),
-                   !output.changed ? "there is nothing to remove on this node"
-                   : is_alone
-                       ? "diskhb is removed here; run the same on each node that has diskhb.toml"
-                       : "diskhb is removed from all nodes; the volume is unchanged");
-        print_lines(output.changed ? word_list{"The volume keeps its last packets. When no node "
-                                               "uses it, blkdiscard -z wipes it."}
-                                   : word_list(),
-                    "");
+        print_removed(command, output);
     } else {
         const auto config = read_host_config(command.config);
         cluster_state state;
@@ -340,13 +343,17 @@ void refuse_failed_plan(const setup_command& command, const control::setup_outpu
     }
 }
 
-int run_setup(setup_command command) {
-    command.shell = command.pcs ? "pcs" : command.crm ? "crm" : "";
-    refuse_bad_options(command);
-    // Over ssh, a relative path would begin at root's home.
+// Over ssh, a relative path would begin at root's home.
+void make_paths_absolute(setup_command& command) {
     for (std::string* const path : {&command.config, &command.conf, &command.socket}) {
         *path = path->empty() ? "" : std::filesystem::absolute(*path).lexically_normal().string();
     }
+}
+
+int run_setup(setup_command command) {
+    command.shell = command.pcs ? "pcs" : command.crm ? "crm" : "";
+    refuse_bad_options(command);
+    make_paths_absolute(command);
     if (command.check) {
         return run_node_check(command);
     }

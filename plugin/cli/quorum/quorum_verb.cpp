@@ -210,6 +210,25 @@ verb add_override(CLI::App& parent) {
     return {command, [options] { return run_override(*options); }};
 }
 
+verb add_volumes(CLI::App& quorum, const std::shared_ptr<quorum_command>& options) {
+    CLI::App* const volumes = quorum.add_subcommand(
+        "volumes", "Change the volumes of the quorum device while the cluster is running");
+    volumes->require_subcommand(1);
+    CLI::App* const begin = volumes->add_subcommand(
+        "change", "Begin: require a majority of both 'volumes' and 'new_volumes' on this node");
+    CLI::App* const finish =
+        volumes->add_subcommand("finish", "Finish: all nodes stop using the old volumes");
+    CLI::App* const take_back = volumes->add_subcommand(
+        "take-back", "Undo the change: all nodes stop using the new volumes");
+    for (CLI::App* const each : {begin, finish, take_back}) {
+        add_config_options(*each, *options, true);
+    }
+    return {volumes, [=] {
+                const auto end = finish->parsed() ? change_end::finish : change_end::take_back;
+                return begin->parsed() ? run_change(*options) : run_end(*options, end);
+            }};
+}
+
 }  // namespace
 
 verb add_quorum(CLI::App& app) {
@@ -231,27 +250,14 @@ verb add_quorum(CLI::App& app) {
     CLI::App* const check =
         command->add_subcommand("check", "Check diskhb.toml, corosync.conf and the volumes");
     add_config_options(*check, *options, false);
-    CLI::App* const volumes = command->add_subcommand(
-        "volumes", "Change the volumes of the quorum device while the cluster is running");
-    volumes->require_subcommand(1);
-    CLI::App* const begin = volumes->add_subcommand(
-        "change", "Begin: require a majority of both 'volumes' and 'new_volumes' on this node");
-    CLI::App* const finish =
-        volumes->add_subcommand("finish", "Finish: all nodes stop using the old volumes");
-    CLI::App* const take_back = volumes->add_subcommand(
-        "take-back", "Undo the change: all nodes stop using the new volumes");
-    for (CLI::App* const each : {begin, finish, take_back}) {
-        add_config_options(*each, *options, true);
-    }
+    const verb volumes = add_volumes(*command, options);
     const verb rescue = add_override(*command);
     return {command, [=] {
-                return dump->parsed()             ? run_quorum_dump(*options)
-                       : check->parsed()          ? run_quorum_check(*options)
-                       : rescue.command->parsed() ? rescue.run()
-                       : begin->parsed()          ? run_change(*options)
-                       : finish->parsed()         ? run_end(*options, change_end::finish)
-                       : take_back->parsed()      ? run_end(*options, change_end::take_back)
-                                                  : status.run();
+                return dump->parsed()              ? run_quorum_dump(*options)
+                       : check->parsed()           ? run_quorum_check(*options)
+                       : rescue.command->parsed()  ? rescue.run()
+                       : volumes.command->parsed() ? volumes.run()
+                                                   : status.run();
             }};
 }
 
