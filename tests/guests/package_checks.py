@@ -62,7 +62,9 @@ def needed(lab):
 def removal(lab):
     """apt does not remove the packages while their resources run; after the commands that it names, a purge leaves nothing"""
     node = lab.n1
-    start_pacemaker(lab, "primitive diskhb-ring ocf:diskhb:ring op monitor interval=10s", "clone diskhb-ring-clone diskhb-ring")
+    # Emulated, and beside apt, the agent exceeds 20 s. Pacemaker would stop it, and nothing would be left to refuse.
+    operations = " ".join(f"op {each} timeout=120s" for each in ("monitor interval=60s", "start", "stop"))
+    start_pacemaker(lab, f"primitive diskhb-ring ocf:diskhb:ring {operations}", "clone diskhb-ring-clone diskhb-ring")
     expect(300, "the agent runs on both", lambda: node.call("crm_resource --locate -r diskhb-ring")[1].count("on: n") == 2)
     began = pace.now()
     code, said = node.call("DISKHB_FORCE_REMOVAL=1 apt-get remove -y diskhb", timeout=600)
