@@ -16,7 +16,6 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
     auto& picture = found.cluster;
     picture.cluster_name = conf.totem.cluster_name;
     picture.wants_vote = conf.has_our_device();
-    picture.is_tie_breaker = config.root["quorum"]["mode"] == "tie-breaker";
     picture.is_unfinished = quorumd::has_plan(conf.path);
     for (const auto& node : conf.nodes) {
         picture.names[node.node_id] = node.name;

@@ -52,20 +52,18 @@ answer cluster_picture::disk_vote(std::uint32_t node_id) const {
     if (!votes || !votes->has_device || !votes->voters.contains(node_id)) {
         return answer::no;
     }
-    if (!quorum) {
-        return is_tie_breaker || is_unfinished ? answer::unknown : answer::yes;
-    }
-    if (quorum->mode != "tie-breaker" && quorum->vote.basis != "word" &&
-        quorum->vote.basis != "count") {
-        return answer::yes;
-    }
-    if (!quorum->ready && node_id != local_node_id) {
+    if (!quorum || (!quorum->ready && node_id != local_node_id)) {
         return answer::unknown;
     }
     const auto node = std::ranges::find(quorum->nodes, node_id, &control::quorum_node::node);
-    return node != quorum->nodes.end() && node->vote == "yes" && node->state != "silent"
-               ? answer::yes
-               : answer::no;
+    const bool is_heard =
+        node != quorum->nodes.end() && node->state != "silent" && node->state != "stopped";
+    if (quorum->mode != "tie-breaker" && quorum->vote.basis != "word" &&
+        quorum->vote.basis != "count") {
+        // The vote in a block lags behind Corosync's.
+        return is_heard ? answer::yes : answer::unknown;
+    }
+    return is_heard && node->vote == "yes" ? answer::yes : answer::no;
 }
 
 fault_list faults_of(const cluster_picture& picture) {

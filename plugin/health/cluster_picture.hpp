@@ -33,7 +33,6 @@ struct cluster_picture {
     std::string evidence;         // see control::paths_status
     bool is_unfinished = false;   // a set-up or a removal
     bool wants_vote = false;      // corosync.conf has our quorum device
-    bool is_tie_breaker = false;  // by diskhb.toml
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
     answer disk_vote(std::uint32_t node_id) const;

@@ -18,8 +18,14 @@ class protection_test : public testing::Test {
         picture_.cluster_name = "tide";
         picture_.local_node_id = 1;
         picture_.wants_vote = votes_.has_device = true;
+        disk_.corosync.quorate = disk_.ready = true;
         for (std::uint32_t id = 1; id <= 5; ++id) {
             picture_.names[id] = fmt::format("n{}", id);
+            auto& node = disk_.nodes.emplace_back();
+            node.node = id;
+            node.name = picture_.names[id];
+            node.state = "running";
+            node.vote = "yes";
             votes_.members[id] = 1;
             votes_.voters.insert(id);
             picture_.notes[id].check.emplace().corosync_conf_digest = 7;
@@ -65,35 +71,34 @@ class protection_test : public testing::Test {
 
     cluster_picture picture_;
     vote_count votes_;
+    control::quorum_daemon_status& disk_ = picture_.quorum.emplace();
 };
 
 TEST_F(protection_test, names_what_the_quorum_disk_waits_for) {
-    auto& disk = picture_.quorum.emplace();
-    disk.corosync.quorate = disk.ready = true;
-    disk.corosync.members = {1, 2};
-    for (const auto& [id, name] : picture_.names) {
-        auto& node = disk.nodes.emplace_back();
-        node.node = id;
-        node.name = name;
-        node.state = "running";
-        node.vote = "yes";
-    }
+    disk_.corosync.members = {1, 2};
     EXPECT_THAT(first_line(), StartsWith("protected"));
-    disk.mode = "tie-breaker";
-    disk.nodes[2].vote = "no";
+    disk_.mode = "tie-breaker";
+    disk_.nodes[2].vote = "no";
     EXPECT_THAT(first_line(), StartsWith("degraded: n3 has no vote of the quorum disk"));
-    disk.nodes[1].starting_for_ms = 11500;
+    disk_.nodes[1].starting_for_ms = 11500;
     EXPECT_THAT(first_line(), HasSubstr("stop no other node for 12 s"));
-    disk.corosync.expected_votes = 3;
+    disk_.corosync.expected_votes = 3;
     EXPECT_THAT(first_line(), HasSubstr("expects only 3 votes"));
-    disk.succession = {{5}, {5}, false};
+    disk_.succession = {{5}, {5}, false};
     EXPECT_THAT(first_line(), HasSubstr("waits for n5, which ran last"));
 }
 
 TEST_F(protection_test, takes_no_vote_by_count_for_that_of_the_disk) {
     picture_.quorum.reset();  // as in maintenance
-    picture_.is_tie_breaker = true;
     EXPECT_EQ(row(3), "ok ok ok unknown");
+}
+
+TEST_F(protection_test, takes_no_override_of_another_node_for_the_vote_of_the_disk) {
+    disk_.nodes[2].state = "silent";
+    EXPECT_EQ(row(3), "ok ok ok unknown");
+    EXPECT_EQ(row(2), "ok ok ok yes");
+    disk_.ready = false;
+    EXPECT_EQ(row(2), "ok ok ok unknown");
 }
 
 TEST_F(protection_test, calls_a_healthy_cluster_protected) {
