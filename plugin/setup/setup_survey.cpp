@@ -172,11 +172,18 @@ void survey_volume(plan_facts& input) {
     device::path_source source(volume, device::path_source::access::read_only);
     auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
     input.volume_uuid = opened ? format::to_string(opened->superblock.volume_uuid) : "";
+    std::string unreadable;
     if (!opened) {
         // Any other error means that the device is not formatted yet, or that `format` refuses it.
-        const auto code = volume_error(volume, opened.error()).exit_code();
-        if (code == exit_permission || opened.error() == errc::format_1) {
-            throw volume_error(volume, opened.error());
+        const auto problem = volume_error(volume, opened.error());
+        if (problem.exit_code() == exit_permission || opened.error() == errc::format_1) {
+            throw setup_error(problem);
+        }
+        // Mending runs no `format` that would name the error.
+        if (input.wish.mends && problem.exit_code() == exit_volume) {
+            unreadable =
+                fmt::format("{}; repair the storage, or see /usr/share/doc/diskhb/emergency.md",
+                            problem.what());
         }
     } else if (opened->superblock.cluster_name != name) {
         throw setup_error(exit_cluster,
@@ -190,7 +197,7 @@ void survey_volume(plan_facts& input) {
         !unseen.empty() ? fmt::format("{}: {}; map the volume to every node first", volume, unseen)
         : !read_only.empty()
             ? fmt::format("{}: read-only ({}), but every node must write to it", volume, read_only)
-            : "";
+            : unreadable;
     find_key(input, opened ? std::optional(opened->superblock) : std::nullopt);
     input.lacks_slots = false;
     look_at_slots(input);

@@ -138,6 +138,9 @@ class Play:
         """The LUN is lost, and then a node is shut down."""
         self.lab.volume_fault("eio")
         time.sleep(5)
+        if self.set_up != CONTROL:
+            said = diskhb(self.last, "setup", "--apply").stderr
+            self.report.check("Input/output error; repair the storage" in said, f"the set-up says: {said}")
         since_ns = time.monotonic_ns()
         self.shut_down(self.last)
         time.sleep(3)
