@@ -20,7 +20,7 @@ std::vector<verb> add_verbs(CLI::App& app) {
     add_group("For the quorum device, and for two sites", {add_quorum, add_copy});
     app.footer(
         "Example:\n"
-        "    diskhb setup --volume /dev/disk/by-id/LUN --quorum --apply\n"
+        "    diskhb setup --volume /dev/disk/by-id/LUN --apply\n"
         "    diskhb drill\n"
         "    diskhb status");
     return all;
