@@ -217,6 +217,10 @@ class Stream:
     # priority, which delays commands on an emulated processor.
     FEW_ROUNDS = 3
 
+    @classmethod
+    def use_few_rounds(cls, lab):
+        lab.on_nodes(f"corosync-cmapctl -s totem.seqno_unchanged_const u32 {cls.FEW_ROUNDS}")
+
     def __init__(self, lab):
         self.nodes = lab.nodes
         for node in self.nodes:

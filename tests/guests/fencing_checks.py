@@ -24,7 +24,7 @@ def start_sbd(lab):
     lab.on_nodes(f"cp {EXAMPLES}/beside-sbd.default /etc/default/sbd && systemctl stop corosync && systemctl enable sbd && "
                  "systemctl start corosync")
     whole(lab)
-    lab.on_nodes(f"corosync-cmapctl -s totem.seqno_unchanged_const u32 {Stream.FEW_ROUNDS}")
+    Stream.use_few_rounds(lab)
     start_pacemaker(lab, "property stonith-enabled=true stonith-timeout=60s", "primitive fencing stonith:external/sbd", DUMMY)
     expect(200, "the resource runs", lambda: any(last(node)["dummy"] for node in lab.nodes))
     lab.on_nodes("sync")

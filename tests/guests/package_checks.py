@@ -25,7 +25,7 @@ def go_back(lab):
 
 def upgrade(lab):
     """Back to the packages of the reference commit, forward again, and reinstalled, node by node: no message is lost"""
-    lab.on_nodes(f"corosync-cmapctl -s totem.seqno_unchanged_const u32 {Stream.FEW_ROUNDS}")
+    Stream.use_few_rounds(lab)
     stream, began = Stream(lab), pace.now()
     go_back(lab)
     for _ in ("upgrade", "reinstall"):

@@ -113,5 +113,5 @@ def body(lab, report):
     lab.reboot_in_turn(report, lab.nodes)
 
 
-cache = subprocess.run([UPGRADE_BUILD, *([] if IS_BY_HAND else [VERSION])], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+cache = subprocess.run([UPGRADE_BUILD, VERSION], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
 run("setup_inherited", body, kind=LivingLab)
