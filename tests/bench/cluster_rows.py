@@ -6,11 +6,10 @@ import os
 import subprocess
 import time
 
-import config
 import report
 from cost import cpu_s, cpu_ticks
 from device_rows import bench, median, volume_of
-from lab import Lab
+from installed import DefaultLab
 from sandbox import LabError, spawn, wait_until
 from scenario import BACKOFF_S, wait_link
 from stream import Stream
@@ -20,15 +19,23 @@ CPG_SIZES = (64, 1024, 16384, 262144)
 CPG_GOALS = {"tmpfs": 1.0, "file": 0.8}
 
 
-def lab_of(options, name, nodes, kind, toml="", timers=(), **more):
-    timers = dict(timers)
-    for each in options.timer:
-        key, _, value = each.partition("=")
-        timers[key] = int(value)
-    lab = Lab(f"bench_{name}", nodes=nodes, volume=kind, timers=timers,
-              ring_options="".join(line + "\n" for line in options.ring_option) + toml, **more)
-    lab.checks_json = False  # the check takes processor time from what is measured
-    return lab
+@contextlib.contextmanager
+def lab_of(options, name, nodes, kind, setup_options=(), realtime=False):
+    """A cluster as installed, with what --timer and --ring-option change afterwards."""
+    with DefaultLab(f"bench_{name}", nodes=nodes, volume=kind, realtime=realtime) as lab:
+        lab.checks_json = False  # the check takes processor time from what is measured
+        lab.set_up(say=lambda _: None, options=setup_options)
+        for node in lab.nodes:
+            for key, _, value in (each.partition("=") for each in options.timer):
+                node.run(["corosync-cmapctl", "-s", f"totem.{key}", "u32", value])
+            for line in options.ring_option:
+                key = line.partition("=")[0].strip()
+                node.run(["sed", "-i", "-e", f"/^{key} *=/d", "-e", rf"/^\[\[ring]]/a {line}", "/etc/diskhb/diskhb.toml"])
+            if options.ring_option:
+                node.run(["systemctl", "stop", "diskhbd"])
+                lab.start_diskhbd(node)
+        lab.wait_whole(60)
+        yield lab
 
 
 def _with_load(measure, *arguments):
@@ -50,7 +57,6 @@ def daemon(options, raw):
             for node in lab.nodes:
                 node.end_process("corosync")
             time.sleep(2)
-            # Each child starts as nsenter, which then executes diskhbd under the same pid.
             pids = [node.pids["diskhbd"] for node in lab.nodes]
             before = [cpu_s(pid) for pid in pids]
             began = time.monotonic()
@@ -110,7 +116,7 @@ def tcp(options, raw):
                 node.end_process("corosync")
             for _ in range(turns):
                 found.append({
-                    "ring": _with_load(_iperf, lab, config.ring_address(2), seconds),
+                    "ring": _with_load(_iperf, lab, lab.ring_address(lab.nodes[1]), seconds),
                     "relay": _iperf(lab, RELAY[2], seconds)})
                 if not options.goals:
                     found[-1]["datagrams"] = bench(options, "throughput", volume, "--rounds", 1)["rounds"][-1]["ring"]

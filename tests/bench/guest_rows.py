@@ -13,9 +13,6 @@ from sandbox import wait_until
 from scenario import cut_for, settle, wait_link
 from stream import Stream
 
-PEERS = "peers = true\n"  # as `diskhb setup` configures a ring
-AVOID = "[paths]\navoid_faulty_network = true\n"
-
 
 def _tasks_in_iowait():
     """The machine's tasks that wait for I/O: the median of two seconds."""
@@ -31,7 +28,7 @@ def guest(options, raw):
     turns, seconds = (1, 5) if options.quick else (3, 10)
     for kind in [each for each in options.volume if each != "tmpfs"]:
         found = raw[kind] = {}
-        with lab_of(options, "guest", 3, kind, PEERS) as lab:
+        with lab_of(options, "guest", 3, kind) as lab:
             wait_until(lambda lab=lab: all(node.ring_status()["slow_polling"] for node in lab.nodes), 60, "a spare ring", 0.5)
             found["iowait"] = _tasks_in_iowait()
             found["busy"] = on_both_links(lab, turns, lambda lab=lab: streaming(lab, seconds, rate=100 * OUT_OF_STEP))
@@ -48,7 +45,7 @@ def guest(options, raw):
 def slow(options, raw):
     """Three nodes and their quorum disk share 120 IOPS. Each node sends 20 messages a second."""
     seconds = 20 if options.quick else 60
-    with lab_of(options, "slow", 3, "slow", PEERS, quorum={"kind": "ring", "timings": {}}) as lab:
+    with lab_of(options, "slow", 3, "slow", ["--quorum=last-man-standing"]) as lab:
         lab.cut("all")
         wait_link(lab, 0, False, 30)
         found = raw["slow"] = streaming(lab, seconds, rate=20)
@@ -62,9 +59,9 @@ def slow(options, raw):
 
 
 def cut(options, raw):
-    """The longest gap in a stream when one port is cut, with avoid_faulty_network."""
+    """The longest gap in a stream when one port is cut."""
     gaps = raw["file"] = []
-    with lab_of(options, "cut", 3, "file", AVOID) as lab:
+    with lab_of(options, "cut", 3, "file") as lab:
         for turn in range(1 if options.goals else 3 if options.quick else 9):
             stream = Stream(lab, rate=100, group=f"cut{turn}").start()
             settle(lab, stream)

@@ -3,7 +3,6 @@
 import re
 import time
 
-import config
 import cost
 import report
 from cluster_rows import lab_of, on_both_links, round_trip_row
@@ -81,7 +80,7 @@ def ping(options, raw):
         for _ in range(1 if options.quick else 3):
             texts = []
             rates = cost.rates(lab.nodes, lambda texts=texts: texts.append(
-                lab.nodes[0].run(["sh", "-c", PINGS, "sh", config.ring_address(2)]).stdout))
+                lab.nodes[0].run(["sh", "-c", PINGS, "sh", lab.ring_address(lab.nodes[1])]).stdout))
             found.append({"ring_ms": median(map(float, re.findall(r"time=([\d.]+)", texts[0]))), "io": rates["reads"] + rates["writes"],
                           "naive_ms": 2 * bench(options, "naive", volume, "--rate-hz", 1000, "--seconds", 2)["p50_us"] / 1000})
     ours, base, io = ([each[name] for each in found] for name in ("ring_ms", "naive_ms", "io"))
@@ -118,7 +117,7 @@ def nodes(options, raw):
         if is_spare_only and not options.is_first_run:
             continue
         found = raw[str(count)] = {}
-        with lab_of(options, "nodes", count, "file", slots=max(8, count)) as lab:
+        with lab_of(options, "nodes", count, "file") as lab:
             if is_spare_only or not options.goals:
                 wait_until(lambda lab=lab: all(node.ring_status()["slow_polling"] for node in lab.nodes), 120, "a spare ring", 1)
                 samples = [cost.rates(lab.nodes, lambda: time.sleep(MTU_DISCOVERY_S)) for _ in range(options.runs if is_spare_only else 1)]

@@ -89,7 +89,7 @@ def corosync_conf(node_ids, ring, timers, encrypted=IS_KNET, device=(), realtime
     return "\n".join([*lines, "}", *_lab_sections(realtime)]) + "\n"
 
 
-def default_conf(node_ids, networks=1, link_mode=None, two_node=True, token_ms=0):
+def default_conf(node_ids, networks=1, link_mode=None, two_node=True, token_ms=0, realtime=False):
     """corosync.conf as `pcs cluster setup` writes it: encrypted, with Corosync's own timers, and with
     two_node for two nodes."""
     lines = ["totem {", "    version: 2", f"    cluster_name: {CLUSTER}", "    transport: knet",
@@ -101,7 +101,7 @@ def default_conf(node_ids, networks=1, link_mode=None, two_node=True, token_ms=0
     lines += ["}", *_nodelist(node_ids, second_address if networks == 2 else None), "quorum {", "    provider: corosync_votequorum"]
     if len(node_ids) == 2 and two_node:
         lines += ["    two_node: 1"]
-    return "\n".join([*lines, "}", *_lab_sections(realtime=False)]) + "\n"
+    return "\n".join([*lines, "}", *_lab_sections(realtime)]) + "\n"
 
 
 def default_token_ms(nodes):

@@ -9,7 +9,6 @@ import subprocess
 import sys
 import time
 
-import config
 from sandbox import LabError, spawn
 
 READS = ("table_reads", "ring_reads", "identity_reads")
@@ -80,5 +79,5 @@ def one_way(sender, receiver):
     sink = receiver.popen([sys.executable, "-c", SINK], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     sink.stdout.readline()
     yield lambda packets, rate, size: sender.run(
-        [sys.executable, "-c", SOURCE, config.ring_address(receiver.id), str(packets), str(rate), str(size)], timeout_s=60)
+        [sys.executable, "-c", SOURCE, receiver.lab.ring_address(receiver), str(packets), str(rate), str(size)], timeout_s=60)
     sink.communicate(b"\n")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The product as users get it: a cluster with Corosync's defaults, and the README's command. Before that
 command, the same cluster is the control."""
+import json
 import os
 
 import config
@@ -38,7 +39,7 @@ class DefaultLab(Lab):
         if self.second_card:
             self.add_second_network()
         conf = config.default_conf([node.id for node in self.nodes], 2 if self.second_card else 1, self.second_card,
-                                   self.two_node, self.token_ms)
+                                   self.two_node, self.token_ms, self.realtime)
         for node in self.nodes:
             node.write_config(conf, "")
             os.unlink(os.path.join(node.dir, "etc/diskhb/diskhb.toml"))
@@ -58,6 +59,10 @@ class DefaultLab(Lab):
         for node in self.nodes:
             self._adopt_daemons(node)
         self.wait_whole(60)
+
+    def ring_address(self, node):
+        """The set-up has chosen it."""
+        return json.loads(node.run(["ip", "-json", "-4", "address", "show", "dhb0"]).stdout)[0]["addr_info"][0]["local"]
 
     def start_diskhbd(self, node):
         node.run([*node.daemon_prefix, "systemctl", "start", "diskhbd"])
