@@ -70,6 +70,7 @@ class cluster_judge {
         state_.add(std::move(concerns_));
         state_.local_node_id = picture_.local_node_id;
         state_.unsealed = picture_.unsealed;
+        state_.forbids_stop = would_stop_cost_quorum();
         return std::move(state_);
     }
 
@@ -135,6 +136,34 @@ class cluster_judge {
                : members_.size() == 1 || (way == by_ring && !wants_ring_) ? unused
                : where(node_id, way, answer::yes).empty()                 ? not_told
                                                                           : ok;
+    }
+
+    // Whether a member that lacks the disk's vote needs the votes of another member.
+    bool would_stop_cost_quorum() const {
+        if (!picture_.votes || !picture_.votes->is_quorate || !picture_.votes->has_device) {
+            return false;
+        }
+        const auto& members = picture_.votes->members;
+        std::uint64_t present = 0;
+        for (const auto& [node_id, votes] : members) {
+            present += votes;
+        }
+        return std::ranges::any_of(faults_.select({fault_kind::no_vote}), [&](const fault& each) {
+            return std::ranges::any_of(members, [&](const auto& other) {
+                return other.first != each.node && present - other.second < picture_.votes->needed;
+            });
+        });
+    }
+
+    // A daemon that stops says so on the volume.
+    bool lacks_quorum_daemon(std::uint32_t node_id) const {
+        if (!picture_.quorum) {
+            return node_id == picture_.local_node_id;
+        }
+        return picture_.quorum->ready &&
+               std::ranges::any_of(picture_.quorum->nodes, [&](const auto& each) {
+                   return each.node == node_id && each.state == "stopped";
+               });
     }
 
     void judge_corosync() {
@@ -259,9 +288,11 @@ class cluster_judge {
             judge_ring(row);
         }
         if (faults_.has(fault_kind::no_vote, node_id) && !is_in_maintenance(node_id)) {
-            add(protection::degraded,
-                {error, row.name + " has no vote of the quorum disk",
-                 "check its storage, or run diskhb setup --apply there", "quorum"});
+            add(protection::degraded, {error, row.name + " has no vote of the quorum disk",
+                                       lacks_quorum_daemon(node_id)
+                                           ? "start diskhb-quorumd there, or read its journal"
+                                           : "check its storage, or run diskhb setup --apply there",
+                                       "quorum"});
         }
         const auto word = [](way_state state) {
             return way_words.at(static_cast<std::size_t>(state));
@@ -407,9 +438,13 @@ std::string to_text(const cluster_state& state) {
                   cell(row.network), cell(row.ring), cell(row.volume), cell(row.vote)});
     }
     auto text = headline(state) + (state.rows.empty() ? "" : rows.text(0));
-    constexpr std::size_t findings_shown = 4;  // so that five nodes fit 24 lines
+    const std::size_t findings_shown = state.forbids_stop ? 3 : 4;  // five nodes fit 24 lines
     for (std::size_t index = 1; index < std::min(state.findings.size(), findings_shown); ++index) {
         text += "also: " + state.findings[index].line() + "\n";
+    }
+    if (state.forbids_stop) {
+        text += in_colour(colour::bad, "stop no node") +
+                ": those without the disk's vote would lose their quorum\n";
     }
     if (!state.unsealed.empty()) {
         const auto worst = std::ranges::min(state.unsealed, {}, &finding::how_bad);

@@ -14,6 +14,7 @@ struct cluster_state {
     std::vector<control::node_row> rows;
     std::vector<finding> unsealed{};  // does not change the level
     std::uint32_t local_node_id = 0;
+    bool forbids_stop = false;  // for lack of the disk's vote; many findings must not hide that
 
     // Findings set the level. A fault of the present keeps it, since the status looks no further.
     void add(std::vector<finding> more);

@@ -141,10 +141,14 @@ class Play:
         if self.set_up != CONTROL:
             said = diskhb(self.last, "setup", "--apply").stderr
             self.report.check("Input/output error; repair the storage" in said, f"the set-up says: {said}")
+        status = diskhb(self.last, "status").stdout if self.set_up != CONTROL else ""
         since_ns = time.monotonic_ns()
         self.shut_down(self.last)
         time.sleep(3)
-        return self.seconds(self.others, since_ns)
+        seconds = self.seconds(self.others, since_ns)
+        if self.has_disk:
+            self.report.check(("stop no node" in status) == (seconds != 0), f"{seconds} s without quorum after this status: {status}")
+        return seconds
 
     def death(self, lun):
         """The time from a death until the others go on."""

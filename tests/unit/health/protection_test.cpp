@@ -9,6 +9,7 @@ namespace diskhb::cli {
 namespace {
 
 using testing::HasSubstr;
+using testing::Not;
 using testing::StartsWith;
 
 // Five healthy nodes with a quorum disk, as n1 sees them.
@@ -67,6 +68,7 @@ class protection_test : public testing::Test {
         const auto found = checked().state.rows.at(id - 1);
         return fmt::format("{} {} {} {}", found.network, found.ring, found.volume, found.vote);
     }
+    std::string text() { return to_text(checked().state); }
     int nagios() { return for_nagios(checked()).first; }
 
     cluster_picture picture_;
@@ -160,6 +162,35 @@ TEST_F(protection_test, is_not_safe_with_a_member_without_vote) {
     EXPECT_EQ(nagios(), 2);
 }
 
+TEST_F(protection_test, blames_no_storage_for_a_stopped_quorum_daemon) {
+    votes_.voters.erase(3);
+    EXPECT_THAT(first_line(), HasSubstr("check its storage"));
+    disk_.nodes[2].state = "stopped";
+    EXPECT_THAT(first_line(), HasSubstr("start diskhb-quorumd there"));
+    disk_.ready = false;  // what it has read may be old
+    EXPECT_THAT(first_line(), HasSubstr("check its storage"));
+    picture_.quorum.reset();
+    EXPECT_THAT(first_line(), HasSubstr("check its storage"));
+    votes_.voters.erase(1);
+    EXPECT_THAT(first_line(), HasSubstr("n1 has no vote of the quorum disk; start diskhb-quorumd"));
+}
+
+TEST_F(protection_test, forbids_a_stop_that_the_missing_vote_makes_costly) {
+    votes_.needed = 5;  // last-man-standing
+    EXPECT_THAT(text(), Not(HasSubstr("stop no node")));
+    votes_.voters.erase(3);
+    EXPECT_THAT(text(), HasSubstr("stop no node"));
+    votes_.needed = 4;
+    EXPECT_THAT(text(), Not(HasSubstr("stop no node")));
+    votes_.members[3] = 2;  // a node's own stop costs it nothing
+    votes_.needed = 5;
+    EXPECT_THAT(text(), Not(HasSubstr("stop no node")));
+    votes_.voters.erase(4);
+    EXPECT_THAT(text(), HasSubstr("stop no node"));
+    votes_.is_quorate = false;
+    EXPECT_THAT(text(), Not(HasSubstr("stop no node")));
+}
+
 TEST_F(protection_test, tells_maintenance_from_a_fault) {
     silence(5);
     votes_.voters.erase(5);
@@ -198,12 +229,14 @@ TEST_F(protection_test, names_a_finding_of_several_nodes_once) {
 
 TEST_F(protection_test, fits_24_lines_of_80_columns_when_all_is_broken) {
     votes_.voters.clear();
+    votes_.needed = 5;
     for (std::uint32_t id = 1; id <= 5; ++id) {
         silence(id);
         picture_.views[id].rings[0] = {1, false, 0, "dhb0", std::string(150, 'x')};
     }
-    const auto text = folded(to_text(checked().state), 80);
-    EXPECT_LE(std::ranges::count(text, '\n'), 23) << text;
+    const auto shown = folded(text(), 80);
+    EXPECT_LE(std::ranges::count(shown, '\n'), 23) << shown;
+    EXPECT_THAT(shown, HasSubstr("stop no node"));
 }
 
 }  // namespace
