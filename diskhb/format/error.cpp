@@ -87,7 +87,7 @@ description describe(errc code) noexcept {
         case errc::key_missing:
             return {"key_missing",
                     "The volume is sealed, but the key file is missing; copy /etc/diskhb/key from "
-                    "another node."};
+                    "another node, or let diskhb setup --apply find the key."};
         case errc::key_denied:
             return {"key_denied",
                     "The volume is sealed, but the key file cannot be read; /etc/diskhb/key needs "
