@@ -19,6 +19,13 @@ CPG_SIZES = (64, 1024, 16384, 262144)
 CPG_GOALS = {"tmpfs": 1.0, "file": 0.8}
 
 
+def _set_timer(node, name, value):
+    """Corosync stores any key, but while it runs, it obeys only the timers of totem itself."""
+    if "." in name or " = " not in node.run(["corosync-cmapctl", "-g", f"runtime.config.totem.{name}"], check=False).stdout:
+        raise LabError(f"--timer {name}: a running Corosync cannot change this; name a timer of the section totem, such as token")
+    node.run(["corosync-cmapctl", "-s", f"totem.{name}", "u32", value])
+
+
 @contextlib.contextmanager
 def lab_of(options, name, nodes, kind, setup_options=(), realtime=False):
     """A cluster as installed, with what --timer and --ring-option change afterwards."""
@@ -27,7 +34,7 @@ def lab_of(options, name, nodes, kind, setup_options=(), realtime=False):
         lab.set_up(say=lambda _: None, options=setup_options)
         for node in lab.nodes:
             for key, _, value in (each.partition("=") for each in options.timer):
-                node.run(["corosync-cmapctl", "-s", f"totem.{key}", "u32", value])
+                _set_timer(node, key, value)
             for line in options.ring_option:
                 key = line.partition("=")[0].strip()
                 node.run(["sed", "-i", "-e", f"/^{key} *=/d", "-e", rf"/^\[\[ring]]/a {line}", "/etc/diskhb/diskhb.toml"])
@@ -116,7 +123,7 @@ def tcp(options, raw):
                 node.end_process("corosync")
             for _ in range(turns):
                 found.append({
-                    "ring": _with_load(_iperf, lab, lab.ring_address(lab.nodes[1]), seconds),
+                    "ring": _with_load(_iperf, lab, lab.nodes[1].ring_address(), seconds),
                     "relay": _iperf(lab, RELAY[2], seconds)})
                 if not options.goals:
                     found[-1]["datagrams"] = bench(options, "throughput", volume, "--rounds", 1)["rounds"][-1]["ring"]

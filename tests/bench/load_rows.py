@@ -80,7 +80,7 @@ def ping(options, raw):
         for _ in range(1 if options.quick else 3):
             texts = []
             rates = cost.rates(lab.nodes, lambda texts=texts: texts.append(
-                lab.nodes[0].run(["sh", "-c", PINGS, "sh", lab.ring_address(lab.nodes[1])]).stdout))
+                lab.nodes[0].run(["sh", "-c", PINGS, "sh", lab.nodes[1].ring_address()]).stdout))
             found.append({"ring_ms": median(map(float, re.findall(r"time=([\d.]+)", texts[0]))), "io": rates["reads"] + rates["writes"],
                           "naive_ms": 2 * bench(options, "naive", volume, "--rate-hz", 1000, "--seconds", 2)["p50_us"] / 1000})
     ours, base, io = ([each[name] for each in found] for name in ("ring_ms", "naive_ms", "io"))

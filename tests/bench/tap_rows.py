@@ -6,7 +6,7 @@ import time
 
 import cost
 import report
-from cluster_rows import flood
+from cluster_rows import flood, lab_of
 from installed import DefaultLab
 from stream import Stream
 
@@ -41,9 +41,7 @@ def _spare_io(lab, has_copies, seconds):
 def tap(options, raw):
     """Two clusters of three nodes take turns. One has had the README's set-up."""
     turns, seconds = (3, 4.2) if options.quick else (7, 5.2)
-    with DefaultLab("bench_control") as control, DefaultLab("bench_tap") as lab:
-        lab.checks_json = False
-        lab.set_up(say=lambda _: None)
+    with DefaultLab("bench_control") as control, lab_of(options, "tap", 3, "file") as lab:
         memory = _resident_mib(lab)
         for size in SIZES:
             found = raw[str(size)] = [

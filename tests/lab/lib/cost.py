@@ -78,6 +78,7 @@ def one_way(sender, receiver):
     """Yields send(packets, rate, size), which sends UDP over the ring. Nothing answers."""
     sink = receiver.popen([sys.executable, "-c", SINK], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     sink.stdout.readline()
+    address = receiver.ring_address()
     yield lambda packets, rate, size: sender.run(
-        [sys.executable, "-c", SOURCE, receiver.lab.ring_address(receiver), str(packets), str(rate), str(size)], timeout_s=60)
+        [sys.executable, "-c", SOURCE, address, str(packets), str(rate), str(size)], timeout_s=60)
     sink.communicate(b"\n")

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The product as users get it: a cluster with Corosync's defaults, and the README's command. Before that
 command, the same cluster is the control."""
-import json
 import os
 
 import config
@@ -59,10 +58,6 @@ class DefaultLab(Lab):
         for node in self.nodes:
             self._adopt_daemons(node)
         self.wait_whole(60)
-
-    def ring_address(self, node):
-        """The set-up has chosen it."""
-        return json.loads(node.run(["ip", "-json", "-4", "address", "show", "dhb0"]).stdout)[0]["addr_info"][0]["local"]
 
     def start_diskhbd(self, node):
         node.run([*node.daemon_prefix, "systemctl", "start", "diskhbd"])

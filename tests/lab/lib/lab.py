@@ -211,9 +211,6 @@ class Lab:
         links = node.links()
         return all(is_up(links, peer, link) for peer in peers)
 
-    def ring_address(self, node):
-        return config.ring_address(node.id)
-
     def downs(self, link):
         """Number of times that a link went down, summed over all nodes and peers."""
         return sum(peer.get(link, {}).get("downs", 0)

@@ -217,6 +217,10 @@ class Node:
         shown = self.run(["ip", "-o", "address", "show", "dev", "dhb0", "up"], check=False).stdout
         return config.ring_address(self.id) in shown
 
+    def ring_address(self):
+        """The address that dhb0 has now; the set-up chooses its own."""
+        return json.loads(self.run(["ip", "-json", "address", "show", "dhb0", "scope", "global"]).stdout)[0]["addr_info"][0]["local"]
+
     def start_corosync(self):
         """Starts Corosync; the membership forms within a few seconds."""
         self.start_process("corosync", ["corosync", "-f"])
