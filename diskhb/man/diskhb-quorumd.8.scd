@@ -13,7 +13,7 @@ diskhb-quorumd - a quorum device for Corosync on shared volumes
 # DESCRIPTION
 
 *diskhb-quorumd* gives an unmodified Corosync a quorum disk: a quorum device in the sense of votequorum(5), whose
-votes go to exactly one partition of the cluster. A lease on 1, 3 or 5 shared volumes, of which a majority is
+votes go to one partition of the cluster. A lease on 1, 3 or 5 shared volumes, of which a majority is
 needed, decides which one. With it a cluster of two nodes does not need _two_node_, the last of many
 nodes can continue alone (mode _last-man-standing_), or one of two halves can (mode _tie-breaker_).
 
@@ -21,7 +21,8 @@ It runs on every node, beside Corosync. Each node writes only its own block in t
 volumes can be those of a diskhb ring or separate ones; no ring is needed. Format the volumes once with
 *diskhb format*, see diskhb(8).
 
-_quorum.md_ of the documentation explains how it decides, and why two partitions never have the vote at the same time.
+_quorum.md_ of the documentation explains how it decides, and under which assumptions only one partition has the vote.
+_limits.md_ lists the cases in which two can be quorate.
 _timeouts.md_ describes all times, with a timeline for each kind of failure.
 
 In short:
@@ -200,7 +201,7 @@ every second. If Corosync ends, the daemon also ends, is restarted, and waits fo
 Restart the daemon only while all nodes are members. Otherwise the node may need the device's votes, and the restart costs
 it its quorum: for a moment if other nodes are present, but for _take_ms_, 15 s or more, on the last remaining node. On that
 node use *systemctl kill -s KILL diskhb-quorumd*: systemd restarts the daemon, and it continues with its vote. Do this only
-while *diskhb quorum status* shows the grant as _kept_.
+while *diskhb quorum status* says that the grant survives a crash (_kept_ in its JSON).
 
 # PCS AND CRMSH
 
