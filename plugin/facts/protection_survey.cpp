@@ -27,6 +27,21 @@ control::cluster_check_output check_in_child(const host_config& config, const st
     return {output_of(found), "", "", {}};
 }
 
+cluster_picture look_here(const host_config& config, const std::string& socket) {
+    return ask_here(config, corosync::read_corosync_conf(config.corosync_conf), socket).cluster;
+}
+
+// Unset if nothing is wrong now. The others are asked only if this node sees a fault.
+std::optional<cluster_state> present_fault(cluster_picture& picture, const host_config& config,
+                                           const std::string& socket) {
+    if (!picture.silence && !judge_cluster(picture).has_fault()) {
+        return std::nullopt;
+    }
+    ask_others(picture, config, socket);
+    auto state = judge_cluster(picture);
+    return state.level == protection::full ? std::nullopt : std::optional(std::move(state));
+}
+
 }  // namespace
 
 cluster_check check_cluster(const host_config& config, const std::string& socket,
@@ -43,18 +58,20 @@ cluster_check check_cluster(const host_config& config, const std::string& socket
 
 cluster_state survey_protection(const host_config& config, const std::string& socket,
                                 bool is_watch) {
-    auto picture =
-        ask_here(config, corosync::read_corosync_conf(config.corosync_conf), socket).cluster;
-    if (picture.silence || judge_cluster(picture).has_fault()) {
-        ask_others(picture, config, socket);
-        if (auto state = judge_cluster(picture); state.level != protection::full) {
-            return state;
-        }
+    auto picture = look_here(config, socket);
+    if (auto state = present_fault(picture, config, socket)) {
+        return std::move(*state);
     }
     auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket, is_watch);
     ask_others(picture, config, socket, true);
     picture.notes[picture.local_node_id].check = own.get();
-    return judge_all(picture, true).state;
+    auto checked = judge_all(picture, true).state;
+    if (checked.level == protection::full) {
+        return checked;
+    }
+    // The checks may have waited for storage that has begun to hang, so the picture can be old.
+    picture = look_here(config, socket);
+    return present_fault(picture, config, socket).value_or(std::move(checked));
 }
 
 cluster_state protection_without_files(const setup_error& problem, const std::string& socket) {

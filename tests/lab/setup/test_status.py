@@ -4,6 +4,7 @@ what the manual shows, and the checks and the guards must agree with it."""
 import os
 import re
 import textwrap
+import time
 
 import config
 from lab import SOURCE
@@ -77,6 +78,16 @@ def body(lab, report):
     lab.volume_fault("eio", [second])
     expect(report, first, "no storage", 2)
     lab.volume_fault("heal", [second])
+    recover(lab)
+
+    report.step("a status that begins as the storage hangs")
+    began = time.monotonic()
+    lab.volume_fault("hang")
+    shown = diskhb(first, "status").stdout
+    took_s = time.monotonic() - began
+    report.check(took_s < 10 or (shown.startswith("not protected") and "stop no node" in shown), f"after {took_s:.0f} s: {shown}")
+    print(textwrap.indent(f"after {took_s:.0f} s: {shown}", "    "), flush=True)
+    lab.volume_fault("heal")
     recover(lab)
 
     lab.cut("n2")
