@@ -179,9 +179,7 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
         if (!keys || std::ranges::none_of(*keys, fits)) {
             const auto error = keys ? errc::key_wrong : keys.error();
             add(error == errc::key_denied ? finding::severity::unknown : finding::severity::error,
-                fmt::format(
-                    "{}: {}{}", ring.volume, error.message(),
-                    error == errc::key_missing ? " diskhb setup --apply tries to get it." : ""));
+                fmt::format("{}: {}", ring.volume, error.message()));
         } else if (!keys->front()->is_listed()) {
             add(finding::severity::advice, raw_key_text(key.file));
         }

@@ -136,6 +136,11 @@ void find_key(plan_facts& input, std::optional<format::superblock> volume) {
         input.authkey.clear();
     } else if (locked) {
         input.volume_problem = locked->what();
+        if (input.is_sealed && source != key.file) {
+            input.volume_problem +=
+                " If no node has the key, restart nothing, and see "
+                "/usr/share/doc/diskhb/troubleshooting.md.";
+        }
     }
 }
 

@@ -135,6 +135,14 @@ def mends(lab, report):
     typed(first, *MEND, says=PROTECTED)
     report.check(all(third.log_text(path) == first.log_text(path) for path in (TOML, KEY)), "the node has other files")
 
+    report.step("no node has the key, and the authkey no longer gives it")
+    for node in lab.nodes:
+        node.run(["mv", KEY, "/run/key"])
+    report.check(typed(first, "status", says="^degraded").count("the key file is missing") == 1, "the status repeats itself")
+    typed(first, *MEND, code=4, says="If no node has the key, restart nothing")
+    for node in lab.nodes:
+        node.run(["mv", "/run/key", KEY])
+
     report.step("a network is added")
     lab.add_second_network()
     lab.edit_conf(with_second_network)
