@@ -73,7 +73,8 @@ def set_up_by_hand(lab):
     for node in lab.nodes:
         node.run(["systemctl", "enable", "--now", *UNITS[1:]])
     wait_for_vote(lab)
-    wait_until(lambda: all(diskhb(each, "verdict").returncode == 0 for each in lab.nodes), 60, "the ring", 1)
+    # The verdict of 0.1.0 is good before Corosync has connected over the ring.
+    wait_until(lambda: all(diskhb(each, "verdict").returncode == 0 and lab.is_connected(each, 1) for each in lab.nodes), 60, "the ring", 1)
 
 
 def upgrade(lab, node):
