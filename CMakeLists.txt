@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 cmake_minimum_required(VERSION 3.22)
-project(diskhb VERSION 0.3.0 DESCRIPTION "A cluster ring over a shared block volume" LANGUAGES C CXX)
+project(diskhb VERSION 0.4.0 DESCRIPTION "A cluster ring over a shared block volume" LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -20,7 +20,7 @@
 %global reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 Name:           diskhb
-Version:        0.3.0
+Version:        0.4.0
 Release:        1%{?dist}
 Summary:        Corosync links and a quorum device over a shared disk
 License:        BSD-3-Clause
@@ -228,6 +228,9 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %doc %{documents}/examples/talk.cpp
 
 %changelog
+* Fri Jan 01 2027 diskhb maintainers <diskhb@example.org> - 0.4.0-1
+- See CHANGELOG.md in the manual.
+
 * Thu Dec 31 2026 diskhb maintainers <diskhb@example.org> - 0.3.0-1
 - See CHANGELOG.md in the manual.
 
