@@ -226,7 +226,8 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 
 *max_on_ring_s* = _10..86400_
 	A node that alone has lost its network leaves the ring after this time if the others are quorate without it, so that
-	they take over its resources. It returns with its network. Needs three nodes, or a quorum disk. A restart of diskhbd does
+	they take over its resources. It returns with its network, and stays out if it boots without one.
+	Needs three nodes, or a quorum disk. A restart of diskhbd does
 	not reset the time, but the node leaves no sooner than three tokens after it. Default: no limit; *diskhb setup* writes 20 if HA guests of Proxmox VE share a port with Corosync.
 
 # [[route]]

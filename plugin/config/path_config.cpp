@@ -45,6 +45,7 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
     path_config paths;
     paths.rules.node_id = facts.node_id;
     paths.rules.token = milliseconds(conf.totem.token_ms);
+    paths.rules.consensus = milliseconds(conf.totem.consensus_ms);
     for (const auto& node : conf.nodes) {
         paths.rules.votes[node.node_id] = node.votes;
         paths.names[node.node_id] = node.name;

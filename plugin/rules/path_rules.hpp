@@ -16,12 +16,14 @@ struct path_rules {
     std::chrono::milliseconds token{0};
     std::map<std::uint32_t, unsigned> votes;  // of all nodes
     std::optional<std::chrono::seconds> on_ring_most;
+    std::chrono::milliseconds consensus{0};
 };
 
 struct vote_count {
     unsigned needed = 0;  // for quorum; 0 if not known
     unsigned of_device = 0;
     bool has_device_vote = false;
+    bool is_quorate = false;
 };
 
 }  // namespace diskhb::ringd

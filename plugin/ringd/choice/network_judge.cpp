@@ -15,6 +15,10 @@ const char* name_of(network_fault fault) noexcept {
 
 bool network_verdict::is_lost() const noexcept { return missed >= network_judge::lost_after; }
 
+bool network_verdict::is_lossy(double share) const noexcept {
+    return answered < network_judge::steady && loss_share > share;
+}
+
 std::string fault_text(const network_verdict& verdict) {
     switch (verdict.fault) {
         case network_fault::loss:
@@ -49,6 +53,7 @@ std::uint64_t network_judge::begin_round(const surroundings& now) {
     }
     if (term_.is_over(round_)) {
         verdict_.fault = network_fault::none;
+        verdict_.dropped_bytes = 0;
     }
     return round_;
 }
@@ -94,7 +99,7 @@ void network_judge::take(const probe_reply& reply) {
             count_gap(0, 1);
         }
         proven_bytes_ = now_.large_bytes;
-        small_only_ = 0;
+        small_only_ = verdict_.dropped_bytes = 0;
     }
     answered = reply.round;
 }
@@ -113,9 +118,12 @@ void network_judge::take_small(const probe_reply& reply) {
         }
     }
     // knet has adapted to a limit that was always there.
-    small_only_ = lost == 0 ? std::min(small_only_ + 1, size_after) : 0;
-    if (small_only_ == size_after && now_.large_bytes != 0 && now_.large_bytes <= proven_bytes_) {
+    small_only_ = lost == 0 ? std::min(small_only_ + 1, size_certain_after) : 0;
+    if (small_only_ >= size_after && now_.large_bytes != 0 && now_.large_bytes <= proven_bytes_) {
         accuse(network_fault::size, now_.large_bytes);
+        if (small_only_ == size_certain_after) {
+            verdict_.dropped_bytes = now_.large_bytes;
+        }
     }
     // After an outage, the probes that have waited for ARP are answered all at once.
     const unsigned more = std::exchange(timed_in_, round_) == round_ ? 0 : 1;

@@ -32,8 +32,12 @@ struct network_verdict {
     // Of the last small probe, and the shortest of the last 10 to 20 minutes.
     std::chrono::nanoseconds round_trip{0};
     std::chrono::nanoseconds usual_round_trip{0};
+    // The size of the large probes while only small ones pass, whatever fault came first; or 0.
+    std::uint32_t dropped_bytes = 0;
 
     bool is_lost() const noexcept;
+    // Whether more than this share is lost now. From a third on, TCP makes almost no progress.
+    bool is_lossy(double share = 1.0 / 3) const noexcept;
 };
 // The fault and its figure, e.g. "loses 12 % of the probes".
 std::string fault_text(const network_verdict& verdict);
@@ -51,9 +55,11 @@ class network_judge {
     // All other times are numbers of probe intervals.
     static constexpr unsigned lost_after = 7;
     static constexpr unsigned loss_window = 200;
+    static constexpr unsigned steady = 32;  // replies in a row that end a loss
     // A gap in the replies counts as one or two losses, so that two short outages are no fault.
     static constexpr unsigned losses_most = 7;
     static constexpr unsigned size_after = 8;
+    static constexpr unsigned size_certain_after = 20;  // too long a run for random loss
     static constexpr unsigned delay_after = 10;
     static constexpr unsigned flap_window = 300;
     static constexpr unsigned forget_after = fault_term::forget_after;

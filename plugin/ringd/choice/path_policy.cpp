@@ -21,7 +21,9 @@ const path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcep
 
 void path_policy::resume(const lonely_time& former, bool is_cut_off, time now) noexcept {
     alone_since_ = former.since;
-    has_left_ = former.has_left;
+    if (former.since) {
+        stay_ = former.has_left ? stay::left : stay::admitted;
+    }
     had_network_ = former.had_network;
     had_corosync_at_ = others_quorate_at_ = now;
     decision_.blamed.is_cut_off = is_cut_off;
@@ -51,6 +53,7 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     }
     const cluster_map map(rules.node_id, views);
     follow_time_limit(at, map);
+    decision_.stays_out = rules.on_ring_most && stay_ != stay::admitted;
     is_ring_needed_ = std::ranges::none_of(
         map.sides(), [&](const network_side& side) { return is_quorate(at, map, side); });
     for (std::size_t index = 0; index < input.peers.size(); ++index) {
@@ -156,20 +159,46 @@ void path_policy::follow_time_limit(const moment& at, const cluster_map& map) {
     const bool are_others_quorate = std::ranges::any_of(
         map.sides(), [&](const network_side& side) { return would_go_on(at, map, side); });
     (are_others_quorate ? others_quorate_at_ : others_inquorate_at_) = at.now;
-    const bool is_alone =
-        at.input.has_corosync && !at.input.is_drill &&
-        std::ranges::none_of(states_, [](const auto& each) { return each.second.has_network; });
-    if (!is_alone || !at.rules.on_ring_most) {
+    const bool has_network =
+        std::ranges::any_of(states_, [](const auto& each) { return each.second.has_network; });
+    if (has_network || at.input.is_drill || !at.rules.on_ring_most) {
         alone_since_.reset();
-        has_left_ = false;
+        stay_ = stay::admitted;
+        return;
+    }
+    follow_arrival(at);
+    if (stay_ == stay::arriving) {
+        alone_since_.reset();
         return;
     }
     alone_since_ = alone_since_.value_or(at.now);
     if (at.now - others_quorate_at_ >= at.rules.token) {
-        has_left_ = false;
-    } else if (at.now - others_inquorate_at_ >= steady_tokens * at.rules.token) {
+        stay_ = stay::admitted;
+    } else if (at.now - others_inquorate_at_ >= steady_tokens * at.rules.token &&
+               at.now - *alone_since_ >= *at.rules.on_ring_most) {
         // Not sooner: if this node left while another joins, it would stay quorate beside them.
-        has_left_ = has_left_ || at.now - *alone_since_ >= *at.rules.on_ring_most;
+        stay_ = stay::left;
+    }
+}
+
+// A cluster manager sends services to each node that joins, and may lose track of them if that
+// node leaves seconds later. So a node without network begins as one that has left. The wait lets
+// the others start, connect and weigh the evidence, before it is asked whether they need it.
+void path_policy::follow_arrival(const moment& at) {
+    const bool hears_others =
+        std::ranges::any_of(states_, [](const auto& each) { return each.second.is_present; });
+    if (at.input.has_corosync && at.input.votes.is_quorate) {
+        if (stay_ == stay::arriving) {
+            stay_ = stay::admitted;  // only diskhbd is new, or the others need this node's quorum
+        }
+    } else if (!at.input.has_corosync || !hears_others) {
+        stay_ = stay::arriving;
+        waited_ = {};
+    } else if (stay_ == stay::arriving) {
+        waited_ += at.passed;
+        if (waited_ >= steady_tokens * at.rules.token) {
+            stay_ = stay::left;
+        }
     }
 }
 
@@ -178,11 +207,11 @@ ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
     if (is_ring_needed_ && is_beating(peer)) {
         state.is_distrusted = false;
     }
-    if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token) && !has_left_) {
+    if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token) && !has_left()) {
         return ring_offer::unknown;
     }
-    return state.is_present && !state.is_distrusted && !has_left_ ? ring_offer::yes
-                                                                  : ring_offer::no;
+    return state.is_present && !state.is_distrusted && !has_left() ? ring_offer::yes
+                                                                   : ring_offer::no;
 }
 
 void path_policy::choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
@@ -197,7 +226,7 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
     const bool is_needed = at.needs_ring(state);
     // A diskhbd that has just started has no view for a moment.
     const bool has_news = state.is_present && (peer.view || do_views_agree);
-    if (is_needed && has_left_) {
+    if (is_needed && has_left()) {
         state.own = stand_back::time_limit;
     } else if (is_needed && state.is_distrusted) {
         state.own = stand_back::unsteady;
@@ -238,8 +267,14 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     const bool is_carried = choice.may_copy && peer.is_ring_sound;
     choice.avoided = is_carried ? static_cast<link_set>(entry.faulty | back->faulty) : link_set{0};
     choice.their_loss_percent = is_carried ? back->loss_percent : std::uint8_t{0};
-    entry.is_reached = at.input.port != port_state::no_carrier &&
-                       ((peer.up | peer.answering) & ~choice.avoided) != 0;
+
+    // A service moves only for a loss that could have made Corosync alone give the node up.
+    const unsigned working = peer.up | peer.answering;
+    const unsigned lossy = choice.avoided & peer.lossy;
+    time& lossy_for = states_.at(peer.node_id).lossy_for;
+    lossy_for = (working & ~lossy) == 0 ? lossy_for + at.passed : time{0};
+    entry.is_reached = at.input.port != port_state::no_carrier && working != 0 &&
+                       lossy_for < at.rules.token + at.rules.consensus;
 }
 
 }  // namespace diskhb::ringd

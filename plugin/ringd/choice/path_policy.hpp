@@ -28,6 +28,7 @@ struct peer_sight {
     link_set answering = 0;
     link_set faulty = 0;
     std::uint8_t loss_percent = 0;
+    link_set lossy = 0;  // network_verdict::is_lossy()
 };
 
 struct path_input {
@@ -57,6 +58,11 @@ struct path_decision {
     std::optional<path_view> view;  // to publish
     std::map<std::uint32_t, peer_choice> peers;
     blame blamed{};
+    bool stays_out = false;  // the ring must not join this node to any other
+
+    bool closes_ring_to(std::uint32_t node_id) const {
+        return stays_out || peers.at(node_id).stands_back != stand_back::no;
+    }
 };
 
 class path_policy {
@@ -90,13 +96,19 @@ class path_policy {
         bool has_left = false;
         bool had_network = false;
     };
-    lonely_time alone() const noexcept { return {alone_since_, has_left_, had_network_}; }
+    lonely_time alone() const noexcept { return {alone_since_, has_left(), had_network_}; }
     // Call before the first step.
     void resume(const lonely_time& former, bool is_cut_off, time now) noexcept;
 
     const path_decision& step(const path_rules& rules, const path_input& input, time now);
 
   private:
+    // Of a node that may live on the ring for on_ring_most only.
+    enum class stay {
+        arriving,  // it is no member, and does not know yet whether it would have to leave
+        admitted,
+        left,
+    };
     struct peer_state {
         explicit peer_state(time now) : known_at(now), steady_since(now) {}
 
@@ -116,6 +128,7 @@ class path_policy {
         time excluded_changed_at{0};
         stand_back own = stand_back::no;
         time seen_apart{0};
+        time lossy_for{0};
     };
     struct moment {
         const path_rules& rules;
@@ -133,6 +146,8 @@ class path_policy {
     void follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const;
     bool is_quorate(const moment& at, const cluster_map& map, const network_side& side) const;
     bool would_go_on(const moment& at, const cluster_map& map, const network_side& side) const;
+    bool has_left() const noexcept { return stay_ == stay::left; }
+    void follow_arrival(const moment& at);
     void follow_time_limit(const moment& at, const cluster_map& map);
     ring_offer offer_to(const moment& at, const peer_sight& peer);
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
@@ -148,7 +163,8 @@ class path_policy {
     time others_quorate_at_{0};
     time others_inquorate_at_{0};
     bool is_ring_needed_ = false;  // no side is quorate without it
-    bool has_left_ = false;
+    stay stay_ = stay::arriving;
+    time waited_{0};  // for the views of the others, while arriving
     bool had_network_ = false;
 };
 

@@ -94,7 +94,8 @@ class corosync_client {
             return {};
         }
         return {info->quorum, info->qdevice_votes,
-                (info->flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0};
+                (info->flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0,
+                (info->flags & VOTEQUORUM_INFO_QUORATE) != 0};
     }
 
     static bool is_refusal(const corosync::error_code& error) {

@@ -18,7 +18,7 @@ struct network_finding {
     network_verdict verdict;
     bool is_unroutable = false;  // the kernel had no route for the last probe
     std::string error;           // why the socket cannot be opened; usually empty
-    // Set by path_service: the network is faulty, and the ring can replace it.
+    // Set by path_service: the network flaps or drops large packets, and the ring can replace it.
     bool is_avoided = false;
     // Set by flow_watch: how Corosync's packets fare, and by which interface they leave.
     flow_verdict flow{};

@@ -34,7 +34,7 @@ double seconds_of(std::chrono::nanoseconds time) {
 
 std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
     if (choice.stands_back == stand_back::time_limit) {
-        return fmt::format("{} has been without a network for max_on_ring_s",
+        return fmt::format("{} has been without a network for max_on_ring_s, or since its start",
                            choice.is_theirs ? fmt::format("node {}", node_id) : "this node");
     }
     if (choice.stands_back == stand_back::unsteady) {

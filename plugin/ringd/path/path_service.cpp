@@ -64,15 +64,15 @@ path_config with_nodes(path_config config, const std::vector<corosync::listed_no
     return config;
 }
 
-// knet adapts to a network that drops large packets, but other traffic does not.
+// knet adapts to a network that drops large packets, but other traffic does not. With delay or
+// light loss, the network still serves that traffic better than a ring.
 bool is_avoided(const network_finding& found, const path_decision& decision) {
     const auto choice = decision.peers.find(found.path.node_id);
-    if (choice == decision.peers.end() || !choice->second.may_copy) {
-        return false;
-    }
-    return found.path.link ? (choice->second.avoided & bit_of(*found.path.link)) != 0 ||
-                                 found.verdict.fault == network_fault::size
-                           : found.verdict.fault != network_fault::none;
+    // Only the probes can tell an outage from a burst of loss, and only the flow from a drill.
+    const bool flaps = found.flow.fault == network_fault::flapping &&
+                       found.verdict.fault == network_fault::flapping;
+    return choice != decision.peers.end() && choice->second.may_copy &&
+           (flaps || found.flow.fault == network_fault::size || found.verdict.dropped_bytes != 0);
 }
 
 }  // namespace
@@ -130,6 +130,9 @@ void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     const auto answer = corosync_.latest();
     config_ = with_nodes(loaded_, answer.nodes);
+    if (answer.is_refused) {
+        config_.rules.on_ring_most.reset();  // or the ring would wait for Corosync for ever
+    }
     read_rings(now);
     watch_.probe([&](const peer_path& path) { return surroundings_of(path, answer); });
     auto findings = watch_.findings();
@@ -194,6 +197,9 @@ peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::ans
         }
         if (found.verdict.is_proven && !found.verdict.is_lost()) {
             sight.answering |= bit_of(*found.path.link);
+        }
+        if (found.verdict.is_lossy()) {
+            sight.lossy |= bit_of(*found.path.link);
         }
         if (found.flow.fault != network_fault::none) {
             sight.faulty |= bit_of(*found.path.link);
@@ -263,7 +269,7 @@ void path_service::apply(const path_decision& decision) {
     for (const ring_state& each : rings_) {
         each.ring->set_note(note);
         for (const auto& [node_id, choice] : decision.peers) {
-            each.ring->packets().stand_back_from(node_id, choice.stands_back != stand_back::no);
+            each.ring->packets().stand_back_from(node_id, decision.closes_ring_to(node_id));
         }
     }
 }

@@ -14,8 +14,7 @@ peer_actions peer_policy::step(const peer_facts& facts, time now) {
     is_blocked_ =
         facts.are_others_blocked && !has_reply && (is_blocked_ || !facts_.are_others_blocked);
     facts_ = facts;
-    is_lossy_ =
-        network.answered < steady && network.loss_share > (is_lossy_ ? lossy_until : lossy_from);
+    is_lossy_ = is_lossy_ ? network.is_lossy(lossy_until) : network.is_lossy();
     compare_with_knet(has_reply, now);
     follow_ring(has_reply, now);
     follow_network(has_reply, now);

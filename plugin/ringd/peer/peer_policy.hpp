@@ -53,7 +53,7 @@ struct peer_actions {
 enum class unfitness {
     none,
     lossy,       // TCP makes almost no progress on it
-    avoided,     // by avoid_faulty_network
+    avoided,     // it flaps or drops large packets, and avoid_faulty_network is set
     misleading,  // Corosync keeps reaching the node only over a ring
 };
 
@@ -72,9 +72,8 @@ class peer_policy {
     // Replies in a row that end an outage; `steady` if it began within stable_time of a return.
     // That is short, because the ring cannot carry all that a working network can.
     static constexpr unsigned back_after = 3;
-    static constexpr unsigned steady = 32;
+    static constexpr unsigned steady = network_judge::steady;
     static constexpr std::chrono::seconds stable_time{10};
-    static constexpr double lossy_from = 1.0 / 3;
     static constexpr double lossy_until = 1.0 / 4;
     static constexpr std::chrono::seconds ring_timeout{3};
     // For this long after it has faltered, the ring replaces no network that may work.

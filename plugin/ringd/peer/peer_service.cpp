@@ -45,10 +45,12 @@ std::string loss_text(const peer_policy& policy, const flow_verdict& flow) {
             return fmt::format("{}, which loses {:.0f} % of the probes", unreliable,
                                100 * verdict.loss_share);
         case unfitness::avoided:
-            return fmt::format("{}, which {}", unreliable,
-                               flow.fault != network_fault::none      ? fault_text(flow)
-                               : verdict.fault == network_fault::none ? "it reports as faulty"
-                                                                      : fault_text(verdict));
+            if (verdict.dropped_bytes != 0) {
+                const network_verdict size{.fault = network_fault::size,
+                                           .figure = static_cast<double>(verdict.dropped_bytes)};
+                return fmt::format("{}, which {}", unreliable, fault_text(size));
+            }
+            return fmt::format("{}, which {}", unreliable, fault_text(flow));
         case unfitness::none:
             break;
     }

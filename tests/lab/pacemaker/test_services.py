@@ -88,6 +88,12 @@ def body(lab, report):
         time.sleep(4)
         lab.heal()
         expect(0, "equal evidence")
+    else:
+        lab.lose(home.name, 5)
+        wait_status(home, r"loses \d+ % of Corosync", 60)
+        time.sleep(15)
+        lab.stop_dropping()
+        expect(0, "light loss")
 
     for _ in range(3):
         lab.heal()

@@ -2,7 +2,7 @@
 """peers = true beside the choice of Corosync's path.
 
     test_judgement.py frozen    a frozen diskhbd keeps no traffic off a network that works
-    test_judgement.py faulty    with avoid_faulty_network: two drills in a row, then a network that loses a tenth
+    test_judgement.py faulty    with avoid_faulty_network: two drills in a row, then a size limit, then light loss
     test_judgement.py mixed     n2 runs the reference commit, if that is in the cache
 """
 import functools
@@ -15,10 +15,11 @@ import time
 import peers
 from sandbox import wait_until
 from scenario import run, settle, wait_link
+from stream import Stream
 from tcp_stream import TcpStreams
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../faults"))
-from fault_lab import FaultLab, path_changes, reference_build  # noqa: E402
+from fault_lab import FaultLab, causes, path_changes, reference_build  # noqa: E402
 
 COUNTER = ("add table inet site; add chain inet site out { type filter hook postrouting priority 0; }; "
            "add rule inet site out meta l4proto tcp meta mark != 0 counter")
@@ -70,6 +71,10 @@ def frozen_daemon(lab, report):
     stop(report, streams)
 
 
+def switches(lab):
+    return [line for node in lab.nodes for line in node.log_text("/var/log/diskhbd.log").splitlines() if "goes over ring" in line]
+
+
 def faulty(lab, report):
     one, two = lab.nodes
     peers.add_ipv6(lab)
@@ -81,16 +86,24 @@ def faulty(lab, report):
         report.check(done.returncode == 0, done.stdout + done.stderr)
     report.check(path_changes(lab.nodes) == 0, "the drills were taken for a faulty network")
 
-    report.step("the port of n1 loses a tenth")
+    report.step("the port of n1 drops large packets")
     streams = TcpStreams(lab, peers.addresses_of)
-    lab.lose("n1", 10)
+    lab.drop("n1", "meta length > 1000")
     peers.wait_way(lab, "ring")
     peers.wait_flowing(streams)
-    report.check(re.search(r"% of (the probes|Corosync's packets); traffic to it goes over ring",
-                           one.log_text("/var/log/diskhbd.log") + two.log_text("/var/log/diskhbd.log")),
-                 "the log does not give the figure")
+    report.check(re.search(r"of \d+ bytes.*; traffic to it goes over ring", "\n".join(switches(lab))), "the log does not give the figure")
     lab.stop_dropping()
     peers.wait_way(lab, "network")
+
+    report.step("it loses 5 %")
+    before = switches(lab)
+    stream = Stream(lab, rate=20, size=200).start()
+    lab.lose("n1", 5)
+    wait_until(lambda: "loss" in causes(lab.nodes), 60, "the status to show the loss")
+    stream.run_for(15)
+    lab.stop_dropping()
+    report.check_exact(stream.stop())
+    report.check(switches(lab) == before, f"light loss has moved traffic to the ring: {switches(lab)}")
     peers.wait_flowing(streams)
     stop(report, streams)
 

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Two nodes with the files of Proxmox VE, a tie-breaker, and an HA guest on Corosync's bridge. Whichever node loses
-its cable leaves the cluster in time, although its diskhbd restarts, and the other keeps quorum."""
+its cable leaves the cluster in time, although its diskhbd restarts, and the other keeps quorum. After its reset,
+it stays out until its cable is back."""
 import time
 
 import config
+from fault_lab import causes
 from installed import DefaultLab
 from plain_lab import PlainLab
 from sandbox import wait_until
@@ -25,6 +27,19 @@ class GuestLab(DefaultLab):
         for node in self.nodes:
             node.run(["sh", "-ec", BRIDGES.format(config.network_address(node.id))])
             node.run(["sed", "-i", "/cluster_name/a config_version: 1", "/etc/corosync/corosync.conf"])
+
+
+def boot_without_cable(lab, report, watch, lost, other):
+    report.step(f"{lost.name} boots without its cable")
+    began_ns = time.monotonic_ns()
+    lab.shut_down(lost)
+    lab.boot(lost)
+    while time.monotonic_ns() < began_ns + (LIMIT_S + 15) * 1e9:
+        report.check_law(not lost.is_quorate(), f"{lost.name} is quorate, so HA would send guests to it")
+        time.sleep(0.5)
+    report.check_law(all(state.quorate and state.members == (other.id,) for state in watch.history(other) if state.at_ns > began_ns),
+                     f"{other.name} has not stayed alone and quorate")
+    report.check(causes(lab.nodes) == ["time_limit"], f"the status gives the causes {causes(lab.nodes)}")
 
 
 def body(lab, report):
@@ -50,7 +65,10 @@ def body(lab, report):
         time.sleep(15)
         report.check_law(all(state.quorate for state in watch.history(other) if state.at_ns > began * 1e9), f"{other.name} has lost quorum")
         report.check(watch.state(other).members == (other.id,) and not watch.state(lost).quorate, f"{lost.name} has not stayed out")
+        if lost is not first:
+            boot_without_cable(lab, report, watch, lost, other)
         lab.heal()
+    lab.wait_whole(90)
 
 
 run("setup_guests", body, kind=GuestLab, nodes=2, two_node=False)

@@ -82,6 +82,21 @@ TEST(blame, marks_the_smaller_side_but_not_for_a_drill) {
     EXPECT_EQ(world.marked(), ids{1});
 }
 
+TEST(blame, marks_a_faulty_port_only_for_heavy_loss_that_lasts) {
+    constexpr milliseconds given_up = path_world::token * 11 / 5;
+    path_world world(3);
+    world.faulty = {{1, 2}, {2, 1}, {1, 3}, {3, 1}};
+    for (int round = 0; round < 5; ++round) {
+        world.lossy.clear();
+        world.run(5s);
+        world.lossy = world.faulty;
+        world.run(given_up);
+        ASSERT_EQ(world.marked(), ids());
+    }
+    world.run(2200ms);
+    EXPECT_EQ(world.marked(), ids{1});
+}
+
 TEST_F(blamed_pair, ignores_a_blink_and_a_gateway_beside_a_working_network) {
     pull(1, 1900ms);
     plug(1s);

@@ -86,6 +86,21 @@ TEST_F(judged_network, drops_large_packets) {
     EXPECT_EQ(run(1h), network_fault::size);
 }
 
+TEST_F(judged_network, tells_a_size_limit_from_random_loss_that_came_first) {
+    loss_ = 0.1;
+    for (int round = 0; round < 360'000; ++round) {
+        run(100ms);
+        ASSERT_EQ(judge_.verdict().dropped_bytes, 0U);
+    }
+    loss_ = 0;
+    limit_ = 1000;
+    EXPECT_EQ(run(3s), network_fault::loss);
+    EXPECT_EQ(judge_.verdict().dropped_bytes, mtu_);
+    limit_ = mtu_;
+    run(200ms);
+    EXPECT_EQ(judge_.verdict().dropped_bytes, 0U);
+}
+
 TEST_F(judged_network, may_drop_a_size_that_never_passed) {
     mtu_ = 8972;
     EXPECT_EQ(run(1h), network_fault::none);

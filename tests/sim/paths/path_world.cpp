@@ -36,7 +36,7 @@ path_world::path_world(unsigned nodes)
     : network(graph::whole(nodes)), ring(graph::whole(nodes)), nodes_(nodes) {
     votes.needed = nodes / 2 + 1;
     for (unsigned id = 1; id <= nodes; ++id) {
-        rules(id) = {id, token, {}, {}};
+        rules(id) = {id, token, {}, {}, token * 6 / 5};
         for (unsigned other = 1; other <= nodes; ++other) {
             rules(id).votes[other] = 1;
         }
@@ -61,13 +61,20 @@ void path_world::run(milliseconds duration, milliseconds step_time) {
                 step(id);
             }
         }
+        const graph reached = reach();
+        for (unsigned id = 1; id <= nodes_.size(); ++id) {
+            nodes_[id - 1].members = reached.reached_by(id, static_cast<unsigned>(nodes_.size()));
+        }
     }
 }
 
 void path_world::step(unsigned id) {
     node& own = nodes_[id - 1];
-    ringd::path_input input{true, !without_tap.contains(id), votes, {}, ports[id], is_drill};
+    ringd::path_input input{
+        !without_corosync.contains(id), !without_tap.contains(id), votes, {}, ports[id], is_drill};
     input.votes.has_device_vote = with_vote.contains(id);
+    const unsigned of_device = with_vote.contains(id) ? votes.of_device : 0;
+    input.votes.is_quorate = own.members + of_device >= votes.needed;
     for (unsigned other = 1; other <= nodes_.size(); ++other) {
         if (other == id) {
             continue;
@@ -83,6 +90,7 @@ void path_world::step(unsigned id) {
         sight.is_ring_sound = is_ring_sound && sight.silent_for && *sight.silent_for < 4s;
         sight.up = network.has(id, other) ? 1 : 0;
         sight.faulty = faulty.contains({id, other}) ? 1 : 0;
+        sight.lossy = lossy.contains({id, other}) ? 1 : 0;
     }
     const ringd::path_decision& decision = own.policy.step(own.rules, input, now_);
     for (const auto& [other, now] : decision.peers) {
@@ -92,11 +100,28 @@ void path_world::step(unsigned id) {
     own.decision = decision;
 }
 
-void path_world::restart(unsigned id) {
+void path_world::restart(unsigned id, bool has_record) {
     node& own = nodes_[id - 1];
     ringd::path_policy fresh;
-    fresh.resume(own.policy.alone(), own.decision.blamed.is_cut_off, now_);
-    own = {rules(id), fresh, {}, {}, own.incarnation + 1};
+    if (has_record) {
+        fresh.resume(own.policy.alone(), own.decision.blamed.is_cut_off, now_);
+    }
+    own = {rules(id), fresh, {}, {}, own.incarnation + 1, own.members};
+}
+
+void path_world::boot(unsigned id, milliseconds delay) {
+    node& own = nodes_[id - 1];
+    own = {rules(id), {}, {}, {}, own.incarnation + 1};
+    own.policy.resume({}, false, now_);
+    with_vote.erase(id);
+    without_corosync.insert(id);
+    run(delay);
+    without_corosync.erase(id);
+}
+
+bool path_world::is_closed(unsigned one, unsigned other) const {
+    const ringd::path_decision& decision = nodes_[one - 1].decision;
+    return decision.peers.contains(other) && decision.closes_ring_to(other);
 }
 
 std::set<unsigned> path_world::marked() const {
@@ -131,7 +156,8 @@ graph path_world::reach() const {
         for (unsigned other = 1; other < one; ++other) {
             reached.set(
                 one, other,
-                network.has(one, other) || (ring.has(one, other) && !stands_back(one, other)));
+                network.has(one, other) ||
+                    (ring.has(one, other) && !is_closed(one, other) && !is_closed(other, one)));
         }
     }
     return reached;

@@ -48,7 +48,9 @@ class path_world {
     explicit path_world(unsigned nodes);
 
     void run(milliseconds duration, milliseconds step = ringd::path_policy::step_interval);
-    void restart(unsigned node);
+    void restart(unsigned node, bool has_record = true);
+    // The node forgets all, and its Corosync starts after `delay`.
+    void boot(unsigned node, milliseconds delay = 300ms);
     const ringd::peer_choice& choice(unsigned node, unsigned other) const;
     // What Corosync can use: the network, and the ring unless it stands back.
     graph reach() const;
@@ -62,6 +64,8 @@ class path_world {
     graph network;
     graph ring;
     std::set<ringd::node_pair> faulty;  // the first node finds the network to the second faulty
+    std::set<ringd::node_pair> lossy;   // likewise, and it loses many probes
+    std::set<unsigned> without_corosync;
     std::set<unsigned> without_tap;
     std::map<unsigned, ringd::port_state> ports;
     bool is_drill = false;
@@ -83,8 +87,10 @@ class path_world {
         ringd::path_decision decision;
         std::map<unsigned, beat> heard;
         std::uint64_t incarnation = 0;
+        unsigned members = 1;
     };
     void step(unsigned id);
+    bool is_closed(unsigned one, unsigned other) const;
 
     std::vector<node> nodes_;
     milliseconds now_{1'000'000};
