@@ -1,5 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 cmake_minimum_required(VERSION 3.22)
+if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+    # Defaults for a build without a preset. They must precede project(), which sets others.
+    set(CMAKE_BUILD_TYPE Release CACHE STRING "The type of the build")
+    set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG" CACHE STRING "Flags of the type Release")
+    option(CMAKE_UNITY_BUILD "Compile the sources of a target as one" ON)
+    set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+endif()
 project(diskhb VERSION 0.4.0 DESCRIPTION "A cluster ring over a shared block volume" LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 20)
@@ -18,6 +25,9 @@ else()
     set(DISKHB_LIBRARY_ONLY ON)
 endif()
 option(DISKHB_TESTS "Build the tests" ON)
+option(DISKHB_ALL_TESTS "Also build and register the tests that tests/run leaves out; they take hours" OFF)
+option(DISKHB_OPTIMIZE_LESS "Shorten the build at the cost of slower programs; not for packages" OFF)
+set(DISKHB_EDITED "" CACHE STRING "Sources to keep out of the unity build; tests/build sets this")
 option(DISKHB_WITH_PACEMAKER "Build the helper with which diskhb status --cluster shows Pacemaker" ON)
 option(DISKHB_WERROR "Treat the compiler's warnings as errors" OFF)
 set(DISKHB_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined or thread")
@@ -65,8 +75,11 @@ add_library(diskhb_flags INTERFACE)
 target_compile_options(diskhb_flags INTERFACE
     -Wall -Wextra -Wpedantic -Wconversion -Wshadow $<$<BOOL:${DISKHB_WERROR}>:-Werror>
     -fstack-protector-strong $<$<BOOL:${DISKHB_HAS_CF_PROTECTION}>:-fcf-protection>
-    $<$<BOOL:${DISKHB_HAS_BRANCH_PROTECTION}>:-mbranch-protection=standard>
-    $<$<CONFIG:Release>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2>)
+    $<$<BOOL:${DISKHB_HAS_BRANCH_PROTECTION}>:-mbranch-protection=standard>)
+string(FIND "${CMAKE_CXX_FLAGS}" _FORTIFY_SOURCE fortify_at)
+if(fortify_at LESS 0)  # a distribution may ask for a higher level
+    target_compile_options(diskhb_flags INTERFACE $<$<CONFIG:Release>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2>)
+endif()
 target_link_options(diskhb_flags INTERFACE -Wl,-z,relro,-z,now,--as-needed)
 target_compile_definitions(diskhb_flags INTERFACE DISKHB_VERSION="${PROJECT_VERSION}")
 # Precompiled headers fit only targets with the same options, so all targets get those of the
@@ -82,6 +95,13 @@ target_compile_options(diskhb_flags INTERFACE -fPIC -pthread)
 # is local to a source must then be unique in its target.
 if(CMAKE_UNITY_BUILD)
     target_compile_options(diskhb_flags INTERFACE -Wno-shadow -Wno-subobject-linkage)
+    # GCC spends a tenth of its time on garbage, which it need not collect if there is enough memory.
+    cmake_host_system_information(RESULT size QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
+    list(JOIN size / quotient)
+    math(EXPR mib_per_processor ${quotient})
+    if(mib_per_processor GREATER 5000)
+        target_compile_options(diskhb_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1500000>)
+    endif()
 endif()
 # Divides the unity build of a large target by folder.
 function(compile_by_folder target)
@@ -110,16 +130,26 @@ function(use_headers name)
         endforeach()
     endif()
 endfunction()
-# Lowers the optimization of targets through which no packet passes, in the packages too. They compile
-# in two thirds of the time with -O1, and in little more than half with -Og.
+# Lowers the optimization of targets, with DISKHB_OPTIMIZE_LESS. They compile in two thirds of the
+# time with -O1, and in little more than half with -Og.
 function(optimize_less level)
     foreach(target ${ARGN})
-        target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:${level}>)
+        target_compile_options(${target} PRIVATE $<$<BOOL:${DISKHB_OPTIMIZE_LESS}>:${level}>)
     endforeach()
 endfunction()
 # Keeps sources out of the unity build.
 function(each_by_itself)
     set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()
+# Sets `result` to a property of a folder and of all its subfolders.
+function(collect_property folder property result)
+    get_property(found DIRECTORY ${folder} PROPERTY ${property})
+    get_property(subfolders DIRECTORY ${folder} PROPERTY SUBDIRECTORIES)
+    foreach(subfolder ${subfolders})
+        collect_property(${subfolder} ${property} more)
+        list(APPEND found ${more})
+    endforeach()
+    set(${result} ${found} PARENT_SCOPE)
 endfunction()
 
 if(DISKHB_SANITIZE)
@@ -158,4 +188,9 @@ if(DISKHB_TESTS AND CMAKE_CROSSCOMPILING)
 elseif(DISKHB_TESTS)
     enable_testing()
     add_subdirectory(tests)
+endif()
+
+if(DISKHB_EDITED)
+    collect_property(${PROJECT_SOURCE_DIR} SOURCE_DIR folders)
+    each_by_itself(${DISKHB_EDITED} DIRECTORY ${folders})
 endif()

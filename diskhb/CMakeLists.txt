@@ -2,7 +2,7 @@
 # The library, which needs no cluster software. Each folder uses only folders to the left of it:
 #   base <- format <- {device, log} <- engine <- copy;  base <- channel
 # control sends requests to a running daemon.
-add_library(diskhb STATIC
+add_library(diskhb_objects OBJECT
     base/clock.cpp base/realtime_thread.cpp
     format/batch.cpp format/datagram_set.cpp format/envelope.cpp format/error.cpp
     format/extension.cpp format/features.cpp format/format_1.cpp
@@ -21,23 +21,26 @@ add_library(diskhb STATIC
     engine/volume_identity.cpp engine/volume_loss.cpp engine/volume_opener.cpp
     copy/copy_job.cpp copy/copy_pieces.cpp copy/copy_source.cpp copy/copy_target.cpp
     copy/slot_copier.cpp copy/slot_copier_proof.cpp
-    channel/channel.cpp channel/connector.cpp channel/session_driver.cpp channel/frame_writer.cpp
-    channel/greeting.cpp channel/host.cpp channel/session.cpp channel/wire.cpp
     control/control_client.cpp control/control_request.cpp control/copy_now.cpp)
-compile_by_folder(diskhb)
-use_headers(diskhb_library_headers diskhb)
+compile_by_folder(diskhb_objects)
+add_library(diskhb STATIC $<TARGET_OBJECTS:diskhb_objects>
+    channel/channel.cpp channel/connector.cpp channel/session_driver.cpp channel/frame_writer.cpp
+    channel/greeting.cpp channel/host.cpp channel/session.cpp channel/wire.cpp)
+use_headers(diskhb_library_headers diskhb_objects diskhb)
 # These have the same names for the offsets of their fields.
 each_by_itself(format/extension.cpp format/frame.cpp format/quorum_block.cpp format/superblock.cpp
     format/table_block.cpp format/sealer.cpp)
 each_by_itself(format/features.cpp)  # tests/lab replaces its object file
-target_include_directories(diskhb
-    PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
-    PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-target_compile_features(diskhb PUBLIC cxx_std_20)
-target_link_libraries(diskhb
-    PUBLIC Boost::headers Threads::Threads
-    PRIVATE PkgConfig::diskhb_needs fmt::fmt
-    $<BUILD_INTERFACE:diskhb_flags> $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+foreach(library diskhb_objects diskhb)
+    target_include_directories(${library}
+        PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
+        PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+    target_compile_features(${library} PUBLIC cxx_std_20)
+    target_link_libraries(${library}
+        PUBLIC Boost::headers Threads::Threads
+        PRIVATE PkgConfig::diskhb_needs fmt::fmt
+        $<BUILD_INTERFACE:diskhb_flags> $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+endforeach()
 add_library(diskhb::diskhb ALIAS diskhb)
 if(NOT PROJECT_IS_TOP_LEVEL)
     return()
@@ -60,10 +63,13 @@ configure_file(diskhb.pc.in diskhb.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/diskhb.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
 
+# Our own programs use no channel, so their build need not wait for it.
+add_library(diskhb_core STATIC $<TARGET_OBJECTS:diskhb_objects>)
+target_link_libraries(diskhb_core PUBLIC diskhb_objects)
 # For our own tools, daemons and tests: gives access to the private headers as well.
 add_library(diskhb_internal INTERFACE)
 target_include_directories(diskhb_internal INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(diskhb_internal INTERFACE diskhb diskhb_flags fmt::fmt)
+target_link_libraries(diskhb_internal INTERFACE diskhb_core diskhb_flags fmt::fmt)
 
 if(NOT DISKHB_LIBRARY_ONLY)
     add_subdirectory(examples)

@@ -5,4 +5,4 @@ use_headers(diskhb_library_headers diskhb_test_support)
 # Only this source depends on the place of the checkout, so ccache can reuse all others.
 set_source_files_properties(source_path.cpp PROPERTIES COMPILE_DEFINITIONS DISKHB_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_include_directories(diskhb_test_support PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(diskhb_test_support PUBLIC diskhb_internal)
+target_link_libraries(diskhb_test_support PUBLIC diskhb diskhb_internal)

@@ -89,31 +89,25 @@ set(threaded
     ringd/copy/copy_service_test.cpp
     ringd/tunnel/tunnel_test.cpp
     watch/event_hook_test.cpp)
-# Several sources are compiled together. Those of one folder often define the same names, so the
-# order is that of the file names, which separates them.
-list(SORT threaded COMPARE FILE_BASENAME)
-list(SORT single_threaded COMPARE FILE_BASENAME)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
-each_by_itself(
-    config/route_config_test.cpp
-    corosync/conf/iops_advice_test.cpp engine/poll_budget_test.cpp log/skip_tally_test.cpp
-    base/cpu_budget_test.cpp base/realtime_thread_test.cpp base/unslewed_time_test.cpp
-    drill/page_test.cpp device/volume_upgrade_test.cpp
-    setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp
-    setup/conf_edit_test.cpp health/protection_test.cpp
-    health/maintenance_check_test.cpp
-    cli/quorum/volume_change_test.cpp
-    cli/report/report_test.cpp
-    volume/slot_report_test.cpp
-    format/table_block_test.cpp
-    log/clock_watch_test.cpp log/peer_reader_limits_test.cpp
-    quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
-    quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
-    quorumd/lease/lease_repair_test.cpp quorumd/lease/lease_survivor_test.cpp
-    quorumd/lease/neighbourhood_test.cpp quorumd/lease/succession_test.cpp quorumd/lease/timing_test.cpp
-    quorumd/volume/mismatch_file_test.cpp config/path_config_test.cpp
-    quorumd/lease/lease_volumes_test.cpp quorumd/lease/withdrawal_test.cpp host/firewall_test.cpp)
+# Folders that use the same templates are compiled as one. So each source has a namespace of its own.
+set(library_folders base channel copy device format log support)
+set(command_folders cli drill health setup text volume watch)
+foreach(source ${single_threaded})
+    string(REPLACE / ";" parts ${source})
+    list(GET parts 0 group)
+    if(group IN_LIST library_folders)
+        set(group library)
+    elseif(group IN_LIST command_folders)
+        set(group command)
+    elseif(NOT group STREQUAL quorumd AND NOT group STREQUAL engine)
+        set(group others)
+    endif()
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+endforeach()
+set_source_files_properties(${threaded} PROPERTIES UNITY_GROUP others)
+set_source_files_properties(${threaded_engine} PROPERTIES UNITY_GROUP engine)
 # -Og compiles gtest's macros fastest.
 add_headers(diskhb_test_headers ${plugin_headers} <gmock/gmock.h>)
 target_link_libraries(diskhb_test_headers PRIVATE GTest::gmock)
@@ -121,7 +115,7 @@ target_compile_options(diskhb_test_headers PRIVATE -Og)
 foreach(program unit_tests single_threaded_tests)
     target_link_libraries(${program} PRIVATE diskhb_test_support diskhb_ringd diskhb_quorumd diskhb_cli
         GTest::gtest GTest::gmock GTest::gtest_main)
-    set_target_properties(${program} PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
+    set_target_properties(${program} PROPERTIES UNITY_BUILD_MODE GROUP)
     use_headers(diskhb_test_headers ${program})
     target_compile_options(${program} PRIVATE -Og)
     # GCC 12 wrongly reports overlapping copies for some string concatenations (GCC bug 105651).
@@ -145,7 +139,6 @@ endif()
 # The engine's part of unit_tests, for which ThreadSanitizer needs half of the build.
 if(DISKHB_SANITIZE MATCHES "thread")
     add_executable(engine_tests ${threaded_engine})
-    set_target_properties(engine_tests PROPERTIES UNITY_BUILD OFF)
     target_link_libraries(engine_tests PRIVATE diskhb_test_support diskhb_tools GTest::gmock GTest::gtest_main)
     use_headers(diskhb_test_headers engine_tests)
     target_compile_options(engine_tests PRIVATE -Og -Wno-restrict)

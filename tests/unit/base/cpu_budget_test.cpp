@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb {
+namespace diskhb::cpu_budget_tests {
 namespace {
 
 class cpu_budget_test : public testing::Test {
@@ -70,4 +70,4 @@ TEST_F(cpu_budget_test, makes_one_short_pause_after_the_processor_has_stopped) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::cpu_budget_tests

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb {
+namespace diskhb::latency_tests {
 namespace {
 
 constexpr std::uint64_t ms = 1'000'000;
@@ -44,4 +44,4 @@ TEST(recent_latency, leaves_out_the_time_in_which_a_volume_was_lost) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::latency_tests

@@ -12,7 +12,7 @@
 #include "base/priority_mutex.hpp"
 #include "support/real_node.hpp"
 
-namespace diskhb {
+namespace diskhb::realtime_thread_tests {
 namespace {
 
 bool may_be_realtime() {
@@ -65,4 +65,4 @@ TEST(priority_mutex_test, lends_its_owner_the_priority_of_a_waiting_thread) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::realtime_thread_tests

@@ -7,7 +7,7 @@
 
 #include "base/clock.hpp"
 
-namespace diskhb {
+namespace diskhb::unslewed_time_tests {
 namespace {
 
 struct kernel_clocks {
@@ -55,4 +55,4 @@ TEST(system_clock, is_the_raw_clock_plus_the_suspended_time) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::unslewed_time_tests

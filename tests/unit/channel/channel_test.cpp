@@ -13,7 +13,7 @@
 
 #include "support/real_node.hpp"
 
-namespace diskhb {
+namespace diskhb::channel_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -184,4 +184,4 @@ TEST(channel, can_be_closed_while_the_peer_is_sending) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::channel_tests

@@ -13,7 +13,7 @@
 
 #include "unit/channel/hello.hpp"
 
-namespace diskhb::channels {
+namespace diskhb::channels::greeting_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -99,4 +99,4 @@ TEST_F(channel_greeting, fails_on_timeout) {
 }
 
 }  // namespace
-}  // namespace diskhb::channels
+}  // namespace diskhb::channels::greeting_tests

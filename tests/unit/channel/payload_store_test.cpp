@@ -8,7 +8,7 @@
 
 #include "support/sim_random.hpp"
 
-namespace diskhb::channels {
+namespace diskhb::channels::payload_store_tests {
 namespace {
 
 std::vector<std::byte> message_of(std::size_t size, std::uint64_t number) {
@@ -77,4 +77,4 @@ TEST(channel_payload_store, accepts_empty_and_maximum_size_messages) {
 }
 
 }  // namespace
-}  // namespace diskhb::channels
+}  // namespace diskhb::channels::payload_store_tests

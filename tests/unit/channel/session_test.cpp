@@ -6,7 +6,7 @@
 #include <cstring>
 #include <string>
 
-namespace diskhb::channels {
+namespace diskhb::channels::session_tests {
 namespace {
 
 constexpr std::uint64_t ms = 1'000'000;
@@ -419,4 +419,4 @@ TEST(channel_session, schedules_timely_wakeups_without_spinning) {
 }
 
 }  // namespace
-}  // namespace diskhb::channels
+}  // namespace diskhb::channels::session_tests

@@ -9,7 +9,7 @@
 #include "support/sim_random.hpp"
 #include "unit/channel/hello.hpp"
 
-namespace diskhb::channels {
+namespace diskhb::channels::wire_tests {
 namespace {
 
 using test::some_hello;
@@ -172,4 +172,4 @@ TEST(channel_frame_buffer, refuses_a_bad_length_before_the_payload_arrives) {
 }
 
 }  // namespace
-}  // namespace diskhb::channels
+}  // namespace diskhb::channels::wire_tests

@@ -10,7 +10,7 @@
 #include "plugin/setup/setup_plan.hpp"
 #include "support/config_error.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::path_config_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -181,4 +181,4 @@ TEST_F(path_config_test, is_added_by_a_first_setup_to_a_file_that_does_not_decid
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::path_config_tests

@@ -11,7 +11,7 @@
 #include "plugin/config/sbd_settings.hpp"
 #include "support/config_error.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::quorum_config_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -336,4 +336,4 @@ TEST(quorum_config, describes_what_the_daemon_would_do) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::quorum_config_tests

@@ -10,7 +10,7 @@
 #include "plugin/config/tuning_config.hpp"
 #include "support/config_error.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::ring_config_tests {
 namespace {
 
 using std::chrono::microseconds;
@@ -401,4 +401,4 @@ TEST(config, reports_a_missing_file) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::ring_config_tests

@@ -8,7 +8,7 @@
 #include "plugin/config/ring_config.hpp"
 #include "support/config_error.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::route_config_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -212,4 +212,4 @@ TEST(route_config, refuses_two_routes_for_one_prefix_on_a_node) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::route_config_tests

@@ -11,7 +11,7 @@
 #include "plugin/config/cluster_config.hpp"
 #include "support/config_error.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::volume_roles_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -165,4 +165,4 @@ TEST(volume_roles, refuses_roles_combined_with_a_single_volume) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::volume_roles_tests

@@ -15,7 +15,7 @@
 
 #include "diskhb/error.hpp"
 
-namespace diskhb {
+namespace diskhb::copy_now_tests {
 namespace {
 
 using nlohmann::json;
@@ -124,4 +124,4 @@ TEST(copy_now, treats_an_incomplete_reply_as_not_copied) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::copy_now_tests

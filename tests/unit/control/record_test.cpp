@@ -6,7 +6,7 @@
 
 #include "plugin/control/json_schema.hpp"
 
-namespace diskhb::control {
+namespace diskhb::control::record_tests {
 namespace {
 
 struct part {
@@ -123,4 +123,4 @@ TEST(record, is_read_only_from_objects) {
 }
 
 }  // namespace
-}  // namespace diskhb::control
+}  // namespace diskhb::control::record_tests

@@ -12,7 +12,7 @@
 #include "plugin/daemon/json_message.hpp"
 #include "support/source_path.hpp"
 
-namespace diskhb::control {
+namespace diskhb::control::reply_tests {
 namespace {
 
 json earlier_reply(const std::string& daemon) {
@@ -68,4 +68,4 @@ TEST(json_message, is_refused_if_its_depth_could_overflow_the_stack) {
 }
 
 }  // namespace
-}  // namespace diskhb::control
+}  // namespace diskhb::control::reply_tests

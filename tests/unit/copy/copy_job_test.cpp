@@ -15,7 +15,7 @@
 #include "format/table_block.hpp"
 #include "support/volume_file.hpp"
 
-namespace diskhb::copy {
+namespace diskhb::copy::copy_job_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -249,4 +249,4 @@ TEST(copy_job, refuses_a_source_of_another_cluster) {
 }
 
 }  // namespace
-}  // namespace diskhb::copy
+}  // namespace diskhb::copy::copy_job_tests

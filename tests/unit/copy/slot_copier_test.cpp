@@ -11,7 +11,7 @@
 
 #include "unit/copy/copy_bench.hpp"
 
-namespace diskhb::copy {
+namespace diskhb::copy::slot_copier_tests {
 namespace {
 
 using test::copy_bench;
@@ -492,4 +492,4 @@ TEST(slot_copier, never_announces_what_the_target_does_not_hold) {
 }
 
 }  // namespace
-}  // namespace diskhb::copy
+}  // namespace diskhb::copy::slot_copier_tests

@@ -18,7 +18,7 @@
 #include "plugin/corosync/votequorum.hpp"
 #include "plugin/quorumd/vote/vote_thread.hpp"
 
-namespace diskhb {
+namespace diskhb::corosync_library_tests {
 namespace {
 
 using corosync::error_code;
@@ -195,4 +195,4 @@ TEST_F(difference_test, reports_a_missing_device) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::corosync_library_tests

@@ -19,7 +19,7 @@
 
 #include "control/control_client.hpp"
 
-namespace diskhb::daemon {
+namespace diskhb::daemon::startup_wait_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -181,4 +181,4 @@ TEST_F(waiting_daemon, exits_at_once_on_request) {
 }
 
 }  // namespace
-}  // namespace diskhb::daemon
+}  // namespace diskhb::daemon::startup_wait_tests

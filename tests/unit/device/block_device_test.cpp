@@ -14,7 +14,7 @@
 #include <fstream>
 #include <thread>
 
-namespace diskhb::device {
+namespace diskhb::device::block_device_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -282,4 +282,4 @@ TEST(aligned_buffer, is_zeroed_and_aligned_for_every_block_size) {
 }
 
 }  // namespace
-}  // namespace diskhb::device
+}  // namespace diskhb::device::block_device_tests

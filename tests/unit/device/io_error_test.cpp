@@ -8,7 +8,7 @@
 #include "device/volume_error.hpp"
 #include "engine/volume_loss.hpp"
 
-namespace diskhb::device {
+namespace diskhb::device::io_error_tests {
 namespace {
 
 boost::system::error_code device(int error) { return {error, boost::system::system_category()}; }
@@ -72,4 +72,4 @@ TEST(io_error, is_counted_by_operation_and_cause) {
 }
 
 }  // namespace
-}  // namespace diskhb::device
+}  // namespace diskhb::device::io_error_tests

@@ -11,7 +11,7 @@
 #include "device/volume_format.hpp"
 #include "support/sim_device.hpp"
 
-namespace diskhb::device {
+namespace diskhb::device::volume_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -254,4 +254,4 @@ TEST(make_superblock, generates_a_version_4_uuid) {
 }
 
 }  // namespace
-}  // namespace diskhb::device
+}  // namespace diskhb::device::volume_tests

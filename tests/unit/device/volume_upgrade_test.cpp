@@ -11,7 +11,7 @@
 #include "format/format_1.hpp"
 #include "support/sim_device.hpp"
 
-namespace diskhb::device {
+namespace diskhb::device::volume_upgrade_tests {
 namespace {
 
 class volume_of_format_1 : public testing::Test {
@@ -159,4 +159,4 @@ TEST_F(volume_of_format_1, is_refused_with_a_field_out_of_range) {
 }
 
 }  // namespace
-}  // namespace diskhb::device
+}  // namespace diskhb::device::volume_upgrade_tests

@@ -8,7 +8,7 @@
 #include "plugin/host/pacemaker_health.hpp"
 #include "plugin/ringd/choice/flow_judge.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::drill_check_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -197,4 +197,4 @@ TEST_F(drill_check_test, timers_that_leave_no_time_to_recover_are_unsafe) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::drill_check_tests

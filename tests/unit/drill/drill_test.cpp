@@ -13,7 +13,7 @@
 #include "plugin/group/network_cut.hpp"
 #include "plugin/host/last_drill.hpp"
 
-namespace diskhb::drill {
+namespace diskhb::drill::drill_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -507,4 +507,4 @@ TEST(network_paths, omit_rings_and_zones_and_are_cut_only_if_all_are_valid) {
 }
 
 }  // namespace
-}  // namespace diskhb::drill
+}  // namespace diskhb::drill::drill_tests

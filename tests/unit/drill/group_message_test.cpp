@@ -8,7 +8,7 @@
 
 #include <random>
 
-namespace diskhb::drill {
+namespace diskhb::drill::group_message_tests {
 namespace {
 
 view some_view() {
@@ -164,4 +164,4 @@ TEST(group_message, truncates_overlong_fields) {
 }
 
 }  // namespace
-}  // namespace diskhb::drill
+}  // namespace diskhb::drill::group_message_tests

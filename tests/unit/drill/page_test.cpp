@@ -6,7 +6,7 @@
 #include "plugin/cli/volume/measure_page.hpp"
 #include "plugin/drill/drill_page.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::page_tests {
 namespace {
 
 using std::chrono::milliseconds;
@@ -159,4 +159,4 @@ TEST(measure_page, has_a_distribution_from_the_fastest_request_to_the_slowest) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::page_tests

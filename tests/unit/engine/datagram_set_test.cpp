@@ -10,7 +10,7 @@
 #include "engine/send_queue.hpp"
 #include "support/sim_random.hpp"
 
-namespace diskhb::engine {
+namespace diskhb::engine::datagram_set_tests {
 namespace {
 
 class datagram_set_test : public testing::Test {
@@ -156,4 +156,4 @@ TEST_F(datagram_set_test, stays_within_its_bounds_whatever_the_payload) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::datagram_set_tests

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::engine {
+namespace diskhb::engine::echo_deadline_tests {
 namespace {
 
 constexpr std::uint64_t ms = 1'000'000;
@@ -136,4 +136,4 @@ TEST(echo_deadline, without_a_deadline_only_measures) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::echo_deadline_tests

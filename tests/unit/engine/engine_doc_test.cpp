@@ -9,7 +9,7 @@
 #include "diskhb/statistics.hpp"
 #include "support/source_path.hpp"
 
-namespace diskhb {
+namespace diskhb::engine_doc_tests {
 namespace {
 
 std::string page(const std::string& name) {
@@ -33,4 +33,4 @@ TEST(engine_doc, names_no_counter_that_does_not_exist) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::engine_doc_tests

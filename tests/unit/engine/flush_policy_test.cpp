@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::engine {
+namespace diskhb::engine::flush_policy_tests {
 namespace {
 
 constexpr std::uint64_t now_ns = 1'000'000;
@@ -68,4 +68,4 @@ TEST(flush_policy, reports_one_reason_when_several_apply) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::flush_policy_tests

@@ -2,7 +2,7 @@
 // The flusher does not write to a volume that may have been replaced.
 #include "unit/engine/flusher_fixture.hpp"
 
-namespace diskhb::engine {
+namespace diskhb::engine::flusher_proof_tests {
 namespace {
 
 class flusher_proof_test : public flusher_test {
@@ -212,4 +212,4 @@ TEST_F(flusher_proof_test, writes_nothing_to_a_slot_reassigned_while_it_was_stop
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::flusher_proof_tests

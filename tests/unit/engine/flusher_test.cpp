@@ -5,7 +5,7 @@
 #include "support/sim_random.hpp"
 #include "unit/engine/flusher_fixture.hpp"
 
-namespace diskhb::engine {
+namespace diskhb::engine::flusher_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -525,4 +525,4 @@ TEST_F(flusher_test, writes_only_its_own_table_block_and_log_however_often_it_la
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::flusher_tests

@@ -8,7 +8,7 @@
 #include "support/sim_opener.hpp"
 #include "unit/engine/engine_fixture.hpp"
 
-namespace diskhb::engine {
+namespace diskhb::engine::loop_tests {
 namespace {
 
 constexpr std::uint64_t ms = 1'000'000;
@@ -163,4 +163,4 @@ TEST_F(loop_test, reports_the_device_error) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::loop_tests

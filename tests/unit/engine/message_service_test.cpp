@@ -5,7 +5,7 @@
 
 #include <gmock/gmock.h>
 
-namespace diskhb::engine {
+namespace diskhb::engine::message_service_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -165,4 +165,4 @@ TEST_F(message_service_test, survives_malformed_pieces) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::message_service_tests

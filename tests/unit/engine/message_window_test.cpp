@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::engine {
+namespace diskhb::engine::message_window_tests {
 namespace {
 
 format::acknowledgement ack(std::uint64_t read_sequence, std::uint64_t message_sequence) {
@@ -114,4 +114,4 @@ TEST_F(message_window_test, compares_sequences_that_wrap) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::message_window_tests

@@ -11,7 +11,7 @@
 #include "support/real_node.hpp"
 #include "support/volume_file.hpp"
 
-namespace diskhb {
+namespace diskhb::node_sites_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -180,4 +180,4 @@ INSTANTIATE_TEST_SUITE_P(backends, node_sites_test,
                          });
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::node_sites_tests

@@ -14,7 +14,7 @@
 #include "support/real_node.hpp"
 #include "support/volume_file.hpp"
 
-namespace diskhb {
+namespace diskhb::node_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -342,4 +342,4 @@ INSTANTIATE_TEST_SUITE_P(backends, node_test, testing::Values(io_backend::posix,
                          });
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::node_tests

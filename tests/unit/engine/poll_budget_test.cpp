@@ -6,7 +6,7 @@
 
 #include "engine/poll_policy.hpp"
 
-namespace diskhb::engine {
+namespace diskhb::engine::poll_budget_tests {
 namespace {
 
 constexpr std::uint64_t us = 1000;
@@ -178,4 +178,4 @@ TEST_F(poll_budget, wakes_only_for_work_that_shortens_the_interval) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::poll_budget_tests

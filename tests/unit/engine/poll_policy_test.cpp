@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::engine {
+namespace diskhb::engine::poll_policy_tests {
 namespace {
 
 constexpr std::uint64_t us = 1000;
@@ -101,4 +101,4 @@ TEST(poll_policy, never_polls_slower_when_hot_than_when_idle) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::poll_policy_tests

@@ -7,7 +7,7 @@
 #include <string>
 #include <thread>
 
-namespace diskhb::engine {
+namespace diskhb::engine::receive_queue_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -113,4 +113,4 @@ TEST(receive_queue, refuses_everything_with_zero_capacity) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::receive_queue_tests

@@ -7,7 +7,7 @@
 #include "base/clock.hpp"
 #include "unit/engine/receiver_fixture.hpp"
 
-namespace diskhb::engine {
+namespace diskhb::engine::receiver_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -476,4 +476,4 @@ TEST_F(copy_receiver_test, reports_which_peers_hear_us_and_their_lag) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::receiver_tests

@@ -7,7 +7,7 @@
 #include "unit/engine/engine_fixture.hpp"
 #include "unit/log/peer_log.hpp"
 
-namespace diskhb::engine {
+namespace diskhb::engine::ring_engine_tests {
 namespace {
 
 struct silent_waker final : waker {
@@ -147,4 +147,4 @@ TEST_F(ring_engine_test, excludes_failed_writes_from_the_volume_latency) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::ring_engine_tests

@@ -6,7 +6,7 @@
 
 #include <string>
 
-namespace diskhb::engine {
+namespace diskhb::engine::send_queue_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -217,4 +217,4 @@ TEST_F(laid_batch_test, leaves_frames_for_several_nodes_to_form_sets) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::send_queue_tests

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::engine {
+namespace diskhb::engine::slot_watch_tests {
 namespace {
 
 using format::block_stamp;
@@ -89,4 +89,4 @@ TEST(slot_watch, starts_over_after_a_reset) {
 }
 
 }  // namespace
-}  // namespace diskhb::engine
+}  // namespace diskhb::engine::slot_watch_tests

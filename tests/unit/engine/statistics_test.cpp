@@ -7,7 +7,7 @@
 
 #include "diskhb/error.hpp"
 
-namespace diskhb {
+namespace diskhb::statistics_tests {
 namespace {
 
 TEST(statistics, name_and_explain_every_counter) {
@@ -60,4 +60,4 @@ TEST(statistics, look_counters_up_by_name) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::statistics_tests

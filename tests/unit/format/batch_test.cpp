@@ -3,7 +3,7 @@
 
 #include "unit/format/format_samples.hpp"
 
-namespace diskhb::format {
+namespace diskhb::format::batch_tests {
 namespace {
 
 using samples::bytes;
@@ -302,4 +302,4 @@ TEST(batch_death, is_not_sealed_across_the_end_of_the_log) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::batch_tests

@@ -5,7 +5,7 @@
 #include "format/sealer.hpp"
 #include "unit/format/format_samples.hpp"
 
-namespace diskhb::format {
+namespace diskhb::format::envelope_tests {
 namespace {
 
 using samples::bytes;
@@ -192,4 +192,4 @@ TEST(envelope_death, refuses_to_seal_a_block_of_another_length) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::envelope_tests

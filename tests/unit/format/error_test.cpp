@@ -5,7 +5,7 @@
 
 #include <map>
 
-namespace diskhb {
+namespace diskhb::error_tests {
 namespace {
 
 // The names and numbers of all errors. Other programs rely on both, so neither may change.
@@ -99,4 +99,4 @@ TEST(setup_error, carries_its_message_and_exit_code) {
 }
 
 }  // namespace
-}  // namespace diskhb
+}  // namespace diskhb::error_tests

@@ -6,7 +6,7 @@
 #include "format/geometry.hpp"
 #include "format/program_version.hpp"
 
-namespace diskhb::format {
+namespace diskhb::format::features_tests {
 namespace {
 
 constexpr std::uint64_t version = pack_version("0.2.0");
@@ -61,4 +61,4 @@ TEST(default_slot, gives_every_id_one_slot_or_none) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::features_tests

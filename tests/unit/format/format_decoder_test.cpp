@@ -10,7 +10,7 @@
 #include "support/source_path.hpp"
 #include "unit/format/format_samples.hpp"
 
-namespace diskhb::format {
+namespace diskhb::format::format_decoder_tests {
 namespace {
 
 using nlohmann::json;
@@ -259,4 +259,4 @@ TEST(format_decoder, rejects_the_same_quorum_blocks_for_the_same_reasons) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::format_decoder_tests

@@ -5,7 +5,7 @@
 #include "format/program_version.hpp"
 #include "unit/format/format_samples.hpp"
 
-namespace diskhb::format {
+namespace diskhb::format::format_golden_tests {
 namespace {
 
 using samples::bytes;
@@ -125,4 +125,4 @@ TEST(golden_bytes, of_a_padding_batch) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::format_golden_tests

@@ -3,7 +3,7 @@
 
 #include "unit/format/format_samples.hpp"
 
-namespace diskhb::format {
+namespace diskhb::format::frame_tests {
 namespace {
 
 using samples::bytes;
@@ -161,4 +161,4 @@ TEST(frame_reader, stays_inside_the_area_whatever_it_holds) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::frame_tests

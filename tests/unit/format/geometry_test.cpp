@@ -5,7 +5,7 @@
 
 #include <vector>
 
-namespace diskhb::format {
+namespace diskhb::format::geometry_tests {
 namespace {
 
 constexpr std::uint64_t mib = 1 << 20;
@@ -99,4 +99,4 @@ TEST(geometry, maps_positions_into_the_log_across_the_wrap) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::geometry_tests

@@ -3,7 +3,7 @@
 
 #include "unit/format/format_samples.hpp"
 
-namespace diskhb::format {
+namespace diskhb::format::quorum_block_tests {
 namespace {
 
 using samples::bytes;
@@ -254,4 +254,4 @@ TEST(device_identity, differs_only_within_one_domain) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::quorum_block_tests

@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-namespace diskhb::format {
+namespace diskhb::format::slot_map_tests {
 namespace {
 
 class slot_map_test : public testing::TestWithParam<block_kind> {
@@ -90,4 +90,4 @@ TEST_P(slot_map_test, names_the_remedy_for_a_missing_slot) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::slot_map_tests

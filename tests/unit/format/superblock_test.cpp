@@ -3,7 +3,7 @@
 
 #include "unit/format/format_samples.hpp"
 
-namespace diskhb::format {
+namespace diskhb::format::superblock_tests {
 namespace {
 
 using samples::bytes;
@@ -192,4 +192,4 @@ TEST(superblock, shows_its_uuid_as_text) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::superblock_tests

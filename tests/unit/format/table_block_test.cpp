@@ -3,7 +3,7 @@
 
 #include "unit/format/format_samples.hpp"
 
-namespace diskhb::format {
+namespace diskhb::format::table_block_tests {
 namespace {
 
 using samples::bytes;
@@ -292,4 +292,4 @@ TEST(table_block, holds_logs_across_the_wrap_of_positions_and_sequences) {
 }
 
 }  // namespace
-}  // namespace diskhb::format
+}  // namespace diskhb::format::table_block_tests

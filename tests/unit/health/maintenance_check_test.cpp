@@ -6,7 +6,7 @@
 
 #include "plugin/health/verdict.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::maintenance_check_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -134,4 +134,4 @@ TEST_F(maintenance_test, of_this_node_is_degraded_only_without_the_network) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::maintenance_check_tests

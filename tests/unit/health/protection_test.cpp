@@ -5,7 +5,7 @@
 #include "plugin/health/cluster_check.hpp"
 #include "plugin/text/table.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::protection_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -240,4 +240,4 @@ TEST_F(protection_test, fits_24_lines_of_80_columns_when_all_is_broken) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::protection_tests

@@ -10,7 +10,7 @@
 
 #include <fstream>
 
-namespace diskhb::cli {
+namespace diskhb::cli::quorum_check_tests {
 namespace {
 
 using severity = finding::severity;
@@ -348,4 +348,4 @@ TEST_F(quorum_check_of, mistakes_lists_errors_first_and_reports_them_in_json) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::quorum_check_tests

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace diskhb::cli {
+namespace diskhb::cli::service_rules_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -70,4 +70,4 @@ TEST(service_rules, name_a_preference_or_stickiness_that_defeats_them) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::service_rules_tests

@@ -12,7 +12,7 @@
 #include "plugin/health/cluster_check.hpp"
 #include "plugin/health/setup_check.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::verdict_tests {
 namespace {
 
 struct peer_view {
@@ -653,4 +653,4 @@ TEST(setup_check, does_not_treat_unknown_as_safe) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::verdict_tests

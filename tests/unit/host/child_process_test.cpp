@@ -13,7 +13,7 @@
 #include <fstream>
 #include <optional>
 
-namespace diskhb::daemon {
+namespace diskhb::daemon::child_process_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -147,4 +147,4 @@ TEST_F(children, report_why_they_could_not_be_started) {
 }
 
 }  // namespace
-}  // namespace diskhb::daemon
+}  // namespace diskhb::daemon::child_process_tests

@@ -14,7 +14,7 @@
 
 #include "support/config_error.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::file_tests {
 namespace {
 
 namespace fs = std::filesystem;
@@ -119,4 +119,4 @@ TEST_F(file_test, replace_entry_does_not_follow_a_planted_link) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::file_tests

@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <fstream>
 
-namespace diskhb::cli {
+namespace diskhb::cli::path_silence_tests {
 namespace {
 
 namespace fs = std::filesystem;
@@ -135,4 +135,4 @@ TEST_F(path_silence_of, a_local_disk_has_no_paths) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::path_silence_tests

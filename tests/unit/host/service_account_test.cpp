@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace diskhb::daemon {
+namespace diskhb::daemon::service_account_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -57,4 +57,4 @@ TEST_F(service_account, is_not_checked_against_a_missing_path) {
 }
 
 }  // namespace
-}  // namespace diskhb::daemon
+}  // namespace diskhb::daemon::service_account_tests

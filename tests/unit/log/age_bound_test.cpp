@@ -6,7 +6,7 @@
 
 #include <tuple>
 
-namespace diskhb::log {
+namespace diskhb::log::age_bound_tests {
 namespace {
 
 constexpr std::uint64_t ms = 1'000'000;
@@ -383,4 +383,4 @@ INSTANTIATE_TEST_SUITE_P(sources, standstill_test,
                          });
 
 }  // namespace
-}  // namespace diskhb::log
+}  // namespace diskhb::log::age_bound_tests

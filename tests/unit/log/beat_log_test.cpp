@@ -6,7 +6,7 @@
 
 #include <thread>
 
-namespace diskhb::log {
+namespace diskhb::log::beat_log_tests {
 namespace {
 
 constexpr std::uint64_t incarnation = 77;
@@ -76,4 +76,4 @@ TEST(beat_log, may_be_read_while_it_is_written) {
 }
 
 }  // namespace
-}  // namespace diskhb::log
+}  // namespace diskhb::log::beat_log_tests

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::log {
+namespace diskhb::log::clock_watch_tests {
 namespace {
 
 constexpr std::uint64_t second = 1'000'000'000;
@@ -32,4 +32,4 @@ TEST(clock_watch, limits_the_cost_of_a_jumping_clock_to_a_few_reads_per_minute) 
 }
 
 }  // namespace
-}  // namespace diskhb::log
+}  // namespace diskhb::log::clock_watch_tests

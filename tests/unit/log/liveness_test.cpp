@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::log {
+namespace diskhb::log::liveness_tests {
 namespace {
 
 constexpr std::uint64_t ms = 1'000'000;
@@ -86,4 +86,4 @@ TEST_F(liveness_test, reports_unseen_when_the_state_goes_stale_during_a_hung_rea
 }
 
 }  // namespace
-}  // namespace diskhb::log
+}  // namespace diskhb::log::liveness_tests

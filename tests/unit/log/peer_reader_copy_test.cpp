@@ -3,7 +3,7 @@
 // the blocks arrive.
 #include "unit/log/peer_reader_fixture.hpp"
 
-namespace diskhb::log {
+namespace diskhb::log::peer_reader_copy_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -201,4 +201,4 @@ TEST_F(copy_reader_test, treats_its_own_blocks_and_those_of_other_slots_as_mispl
 }
 
 }  // namespace
-}  // namespace diskhb::log
+}  // namespace diskhb::log::peer_reader_copy_tests

@@ -8,7 +8,7 @@
 #include "support/volume_file.hpp"
 #include "unit/log/peer_log.hpp"
 
-namespace diskhb::log {
+namespace diskhb::log::peer_reader_limits_tests {
 namespace {
 
 constexpr std::uint64_t ms = 1'000'000;
@@ -101,4 +101,4 @@ INSTANTIATE_TEST_SUITE_P(sources, peer_reader_limits,
                          });
 
 }  // namespace
-}  // namespace diskhb::log
+}  // namespace diskhb::log::peer_reader_limits_tests

@@ -5,7 +5,7 @@
 #include "format/extension.hpp"
 #include "unit/log/peer_reader_fixture.hpp"
 
-namespace diskhb::log {
+namespace diskhb::log::peer_reader_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -522,4 +522,4 @@ TEST_F(peer_reader_test, counts_no_error_for_a_slot_that_was_never_used) {
 }
 
 }  // namespace
-}  // namespace diskhb::log
+}  // namespace diskhb::log::peer_reader_tests

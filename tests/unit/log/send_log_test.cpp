@@ -10,7 +10,7 @@
 #include "support/sim_random.hpp"
 #include "support/volume_file.hpp"
 
-namespace diskhb::log {
+namespace diskhb::log::send_log_tests {
 namespace {
 
 constexpr std::uint32_t block = 4096;
@@ -110,4 +110,4 @@ TEST(send_log, has_room_for_the_longest_frame_on_every_volume) {
 }
 
 }  // namespace
-}  // namespace diskhb::log
+}  // namespace diskhb::log::send_log_tests

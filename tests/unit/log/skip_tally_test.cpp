@@ -8,7 +8,7 @@
 
 #include "format/datagram_set.hpp"
 
-namespace diskhb::log {
+namespace diskhb::log::skip_tally_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -81,4 +81,4 @@ TEST_F(skip_tally_test, takes_a_set_for_data_unless_it_is_filler) {
 }
 
 }  // namespace
-}  // namespace diskhb::log
+}  // namespace diskhb::log::skip_tally_tests

@@ -6,7 +6,7 @@
 
 #include "plugin/net/datagram_inbox.hpp"
 
-namespace diskhb::net {
+namespace diskhb::net::datagram_inbox_tests {
 namespace {
 
 const std::vector<std::byte> bytes(3, std::byte{7});
@@ -43,4 +43,4 @@ TEST(datagram_inbox, drops_datagrams_when_full_and_accepts_them_again_later) {
 }
 
 }  // namespace
-}  // namespace diskhb::net
+}  // namespace diskhb::net::datagram_inbox_tests

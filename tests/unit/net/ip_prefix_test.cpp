@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::net {
+namespace diskhb::net::ip_prefix_tests {
 namespace {
 
 bool contains(const std::string& prefix, const std::string& address) {
@@ -43,4 +43,4 @@ TEST(ip_prefix, rejects_invalid_text) {
 }
 
 }  // namespace
-}  // namespace diskhb::net
+}  // namespace diskhb::net::ip_prefix_tests

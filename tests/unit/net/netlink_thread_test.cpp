@@ -10,7 +10,7 @@
 
 #include "support/real_node.hpp"
 
-namespace diskhb::net {
+namespace diskhb::net::netlink_thread_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -97,4 +97,4 @@ TEST_F(netlink_thread_test, ends_while_a_request_hangs) {
 }
 
 }  // namespace
-}  // namespace diskhb::net
+}  // namespace diskhb::net::netlink_thread_tests

@@ -13,7 +13,7 @@
 
 #include "plugin/net/udp_packet.hpp"
 
-namespace diskhb::net {
+namespace diskhb::net::packet_tests {
 namespace {
 
 using bytes = std::vector<std::byte>;
@@ -317,4 +317,4 @@ TEST(udp_start, reads_a_packet_of_either_family_wherever_it_is_cut) {
 }
 
 }  // namespace
-}  // namespace diskhb::net
+}  // namespace diskhb::net::packet_tests

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::net {
+namespace diskhb::net::ports_tests {
 namespace {
 
 TEST(host_ports, finds_the_carrier_through_a_vlan_a_bridge_and_a_bond_but_not_by_guests) {
@@ -28,4 +28,4 @@ TEST(host_ports, finds_the_carrier_through_a_vlan_a_bridge_and_a_bond_but_not_by
 }
 
 }  // namespace
-}  // namespace diskhb::net
+}  // namespace diskhb::net::ports_tests

@@ -13,7 +13,7 @@
 #include <optional>
 #include <string>
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::heuristics_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -145,4 +145,4 @@ TEST_F(heuristics_run, runs_nothing_when_it_is_off) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::heuristics_tests

@@ -10,7 +10,7 @@
 
 #include "plugin/quorumd/quorum_log.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::quorum_status_tests {
 namespace {
 
 using nlohmann::json;
@@ -182,4 +182,4 @@ TEST(quorum_status, accepts_only_its_own_requests) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::quorum_status_tests

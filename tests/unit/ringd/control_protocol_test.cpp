@@ -18,7 +18,7 @@
 #include "plugin/daemon/control_server.hpp"
 #include "plugin/ringd/control_protocol.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::control_protocol_tests {
 namespace {
 
 using nlohmann::json;
@@ -240,4 +240,4 @@ TEST_F(control_server_test, does_not_remove_a_file_that_is_not_a_socket) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::control_protocol_tests

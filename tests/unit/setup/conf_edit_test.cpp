@@ -6,7 +6,7 @@
 
 #include "support/config_error.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::conf_edit_tests {
 namespace {
 
 using namespace std::string_literals;
@@ -62,4 +62,4 @@ TEST(conf_edit, refuses_to_take_a_key_with_a_dot_for_its_section) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::conf_edit_tests

@@ -3,7 +3,7 @@
 
 #include "plan_fixture.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::removal_plan_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -111,4 +111,4 @@ TEST_F(removal_test, stops_daemons_only_after_corosync_has_released_them) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::removal_plan_tests

@@ -6,7 +6,7 @@
 #include "plugin/setup/conf_agreement.hpp"
 #include "plugin/setup/conf_steps.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::setup_plan_tests {
 namespace {
 
 using testing::ContainsRegex;
@@ -305,4 +305,4 @@ TEST(setup_plan, creates_rules_only_with_a_new_agent_and_if_they_move_nothing) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::setup_plan_tests

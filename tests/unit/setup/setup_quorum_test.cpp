@@ -9,7 +9,7 @@
 #include "plugin/config/sbd_settings.hpp"
 #include "plugin/rules/timing.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::setup_quorum_tests {
 namespace {
 
 using std::chrono::milliseconds;
@@ -65,4 +65,4 @@ TEST_F(setup_quorum, writes_a_device_timeout_with_which_a_death_does_not_wait_fo
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::setup_quorum_tests

@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <set>
 
-namespace diskhb::device {
+namespace diskhb::device::sim_device_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -308,4 +308,4 @@ TEST(sim_device, gives_the_same_run_for_the_same_seed) {
 }
 
 }  // namespace
-}  // namespace diskhb::device
+}  // namespace diskhb::device::sim_device_tests

@@ -10,7 +10,7 @@
 #include "plugin/volume/volume_access.hpp"
 #include "plugin/volume/volume_text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::text_tests {
 namespace {
 
 TEST(size_text, uses_the_largest_unit_that_gives_a_whole_number) {
@@ -145,4 +145,4 @@ TEST(node_named, prefers_a_name_of_digits_to_an_id) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::text_tests

@@ -6,7 +6,7 @@
 #include "control/ring_status.hpp"
 #include "plugin/daemon/feature_report.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::version_text_tests {
 namespace {
 
 control::ring_peer_status peer(std::uint32_t id, const char* name, std::uint64_t version) {
@@ -44,4 +44,4 @@ TEST(version_lines, omit_a_daemon_that_reports_no_version) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::version_text_tests

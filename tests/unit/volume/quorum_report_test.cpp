@@ -8,7 +8,7 @@
 #include "plugin/cli/quorum/quorum_status_text.hpp"
 #include "plugin/host/daemon_status.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::quorum_report_tests {
 namespace {
 
 using json = nlohmann::ordered_json;
@@ -166,4 +166,4 @@ TEST(quorum_status, survives_a_reply_of_any_shape) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::quorum_report_tests

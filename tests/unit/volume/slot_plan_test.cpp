@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-namespace diskhb::cli {
+namespace diskhb::cli::slot_plan_tests {
 namespace {
 
 using format::block_kind;
@@ -86,4 +86,4 @@ TEST(slot_plan, names_a_node_with_another_slot_at_another_site) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::slot_plan_tests

@@ -8,7 +8,7 @@
 
 #include "format/batch.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::slot_report_tests {
 namespace {
 
 constexpr std::uint32_t block_bytes = 4096;
@@ -148,4 +148,4 @@ TEST_F(slot_report_of, an_invalid_table_block_shows_only_the_error) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::slot_report_tests

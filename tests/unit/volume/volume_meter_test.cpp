@@ -7,7 +7,7 @@
 
 #include "support/volume_file.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::volume_meter_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -85,4 +85,4 @@ TEST(volume_meter, stops_early_on_request) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::volume_meter_tests

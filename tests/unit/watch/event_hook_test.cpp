@@ -12,7 +12,7 @@
 #include <fstream>
 #include <sstream>
 
-namespace diskhb::watch {
+namespace diskhb::watch::event_hook_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -97,4 +97,4 @@ TEST_F(event_hook_test, reports_a_missing_program) {
 }
 
 }  // namespace
-}  // namespace diskhb::watch
+}  // namespace diskhb::watch::event_hook_tests

@@ -11,7 +11,7 @@
 
 #include "plugin/model/event_text.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::watch::interconnect_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -267,4 +267,4 @@ TEST(state_text, says_what_the_cluster_runs_on_only_if_that_is_known) {
 }
 
 }  // namespace
-}  // namespace diskhb::watch
+}  // namespace diskhb::watch::interconnect_tests

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::watch {
+namespace diskhb::watch::stream_record_tests {
 namespace {
 
 constexpr std::int64_t ms = 1'000'000;
@@ -80,4 +80,4 @@ TEST(latency_histogram, estimates_percentiles_within_three_percent) {
 }
 
 }  // namespace
-}  // namespace diskhb::watch
+}  // namespace diskhb::watch::stream_record_tests

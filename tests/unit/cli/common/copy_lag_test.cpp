@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::cli {
+namespace diskhb::cli::copy_lag_tests {
 namespace {
 
 control::ring_peer_status peer(std::uint32_t node, double lag_us_p99, double lag_us_most) {
@@ -70,4 +70,4 @@ TEST(copy_lag, tolerates_a_reply_from_another_version) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::copy_lag_tests

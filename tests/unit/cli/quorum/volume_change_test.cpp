@@ -7,7 +7,7 @@
 
 #include "diskhb/error.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::volume_change_tests {
 namespace {
 
 using testing::AllOf;
@@ -149,4 +149,4 @@ TEST_F(volume_change, ignores_nodes_that_are_down_or_state_nothing) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::volume_change_tests

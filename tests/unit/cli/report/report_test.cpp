@@ -6,7 +6,7 @@
 #include "plugin/cli/report/secret_filter.hpp"
 #include "plugin/host/programs.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::report_tests {
 namespace {
 
 TEST(secret_filter, removes_values_by_their_names) {
@@ -52,4 +52,4 @@ TEST(report_archive, sums_up_what_each_node_says_and_what_is_missing) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::report_tests

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::cli {
+namespace diskhb::cli::copy_attributes_tests {
 namespace {
 
 control::copied_ring ring(const std::string& state, double behind_ms = 3,
@@ -86,4 +86,4 @@ TEST(copy_status_text, shows_a_ring_with_its_lag_and_its_error) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::copy_attributes_tests

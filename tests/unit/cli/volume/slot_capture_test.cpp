@@ -8,7 +8,7 @@
 
 #include "plugin/cli/volume/pcapng.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::cli::slot_capture_tests {
 namespace {
 
 constexpr std::uint32_t block_bytes = 4096;
@@ -315,4 +315,4 @@ TEST(pcapng, a_packet_has_a_two_word_timestamp_and_its_payload) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli
+}  // namespace diskhb::cli::slot_capture_tests

@@ -7,7 +7,7 @@
 
 #include "support/config_error.hpp"
 
-namespace diskhb::corosync {
+namespace diskhb::corosync::corosync_conf_tests {
 namespace {
 
 constexpr const char* three_nodes = R"(# a comment
@@ -254,4 +254,4 @@ TEST(ip_address, resolves_numeric_addresses_of_the_requested_ip_version) {
 }
 
 }  // namespace
-}  // namespace diskhb::corosync
+}  // namespace diskhb::corosync::corosync_conf_tests

@@ -4,7 +4,7 @@
 
 #include <gmock/gmock.h>
 
-namespace diskhb::corosync {
+namespace diskhb::corosync::iops_advice_tests {
 namespace {
 
 TEST(iops_advice, is_near_what_clusters_use) {
@@ -25,4 +25,4 @@ TEST(iops_advice, finds_a_disk_of_8_ms_just_enough_for_three_nodes_and_a_quorum_
 }
 
 }  // namespace
-}  // namespace diskhb::corosync
+}  // namespace diskhb::corosync::iops_advice_tests

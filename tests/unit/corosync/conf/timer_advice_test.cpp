@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-namespace diskhb::corosync {
+namespace diskhb::corosync::timer_advice_tests {
 namespace {
 
 // Times in microseconds for a volume with a latency well below 1 ms that is read at the idle
@@ -225,4 +225,4 @@ TEST(timer_check, puts_unsafe_values_first) {
 }
 
 }  // namespace
-}  // namespace diskhb::corosync
+}  // namespace diskhb::corosync::timer_advice_tests

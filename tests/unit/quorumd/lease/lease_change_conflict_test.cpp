@@ -4,7 +4,7 @@
 // time.
 #include "unit/quorumd/lease/volume_cluster.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_change_conflict_tests {
 namespace {
 
 class change_conflict : public volume_cluster {
@@ -149,4 +149,4 @@ TEST_F(change_conflict, does_not_oscillate_between_two_departed_nodes) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_change_conflict_tests

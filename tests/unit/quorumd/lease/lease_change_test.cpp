@@ -2,7 +2,7 @@
 // Changes from one set of quorum volumes to another while the nodes vote.
 #include "unit/quorumd/lease/volume_cluster.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_change_tests {
 namespace {
 
 using cluster = volume_cluster;
@@ -309,4 +309,4 @@ TEST_F(cluster, continues_a_change_across_a_daemon_restart) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_change_tests

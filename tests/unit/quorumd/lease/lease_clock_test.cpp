@@ -7,7 +7,7 @@
 
 #include "unit/quorumd/lease/lease_cluster.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_clock_tests {
 namespace {
 
 constexpr milliseconds a_while(5000);
@@ -168,4 +168,4 @@ TEST_F(vanished_block, is_waited_for_while_a_write_may_have_torn_it) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_clock_tests

@@ -7,7 +7,7 @@
 
 #include "unit/quorumd/lease/lease_cluster.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_former_tests {
 namespace {
 
 constexpr milliseconds restart_pause{1100};  // RestartSec plus the time that a start takes
@@ -170,4 +170,4 @@ TEST(silent_holder, is_replaced_without_a_duel_of_ballots) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_former_tests

@@ -10,7 +10,7 @@
 
 #include "plugin/quorumd/lease/lease.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_promise_tests {
 namespace {
 
 using format::grant_state;
@@ -206,4 +206,4 @@ TEST_F(lease_promise, of_a_silent_node_counts_one_margin_after_the_ballot_was_se
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_promise_tests

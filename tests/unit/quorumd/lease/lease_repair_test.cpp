@@ -3,7 +3,7 @@
 // incarnation has stored.
 #include "unit/quorumd/lease/volume_cluster.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_repair_tests {
 namespace {
 
 class repair : public volume_cluster {
@@ -123,4 +123,4 @@ TEST_F(repair, gives_no_vote_to_a_daemon_that_exited_for_other_volumes_and_is_cu
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_repair_tests

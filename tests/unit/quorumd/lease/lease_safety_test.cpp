@@ -8,7 +8,7 @@
 
 #include "plugin/quorumd/lease/lease_safety.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_safety_tests {
 namespace {
 
 using format::grant_state;
@@ -562,4 +562,4 @@ TEST(neighbour, is_silent_only_after_several_identical_reads_in_a_row) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_safety_tests

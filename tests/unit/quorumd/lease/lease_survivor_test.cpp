@@ -8,7 +8,7 @@
 
 #include "unit/quorumd/lease/lease_cluster.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_survivor_tests {
 namespace {
 
 constexpr milliseconds token{3000};
@@ -241,4 +241,4 @@ TEST(open_ballot, is_not_outbid_by_the_nodes_that_have_joined_it) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_survivor_tests

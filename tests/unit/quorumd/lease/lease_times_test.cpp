@@ -10,7 +10,7 @@
 
 #include "unit/quorumd/lease/lease_cluster.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_times_tests {
 namespace {
 
 milliseconds sum(std::initializer_list<milliseconds> parts) {
@@ -257,4 +257,4 @@ TEST_P(lease_times, get_the_vote_back_when_the_volume_is_back) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_times_tests

@@ -9,7 +9,7 @@
 
 #include "plugin/quorumd/lease/lease.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::lease_volumes_tests {
 namespace {
 
 using format::quorum_block;
@@ -178,4 +178,4 @@ TEST_F(lease_volumes, votes_if_peers_advertise_the_same_volumes_or_none) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::lease_volumes_tests

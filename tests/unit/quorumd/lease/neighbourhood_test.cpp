@@ -9,7 +9,7 @@
 #include <array>
 #include <initializer_list>
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::neighbourhood_tests {
 namespace {
 
 using format::quorum_block;
@@ -204,4 +204,4 @@ TEST_F(neighbourhood_test, sees_a_node_alive_only_by_a_block_written_after_a_rec
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::neighbourhood_tests

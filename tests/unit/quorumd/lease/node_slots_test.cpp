@@ -5,7 +5,7 @@
 
 #include "lease_cluster.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::node_slots_tests {
 namespace {
 
 const std::vector<std::uint32_t> odd_ids = {7, 100, 1084779009};
@@ -63,4 +63,4 @@ TEST(node_slots, a_grant_extends_to_a_member_that_gets_its_slot_later) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::node_slots_tests

@@ -16,6 +16,7 @@ static void PrintTo(const poll_request& request, std::ostream* out) {
     request.generation ? *out << " by order " << *request.generation : *out << " by itself";
 }
 
+namespace poll_plan_tests {
 namespace {
 
 using format::vote_state;
@@ -356,4 +357,5 @@ TEST_F(poll_plan_test, has_one_deadline_for_a_series_of_sync_phases) {
 }
 
 }  // namespace
+}  // namespace poll_plan_tests
 }  // namespace diskhb::quorumd

@@ -6,7 +6,7 @@
 #include "format/features.hpp"
 #include "lease_cluster.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::succession_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -325,4 +325,4 @@ TEST(slow_node, votes_again_only_when_the_holder_has_seen_it_wake) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::succession_tests

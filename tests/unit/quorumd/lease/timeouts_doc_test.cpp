@@ -15,7 +15,7 @@
 #include "plugin/rules/timing.hpp"
 #include "support/source_path.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::timeouts_doc_tests {
 namespace {
 
 std::string page(const std::string& name) {
@@ -281,4 +281,4 @@ TEST(quorum_doc, has_the_votes_of_both_modes_for_every_number_of_nodes) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::timeouts_doc_tests

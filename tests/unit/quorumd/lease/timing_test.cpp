@@ -7,7 +7,7 @@
 #include "plugin/quorumd/lease/lease_context.hpp"
 #include "support/config_error.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::timing_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -109,4 +109,4 @@ TEST(timing, promises_a_recovery_that_covers_a_hanging_corosync) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::timing_tests

@@ -8,7 +8,7 @@
 #include <array>
 #include <map>
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::volume_agreement_tests {
 namespace {
 
 using format::quorum_block;
@@ -568,4 +568,4 @@ TEST(completed_change, needs_both_sets_again_if_a_node_has_begun_to_return_since
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::volume_agreement_tests

@@ -5,7 +5,7 @@
 
 #include "base/clock.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::withdrawal_tests {
 namespace {
 
 constexpr std::uint64_t retry_ns = 100;
@@ -134,4 +134,4 @@ TEST_F(withdrawal_test, a_no_vote_of_a_later_order_needs_no_new_marker) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::withdrawal_tests

@@ -13,7 +13,7 @@
 
 #include "support/volume_file.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::device_identity_tests {
 namespace {
 
 namespace fs = std::filesystem;
@@ -249,4 +249,4 @@ TEST_F(device_on_sysfs, returns_no_identity_for_a_missing_path) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::device_identity_tests

@@ -16,7 +16,7 @@
 
 #include "support/volume_file.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::disk_thread_tests {
 namespace {
 
 using format::quorum_block;
@@ -448,4 +448,4 @@ TEST_F(disk_thread_on_file, does_not_write_if_foreign_data_replaced_the_superblo
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::disk_thread_tests

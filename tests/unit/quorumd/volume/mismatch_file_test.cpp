@@ -10,7 +10,7 @@
 
 #include "plugin/quorumd/volume/state_file.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::mismatch_file_tests {
 namespace {
 
 class mismatch_file_test : public testing::Test {
@@ -97,4 +97,4 @@ TEST_F(mismatch_file_test, reports_an_error_once_and_leaves_the_old_content) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::mismatch_file_tests

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::volume_guard_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -169,4 +169,4 @@ TEST_F(volume_guard_test, reads_its_slot_before_an_overdue_write) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::volume_guard_tests

@@ -11,7 +11,7 @@
 #include <fstream>
 #include <string>
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::process_watch_tests {
 namespace {
 
 // A sleeping child process, and a file with its pid.
@@ -83,4 +83,4 @@ TEST_F(process_watch_on_child, watches_nothing_without_a_file_or_a_process) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::process_watch_tests

@@ -7,7 +7,7 @@
 
 #include "base/bytes.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::quorumd::word_exchange_tests {
 namespace {
 
 using word_map = std::map<std::uint32_t, volume_word>;
@@ -129,4 +129,4 @@ TEST_F(word_exchange_test, sends_a_known_set_when_it_or_the_group_changes) {
 }
 
 }  // namespace
-}  // namespace diskhb::quorumd
+}  // namespace diskhb::quorumd::word_exchange_tests

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::address_conflict_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -41,4 +41,4 @@ TEST(address_conflict, refuses_addresses_that_the_host_uses_already) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::address_conflict_tests

@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <fstream>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::node_list_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -177,4 +177,4 @@ TEST_F(node_list_file, reports_when_there_is_nothing_to_compare_with) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::node_list_tests

@@ -6,7 +6,7 @@
 
 #include "support/sim_random.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::copy_message_tests {
 namespace {
 
 std::span<const std::byte> bytes_of(const std::string& text) {
@@ -166,4 +166,4 @@ TEST(copy_request_gate, forged_datagrams_do_not_delay_requests_from_the_ring) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::copy_message_tests

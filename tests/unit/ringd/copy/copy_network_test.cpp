@@ -7,7 +7,7 @@
 #include <boost/asio/ip/udp.hpp>
 #include <vector>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::copy_network_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -88,4 +88,4 @@ TEST_F(copy_network_test, receives_nothing_without_a_port) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::copy_network_tests

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::copy_report_tests {
 namespace {
 
 TEST(copy_report, treats_a_copy_as_done_only_if_the_reply_confirms_it) {
@@ -41,4 +41,4 @@ TEST(copy_report, survives_any_status) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::copy_report_tests

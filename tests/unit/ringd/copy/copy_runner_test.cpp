@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::copy_runner_tests {
 namespace {
 
 constexpr std::uint64_t ms = 1'000'000;
@@ -189,4 +189,4 @@ TEST_F(copy_runner_test, reports_why_a_command_did_not_start) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::copy_runner_tests

@@ -8,7 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::copy_service_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -124,4 +124,4 @@ TEST_F(two_nodes, rate_limits_a_request_flood_and_still_serves_the_next_request)
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::copy_service_tests

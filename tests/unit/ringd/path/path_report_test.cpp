@@ -7,7 +7,7 @@
 
 #include "plugin/daemon/message_ids.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::path_report_tests {
 namespace {
 
 class path_report_test : public testing::Test {
@@ -148,4 +148,4 @@ TEST_F(path_report_test, forgets_a_node_that_was_removed) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::path_report_tests

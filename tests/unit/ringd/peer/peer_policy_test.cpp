@@ -5,7 +5,7 @@
 
 #include "plugin/ringd/path/peer_probe.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::peer_policy_tests {
 namespace {
 
 // The policy gets its verdicts from a real judge.
@@ -384,4 +384,4 @@ TEST(peer_probe_test, is_parsed_only_if_it_is_complete) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::peer_policy_tests

@@ -8,7 +8,7 @@
 #include "plugin/ringd/copy/copy_message.hpp"
 #include "support/sim_random.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::route_message_tests {
 namespace {
 
 std::span<const std::byte> bytes_of(const std::string& text) {
@@ -79,4 +79,4 @@ TEST(route_message, survives_garbage) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::route_message_tests

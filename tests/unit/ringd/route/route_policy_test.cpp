@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::route_policy_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -96,4 +96,4 @@ TEST(route_word, is_valid_until_withdrawn_or_expired) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::route_policy_tests

@@ -7,7 +7,7 @@
 #include <cstring>
 #include <random>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::route_table_tests {
 namespace {
 
 using bytes = std::vector<std::byte>;
@@ -189,4 +189,4 @@ TEST_F(route_table_test, refuses_malformed_packets) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::route_table_tests

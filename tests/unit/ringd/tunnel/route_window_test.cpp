@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::route_window_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -52,4 +52,4 @@ TEST_F(route_window_test, rechecks_the_backlog_for_another_node) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::route_window_tests

@@ -14,7 +14,7 @@
 #include <mutex>
 #include <vector>
 
-namespace diskhb::ringd {
+namespace diskhb::ringd::tunnel_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -210,4 +210,4 @@ TEST(tunnel_counter, has_a_name_for_every_value) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ringd::tunnel_tests
