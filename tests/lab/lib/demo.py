@@ -26,6 +26,7 @@ RATE = 100  # all nodes share the processors: a heavier load would show their sp
 SIZE = 1024
 AROUND_S = 2
 LOSS_PERCENT, LOSS_S = 10, 5
+PAUSE_LIMIT_MS = 1000
 DAMAGE = ("cpg_duplicated", "cpg_reordered", "cpg_corrupt")
 FAULTS = ("cpg_lost", *DAMAGE)
 
@@ -63,59 +64,60 @@ def corosync_version():
     return found[1] if found else "unknown"
 
 
-def describe(lab, screen):
-    """Prints the setup; returns a description of the volumes."""
+def describe_volume(lab):
+    size = f"{lab.volume.size_bytes >> 20} MiB"
     if isinstance(lab, Sites):
-        volume = (f"2 files of {lab.volume.size_bytes >> 20} MiB a site on {file_system(lab.dir)}, "
-                  "copied over TCP")
-        for site in (0, 1):
-            names = " and ".join(node.name for node in lab.nodes_of(site))
-            screen.say(f"  site {'AB'[site]}, {names}: they write to {lab.arrays[site].send}")
-            screen.say(f"    and read the other site from {lab.arrays[site].copy}, to which its "
-                       "diskhb-copyd copy")
-    else:
-        volume = f"file of {lab.volume.size_bytes >> 20} MiB on {file_system(lab.dir)}"
-        screen.say(f"  the shared volume: {lab.volume.device} ({volume})")
-    return volume
+        return f"2 files of {size} a site on {file_system(lab.dir)}, copied over TCP"
+    return f"file of {size} on {file_system(lab.dir)}"
+
+
+def set_up(lab, screen):
+    if isinstance(lab, Sites):
+        screen.title("2 of 3: the set-up, by hand, as two sites need it")
+        lab.set_up(screen.quote)
+        return
+    screen.title("2 of 3: the README's command, typed on each node. Its steps and its result:")
+    said = []
+    try:
+        lab.set_up(said.append)
+    except LabError:
+        screen.quote("\n".join(said))
+        raise
+    command, output = said[-2:]  # the other nodes only wait for the last
+    screen.quote("\n".join([command, *re.findall(r"^(?:[-!]|[a-z ]+:) .*", output, re.MULTILINE)]))
 
 
 def cut_copies(lab, show):
     """Cuts and heals the link between the arrays; only the ring depends on it."""
-    show.screen.title("The link between the arrays is cut now: the network carries on")
-    show.header()
+    show.tell("the link between the arrays is cut")
     lab.cut_far()
     begin = time.monotonic()
     while not lab.is_far_link(False) and time.monotonic() < begin + 30:
         show.run_for(1)
     show.run_for(2)
-    show.screen.title("It is healed: diskhb-copyd and the ring find it again by themselves")
-    show.header()
+    show.tell("it is repaired; diskhb-copyd and the ring find it by themselves")
     lab.heal_far()
     while not lab.is_far_link(True) and time.monotonic() < begin + 120:
         show.run_for(1)
     show.run_for(2)
 
 
-def begin_cut(lab, screen, before_s, seconds):
-    """Starts the load, and cuts the first node's port after before_s; returns the view and the stream."""
-    show = Show(screen, lab)
+def begin_cut(lab, show, before_s, seconds):
+    """Starts the load, and cuts the first node's port after before_s; returns the stream."""
     stream = Stream(lab, rate=RATE, size=SIZE, on_line=show.on_line).start()
-    screen.title(f"Every node sends {RATE} CPG messages of {SIZE} bytes a second to all")
-    show.header()
     show.run_for(before_s)
-    screen.title(f"The port of n1 is cut now, for {seconds} s")
-    show.header()
+    show.tell(f"the port of n1 is cut for {seconds} s")
     lab.cut("n1")
-    return show, stream
+    return stream
 
 
 def heal(lab, show):
     """Repairs the port, and waits until knet uses it."""
-    show.screen.title("The port is repaired")
-    show.header()
+    show.tell("the port is repaired")
     lab.heal()
     show.run_for(AROUND_S)
     wait_link(lab, 0, True, 30)
+    show.run_for(0.1)
 
 
 def results_of(lab, stream):
@@ -135,30 +137,37 @@ def results_of(lab, stream):
 
 def cut_without_diskhb(lab, screen, seconds):
     """Returns the results of the control."""
-    show, stream = begin_cut(lab, screen, AROUND_S, seconds)
+    show = Show(screen, lab)
+    stream = begin_cut(lab, show, AROUND_S, seconds)
     show.run_for(seconds)
     heal(lab, show)
     lab.wait_whole(60)
     return results_of(lab, stream)
 
 
+def results_with_stall(lab, stream, stalls):
+    """Also says whether the machine stood still during the longest pause."""
+    results = results_of(lab, stream)
+    gap_at = stream.verdict()["longest_gap_at"]
+    return {**results, "machine_stall": stalls.during(gap_at, min(gap_at + results["longest_gap_ms"] / 1000, time.monotonic()))}
+
+
 def show_status(node, screen):
-    screen.title(f"{node.name}# diskhb status")
+    """Prints the status without its table."""
     status = node.run([node.lab.binary("bin/diskhb"), "status"], check=False)
-    screen.quote(status.stdout + status.stderr)
+    screen.say(f"  {node.name}# diskhb status")
+    screen.say("  " + "; ".join(re.findall(r"^\S.*", status.stdout + status.stderr, re.MULTILINE)), indent=2)
 
 
-def lossy_port(lab, screen):
+def lossy_port(lab, show, stalls):
     """Lets the first node's port lose packets for a while; returns the results."""
-    show = Show(screen, lab)
     stream = Stream(lab, rate=RATE, size=SIZE, on_line=show.on_line).start()
-    screen.title(f"First, the port of n1 loses {LOSS_PERCENT} % of its packets for {LOSS_S} s")
-    show.header()
+    show.tell(f"the port of n1 loses {LOSS_PERCENT} % of its packets for {LOSS_S} s")
     lab.lose("n1", LOSS_PERCENT)
     show.run_for(LOSS_S)
-    show_status(lab.nodes[0], screen)
+    show_status(lab.nodes[0], show.screen)
     lab.stop_dropping()
-    return {"lossy": results_of(lab, stream)}
+    return {"lossy": results_with_stall(lab, stream, stalls)}
 
 
 def cut_with_diskhb(lab, screen, seconds):
@@ -169,9 +178,9 @@ def cut_with_diskhb(lab, screen, seconds):
     stalls = StallWatch()
     stalls.start()
     idle = first.ring_ping(last.id, 5)
-    screen.say(f"  a round trip over the idle ring, n1 to {last.name}: {idle['p50_us']:.0f} us")
-    lossy = {} if isinstance(lab, Sites) else lossy_port(lab, screen)
-    show, stream = begin_cut(lab, screen, max(1, settled_at - time.monotonic()), seconds)
+    show = Show(screen, lab)
+    lossy = {} if isinstance(lab, Sites) else lossy_port(lab, show, stalls)
+    stream = begin_cut(lab, show, max(1, settled_at - time.monotonic()), seconds)
     show.run_for(seconds / 2)
     # The pings run in another thread, so that the live view continues.
     with ThreadPoolExecutor(1) as pool:
@@ -180,35 +189,30 @@ def cut_with_diskhb(lab, screen, seconds):
         busy = answer.result()
     show_status(last, screen)
     heal(lab, show)
+    limit_ms = PAUSE_LIMIT_MS
     if isinstance(lab, Sites):
         cut_copies(lab, show)
-    timeout = "runtime.config.totem.interface.0.knet_ping_timeout"
-    # Between two sites, copying takes time, and Corosync may have to send lost messages several
-    # times.
-    limit_ms = first.cmap(timeout)[timeout] + config.KNET_TICK_MS + (2000 if isinstance(lab, Sites) else 1000)
-    results = results_of(lab, stream)
-    gap_at = stream.verdict()["longest_gap_at"]
+        # That set-up copies no lost packet, so knet must notice the cut, and Corosync send again.
+        timeout = "runtime.config.totem.interface.0.knet_ping_timeout"
+        limit_ms = first.cmap(timeout)[timeout] + config.KNET_TICK_MS + 2000
     return {
-        **results,
+        **results_with_stall(lab, stream, stalls),
         **lossy,
         "longest_gap_limit_ms": limit_ms,
-        "machine_stall": stalls.during(gap_at, min(gap_at + results["longest_gap_ms"] / 1000, time.monotonic())),
         "ring_rtt_us_p50": round(busy["p50_us"], 1),
         "ring_rtt_idle_us_p50": round(idle["p50_us"], 1),
     }
 
 
 def demonstrate(options, screen):
-    screen.title(f"1 of 3: without diskhb. Starting {options.nodes} nodes in namespaces of this machine, "
-                 f"with Corosync {corosync_version()} and its defaults")
+    screen.title(f"1 of 3: without diskhb. {options.nodes} nodes in namespaces run Corosync {corosync_version()} with its "
+                 f"defaults. Each sends {RATE} CPG messages of {SIZE} bytes a second to all.")
     kind = DefaultSites if options.two_sites else DefaultLab
     with kind(f"demo-{os.getpid()}", nodes=options.nodes) as lab:
         lab.checks_json = False  # the demo does not build the schemas
         control = cut_without_diskhb(lab, screen, options.seconds)
-        screen.title("2 of 3: the set-up, " + ("by hand, as two sites need it" if options.two_sites else
-                                               "with the README's command. Without ssh, it is typed on each node"))
-        volume = describe(lab, screen)
-        lab.set_up(screen.quote)
+        volume = describe_volume(lab)
+        set_up(lab, screen)
         screen.title("3 of 3: the same cut with diskhb")
         results = cut_with_diskhb(lab, screen, options.seconds)
     return {
@@ -235,38 +239,32 @@ def column(result):
         "n1": "was thrown out" if result["thrown_out"] else "stayed a member",
         "membership changes": result["membership_changes"],
         "losses of quorum": result["quorum_losses"],
-        "longest pause of the others": f"{result['others_pause_ms'] / 1000:.1f} s",
+        "longest pause of the others": f"{result['others_pause_ms'] / 1000:.2f} s",
         "deliveries, of those due": f"{result['cpg_delivered']} of {result['cpg_expected']}",
-        "missed": result["cpg_lost"],
         "doubled, out of order, damaged": ", ".join(str(result[key]) for key in DAMAGE),
     }
 
 
 def summary(result, screen):
     """Prints both results side by side; returns whether all with diskhb are good."""
-    screen.title(f"The port of n1 was cut for {result['cut_seconds']} s, in a cluster of {result['nodes']} nodes")
-    before, after = {"": "without diskhb", **column(result["control"])}, {"": "with diskhb", **column(result)}
+    before, after = column(result["control"]), column(result)
+    screen.title(f"{'The cut':<34}{'without diskhb':<22}with diskhb")
     for what in before:
         screen.say(f"  {what:<32}{before[what]:<22}{after[what]}")
-    screen.say()
     lossy = result.get("lossy", result)
     if lossy is not result:
-        screen.say(f"  While the port lost {LOSS_PERCENT} %, the longest pause was {lossy['others_pause_ms'] / 1000:.2f} s.", indent=2)
-    screen.say(f"  The ring's round trip: {result['ring_rtt_us_p50']:.0f} us while it carries the cluster, "
-               f"{result['ring_rtt_idle_us_p50']:.0f} us idle.", indent=2)
-    screen.say(f"  The volume: {result['volume']}.", indent=2)
+        screen.say(f"While the port lost {LOSS_PERCENT} %, the longest pause was {lossy['others_pause_ms'] / 1000:.2f} s.")
     is_whole = (result["whole_at_the_end"] and result["cpg_sent"] > 0
                 and not any(result[key] or lossy[key] for key in ("membership_changes", "quorum_losses", *FAULTS)))
-    screen.say()
     screen.say(screen.good("With diskhb, the cluster stayed whole: no change of membership, nothing lost.")
                if is_whole else screen.bad("With diskhb, the cluster did NOT stay whole."))
-    if result["longest_gap_ms"] <= result["longest_gap_limit_ms"]:
-        return is_whole
-    screen.say(screen.bad(f"It paused for {result['longest_gap_ms']:.0f} ms; the limit is "
-                          f"{result['longest_gap_limit_ms']} ms."))
-    if result["machine_stall"]:
-        screen.say(f"The machine stalled meanwhile: {result['machine_stall']}.")
-    return is_whole and bool(result["machine_stall"])
+    limit_ms = result["longest_gap_limit_ms"]
+    slow = [part for part in (result, result.get("lossy")) if part and part["longest_gap_ms"] > limit_ms]
+    for part in slow:
+        screen.say(screen.bad(f"It paused for {part['longest_gap_ms']:.0f} ms; the limit is {limit_ms} ms."))
+        if part["machine_stall"]:
+            screen.say(f"The machine stalled meanwhile: {part['machine_stall']}.")
+    return is_whole and all(part["machine_stall"] for part in slow)
 
 
 def main():

@@ -19,10 +19,10 @@ import sys
 import config
 from node import Node
 from quorum import QuorumDisk
-from sandbox import Holder, LabError, end_marked, is_running, spawn, start_time, wait_until
+from sandbox import Holder, LabError, end_marked, is_running, spawn, start_time, user_folder, wait_until
 from volume import Volume
 
-BASE = "/var/tmp/diskhb-lab"
+BASE = user_folder("diskhb-lab")
 SOURCE = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
 # A node's packets enter the switch at its port, and the packets for it leave there.
 HOOKS = {"out": "ingress", "in": "egress"}

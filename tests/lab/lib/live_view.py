@@ -9,6 +9,8 @@ import time
 
 from lab import is_up
 
+PAUSE_MS = 500
+
 
 class Screen:
     """Prints text for people, in colour if the output is a terminal."""
@@ -43,7 +45,7 @@ class Screen:
 
 
 class Show:
-    """The live view: one line per second. The links are those of the first node, and the times those of the last."""
+    """The live view: a row whenever something changes. The links are those of the first node, and the times those of the last."""
 
     def __init__(self, screen, lab):
         self.screen = screen
@@ -51,27 +53,23 @@ class Show:
         self.began = time.monotonic()
         self.lines = queue.Queue()
         self.latest = {}
-        self.rates = {}
+        self.shown = None
+        self.screen.say(f"{'time':>6} {'network':<8} {'ring':<8} members quorate messages")
 
     def on_line(self, line):
         """Called by the stream's reader threads for each line of a node."""
         if line["event"] != "second":
             return
-        total = sum(one["received"] for one in line["senders"].values())
-        node, at = line["node"], line["t"]
-        if node in self.latest:
-            before_at, before = self.latest[node][:2]
-            self.rates[node] = (total - before) / (at - before_at)
-        self.latest[node] = (at, total, line)
-        if node == self.lab.nodes[-1].id:
+        self.latest[line["node"]] = line
+        if line["node"] == self.lab.nodes[-1].id:
             self.lines.put(line)
 
-    def header(self):
-        self.screen.say(f"{'time':>6} {'network':<8} {'ring':<8} members quorate delivered"
-                        f" latency p50 {'p99':>9} {'pause':>7}")
+    def tell(self, text):
+        """Prints what is done to the cluster."""
+        self.screen.say(f"{time.monotonic() - self.began:4.0f} s " + self.screen.paint(f"-- {text}", "1"), indent=10)
 
     def run_for(self, seconds):
-        """Prints one line per second for this time."""
+        """Follows the cluster for this time."""
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
             try:
@@ -86,20 +84,17 @@ class Show:
     def show(self, line):
         first, *others = self.lab.nodes
         links = first.links()
-        quorate = sum(self.latest.get(node.id, (0, 0, line))[2]["quorate"] for node in self.lab.nodes)
-        gap_ms = line["gap_ms"]
-        rate = f"{sum(self.rates.values()):.0f}/s" if self.rates else "-"
+        quorate = sum(self.latest.get(node.id, line)["quorate"] for node in self.lab.nodes)
         columns = [
-            f"{line['t'] - self.began:4.0f} s",
             self.state([is_up(links, peer, 0) for peer in others], 8),
             self.state([is_up(links, peer, 1) for peer in others], 8) if self.lab.ring else f"{'none':<8}",
             self.count(len(line["members"])),
             self.count(quorate),
+            self.screen.bad("are held up") if line["gap_ms"] >= PAUSE_MS else self.screen.good("flow"),
         ]
-        self.screen.say(" ".join(columns) + f" {rate:>9}"
-                        + f" {line['latency_us_p50'] / 1000:>8.2f} ms"
-                        + f" {line['latency_us_p99'] / 1000:>6.0f} ms"
-                        + (f" {gap_ms / 1000:>5.1f} s" if gap_ms >= 200 else f" {'-':>7}"))
+        if columns != self.shown:
+            self.shown = columns
+            self.screen.say(f"{time.monotonic() - self.began:4.0f} s " + " ".join(columns))
 
     def count(self, nodes):
         paint = self.screen.good if nodes == len(self.lab.nodes) else self.screen.bad

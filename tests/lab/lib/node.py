@@ -15,18 +15,27 @@ import config
 import schema
 from sandbox import Holder, LabError, is_running, spawn, wait_until
 
-# Private folders of a node. /etc is an overlay, so that the machine's files do not change. No node
-# has SBD, even if it is installed on this machine.
+# Private folders of a node. /etc is an overlay, so that the machine's files do not change. In a user
+# namespace, an overlay cannot change the files of root, so it is a copy. A folder of links stands in
+# for /var/lib, which may lack mount points. No node has SBD, even if it is installed on this machine.
 SETUP = """
 hostname {name}
-for folder in /run /dev/shm /var/log /var/lib/corosync /var/lib/diskhb; do
-    mkdir -p $folder
+for folder in /run /dev/shm /var/log; do
     mount -t tmpfs -o mode=755 tmpfs $folder
 done
 chmod 1777 /dev/shm
-mkdir -p /run/lock /run/etc/upper /run/etc/work /var/log/corosync
-mount -t overlay -o lowerdir=/etc,upperdir=/run/etc/upper,workdir=/run/etc/work overlay /etc &&
-    rm -f /etc/systemd/system/corosync.service.requires/sbd.service || :
+mkdir -p /run/lock /run/etc/upper /run/etc/work /run/lib/.host /var/log/corosync
+mount --rbind /var/lib /run/lib/.host
+(cd /run/lib; ln -s .host/* .; rm -f corosync diskhb pacemaker pcsd; mkdir corosync diskhb pacemaker pcsd)
+mount --rbind /run/lib /var/lib
+for folder in /var/lib/corosync /var/lib/diskhb; do
+    mount -t tmpfs -o mode=755 tmpfs $folder
+done
+if ! [ -O /etc ] || ! mount -t overlay -o lowerdir=/etc,upperdir=/run/etc/upper,workdir=/run/etc/work overlay /etc 2>/dev/null; then
+    cp -R /etc/. /run/etc/upper 2>/dev/null || [ -e /run/etc/upper/passwd ]
+    mount --bind /run/etc/upper /etc
+fi
+rm -f /etc/systemd/system/corosync.service.requires/sbd.service
 mkdir -p /etc/corosync /etc/diskhb
 mount --bind {dir}/etc/corosync /etc/corosync
 mount --bind {dir}/etc/diskhb /etc/diskhb
@@ -91,7 +100,7 @@ class Node:
         with open(self.key_file, "w", encoding="utf-8") as file:
             os.fchmod(file.fileno(), 0o640)
             file.write(text)
-        with contextlib.suppress(LookupError):
+        with contextlib.suppress(LookupError, OSError):  # a user namespace has no other group
             shutil.chown(self.key_file, group="diskhb")
 
     def write_config(self, corosync_conf, diskhb_toml):

@@ -22,6 +22,16 @@ class LabError(Exception):
     """Something that the lab needs has failed; the text names the cause."""
 
 
+def user_folder(name):
+    """A folder in /var/tmp. Each user but root has another, also in a user namespace."""
+    user = os.geteuid()
+    with contextlib.suppress(FileNotFoundError), open("/proc/self/uid_map", encoding="ascii") as file:
+        _, outside, count = map(int, file.readline().split())
+        if count == 1:
+            user = outside
+    return f"/var/tmp/{name}-{user}" if user else f"/var/tmp/{name}"
+
+
 def _die_with_parent():
     _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 

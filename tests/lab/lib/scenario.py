@@ -14,11 +14,11 @@ import traceback
 import config
 import law
 from lab import BASE, Lab, is_up
-from sandbox import LabError, wait_until
+from sandbox import LabError, user_folder, wait_until
 from stalls import STALL_MS, StallWatch
 
 SOAK = os.environ.get("DISKHB_SOAK") == "1"
-LOGS = "/var/tmp/diskhb-lab-logs"
+LOGS = user_folder("diskhb-lab-logs")
 # After a link has gone down, knet multiplies its timeout by a back-off factor that starts at 10 and
 # falls by one per second (libknet/threads_heartbeat.c). Until the factor is 1 again, knet detects
 # another cut later than normal.
