@@ -24,5 +24,10 @@ jobs:
           apt-get install -y --no-install-recommends git ca-certificates
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       - name: Build and test
         run: .ci/run
+        env:
+          # A push to main has no such commit, and runs the fixed set of stages.
+          DISKHB_CI_BASE: ${{ github.event.pull_request.base.sha }}

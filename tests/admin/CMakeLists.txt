@@ -5,13 +5,14 @@
 # add_admin_test(PROGRAM TIMEOUT_S [ARGUMENT]): the argument becomes part of the name.
 function(add_admin_test program timeout_s)
     string(JOIN _ name ${program} ${ARGN})
-    add_test(NAME admin.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${program} ${ARGN})
+    add_test(NAME admin.${name} COMMAND ${DISKHB_IF_POSSIBLE} ${CMAKE_CURRENT_SOURCE_DIR}/${program} ${ARGN})
     set_tests_properties(admin.${name} PROPERTIES
         LABELS admin
         ${DISKHB_COMPUTES}
         SKIP_RETURN_CODE 77
         TIMEOUT ${timeout_s}
         ENVIRONMENT "DISKHB_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+    tests_need("root ${DISKHB_CLUSTER}" admin.${name})
 endfunction()
 
 add_admin_test(units 60)
@@ -54,10 +55,19 @@ set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
 set_property(TEST admin.rootless admin.setup_files_Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
 
-# What tests/run runs without --full: all that neither build packages nor need a Debian root.
-set_property(TEST admin.units admin.rootless admin.agents admin.documents admin.tools admin.cluster_status
-    admin.setup admin.setup_files_Shapes admin.setup_files_Apply admin.routes admin.alerts ${daemons}
-    APPEND PROPERTY LABELS quick)
+tests_need("" admin.documents admin.tools admin.cluster_status)
+tests_need(systemd-analyze admin.units)
+tests_need(promtool admin.alerts)
+tests_need("namespaces ip nft" admin.routes)
+
+# CI has all that neither build packages nor need a Debian root.
+quick_tests(admin.units admin.documents admin.tools admin.cluster_status admin.routes admin.alerts)
+foreach(part tools mixed)
+    slow_tests(${part} admin.agents admin.setup admin.setup_files_Shapes admin.setup_files_Apply)
+endforeach()
+foreach(part ring quorum tools mixed)
+    slow_tests(${part} admin.rootless ${daemons})
+endforeach()
 
 # What tests/run --full also runs on the other Debian suite.
 set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Tests with real Corosync clusters in namespaces (README.md). They need root. A test has the whole
+# Tests with real Corosync clusters in namespaces (README.md). Most need root. A test has the whole
 # machine unless side_by_side() names it.
 set(plugin ${PROJECT_SOURCE_DIR}/plugin)
 add_executable(cpg_stream programs/cpg_stream.cpp programs/stream_message.cpp ${plugin}/group/stream_record.cpp)
@@ -68,13 +68,14 @@ optimize_less(-Og always_yes cmap_probe cpg_stream quorum_watch stop_program vot
 
 # add_lab_test(NAME TIMEOUT_S SCRIPT [ARGUMENT...])
 function(add_lab_test name timeout_s script)
-    add_test(NAME lab.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${script} ${ARGN})
+    add_test(NAME lab.${name} COMMAND ${DISKHB_IF_POSSIBLE} ${CMAKE_CURRENT_SOURCE_DIR}/run ${script} ${ARGN})
     set_tests_properties(lab.${name} PROPERTIES
         LABELS lab
         RUN_SERIAL ON
         SKIP_RETURN_CODE 77
         TIMEOUT ${timeout_s}
         ENVIRONMENT "DISKHB_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+    tests_need("root ${DISKHB_CLUSTER}" lab.${name})
 endfunction()
 
 # side_by_side(KIND NAME...): lets tests run beside others; the kinds are in tests/CMakeLists.txt.
@@ -179,6 +180,8 @@ add_lab_test(quorum_succession 600 quorum/test_installed.py --clusters 3 2-slow 
     --rows slow-stop pause-last override restart removed)
 add_lab_test(quorum_tie_breaker 600 quorum/test_installed.py --clusters 4 --set-ups tie-breaker
     --rows death-hung halves rescue removed)
+add_lab_test(quorum_pair 600 quorum/test_installed.py --clusters pair --set-ups tie-breaker --rows halves)
+side_by_side(WAITS quorum_pair)
 side_by_side(STREAMS quorum_succession quorum_tie_breaker)
 long_run_only(quorum_installed)
 add_lab_test(quorum_change_refusals 300 quorum/test_change.py refusals)
@@ -227,6 +230,10 @@ foreach(row cut no-ring loss-10)
 endforeach()
 add_lab_test(faults_no_false_alarm 2100 faults/test_no_false_alarm.py)
 add_lab_test(faults_installed 400 ../faults --seconds 20 --jobs 4 cut)
+foreach(row cut loss-10)
+    add_lab_test(faults_${row} 300 faults/test_rules.py ${row})
+    side_by_side(WAITS faults_${row})
+endforeach()
 add_lab_test(faults_client 400 ../faults --seconds 20 --jobs 4 client-cable-2)
 add_lab_test(services_2 900 pacemaker/test_services.py 2)
 add_lab_test(services_3 900 pacemaker/test_services.py 3)
@@ -267,6 +274,8 @@ add_lab_test(sites_deadline 400 sites/test_deadline.py)
 add_lab_test(sites_refusals 400 sites/test_refusals.py)
 
 # Tests of routes, with which the ring carries the traffic of other programs.
+add_lab_test(browsing 400 routes/test_browsing.py)
+side_by_side(WAITS browsing)
 add_lab_test(routes 1800 routes/test_routes.py)
 add_lab_test(routes_priority 1200 routes/test_priority.py)
 add_lab_test(routes_cluster 300 routes/test_cluster.py)
@@ -390,34 +399,38 @@ side_by_side(LOADED readme routes channel demo demo_two_sites)
 side_by_side(PACEMAKER pacemaker pacemaker_drill pacemaker_last_node pacemaker_copy
     pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
-# The cluster tests that guard the law (tests/README.md). tests/run has those that are short.
-set(quick
-    # Never two votes.
-    quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd
-    # Always one.
-    quorum_change_refusals
-    # Never worse off than without diskhb.
-    story_92 setup_refusals setup_interrupted refused_requests
-    # No message lost, doubled, reordered or damaged.
-    cuts_3_nodes node_death
-    # No write outside a node's own blocks.
-    volume_replaced daemon io_errors
-    # Nothing is accepted from a writer without the key.
-    seal_votes
-    # The lab can see a breach, and cleans up.
-    quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules stories_judge
-    stories_planted_apply cleanup)
-# CI runs the others after it, and two tests with Pacemaker.
-set(slow
-    quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
-    quorum_succession quorum_tie_breaker
-    quorum_survivors_3 ${half_broken} story_4 story_29 story_39 faults_stutter faults_loss-30 faults_large
-    faults_installed faults_client copies_told copies_slow-link guest channel seal_packets setup_pcs pacemaker_drill
-    mending_guards mending_status)
-foreach(label quick slow)
-    list(TRANSFORM ${label} PREPEND lab.)
-    set_property(TEST ${${label}} APPEND PROPERTY LABELS ${label})
+# tests/run has what the README promises, as installed.
+quick_tests(lab.faults_cut lab.faults_loss-10 lab.faults_client lab.quorum_pair lab.demo_two_sites lab.browsing
+    lab.setup_plain)
+# Pacemaker and sshd need accounts of their own. The others also run in a user namespace.
+tests_need("namespaces ${DISKHB_CLUSTER}" lab.faults_cut lab.faults_loss-10)
+tests_need("namespaces ${DISKHB_CLUSTER} curl openssl" lab.browsing)
+tests_need("namespaces ${DISKHB_CLUSTER} /dev/fuse nbdkit nbdfuse" lab.quorum_pair lab.demo_two_sites)
+tests_need("root ${DISKHB_CLUSTER} pacemakerd ping pcs" lab.faults_client)
+tests_need("root ${DISKHB_CLUSTER} sshd ssh" lab.setup_plain)
+
+# The cluster tests that guard the law, by the part of CI that has them (tests/README.md).
+set(ring
+    cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_4 story_29 story_39 story_92
+    faults_stutter faults_loss-30 faults_large copies_told copies_slow-link guest channel seal_packets)
+set(quorum
+    quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
+    quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2 quorum_survivors_3
+    quorum_succession quorum_tie_breaker ${half_broken} seal_votes)
+set(tools setup_refusals setup_interrupted setup_pcs pacemaker_drill mending_guards mending_status)
+set(mixed
+    cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_92 faults_stutter
+    quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
+    quorum_last_man seal_votes setup_refusals setup_interrupted setup_pcs mending_guards)
+# The lab can see a breach, and cleans up.
+set(harness
+    quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules
+    stories_judge cleanup)
+foreach(part ring quorum tools mixed harness)
+    list(TRANSFORM ${part} PREPEND lab.)
+    slow_tests(${part} ${${part}} lab.stories_planted_apply)
 endforeach()
+set(DISKHB_SLOW_PROGRAMS always_yes channel_stream cmap_probe PARENT_SCOPE)
 # No test of these lists needs these programs, so only --full builds them.
 set(DISKHB_FULL_ONLY_PROGRAMS host_faults vote_probe stop_program test_feature diskhbd_with_test_feature
     diskhb-quorumd_with_test_feature PARENT_SCOPE)
@@ -426,7 +439,7 @@ set(DISKHB_FULL_ONLY_PROGRAMS host_faults vote_probe stop_program test_feature d
 set_property(TEST lab.cuts_3_nodes lab.drill_timer lab.quorum_split_lowest lab.quorum_node_death lab.daemon
     lab.quorumd APPEND PROPERTY LABELS smoke)
 
-long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted demo_two_sites quorum_split_highest
+long_run_only(cuts_2_nodes cuts_5_nodes flood_encrypted quorum_split_highest
     quorum_split_three quorum_defaults quorum_volume_of_three quorum_daemon_at_once
     quorum_partly_connected lifecycle
     quorum_ring_apart sites sites_5_ms sites_storage routes_priority upgrade

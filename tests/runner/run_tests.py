@@ -31,6 +31,7 @@ REPEATABLE = {"lab", "admin"}
 # More failures are no accident.
 REPEATS_MAX = 5
 CLEANUP_S = 90
+PROGRESS_S = 20
 REASON = re.compile(r"WRONG: |: FAILED: |^FAILED |^FAIL: |^ERROR: |^\[  FAILED  \]|the machine stalled: |SUMMARY: ")
 # How a test that passes says that it has left a part out: our scripts, unittest and GoogleTest.
 SKIPPED_PART = re.compile(r" *skipped: |OK \(.*skipped=|\[  SKIPPED \]")
@@ -122,15 +123,21 @@ class Suite:
         return results
 
     def follow(self, output):
-        """Shows and logs the output of CTest, which has the output of each test that fails."""
-        name = ""
-        with open(self.log, "a", encoding="utf-8") as log:
+        """Logs the output of CTest. Shows the progress, and the output of each test that fails."""
+        name, is_failure, told_at = "", False, time.monotonic()
+        with open(self.log, "a", encoding="utf-8", buffering=1) as log:
             for line in output:
                 log.write(line)
-                if not re.match(r" +Start +\d+: ", line):
+                if found := re.match(r" *(\d+)/(\d+) +Test +#\d+: (\S+)", line):
+                    done, total, name = found.groups()
+                    is_failure = not re.search(r"(Passed|Skipped) +[\d.]+ sec", line)
+                    if done == total or time.monotonic() - told_at >= PROGRESS_S:
+                        told_at = time.monotonic()
+                        print(f"{done} of {total} tests have run", flush=True)
+                elif re.match(r" +Start +\d+: |\d+% tests passed", line):
+                    is_failure = False
+                if is_failure:
                     print(line, end="", flush=True)
-                if found := re.match(r" *\d+/\d+ +Test +#\d+: (\S+)", line):
-                    name = found[1]
                 if line.startswith(law.MARK):
                     raise law.Breach(f"{name}: {line.removeprefix(law.MARK).strip()}")
 
@@ -184,6 +191,8 @@ def judge(suite, skips):
     partly = [each for each in with_outcome(first + second, "passed") if any(map(SKIPPED_PART.match, each.lines))]
     unlisted = [each.name for each in skipped + partly if skips is not None and each.name not in skips]
     lines = [f"{len(with_outcome(first, 'passed'))} passed, {len(skipped)} skipped, {len(flaky)} flaky, {len(failed)} failed"]
+    print(f"{len(with_outcome(first + second, 'passed'))} passed, {len(failed)} failed, {len(skipped)} skipped")
+    print(f"Each result is in {suite.log}", flush=True)
     slowest = sorted(first, key=lambda each: -each.seconds)[:10]
     lines += ["longest: " + ", ".join(f"{each.name} {each.seconds:.0f} s" for each in slowest)]
     lines += [line.strip() for each in first + second for line in each.lines if line.startswith("  SLOW: ")]

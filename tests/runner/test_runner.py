@@ -71,7 +71,7 @@ class Rules(SuiteTest):
         self.expect(1, names)
 
     def test_a_breach_ends_running_tests_and_starts_no_more(self):
-        self.add("running", "admin", "trap 'touch cleaned; exit' TERM; touch runs; sleep 100 & wait")
+        self.add("running", "admin", "trap 'touch cleaned; exit' TERM; touch runs; while sleep 0.05; do :; done")
         self.add("broken", "admin", "until test -e runs; do sleep 0.05; done; " + BREACH)
         self.add("later", "lab", "true")
         self.expect(99, ["running", "broken"])
@@ -96,6 +96,14 @@ class Rules(SuiteTest):
             (self.folder / "skips").write_text("".join(f"{'# ' * (name == missing)}{name}  # why\n" for name in scripts))
             self.expect(1 if missing else 0, scripts, "--skips", self.folder / "skips")
             self.assert_summary_has(f"FAILED: {missing} may not" if missing else "PARTLY SKIPPED: part")
+
+    def test_shows_only_failures_and_logs_all_results(self):
+        self.add("good", "unit", "true")
+        self.add("bad", "unit", "echo the cause; exit 1")
+        self.expect(1, ["good", "bad"])
+        shown = self.printed.rpartition(f"{self.folder}:")[0]
+        self.assertEqual([text in shown for text in ("2 of 2", "the cause", "good")], [True, True, False])
+        self.assertRegex((self.folder / "tests.log").read_text(), "good .* Passed")
 
     def test_fails_if_a_program_is_missing(self):
         self.text = "add_test(unbuilt ./unbuilt)\n"

@@ -17,7 +17,23 @@ target_link_libraries(diskhb_sim PRIVATE diskhb_simulation CLI11::CLI11)
 add_executable(sim_tests sim_test.cpp sites_test.cpp channel_test.cpp)
 each_by_itself(sites_test.cpp channel_test.cpp)
 target_link_libraries(sim_tests PRIVATE diskhb_simulation GTest::gtest_main)
-gtest_discover_tests(sim_tests PROPERTIES ${DISKHB_COMPUTES} LABELS sim TIMEOUT 900 DISCOVERY_TIMEOUT 60)
+if(DISKHB_ALL_TESTS)
+    gtest_discover_tests(sim_tests PROPERTIES ${DISKHB_COMPUTES} TIMEOUT 900 DISCOVERY_TIMEOUT 60)
+    # That function cannot pass a list of labels on.
+    file(CONFIGURE OUTPUT labels.cmake @ONLY CONTENT [[
+foreach(test ${sim_tests_TESTS})
+    set_tests_properties(${test} PROPERTIES LABELS "sim;slow;slow_engine")
+endforeach()
+]])
+    set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/labels.cmake)
+endif()
+# The pinned seeds, and the first few of the others.
+foreach(shard 0 1)
+    add_test(NAME sim_tests.share_${shard} COMMAND sim_tests --gtest_brief=1)
+    set_tests_properties(sim_tests.share_${shard} PROPERTIES ${DISKHB_COMPUTES} TIMEOUT 900 COST 100
+        ENVIRONMENT "DISKHB_SIM_SEEDS=8;GTEST_TOTAL_SHARDS=2;GTEST_SHARD_INDEX=${shard}")
+    quick_tests(sim_tests.share_${shard})
+endforeach()
 
 add_headers(diskhb_sim_headers ${library_headers} <gtest/gtest.h>)
 target_link_libraries(diskhb_sim_headers PRIVATE GTest::gtest)

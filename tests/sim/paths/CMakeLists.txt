@@ -4,4 +4,6 @@ add_executable(paths_sim arrival_test.cpp blame_test.cpp copies_test.cpp graphs_
     rules_test.cpp path_world.cpp)
 use_headers(diskhb_sim_headers paths_sim)
 target_link_libraries(paths_sim PRIVATE diskhb_ringd_choice diskhb_test_support GTest::gtest_main)
-gtest_discover_tests(paths_sim PROPERTIES ${DISKHB_COMPUTES} LABELS sim TIMEOUT 900 DISCOVERY_TIMEOUT 60)
+add_test(NAME paths_sim COMMAND paths_sim --gtest_brief=1)
+set_tests_properties(paths_sim PROPERTIES ${DISKHB_COMPUTES} LABELS sim TIMEOUT 1800 COST 100)
+quick_tests(paths_sim)

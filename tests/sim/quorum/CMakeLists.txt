@@ -15,6 +15,8 @@ if(DISKHB_SANITIZE)
     set(quorum_sim_seeds --seeds 75)
 endif()
 add_test(NAME quorum_sim.seeds COMMAND quorum_sim ${quorum_sim_seeds} --soak-seeds 10000)
+add_test(NAME quorum_sim.share COMMAND quorum_sim --seeds 100)
+set_tests_properties(quorum_sim.share PROPERTIES ${DISKHB_COMPUTES_ON_ALL} TIMEOUT 900)
 add_test(NAME quorum_sim.replay COMMAND quorum_sim --seed 17)
 add_test(NAME quorum_sim.sealed COMMAND quorum_sim --sealed --seeds 20 --soak-seeds 1000)
 add_test(NAME quorum_sim.intruder
@@ -23,11 +25,14 @@ add_test(NAME quorum_sim.intruder_without_seal COMMAND quorum_sim --intruder --s
 set_tests_properties(quorum_sim.seeds quorum_sim.replay quorum_sim.sealed quorum_sim.intruder
     quorum_sim.intruder_without_seal PROPERTIES
     ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 900 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
+quick_tests(quorum_sim.share quorum_sim.replay quorum_sim.sealed)
+slow_tests(lease quorum_sim.seeds quorum_sim.intruder quorum_sim.intruder_without_seal)
 # A majority reads the block of a slow rival while it is being written.
 foreach(seed 2267 7167 7522)
     add_test(NAME quorum_sim.torn_claim_${seed} COMMAND quorum_sim --seed ${seed} --only trial)
     set_tests_properties(quorum_sim.torn_claim_${seed} PROPERTIES
         ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 120 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
+    quick_tests(quorum_sim.torn_claim_${seed})
 endforeach()
 # Gives the lease timeouts that are too short: the simulation must then find a violation. Excludes
 # the faults that end votes before the timeouts matter.
@@ -38,4 +43,5 @@ if(NOT DISKHB_SANITIZE)
                       node_list timings_differ volumes_differ volumes_changed)
     set_tests_properties(quorum_sim.finds_a_wrong_timeout PROPERTIES
         ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 600)
+    slow_tests(lease quorum_sim.finds_a_wrong_timeout)
 endif()
