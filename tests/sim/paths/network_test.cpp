@@ -87,6 +87,8 @@ TEST_F(judged_network, drops_large_packets) {
 }
 
 TEST_F(judged_network, tells_a_size_limit_from_random_loss_that_came_first) {
+    loss_ = 0.3;
+    ASSERT_EQ(run(4s), network_fault::loss);
     loss_ = 0.1;
     for (int round = 0; round < 360'000; ++round) {
         run(100ms);
