@@ -5,6 +5,21 @@
 groups:
   - name: diskhb
     rules:
+      - alert: DiskhbNotProtected
+        # The maintenance of one node shows on all, so give each cluster a job of its own.
+        expr: diskhb_protection{state="not protected"} == 1 unless on(job) diskhb_maintenance == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} finds its cluster not protected"
+          description: A failure of the network could split the cluster now. diskhb status names the cause and the remedy.
+      - alert: DiskhbDegraded
+        expr: diskhb_protection{state=~"degraded|unknown"} == 1 unless on(job) diskhb_maintenance == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} finds its cluster {{ $labels.state }}"
+          description: Something needs repair. diskhb status names it.
       - alert: DiskhbDaemonDown
         # diskhb_up is also 0 for a daemon that a node does not use. If some nodes have no ring, exclude them here.
         expr: diskhb_up{daemon="diskhbd"} == 0 unless on(instance) diskhb_maintenance == 1
