@@ -19,7 +19,8 @@ monitor operation sets node attributes that show whether this node reaches the o
 volume. Location rules can use them to place resources, and an alert can report a broken spare link
 before it is needed. Run it as a clone on all nodes.
 
-It only monitors: start, stop and recovery do not affect diskhbd or the ring. While the cluster runs
+On a node that is cut off, it deletes virtual IPs that IPaddr2 would leave behind; see _services.md_.
+Start, stop and recovery do not affect diskhbd or the ring. While the cluster runs
 on the ring alone, has no spare link, or a node reads later than *read_deadline_ms* of diskhb.toml(5) allows, the
 monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the fault, the first healthy monitor
 clears that result and the fail count of the resource on this node, by *crm_resource --refresh*. That waits until Pacemaker is idle, so that it delays no recovery.
