@@ -265,7 +265,9 @@ class cluster_judge {
     control::node_row judge_absent(std::uint32_t node_id) {
         add(protection::degraded,
             {unknown, picture_.name(node_id) + " is not a member, and may be down",
-             "start Corosync there", "quorum"});
+             is_heard(node_id) ? "start Corosync there, or repair the network if it runs"
+                               : "start Corosync there",
+             "quorum"});
         return {
             node_id, picture_.name(node_id), "down", "down", is_heard(node_id) ? "ok" : not_known,
             "-"};

@@ -215,7 +215,7 @@ list(TRANSFORM fault_rows PREPEND faults_)
 add_lab_test(faults_restart 300 faults/test_restraint.py restart)
 add_lab_test(faults_only_ring 300 faults/test_restraint.py only-ring)
 add_lab_test(faults_firewall 300 faults/test_restraint.py firewall)
-add_lab_test(faults_time_limit 300 faults/test_time_limit.py)
+add_lab_test(faults_time_limit 400 faults/test_time_limit.py)
 add_lab_test(faults_stuck_sync 300 faults/test_stuck_sync.py)
 foreach(blow kill stop volume flood join)
     add_lab_test(faults_fail_safe_${blow} 3600 faults/test_fail_safe.py ${blow})
@@ -412,14 +412,15 @@ tests_need("root ${DISKHB_CLUSTER} sshd ssh" lab.setup_plain)
 # The cluster tests that guard the law, by the part of CI that has them (tests/README.md).
 set(ring
     cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_4 story_29 story_39 story_92
-    faults_stutter faults_loss-30 faults_large copies_told copies_slow-link guest channel seal_packets)
+    faults_stutter faults_loss-30 faults_large copies_told copies_slow-link guest channel seal_packets
+    faults_time_limit)
 set(quorum
     quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2 quorum_survivors_3
     quorum_succession quorum_tie_breaker ${half_broken} seal_votes)
 set(tools setup_refusals setup_interrupted setup_pcs pacemaker_drill mending_guards mending_status)
 set(mixed
-    cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_92 faults_stutter
+    cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_92 faults_stutter faults_time_limit
     quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
     quorum_last_man seal_votes setup_refusals setup_interrupted setup_pcs mending_guards)
 # The lab can see a breach, and cleans up.

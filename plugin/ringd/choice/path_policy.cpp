@@ -53,7 +53,7 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     }
     const cluster_map map(rules.node_id, views);
     follow_time_limit(at, map);
-    decision_.stays_out = rules.on_ring_most && stay_ != stay::admitted;
+    decision_.stays_out = rules.on_ring_most && (stay_ != stay::admitted || !input.has_corosync);
     is_ring_needed_ = std::ranges::none_of(
         map.sides(), [&](const network_side& side) { return is_quorate(at, map, side); });
     for (std::size_t index = 0; index < input.peers.size(); ++index) {
@@ -150,6 +150,7 @@ bool path_policy::would_go_on(const moment& at, const cluster_map& map,
 }
 
 void path_policy::follow_time_limit(const moment& at, const cluster_map& map) {
+    const bool is_corosync_new = !at.input.has_corosync || at.now - had_corosync_at_ > at.passed;
     // A diskhbd that has just started has not asked Corosync yet.
     if (at.input.has_corosync) {
         had_corosync_at_ = at.now;
@@ -166,7 +167,7 @@ void path_policy::follow_time_limit(const moment& at, const cluster_map& map) {
         stay_ = stay::admitted;
         return;
     }
-    follow_arrival(at);
+    follow_arrival(at, is_corosync_new);
     if (stay_ == stay::arriving) {
         alone_since_.reset();
         return;
@@ -184,14 +185,14 @@ void path_policy::follow_time_limit(const moment& at, const cluster_map& map) {
 // A cluster manager sends services to each node that joins, and may lose track of them if that
 // node leaves seconds later. So a node without network begins as one that has left. The wait lets
 // the others start, connect and weigh the evidence, before it is asked whether they need it.
-void path_policy::follow_arrival(const moment& at) {
+void path_policy::follow_arrival(const moment& at, bool is_corosync_new) {
     const bool hears_others =
         std::ranges::any_of(states_, [](const auto& each) { return each.second.is_present; });
     if (at.input.has_corosync && at.input.votes.is_quorate) {
         if (stay_ == stay::arriving) {
             stay_ = stay::admitted;  // only diskhbd is new, or the others need this node's quorum
         }
-    } else if (!at.input.has_corosync || !hears_others) {
+    } else if (is_corosync_new || !hears_others) {
         stay_ = stay::arriving;
         waited_ = {};
     } else if (stay_ == stay::arriving) {

@@ -147,7 +147,7 @@ class path_policy {
     bool is_quorate(const moment& at, const cluster_map& map, const network_side& side) const;
     bool would_go_on(const moment& at, const cluster_map& map, const network_side& side) const;
     bool has_left() const noexcept { return stay_ == stay::left; }
-    void follow_arrival(const moment& at);
+    void follow_arrival(const moment& at, bool is_corosync_new);
     void follow_time_limit(const moment& at, const cluster_map& map);
     ring_offer offer_to(const moment& at, const peer_sight& peer);
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,

@@ -1,19 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """max_on_ring_s: a node that alone has lost its network leaves the cluster after that time, and returns
-with its network. If all have lost it, no node leaves."""
+with its network. If all have lost it, no node leaves. A new Corosync without network does not join."""
 import time
 
 from fault_lab import FaultLab, causes, require_paths
 from meter import Meter
 from quorum_scenario import FORMING_MS, detection_ms, patience_s
 from scenario import detection_ms as link_detection_ms
-from scenario import run, settle
+from scenario import run, settle, token_ms, wait_link
 
 LIMIT_S = 10
 
 
 def time_limit(lab, report):
     require_paths(lab)
+    restart_without_network(lab, report)
     meter = Meter(lab)
     lonely, *others = lab.nodes
     leaves_ms = link_detection_ms(lab) + LIMIT_S * 1000 + detection_ms(lab) + FORMING_MS
@@ -42,6 +43,23 @@ def time_limit(lab, report):
         report.check(meter.new_memberships(node) == 1, f"{node.name} has entered more than one membership")
 
     report.step("the network is back")
+    lab.heal()
+    lab.wait_whole(90)
+
+
+def restart_without_network(lab, report):
+    lonely = lab.nodes[0]
+    settle(lab)
+    report.step(f"{lonely.name} is cut off, and its Corosync restarts at once")
+    lab.cut(lonely.name)
+    wait_link(lab, 0, False, 20, [lonely])
+    lonely.end_process("corosync")
+    lonely.start_corosync()
+    until = time.monotonic() + 4 * token_ms(lab) / 1000
+    while time.monotonic() < until:
+        report.check_law(not lonely.is_quorate(), f"{lonely.name} has joined, although it would have to leave")
+        time.sleep(0.5)
+    report.check("time_limit" in causes(lab.nodes), f"the causes are {causes(lab.nodes)}")
     lab.heal()
     lab.wait_whole(90)
 

@@ -68,6 +68,17 @@ TEST(arrival, keeps_it_out_when_a_daemon_restarts) {
     }
 }
 
+TEST(arrival, keeps_out_a_member_whose_corosync_restarts_at_once) {
+    for (const unsigned nodes : {2U, 3U}) {
+        limited_world world(nodes);
+        ASSERT_EQ(world.time_to_join(), 0s);
+        world.without_corosync = {1};
+        world.run(400ms);
+        world.without_corosync.clear();
+        EXPECT_EQ(world.time_to_join(), world.never) << nodes;
+    }
+}
+
 TEST(arrival, keeps_it_out_when_its_volume_comes_late) {
     limited_world world(3);
     world.ring.set_all_of(1, 3, false);

@@ -76,6 +76,14 @@ class protection_test : public testing::Test {
     control::quorum_daemon_status& disk_ = picture_.quorum.emplace();
 };
 
+TEST_F(protection_test, suspects_the_network_of_an_absent_node_only_while_it_is_heard) {
+    votes_.members.erase(5);
+    picture_.views.erase(5);
+    EXPECT_THAT(first_line(), HasSubstr("start Corosync there, or repair the network"));
+    silence(5);
+    EXPECT_THAT(first_line(), testing::EndsWith("start Corosync there\n"));
+}
+
 TEST_F(protection_test, names_what_the_quorum_disk_waits_for) {
     disk_.corosync.members = {1, 2};
     EXPECT_THAT(first_line(), StartsWith("protected"));
