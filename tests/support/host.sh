@@ -15,7 +15,7 @@ can_make_node() {
 is_root() { ((EUID == 0)) && ! grep -qsE '^ *0 +[0-9]+ +1$' /proc/self/uid_map && can_make_node; }
 
 # lacks NEED...: prints each need that this host does not meet, with the remedy. A need is `namespaces`,
-# `root` (for which a user namespace is not enough), a device, or a program.
+# `root` (for which a user namespace is not enough), the build folder, a device, or a program.
 lacks() {
     local need
     for need in "$@"; do
@@ -27,6 +27,11 @@ lacks() {
             root)
                 is_root || echo "no root with CAP_SYS_ADMIN and CAP_NET_ADMIN: use sudo, or start the container with --privileged"
                 ;;
+            */build)
+                if ! mkdir -p "$need" 2>/dev/null || [[ $(find "$need" -maxdepth 1 ! -writable) ]]; then
+                    echo "$need cannot be written: change its owner, or use a clone of your own"
+                fi
+                ;;
             /dev/*)
                 if [[ ! -c $need ]]; then
                     echo "$need is missing: run \"modprobe ${need##*/}\", or start the container with --device $need"
@@ -34,7 +39,7 @@ lacks() {
                     echo "$need cannot be opened: run \"chmod 666 $need\" as root, or start the container with --device $need"
                 fi
                 ;;
-            *) command -v "$need" >/dev/null || echo "$need is not installed: run tests/install-packages as root" ;;
+            *) command -v "$need" >/dev/null || echo "$need is not installed: install it; with apt, tests/install-packages does that as root" ;;
         esac
     done
 }
