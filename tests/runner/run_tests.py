@@ -166,6 +166,15 @@ def with_outcome(results, outcome):
     return [each for each in results if each.outcome == outcome]
 
 
+def describe_skips(results):
+    """The names of skipped tests, by their reason."""
+    names = {}
+    for each in results:
+        of_gtest = [line for before, line in zip(each.lines, each.lines[1:]) if before.endswith(": Skipped")]
+        names.setdefault("\n    ".join(of_gtest or each.lines[-2:]), []).append(each.name)
+    return ["".join(f"SKIPPED: {name}\n" for name in group) + f"    {reason}" for reason, group in names.items()]
+
+
 def read_skips(path):
     """The names in a file, without its comments."""
     try:
@@ -196,7 +205,8 @@ def judge(suite, skips):
     slowest = sorted(first, key=lambda each: -each.seconds)[:10]
     lines += ["longest: " + ", ".join(f"{each.name} {each.seconds:.0f} s" for each in slowest)]
     lines += [line.strip() for each in first + second for line in each.lines if line.startswith("  SLOW: ")]
-    for word, results in ("SKIPPED", skipped), ("PARTLY SKIPPED", partly), ("FLAKY", flaky), ("FAILED", failed):
+    lines += describe_skips(skipped)
+    for word, results in ("PARTLY SKIPPED", partly), ("FLAKY", flaky), ("FAILED", failed):
         lines += [f"{word}: " + "\n".join(each.describe()) for each in results]
     lines += [f"FAILED: {name} may not be skipped here; install what it needs, or list it" for name in unlisted]
     return 1 if failed or unlisted else 0, lines
