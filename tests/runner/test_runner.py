@@ -71,7 +71,7 @@ class Rules(SuiteTest):
         self.expect(1, names)
 
     def test_a_breach_ends_running_tests_and_starts_no_more(self):
-        self.add("running", "admin", "trap 'touch cleaned; exit' TERM; touch runs; while sleep 0.05; do :; done")
+        self.add("running", "admin", "trap 'touch cleaned; exit' TERM; touch runs; while :; do sleep 0.05 & wait; done 2>/dev/null")
         self.add("broken", "admin", "until test -e runs; do sleep 0.05; done; " + BREACH)
         self.add("later", "lab", "true")
         self.expect(99, ["running", "broken"])
