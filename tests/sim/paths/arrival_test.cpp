@@ -83,6 +83,8 @@ TEST(arrival, keeps_it_out_when_its_volume_comes_late) {
     limited_world world(3);
     world.ring.set_all_of(1, 3, false);
     world.boot(1);
+    world.restart(2);  // or they would keep it out for its unsteady ring
+    world.restart(3);
     world.run(60s);
     world.ring = graph::whole(3);
     EXPECT_EQ(world.time_to_join(), world.never);
