@@ -131,7 +131,7 @@ gtest_discover_tests(unit_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_T
 if(DISKHB_SANITIZE)
     # In one process: with a sanitizer, its start and end take longer than most tests.
     add_test(NAME single_threaded_tests COMMAND single_threaded_tests --gtest_brief=1)
-    set_tests_properties(single_threaded_tests PROPERTIES ${properties} TIMEOUT 1800)
+    set_tests_properties(single_threaded_tests PROPERTIES ${properties} TIMEOUT 1800 COST 100)
 else()
     gtest_discover_tests(single_threaded_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
 endif()
