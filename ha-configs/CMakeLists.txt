@@ -113,7 +113,7 @@ set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_NAME diskhb-resource-agents)
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_DEPENDS
-    "diskhb (>= ${PROJECT_VERSION}), resource-agents, pacemaker-cli-utils")
+    "diskhb (>= ${PROJECT_VERSION}), resource-agents, pacemaker-cli-utils, libxml2-utils")
 set(CPACK_COMPONENT_RESOURCE-AGENTS_DESCRIPTION "Pacemaker resource agents and alert agent of diskhb
 The resource agents ocf:diskhb:ring and ocf:diskhb:quorum publish the state of
 a diskhb ring and quorum device as node attributes, for location rules and

@@ -14,7 +14,7 @@ target_link_libraries(diskhb_common
     PRIVATE CLI11::CLI11 PkgConfig::systemd)
 # The command's sources that need nothing of plugin/health, and the others.
 add_library(diskhb_tools STATIC)
-target_link_libraries(diskhb_tools PUBLIC diskhb_common PRIVATE PkgConfig::blkid PkgConfig::isal)
+target_link_libraries(diskhb_tools PUBLIC diskhb_common PRIVATE PkgConfig::blkid PkgConfig::isal PkgConfig::xml)
 add_library(diskhb_cli STATIC)
 target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
 

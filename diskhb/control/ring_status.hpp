@@ -225,6 +225,21 @@ BOOST_DESCRIBE_STRUCT(node_path_status, (),
                       (node, name, way, ring_stands_back, avoided_links, cause, detail, changes,
                        packets_acknowledged, packets_lost, packets_copied, interface, loss_ratio))
 
+// What becomes of this node's services if it is cut off.
+struct services_status {
+    std::string rule;                   // the key `services`; empty if it is not set
+    std::optional<bool> has_clients{};  // on Corosync's ports; missing if the host does not show it
+    std::string reason;                 // for has_clients
+    bool would_move = false;
+    bool gives_up = false;             // now
+    bool has_standby_process = false;  // which tells Pacemaker
+    bool has_ha_guests = false;        // of Proxmox VE, on any node
+    bool has_time_limit = false;       // max_on_ring_s
+};
+BOOST_DESCRIBE_STRUCT(services_status, (),
+                      (rule, has_clients, reason, would_move, gives_up, has_standby_process,
+                       has_ha_guests, has_time_limit))
+
 struct paths_status {
     bool avoid_faulty_network = false;
     std::vector<node_path_status> nodes;
@@ -232,11 +247,13 @@ struct paths_status {
     std::vector<std::string> failures{};  // those of the problems that degrade the cluster
     // Of this node's networks: "no_carrier", "gateway_lost", "gateway_answers" or "unknown".
     std::string port{};
-    bool cut_off = false;    // services should leave this node
+    bool cut_off = false;    // from a better side, now or a short time ago
     std::string evidence{};  // whose port has failed, or that nobody can tell; usually empty
+    std::optional<services_status> services{};  // missing before version 0.4.0
 };
 BOOST_DESCRIBE_STRUCT(paths_status, (),
-                      (avoid_faulty_network, nodes, problems, failures, port, cut_off, evidence))
+                      (avoid_faulty_network, nodes, problems, failures, port, cut_off, evidence,
+                       services))
 
 struct ping_reply {
     bool ok = true;

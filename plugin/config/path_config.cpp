@@ -26,6 +26,44 @@ void choose_tapped(const nodelist_facts& facts, path_config& paths) {
     }
 }
 
+// `choice` is "lowest", "highest", or begins with the id of a node.
+std::uint32_t chosen_node(const std::string& choice, const path_rules& rules) {
+    if (rules.votes.empty() || (choice != "lowest" && choice != "highest")) {
+        return static_cast<std::uint32_t>(std::strtoul(choice.c_str(), nullptr, 10));
+    }
+    return choice == "lowest" ? rules.votes.begin()->first : rules.votes.rbegin()->first;
+}
+
+void find_arbiter(const corosync::corosync_conf& conf, path_config& paths) {
+    path_rules& rules = paths.rules;
+    const auto model = conf.find("quorum.device.model");
+    if (conf.has_our_device()) {
+        rules.arbiter = quorum_arbiter::disk;
+    } else if (model) {
+        const bool is_plain =
+            model == "net" && conf.find("quorum.device.heuristics.mode").value_or("off") == "off";
+        rules.arbiter = is_plain ? quorum_arbiter::qdevice : quorum_arbiter::qdevice_by_heuristics;
+        rules.tie_winner =
+            chosen_node(conf.find("quorum.device.net.tie_breaker").value_or("lowest"), rules);
+        paths.qnetd = net::parse_ip_address(conf.find("quorum.device.net.host").value_or(""));
+    } else if (conf.find("quorum.auto_tie_breaker") == "1") {
+        rules.tie_winner =
+            chosen_node(conf.find("quorum.auto_tie_breaker_node").value_or("lowest"), rules);
+    }
+}
+
+void read_service_keys(daemon::toml_section& section, path_rules& rules) {
+    if (const auto chosen = section.choice("services", {"auto", "move", "stay"})) {
+        rules.services =
+            std::array{service_rule::by_host, service_rule::move, service_rule::stay}.at(*chosen);
+    }
+    if (const auto seconds = section.integer("cut_off_after_s", 1, 3600)) {
+        rules.cut_off_after = std::chrono::seconds(*seconds);
+    }
+    rules.stop_deadline = std::chrono::seconds(
+        section.integer("stop_deadline_s", rules.stop_deadline.count(), 1, 86400));
+}
+
 }  // namespace
 
 std::string why_not_copied(const corosync::corosync_conf& conf, unsigned link) {
@@ -62,14 +100,18 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
     if (const auto seconds = section.integer("max_on_ring_s", 10, 86400)) {
         paths.rules.on_ring_most = std::chrono::seconds(*seconds);
     }
+    read_service_keys(section, paths.rules);
     section.refuse_unknown_keys();
+    find_arbiter(conf, paths);
     if (paths.avoids_faulty_network) {
         choose_tapped(facts, paths);
     }
     // No error, so that nodes can be added and removed in any order.
-    if (paths.rules.on_ring_most && conf.nodes.size() < 3 && !conf.has_our_device()) {
+    if (paths.rules.on_ring_most && conf.nodes.size() < 3 &&
+        paths.rules.arbiter == quorum_arbiter::none && paths.rules.tie_winner == 0) {
         paths.problems.emplace_back(
-            "max_on_ring_s has no effect: one of two nodes can leave only with a quorum disk");
+            "max_on_ring_s has no effect: one of two nodes can leave only with a quorum disk or a "
+            "QDevice");
     }
     if (conf.nodes.size() > path_view::entries_max + 1) {
         paths.problems.push_back(
@@ -87,6 +129,12 @@ std::string describe(const path_config& paths) {
     if (paths.rules.on_ring_most) {
         text += fmt::format("paths: this node leaves the ring after {} s without a network\n",
                             paths.rules.on_ring_most->count());
+    }
+    if (paths.rules.moves_services()) {
+        text += fmt::format(
+            "paths: cut off for {} ms, this node gives up its services within {} s{}\n",
+            paths.rules.cut_off_wait().count(), paths.rules.stop_deadline.count(),
+            paths.rules.services == service_rule::move ? "" : ", unless clients still reach it");
     }
     for (const std::string& problem : paths.problems) {
         text += fmt::format("paths: {}\n", problem);

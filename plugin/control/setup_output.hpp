@@ -47,8 +47,10 @@ struct node_note {
     std::vector<std::string> problems;          // of a diskhbd that runs
     std::optional<cluster_check_output> check;  // only on request
     std::vector<std::uint32_t> late{};          // nodes that miss read_deadline_ms
+    bool knows_services = false;                // its diskhbd accepts that key
 };
-BOOST_DESCRIBE_STRUCT(node_note, (), (ring_use, choice, ring_stands_back, problems, check, late))
+BOOST_DESCRIBE_STRUCT(node_note, (),
+                      (ring_use, choice, ring_stands_back, problems, check, late, knows_services))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"

@@ -2,8 +2,6 @@
 #include "plugin/facts/cluster_survey.hpp"
 
 #include "plugin/config/quorum_config.hpp"
-#include "plugin/facts/network_users.hpp"
-#include "plugin/facts/service_survey.hpp"
 #include "plugin/group/cluster_status.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
@@ -44,7 +42,6 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
     if (found.daemon.status && found.daemon.status->paths) {
         picture.evidence = found.daemon.status->paths->evidence;
     }
-    picture.services = survey_service_rules(stored_cib(), conf, found.links);
     add_own_sight(picture, found.daemon, found.links.value_or(corosync::link_report()),
                   config.links());
     return found;

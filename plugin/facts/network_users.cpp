@@ -15,7 +15,7 @@
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/host/dlm.hpp"
 #include "plugin/host/path_silence.hpp"
-#include "plugin/model/xml_tags.hpp"
+#include "plugin/model/xml.hpp"
 #include "plugin/net/netlink.hpp"
 
 namespace diskhb::cli {
@@ -144,20 +144,13 @@ std::vector<network_target> targets_under(std::string volume,
 }
 
 // Fence agents take the address of their device as `ip` or `ipaddr`.
-std::vector<network_device> fence_devices_in(std::string_view cib) {
+std::vector<network_device> fence_devices_in(const model::xml_node& cib) {
     std::vector<network_device> devices;
-    for (const auto tag : tags_of(cib, "primitive")) {
-        if (attribute(tag, "class") != "stonith" || tag.ends_with('/')) {
-            continue;
-        }
+    for (const auto& each : cib.all("//primitive[@class='stonith'][*]")) {
         auto& found = devices.emplace_back();
-        found.name = attribute(tag, "id");
-        const auto rest = cib.substr(static_cast<std::size_t>(tag.data() - cib.data()));
-        for (const auto pair : tags_of(rest.substr(0, rest.find("</primitive>")), "nvpair")) {
-            if (const auto name = attribute(pair, "name"); name == "ip" || name == "ipaddr") {
-                found.paths.push_back(
-                    {std::string(attribute(tag, "type")), std::string(attribute(pair, "value"))});
-            }
+        found.name = each["id"];
+        for (const auto& address : each.values(".//nvpair[@name='ip' or @name='ipaddr']/@value")) {
+            found.paths.push_back({each["type"], address});
         }
     }
     return devices;
@@ -224,11 +217,12 @@ void sort_drbd_addresses(const control::ring_daemon_status& status, network_user
     }
 }
 
-void find_dlm(const corosync::corosync_conf& conf, const std::string& cib, network_users& users) {
+void find_dlm(const corosync::corosync_conf& conf, const model::xml_node& cib,
+              network_users& users) {
     const auto [configured, running] = read_dlm_protocols(conf.path);
     const bool is_running = running != drill::dlm_protocol::unknown;
     users.dlm_lockspaces = names_in("/sys/kernel/dlm", "");
-    users.has_dlm_resource = cib.find("type=\"controld\"") != std::string::npos;
+    users.has_dlm_resource = cib.has("//*[@type='controld']");
     users.has_dlm = is_running || users.has_dlm_resource;
     users.dlm_uses_sctp = (is_running ? running : configured) == drill::dlm_protocol::sctp;
 }
@@ -287,13 +281,13 @@ network_users find_network_users(const corosync::corosync_conf& conf, const host
         sort_drbd_addresses(*status, found);
     }
     found.has_several_rings = rings.size() > 1;
-    const auto cib = stored_cib();
-    found.is_cib_closed = cib.empty() && access(cib_path(), R_OK) != 0 && errno == EACCES;
+    const auto cib_text = stored_cib();
+    const model::xml_node cib(cib_text);
+    found.is_cib_closed = cib_text.empty() && access(cib_path(), R_OK) != 0 && errno == EACCES;
     find_dlm(conf, cib, found);
     found.fence_devices = fence_devices_in(cib);
     locate_targets(found, addresses_on_network(conf, config.links()));
-    found.has_remote_nodes = cib.find("type=\"remote\"") != std::string::npos ||
-                             cib.find("name=\"remote-node\"") != std::string::npos;
+    found.has_remote_nodes = cib.has("//*[@type='remote' or @name='remote-node']");
     return found;
 }
 

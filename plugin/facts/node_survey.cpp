@@ -12,9 +12,11 @@
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
+#include "plugin/facts/service_survey.hpp"
 #include "plugin/facts/start_survey.hpp"
 #include "plugin/health/dlm_check.hpp"
 #include "plugin/health/relay_firewall.hpp"
+#include "plugin/health/service_check.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/dlm.hpp"
 #include "plugin/host/firewall_reader.hpp"
@@ -199,18 +201,11 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
     }
 }
 
-// The same on all nodes, and diskhb-watch may not read Pacemaker's configuration.
-void look_at_services(const host_config& config, setup_check_facts& input) {
-    input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
-    const service_facts& services = input.cluster.services;
-    for (const service& each : services.services) {
-        std::ranges::move(findings_of(each, services.has_pcs), std::back_inserter(input.of_host));
-    }
-    if (services.has_ha_guests && !config.root["paths"]["max_on_ring_s"]) {
-        input.of_host.push_back(
-            {finding::severity::advice,
-             "HA does not recover the guests of a node that has lost its network",
-             "set max_on_ring_s = 20 under [paths] in diskhb.toml on all nodes", "network"});
+void look_at_services(setup_check_facts& input) {
+    if (input.status && input.status->paths && input.status->paths->services) {
+        std::ranges::move(
+            health::check_services(*input.status->paths->services, is_pacemaker_running()),
+            std::back_inserter(input.of_host));
     }
 }
 
@@ -265,8 +260,9 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
         input.users.is_cib_closed &= !is_watch;
     }
     if (!is_watch && !config.rings.empty()) {
-        look_at_services(config, input);
+        input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
     }
+    look_at_services(input);
     const auto firewall = daemon::read_firewall();
     look_at_firewall(firewall, input);
     auto dlm = find_dlm_facts(input.conf, firewall);

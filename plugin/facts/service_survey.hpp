@@ -1,19 +1,23 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Finds the services that would lose their clients together with Corosync's network. Thread-safe.
+// What a plan or a check must know about the services of this node. Thread-safe.
 #pragma once
 
 #include <optional>
 
+#include "plugin/config/host_config.hpp"
 #include "plugin/corosync/link_states.hpp"
-#include "plugin/health/service_rules.hpp"
+#include "plugin/net/network_use.hpp"
 
 namespace diskhb::cli {
 
-// Resolves no names: `links` has the addresses for those in corosync.conf.
-service_facts survey_service_rules(const std::string& cib, const corosync::corosync_conf& conf,
-                                   const std::optional<corosync::link_report>& links);
+// As diskhbd would judge it now.
+net::network_use survey_network_use(const host_config& config, const corosync::link_report& links);
 
-// What Pacemaker would do with `changed` but not with `cib`, by crm_simulate(8); usually empty.
-std::string effect_of_change(const std::string& cib, const std::string& changed);
+// Needs no permission.
+bool is_pacemaker_running();
+
+// What Pacemaker would do without the former rules but not with them, by crm_simulate(8); usually
+// empty.
+std::string effect_of_deleting_rules(const std::string& cib);
 
 }  // namespace diskhb::cli

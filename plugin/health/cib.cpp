@@ -1,64 +1,66 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/health/cib.hpp"
 
-#include <algorithm>
-#include <sstream>
+#include <fmt/format.h>
 
-#include "plugin/health/service_rules.hpp"
+#include <algorithm>
+#include <boost/algorithm/string/case_conv.hpp>
+#include <set>
+
+#include "plugin/model/xml.hpp"
 
 namespace diskhb::cli {
+namespace {
 
-std::vector<cib_element> elements_of(const std::string& cib) {
-    std::vector<cib_element> elements;
-    std::vector<std::string> open;
-    std::istringstream stream(cib.substr(0, cib.find("</configuration>")));
-    for (std::string tag; std::getline(stream, tag, '<');) {
-        if (tag.starts_with('/') && !open.empty()) {
-            open.pop_back();
-        } else if (!tag.empty() && tag.front() != '!' && tag.front() != '?') {
-            open.emplace_back(attribute(tag, "id"));
-            elements.push_back({tag, open});
-            std::erase(elements.back().path, "");
-            open.resize(open.size() - (tag.find("/>") != std::string::npos ? 1 : 0));
+// `prefixes`: of the agents' node attributes.
+std::string first_dependant(const model::xml_node& cib, const std::vector<std::string>& ids,
+                            const std::vector<std::string>& prefixes) {
+    const auto former = cib.values(std::string(former_rules_xpath) + "/@id");
+    const auto has_prefix = [](const auto& name, const auto& prefix) {
+        return name.starts_with(prefix);
+    };
+    for (const auto& top : cib.all("//configuration/*/*")) {
+        const auto used = top.values(".//@attribute | .//@score-attribute");
+        const auto needed = top.values("@first | @with-rsc | .//resource_ref/@id");
+        if (std::ranges::count(former, top["id"]) == 0 &&
+            (std::ranges::find_first_of(used, prefixes, has_prefix) != used.end() ||
+             std::ranges::find_first_of(needed, ids) != needed.end())) {
+            return top["id"];
         }
     }
-    std::erase_if(elements, [](const auto& each) { return each.path.empty(); });
-    return elements;
+    return {};
 }
 
+}  // namespace
+
 cib_agents agents_in(const std::string& cib, bool only_of_quorum) {
-    cib_agents found;
-    std::vector<std::string> prefixes = {"diskhb-", "#health-diskhb"};  // of their node attributes
+    const model::xml_node root(cib);
+    std::string is_ours = "@provider='diskhb'";
+    std::vector<std::string> prefixes = {"diskhb-", "#health-diskhb"};
     if (only_of_quorum) {
+        is_ours += " and @type='quorum'";
         prefixes = {"diskhb-quorum-"};
     }
-    const auto elements = elements_of(cib);
-    for (const auto& each : elements) {
-        if (each.tag.starts_with("primitive ") && each["provider"] == "diskhb" &&
-            (!only_of_quorum || each["type"] == "quorum")) {
-            found.primitives.push_back(each["id"]);
-            found.types.push_back(each["type"]);
-            std::ranges::copy(each.path, std::back_inserter(found.ids));
-        } else if (each["name"] == "prefix" &&
-                   std::ranges::find_first_of(each.path, found.primitives) != each.path.end()) {
-            prefixes.push_back(each["value"] + "-");
+    cib_agents found;
+    for (const auto& each : root.all(fmt::format("//resources//primitive[{}]", is_ours))) {
+        found.primitives.push_back(each["id"]);
+        found.types.push_back(each["type"]);
+        std::ranges::move(each.values(fmt::format(
+                              "ancestor-or-self::*[not(.//primitive[not({})])]/@id", is_ours)),
+                          std::back_inserter(found.ids));
+        for (const auto& prefix : each.values("*/nvpair[@name='prefix']/@value")) {
+            prefixes.push_back(prefix + "-");
+        }
+        for (const auto& value : each.values("*/nvpair[@name='follow']/@value")) {
+            found.lets_services_stay |= std::set<std::string>{"false", "no", "off", "0"}.contains(
+                boost::to_lower_copy(value));
         }
     }
-    const auto is_ours = [&](const std::string& id) {
-        return std::ranges::count(found.ids, id) != 0;
-    };
-    for (const auto& each : elements) {
-        const auto used = each["attribute"] + each["score-attribute"];
-        const bool depends =
-            std::ranges::any_of(prefixes,
-                                [&](const auto& prefix) { return used.starts_with(prefix); }) ||
-            is_ours(each["first"]) || is_ours(each["with-rsc"]) ||
-            (each.tag.starts_with("resource_ref ") && is_ours(each["id"]));
-        if (depends && !found.primitives.empty() && found.dependant.empty() &&
-            !each.path.front().starts_with(rule_id_prefix)) {
-            found.dependant = each.path.front();
-        }
+    if (!found.primitives.empty()) {
+        found.dependant = first_dependant(root, found.ids, prefixes);
     }
+    found.has_placement = root.has(fmt::format("//constraints/*[@id='{}']", placement_id));
+    found.has_former_rules = root.has(former_rules_xpath);
     return found;
 }
 

@@ -124,6 +124,7 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
         }
     }
     if (status.paths) {
+        note.knows_services = status.paths->services.has_value();
         std::ranges::copy(status.paths->failures, std::back_inserter(note.problems));
     }
     for (const auto& peer : facts_in(daemon, links, {}).peers) {

@@ -8,7 +8,6 @@
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/setup_output.hpp"
 #include "plugin/health/faults.hpp"
-#include "plugin/health/service_rules.hpp"
 #include "plugin/model/answers.hpp"
 #include "plugin/model/event_text.hpp"
 #include "plugin/model/group_message.hpp"
@@ -29,10 +28,9 @@ struct cluster_picture {
     std::vector<std::uint32_t> in_maintenance;
     std::vector<std::uint32_t> unseen;  // this node cannot read the volume that they write to
     std::vector<finding> unsealed;      // of this node's volumes
-    service_facts services;
-    std::string evidence;        // see control::paths_status
-    bool is_unfinished = false;  // a set-up or a removal
-    bool wants_vote = false;     // corosync.conf has our quorum device
+    std::string evidence;               // see control::paths_status
+    bool is_unfinished = false;         // a set-up or a removal
+    bool wants_vote = false;            // corosync.conf has our quorum device
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
     answer disk_vote(std::uint32_t node_id) const;

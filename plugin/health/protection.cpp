@@ -203,18 +203,6 @@ class cluster_judge {
         if (!picture_.evidence.empty()) {
             add(protection::degraded, {advice, picture_.evidence, "", "network"});
         }
-        for (const service& each : picture_.services.services) {
-            for (const finding& found : findings_of(each, picture_.services.has_pcs)) {
-                if (picture_.services.must_follow && found.how_bad != note) {
-                    add(protection::degraded, found);
-                }
-            }
-        }
-        for (const std::string& name : picture_.services.unwatched) {
-            add(protection::degraded,
-                {advice, "no service would leave " + name + " if it lost its network",
-                 "let the resource diskhb-ring run there", "network"});
-        }
     }
 
     void judge_notes() {

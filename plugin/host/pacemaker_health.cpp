@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "plugin/model/xml_tags.hpp"
+#include "plugin/model/xml.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
@@ -22,19 +22,18 @@ constexpr int not_connected = 102;  // CRM_EX_DISCONNECT
 
 std::string problem_in(const std::string& crm_mon_xml) {
     std::set<std::string> problems;
-    for (const auto& tag : tags_of(crm_mon_xml, "resource")) {
+    const model::xml_node root(crm_mon_xml);
+    for (const auto& tag : root.all("//resource")) {
         for (const auto& [state, words] :
              {std::pair("failed", "has failed"), std::pair("blocked", "is blocked")}) {
-            if (attribute(tag, state) == "true") {
-                problems.insert(
-                    fmt::format("resource {} {}", printable(attribute(tag, "id")), words));
+            if (tag[state] == "true") {
+                problems.insert(fmt::format("resource {} {}", printable(tag["id"]), words));
             }
         }
     }
-    for (const auto& tag : tags_of(crm_mon_xml, "node")) {
-        if (attribute(tag, "unclean") == "true") {
-            problems.insert(
-                fmt::format("node {} is waiting to be fenced", printable(attribute(tag, "name"))));
+    for (const auto& tag : root.all("//node")) {
+        if (tag["unclean"] == "true") {
+            problems.insert(fmt::format("node {} is waiting to be fenced", printable(tag["name"])));
         }
     }
     return fmt::format("{}", fmt::join(problems, ", "));
@@ -46,7 +45,7 @@ finding health_of(const daemon::program_result& crm_mon) {
         return {note, crm_mon.exit_code == not_installed ? "is not installed here"
                                                          : "is not running here"};
     }
-    if (crm_mon.exit_code != 0 || crm_mon.output.find("<summary>") == std::string::npos) {
+    if (crm_mon.exit_code != 0 || !model::xml_node(crm_mon.output).has("//summary")) {
         return {unknown, fmt::format("cannot check for failed resources: crm_mon: {}",
                                      crm_mon.problem.empty() ? "no status" : crm_mon.problem)};
     }

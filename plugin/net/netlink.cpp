@@ -150,6 +150,11 @@ link_info link_of(const nlmsghdr& answer) {
         link.kind = inner.text(IFLA_INFO_KIND);
     }
     link.name = attributes.text(IFLA_IFNAME);
+    if (const auto* mac = attributes.by_type[IFLA_ADDRESS];
+        mac != nullptr && mnl_attr_get_payload_len(mac) == sizeof(mac_address) &&
+        (fixed.ifi_flags & (IFF_NOARP | IFF_LOOPBACK)) == 0) {
+        std::memcpy(link.mac.emplace().data(), mnl_attr_get_payload(mac), sizeof(mac_address));
+    }
     link.master = static_cast<int>(attributes.number(IFLA_MASTER));
     if (attributes.by_type[IFLA_LINK_NETNSID] == nullptr) {
         link.parent = static_cast<int>(attributes.number(IFLA_LINK));
@@ -228,6 +233,31 @@ prefix_route route_of(const nlmsghdr& answer) {
     const auto table = attributes.number(RTA_TABLE);
     route.table_id = table == RT_TABLE_MAIN ? 0 : table;
     return route;
+}
+
+void add_next_hops(const nlmsghdr& answer, std::vector<prefix_route>& routes) {
+    prefix_route route = route_of(answer);
+    if (route.gateway || (route.destination.bits == 0 && route.interface_index != 0)) {
+        routes.push_back(route);
+    }
+    const auto* const hops = attribute_table::of<rtmsg>(answer).by_type[RTA_MULTIPATH];
+    if (hops == nullptr) {
+        return;
+    }
+    std::span rest(static_cast<const char*>(mnl_attr_get_payload(hops)),
+                   mnl_attr_get_payload_len(hops));
+    for (rtnexthop hop{}; rest.size() >= sizeof hop; rest = rest.subspan(hop.rtnh_len)) {
+        std::memcpy(&hop, rest.data(), sizeof hop);
+        if (hop.rtnh_len < sizeof hop || hop.rtnh_len > rest.size()) {
+            return;
+        }
+        attribute_table inner;
+        mnl_attr_parse_payload(rest.data() + sizeof hop, hop.rtnh_len - sizeof hop,
+                               &attribute_table::collect, &inner);
+        route.interface_index = hop.rtnh_ifindex;
+        route.gateway = inner.address(RTA_GATEWAY);
+        routes.push_back(route);
+    }
 }
 
 // `is_carry`: the rule for carried_table; otherwise the rule for the main table. The kernel checks
@@ -596,6 +626,47 @@ std::vector<prefix_route> netlink::foreign_routes(ip_family family) {
     return found;
 }
 
+std::vector<prefix_route> netlink::gateway_routes() {
+    std::vector<prefix_route> found;
+    for (const int family : {AF_INET, AF_INET6}) {
+        request message(RTM_GETROUTE, NLM_F_DUMP);
+        message.fixed<rtmsg>().rtm_family = static_cast<std::uint8_t>(family);
+        dump(message.header(), [&](const nlmsghdr& answer) {
+            const auto& fixed = fixed_part<rtmsg>(answer);
+            if (answer.nlmsg_type == RTM_NEWROUTE && fixed.rtm_type == RTN_UNICAST &&
+                fixed.rtm_family == family && fixed.rtm_protocol != carried_protocol &&
+                (fixed.rtm_flags & RTM_F_CLONED) == 0) {
+                add_next_hops(answer, found);
+            }
+        });
+    }
+    return found;
+}
+
+std::vector<neighbour_entry> netlink::neighbours(ip_family family) {
+    std::vector<neighbour_entry> found;
+    request message(RTM_GETNEIGH, NLM_F_DUMP);
+    message.fixed<ndmsg>().ndm_family =
+        family == ip_family::none ? std::uint8_t{AF_BRIDGE} : family_of({family});
+    dump(message.header(), [&](const nlmsghdr& answer) {
+        const auto& fixed = fixed_part<ndmsg>(answer);
+        const auto attributes = attribute_table::of<ndmsg>(answer);
+        neighbour_entry entry{fixed.ndm_ifindex,
+                              attributes.address(NDA_DST).value_or(ip_address()),
+                              {},
+                              attributes.number(NDA_CACHEINFO),
+                              (fixed.ndm_flags & NTF_SELF) != 0};
+        const auto* const mac = attributes.by_type[NDA_LLADDR];
+        if (mac != nullptr && mnl_attr_get_payload_len(mac) == entry.mac.size()) {
+            std::memcpy(entry.mac.data(), mnl_attr_get_payload(mac), entry.mac.size());
+            if (entry.mac[0] % 2 == 0) {
+                found.push_back(entry);
+            }
+        }
+    });
+    return found;
+}
+
 int netlink::add_carry_rules(const ip_address& destination) {
     int result = EEXIST;
     for (const bool is_carry : {false, true}) {
@@ -723,6 +794,7 @@ int netlink::find_way(const ip_address& destination, way_to& found,
         const auto attributes = attribute_table::of<rtmsg>(answer);
         found.interface_index = static_cast<int>(attributes.number(RTA_OIF));
         found.source = attributes.address(RTA_PREFSRC);
+        found.gateway = attributes.address(RTA_GATEWAY);
         found.on_link = fixed_part<rtmsg>(answer).rtm_type == RTN_UNICAST &&
                         attributes.by_type[RTA_GATEWAY] == nullptr;
     });

@@ -45,6 +45,8 @@ inline constexpr std::uint32_t peer_expired_mark = std::uint32_t{carried_protoco
 // interface is down. The metric is so high that any other route to the address takes precedence.
 inline constexpr std::uint32_t guard_metric = 4000000000;
 
+using mac_address = std::array<std::uint8_t, 6>;
+
 struct link_info {
     int index = 0;
     bool up = false;
@@ -53,8 +55,18 @@ struct link_info {
     std::uint32_t queue_packets = 0;
     std::string kind;  // "tun", "veth", ...; empty for hardware
     std::string name;
-    int master = 0;  // the index of its bridge or bond
-    int parent = 0;  // of a VLAN, if that is in this namespace
+    int master = 0;                    // the index of its bridge or bond
+    int parent = 0;                    // of a VLAN, if that is in this namespace
+    std::optional<mac_address> mac{};  // only of Ethernet with ARP
+};
+
+// An entry of the table of ARP or neighbour discovery, or of `bridge fdb`, which has no `address`.
+struct neighbour_entry {
+    int interface_index = 0;
+    ip_address address;
+    mac_address mac{};
+    std::uint32_t age = 0;  // since it was last confirmed, in ticks
+    bool is_self = false;   // the interface itself accepts this further address, as for a macvlan
 };
 
 struct link_options {
@@ -118,6 +130,7 @@ struct way_to {
     int interface_index = 0;
     bool on_link = false;                // the address is reached without a gateway
     std::optional<ip_address> source{};  // what a socket without an address gets
+    std::optional<ip_address> gateway{};
 };
 
 // The routing table entry that the kernel would use for an address.
@@ -195,6 +208,11 @@ class netlink {
     // Unicast routes in the main table, except those set up for [[route]]. For a route with
     // multiple next hops, interface_index is 0.
     std::vector<prefix_route> foreign_routes(ip_family family);
+
+    // Those with a unicast MAC address. For ip_family::none, the entries of `bridge fdb`.
+    std::vector<neighbour_entry> neighbours(ip_family family);
+    // Each next hop of the unicast routes in all tables, except those set up by diskhbd.
+    std::vector<prefix_route> gateway_routes();
 
     qdisc_info root_qdisc(int index);
     int set_pfifo(int index, std::uint32_t limit_packets);

@@ -29,58 +29,37 @@ std::vector<int> lower_links(const std::vector<link_info>& links, const link_inf
     return found;
 }
 
-std::set<int> ports_below(const std::vector<link_info>& links, int index, bool needs_carrier) {
-    std::set<int> ports;
-    std::set<int> seen;
-    for (std::vector<int> open{index}; !open.empty();) {
-        const auto link = std::ranges::find(links, open.back(), &link_info::index);
-        open.pop_back();
-        if (link == links.end() || (needs_carrier && !link->has_carrier) ||
-            !seen.insert(link->index).second) {
-            continue;
-        }
-        const auto lower = lower_links(links, *link);
-        open.insert(open.end(), lower.begin(), lower.end());
-        if (lower.empty()) {
-            ports.insert(link->index);
-        }
-    }
-    return ports;
-}
-
 }  // namespace
-
-int host_ports::named(const std::string& name) const {
-    const auto found = std::ranges::find(links, name, &link_info::name);
-    return found == links.end() ? 0 : found->index;
-}
 
 int host_ports::with_address(const ip_address& address) const {
     const auto found = std::ranges::find(addresses, address, &interface_address::address);
     return found == addresses.end() ? 0 : found->interface_index;
 }
 
-int host_ports::with_network_of(const ip_address& address) const {
-    interface_address best;
-    for (const interface_address& each : addresses) {
-        if (each.prefix_bits >= best.prefix_bits &&
-            network_of(each.address, each.prefix_bits).contains(address)) {
-            best = each;
+link_info host_ports::link(int index) const {
+    const auto found = std::ranges::find(links, index, &link_info::index);
+    return found == links.end() ? link_info() : *found;
+}
+
+std::set<int> host_ports::stack_of(int index) const {
+    std::set<int> seen;
+    for (std::vector<int> open{index}; !open.empty();) {
+        const link_info next = link(open.back());
+        open.pop_back();
+        if (next.index != 0 && seen.insert(next.index).second) {
+            std::ranges::copy(lower_links(links, next), std::back_inserter(open));
         }
     }
-    return best.interface_index;
+    return seen;
 }
 
-std::string host_ports::name_of(int index) const {
-    const auto found = std::ranges::find(links, index, &link_info::index);
-    return found == links.end() ? std::string() : found->name;
-}
-
-bool host_ports::has_carrier(int index) const { return !ports_below(links, index, true).empty(); }
-
-bool host_ports::share_a_port(int one, int other) const {
-    const auto ports = ports_below(links, one, false);
-    return std::ranges::find_first_of(ports, ports_below(links, other, false)) != ports.end();
+bool host_ports::has_carrier(int index) const {
+    host_ports lit{links, {}};
+    std::erase_if(lit.links, [stack = stack_of(index)](const link_info& each) {
+        return !each.has_carrier || !stack.contains(each.index);
+    });
+    return std::ranges::any_of(lit.stack_of(index),
+                               [&](int each) { return lower_links(links, link(each)).empty(); });
 }
 
 }  // namespace diskhb::net

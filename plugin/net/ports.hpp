@@ -12,15 +12,14 @@ struct host_ports {
     std::vector<link_info> links;
     std::vector<interface_address> addresses;
 
-    // These return the index of an interface, or 0.
-    int named(const std::string& name) const;
+    // The index of its interface, or 0.
     int with_address(const ip_address& address) const;
-    int with_network_of(const ip_address& address) const;
 
-    std::string name_of(int index) const;
+    link_info link(int index) const;  // empty if there is none
+    // The interface, and all that lies between it and its ports, with these.
+    std::set<int> stack_of(int index) const;
     // Whether a port has a carrier, and all between it and the interface is up.
     bool has_carrier(int index) const;
-    bool share_a_port(int one, int other) const;
 };
 
 }  // namespace diskhb::net

@@ -272,10 +272,9 @@ void quorum_daemon::tell_score() {
 }
 
 void quorum_daemon::follow_network() {
-    const bool takes_over =
-        config_.nodes.size() == 2 && daemon::read_network_record(config_.control_socket).takes_over;
+    const bool takes_over = daemon::read_network_record(config_.control_socket).takes_over;
     if (std::exchange(takes_over_, takes_over) != takes_over) {
-        log_.info(takes_over ? "the other node has lost its network, so this one would win a tie"
+        log_.info(takes_over ? "another node has lost its network, so this one would win a tie"
                              : "a tie is decided as configured again");
         tell_score();
     }

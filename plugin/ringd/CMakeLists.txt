@@ -2,7 +2,7 @@
 # The choice between network and ring: pure, so that the simulator needs nothing else.
 add_library(diskhb_ringd_choice STATIC
     choice/blame_policy.cpp choice/cluster_map.cpp choice/copy_policy.cpp choice/flow_judge.cpp choice/network_judge.cpp
-    choice/path_policy.cpp choice/receipt.cpp)
+    choice/leave_policy.cpp choice/path_policy.cpp choice/receipt.cpp)
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal)
 
@@ -22,7 +22,7 @@ add_library(diskhb_ringd STATIC
     link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp
     route/route_message.cpp route/route_service.cpp
     tap/netfilter_socket.cpp tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp
-    path/expiring_set.cpp path/flow_watch.cpp path/link_monitor.cpp path/network_watch.cpp
+    path/expiring_set.cpp path/flow_watch.cpp path/link_monitor.cpp path/manager_watch.cpp path/network_watch.cpp
     path/path_report.cpp path/path_service.cpp path/peer_probe.cpp path/port_watch.cpp path/probe_socket.cpp
     peer/floating_claims.cpp peer/peer_expiry.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp

@@ -116,7 +116,7 @@ void ring_daemon::run() {
     }
     const auto former = daemon::read_network_record(config_.control_socket);
     paths_->start(config_, former);
-    ports_ = std::make_unique<port_watch>(loop_, kernel_, former.had_gateway);
+    ports_ = std::make_unique<port_watch>(config_, kernel_, former.serves_nodes_alone);
     copies_->start();
     routes_->start();
     if (peers_) {
@@ -126,7 +126,7 @@ void ring_daemon::run() {
         signals_, log_, [this] { reload(true); }, [this] { loop_.stop(); });
     daemon::repeat(loop_, change_interval, [this] {
         follow_stall();
-        paths_->set_port(ports_->step(paths_->own_addresses()));
+        paths_->set_port(ports_->step(paths_->own_addresses(), paths_->is_in_doubt()));
         if (auto text = log_changes(); text != status_text_) {
             status_text_ = std::move(text);
             daemon::notify_status(status_text_);

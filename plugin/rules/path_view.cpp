@@ -23,6 +23,8 @@ constexpr unsigned acknowledges_flag = 2;
 constexpr unsigned port_shift = 2;
 constexpr unsigned takes_over_flag = 16;
 constexpr unsigned newcomer_flag = 32;
+constexpr unsigned gives_up_flag = 64;
+constexpr unsigned other_network_flag = 128;
 constexpr unsigned reach_differs_flag = 128;
 
 }  // namespace
@@ -53,7 +55,9 @@ node_note encode(const path_view& view) {
                                     (view.acknowledges ? acknowledges_flag : 0) |
                                     static_cast<unsigned>(view.port) << port_shift |
                                     (view.takes_over ? takes_over_flag : 0) |
-                                    (view.is_newcomer ? newcomer_flag : 0)));
+                                    (view.is_newcomer ? newcomer_flag : 0) |
+                                    (view.gives_up ? gives_up_flag : 0) |
+                                    (view.has_lost_other_network ? other_network_flag : 0)));
     store(bytes, count_at, static_cast<std::uint8_t>(view.entries.size()));
     std::size_t at = header_bytes;
     for (const path_entry& each : view.entries) {
@@ -84,7 +88,8 @@ std::optional<path_view> parse_path_view(std::span<const std::byte> bytes) {
     path_view view{
         (own_flags & device_vote_flag) != 0,  {},
         (own_flags & acknowledges_flag) != 0, static_cast<port_state>(own_flags >> port_shift & 3U),
-        (own_flags & takes_over_flag) != 0,   (own_flags & newcomer_flag) != 0};
+        (own_flags & takes_over_flag) != 0,   (own_flags & newcomer_flag) != 0,
+        (own_flags & gives_up_flag) != 0,     (own_flags & other_network_flag) != 0};
     for (std::size_t at = header_bytes; at < end; at += entry_bytes) {
         const unsigned flags = load<std::uint8_t>(bytes, at + 2);
         const unsigned ring = flags >> ring_shift & 3U;

@@ -49,8 +49,10 @@ struct path_view {
     std::vector<path_entry> entries;
     bool acknowledges = false;  // the writer sends receipts for knet's packets
     port_state port = port_state::unknown;
-    bool takes_over = false;   // of two nodes, the writer would win the ballot
+    bool takes_over = false;   // from a worse side; the writer would win a tie on the disk
     bool is_newcomer = false;  // since its boot, no network has reached another node
+    bool gives_up = false;     // its services
+    bool has_lost_other_network = false;  // that of its clients, which Corosync does not use
 
     const path_entry* find(std::uint32_t node_id) const noexcept;
     bool operator==(const path_view&) const = default;

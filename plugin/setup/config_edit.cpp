@@ -30,11 +30,11 @@ bool is_of_quorum(const std::string& table) {
     return table == "[quorum]" || table.starts_with("[quorum.");
 }
 
-std::string proven(const std::string& text, const toml::table& wanted, const std::string& path) {
+std::string proven(const std::string& text, const toml::table& wanted, const std::string& path,
+                   const std::string& head) {
     if (daemon::parse_toml(text, path) != wanted) {
-        throw setup_error(exit_config, path +
-                                           ": cannot be edited; write the keys of the quorum disk "
-                                           "below a line [quorum], one on each line");
+        throw setup_error(exit_config, path + ": cannot be edited; write the keys below a line " +
+                                           head + ", one on each line");
     }
     return text;
 }
@@ -53,21 +53,24 @@ std::string without_quorum_tables(const std::string& text, const std::string& pa
     const auto edit = [](const std::string& line, const auto& table, const auto& bare) {
         return is_of_quorum(table) && !bare.empty() ? "# " + line : line;
     };
-    return proven(with_lines(text, edit), wanted, path);
+    return proven(with_lines(text, edit), wanted, path, "[quorum]");
 }
 
-std::string with_mode(const std::string& text, const std::string& path, const std::string& mode) {
+std::string with_key(const std::string& text, const std::string& path, const std::string& table,
+                     const std::string& key, const std::string& word) {
     auto wanted = daemon::parse_toml(text, path);
-    if (auto* const quorum = wanted["quorum"].as_table()) {
-        quorum->insert_or_assign("mode", mode);
+    const auto head = "[" + table + "]";
+    const bool is_new = wanted.insert(table, toml::table()).second;
+    if (auto* const keys = wanted[table].as_table()) {
+        keys->insert_or_assign(key, word);
     }
-    const auto edit = [&](const std::string& line, const auto& table, const auto& bare) {
-        if (bare == "[quorum]") {
-            return line + "mode = \"" + mode + "\"\n";
+    const auto edit = [&](const std::string& line, const auto& its_table, const auto& bare) {
+        if (bare == head) {
+            return line + key + " = \"" + word + "\"\n";
         }
-        return table == "[quorum]" && bare.starts_with("mode=") ? "" : line;
+        return its_table == head && bare.starts_with(key + "=") ? "" : line;
     };
-    return proven(with_lines(text, edit), wanted, path);
+    return proven(with_lines(is_new ? text + "\n" + head : text, edit), wanted, path, head);
 }
 
 }  // namespace diskhb::cli

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Changes the quorum disk in the text of a diskhb.toml, and keeps all else, also comments. Pure
-// functions; thread-safe. They throw setup_error(exit_config) if the text has no plain [quorum].
+// Changes the text of a diskhb.toml, and keeps all else, also comments. Pure
+// functions; thread-safe. They throw setup_error(exit_config) if the table is not a plain one.
 #pragma once
 
 #include <string>
@@ -11,6 +11,8 @@ namespace diskhb::cli {
 std::string quorum_tables(const std::string& text);
 // These lines become comments.
 std::string without_quorum_tables(const std::string& text, const std::string& path);
-std::string with_mode(const std::string& text, const std::string& path, const std::string& mode);
+// Adds the table if it is missing.
+std::string with_key(const std::string& text, const std::string& path, const std::string& table,
+                     const std::string& key, const std::string& word);
 
 }  // namespace diskhb::cli

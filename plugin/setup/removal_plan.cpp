@@ -7,6 +7,7 @@
 #include "base/printable.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/health/cib.hpp"
+#include "plugin/host/network_record.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/config_edit.hpp"
 #include "plugin/setup/ring_place.hpp"
@@ -41,8 +42,8 @@ std::vector<setup_action> delete_agents(const plan_facts& input) {
     const auto remove = [&](const std::string& xpath) {
         actions.push_back({{"cibadmin", "--delete-all", "--force", "--xpath", xpath}});
     };
-    if (input.wish.remove && without_rules(input.cib) != input.cib) {
-        remove(fmt::format("//constraints/rsc_location[starts-with(@id,'{}')]", rule_id_prefix));
+    if (input.wish.remove && agents.has_former_rules) {
+        remove(former_rules_xpath);
     }
     for (const auto& id : agents.ids) {
         remove(fmt::format("//constraints/*[@rsc='{0}' or @then='{0}']", id));
@@ -54,6 +55,9 @@ std::vector<setup_action> delete_agents(const plan_facts& input) {
             "*[descendant-or-self::primitive[@id='{0}']][count(descendant-or-self::primitive)=1]"
             "|//group[count(primitive)>1]/primitive[@id='{0}']",
             id));
+    }
+    if (input.wish.remove && agents.has_placement) {
+        remove(fmt::format("//constraints/*[@id='{}']", placement_id));
     }
     return actions;
 }
@@ -101,6 +105,9 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
     std::ranges::move(network_cleanup(input, input.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
+    if (input.config.root["paths"]["services"]) {
+        actions.push_back({{"rm", "-f", daemon::roles_path(input.wish.socket)}});  // ends a standby
+    }
     actions.push_back(retire_plan(input));
     // Otherwise a later set-up would seal with it, although the authkey may have been revoked.
     if (const auto& key = input.config.key.file; input.has_key) {
@@ -146,10 +153,11 @@ void add_obstacles(const plan_facts& input, const corosync::corosync_conf& plann
     if (input.wish.remove && !input.effect_of_rules.empty()) {
         plan.obstacles.emplace_back(
             exit_unsafe,
-            fmt::format("without the rules {}*, Pacemaker would act ({}); wait until no "
-                        "node has diskhb-cut-off=1 and set a resource-stickiness, or delete "
-                        "them yourself",
-                        rule_id_prefix, input.effect_of_rules));
+            fmt::format(
+                "without the rules diskhb-follow-*, Pacemaker would act ({}); wait until no "
+                "node has diskhb-cut-off=1 and set a resource-stickiness, or delete "
+                "them yourself",
+                input.effect_of_rules));
     }
     if (!plan.steps.front().actions.empty() && !input.has_pacemaker) {
         plan.obstacles.emplace_back(

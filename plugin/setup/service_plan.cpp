@@ -2,37 +2,44 @@
 #include "plugin/setup/service_plan.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "plugin/health/cib.hpp"
-#include "plugin/health/drill_check.hpp"
 
 namespace diskhb::cli {
 namespace {
 
-// Outlasts the renegotiation of a port, and is short beside the two minutes of a recovery by HA.
-constexpr unsigned on_ring_s = 20;
-
-// The description of the ring's agent lists them, so that a rule that was deleted stays deleted.
-constexpr std::string_view ruled_prefix = "diskhb setup has made rules for: ";
-
-std::string ruled_before(const plan_facts& input) {
-    for (const auto& each : elements_of(input.cib)) {
-        if (each["description"].starts_with(ruled_prefix)) {
-            return each["description"];
-        }
+// An earlier version refuses the key, and does not do its part for the others.
+bool do_all_know_the_rule(const plan_facts& input) {
+    if (!input.active_units.contains("diskhbd")) {
+        return !input.wish.mends;
     }
-    return std::string(ruled_prefix);
+    return std::ranges::all_of(input.conf.nodes, [&](const auto& node) {
+        const auto note = input.cluster.notes.find(node.node_id);
+        return note != input.cluster.notes.end() && note->second.knows_services;
+    });
 }
 
-bool creates_ring_agent(const plan_facts& input) {
-    return input.has_pacemaker && !input.wish.without_agents && !input.wish.mends &&
+// Mending adds no agent to a cluster that may have been set up with --no-agents.
+bool has_declined_agents(const plan_facts& input) {
+    return input.wish.mends && !input.wish.without_agents && !input.master &&
            std::ranges::count(agents_in(input.cib).types, "ring") == 0;
 }
 
-bool gets_rule(const plan_facts& input, const service& each) {
-    return input.effect_of_rules.empty() &&
-           std::ranges::count(services_to_rule(input), each.id, &service::id) != 0;
+bool will_move_services(const plan_facts& input) {
+    const std::string rule =
+        input.config.root["paths"]["services"].value_or(new_service_rule(input));
+    return !rule.empty() && rule != name_of(ringd::service_rule::stay);
+}
+
+// A pattern lets it exist before the clones, which would fail on a Remote node at once.
+setup_action create_placement() {
+    const auto xml = fmt::format(
+        R"(<rsc_location id="{0}" rsc-pattern="^diskhb-(ring|quorum)-clone$" resource-discovery="never">)"
+        R"(<rule id="{0}-rule" score="-INFINITY">)"
+        R"(<expression id="{0}-kind" attribute="#kind" operation="ne" value="cluster"/>)"
+        R"(</rule></rsc_location>)",
+        placement_id);
+    return {{"cibadmin", "--create", "--scope", "constraints", "--xml-text", xml}};
 }
 
 // The agents only watch, so a stop that fails is no reason to fence the node.
@@ -51,26 +58,47 @@ setup_action create_agent(const std::string& type, const char* interval) {
     return {{"cibadmin", "--create", "--scope", "resources", "--xml-text", xml}};
 }
 
-}  // namespace
-
-std::string paths_section(const plan_facts& input, bool with_quorum) {
-    const bool leaves =
-        input.services.has_ha_guests && (input.conf.nodes.size() > 2 || with_quorum);
-    return "\n[paths]\navoid_faulty_network = true\n" +
-           (leaves ? fmt::format("max_on_ring_s = {}\n", on_ring_s) : "");
+std::string price_of_rule(const plan_facts& input, const ringd::path_rules& rules) {
+    const auto seconds = [](auto time) { return std::chrono::duration<double>(time).count(); };
+    const net::network_use& use = input.network_use;
+    if (!rules.moves_services()) {
+        return "Services stay on a node that has lost its network.";
+    }
+    if (use.users == net::port_users::nodes_alone) {
+        return fmt::format("Services stay if only Corosync's network fails, since {}.", use.reason);
+    }
+    if (input.master) {
+        return fmt::format(
+            "While there are HA guests, a node without network leaves the cluster, since {}. Its "
+            "watchdog then resets it, {:.0f} s later than before.",
+            use.reason, rules.on_ring_most ? seconds(*rules.on_ring_most) : seconds(rules.token));
+    }
+    return fmt::format(
+        "After {:.1f} s without network, a node goes into standby, since {}. If it is not empty {} "
+        "s later, it is fenced, and services return up to {:.0f} s later than before.",
+        seconds(rules.cut_off_wait()), use.reason, rules.stop_deadline.count(),
+        seconds(rules.stop_deadline + rules.cut_off_wait()) + 2);
 }
 
-std::vector<service> services_to_rule(const plan_facts& input) {
-    const bool follows =
-        creates_ring_agent(input) ||
-        (input.has_pacemaker && input.services.must_follow && !input.wish.without_agents);
-    const auto before = ruled_before(input);
-    auto found = input.services.services;
-    std::erase_if(found, [&](const service& each) {
-        return !follows || !each.lacks_rule() ||
-               before.find(" " + each.id + ";") != std::string::npos;
-    });
-    return found;
+}  // namespace
+
+bool lacks_service_rule(const plan_facts& input) {
+    return (input.has_pacemaker || !input.cib.empty() || input.master) &&
+           !input.config.root["paths"]["services"] &&
+           (!input.wish.mends || !input.config.rings.empty());
+}
+
+std::string new_service_rule(const plan_facts& input) {
+    if (!lacks_service_rule(input) || !do_all_know_the_rule(input) || has_declined_agents(input)) {
+        return {};
+    }
+    const bool stays = input.wish.without_agents || agents_in(input.cib).lets_services_stay;
+    return name_of(stays ? ringd::service_rule::stay : ringd::service_rule::by_host);
+}
+
+bool deletes_former_rules(const plan_facts& input) {
+    return input.has_pacemaker && !input.wish.without_agents && will_move_services(input) &&
+           input.effect_of_rules.empty() && agents_in(input.cib).has_former_rules;
 }
 
 setup_step agent_step(const plan_facts& input, bool with_quorum, bool has_acted) {
@@ -82,78 +110,54 @@ setup_step agent_step(const plan_facts& input, bool with_quorum, bool has_acted)
     if (!input.has_pacemaker || input.wish.without_agents) {
         return step;
     }
-    auto ruled = ruled_before(input);
-    for (const service& each : input.services.services) {
-        if (gets_rule(input, each)) {
-            step.actions.push_back({{"cibadmin", "--create", "--scope", "constraints", "--xml-text",
-                                     each.rule_xml()}});
-            ruled += each.id + "; ";
-        }
-    }
-    const bool has_rules = !step.actions.empty();
-    if (creates_ring_agent(input)) {
+    const bool moves = will_move_services(input);
+    if (std::ranges::count(present.types, "ring") == 0 && (!input.wish.mends || moves)) {
         step.actions.push_back(create_agent("ring", "5s"));
     }
     if (with_quorum && std::ranges::count(present.types, "quorum") == 0 &&
         (!input.wish.mends || !present.types.empty())) {
         step.actions.push_back(create_agent("quorum", "10s"));
     }
-    std::string agent = "diskhb-ring";
-    for (std::size_t index = 0; index < present.primitives.size(); ++index) {
-        agent = present.types[index] == "ring" ? present.primitives[index] : agent;
-        // An agent that has failed to start is not tried again.
-        if (has_acted) {
-            step.actions.push_back(
-                {{"crm_resource", "--cleanup", "--resource", present.primitives[index]}, true});
-        }
+    if (!present.has_placement && (!step.actions.empty() || !new_service_rule(input).empty())) {
+        step.actions.insert(step.actions.begin(), create_placement());
     }
-    if (has_rules) {
+    // An agent that has failed to start is not tried again.
+    for (const auto& id : has_acted ? present.primitives : word_list()) {
+        step.actions.push_back({{"crm_resource", "--cleanup", "--resource", id}, true});
+    }
+    if (deletes_former_rules(input)) {
         step.actions.push_back(
-            {{"cibadmin", "--modify", "--scope", "resources", "--xml-text",
-              fmt::format(R"(<primitive id="{}" description="{}"/>)", agent, ruled)}});
+            {{"cibadmin", "--delete-all", "--force", "--xpath", former_rules_xpath}});
     }
-    // The rules work only once the agents run.
-    if (!step.actions.empty() && !input.services.services.empty()) {
+    // The rule works only once the agents have run.
+    if (!step.actions.empty() && moves) {
         step.actions.push_back({{"crm_resource", "--wait", "--timeout", "30s"}, true});
     }
     return step;
 }
 
-void describe_services(const plan_facts& input, const host_config& config,
-                       const corosync::corosync_conf& conf, setup_plan& plan) {
-    word_list ruled;
-    for (service each : input.services.services) {
-        if (gets_rule(input, each)) {
-            ruled.push_back(each.id);
-            each.has_rule = true;
-        } else if (each.lacks_rule() && !input.effect_of_rules.empty()) {
-            each.risk = fmt::format("it would act at once ({})", input.effect_of_rules);
-        }
-        std::ranges::transform(
-            findings_of(each, input.services.has_pcs && input.wish.shell != "crm"),
-            std::back_inserter(plan.notes), &finding::line);
-    }
-    if (!ruled.empty()) {
-        plan.price.push_back(fmt::format("A rule for {} prefers nodes with diskhb-cut-off ne 1.",
-                                         fmt::join(ruled, ", ")));
-    }
-    if (plan.new_conf == input.conf_text || input.wish.mends) {
-        return;
-    }
-    const auto limit_s = config.root["paths"]["max_on_ring_s"].value<std::uint32_t>();
-    if (limit_s && input.master) {
-        plan.price.push_back(fmt::format(
-            "A node without network leaves the cluster. If it has HA guests, its watchdog then "
-            "resets it, {} s later than before.",
-            *limit_s + (limits_of(conf, config.links()).detection_ms + 999) / 1000));
-    } else if (!limit_s && input.cib.empty() && (!input.master || input.services.has_ha_guests)) {
+void describe_services(const plan_facts& input, const ringd::path_rules& rules, setup_plan& plan) {
+    if (!new_service_rule(input).empty()) {
+        plan.price.push_back(price_of_rule(input, rules));
+    } else if (lacks_service_rule(input) && has_declined_agents(input)) {
+        plan.notes.push_back(fmt::format(
+            "services follow the network only with the agents; add --volume {} to create them, or "
+            "--no-agents to accept that",
+            input.wish.volume));
+    } else if (lacks_service_rule(input)) {
+        plan.notes.emplace_back(
+            "services do not follow the network yet; run this again when diskhbd and diskhb-watch "
+            "of version 0.4.0 or later run on all nodes");
+    } else if (rules.services == ringd::service_rule::unset && !rules.on_ring_most &&
+               plan.new_conf != input.conf_text && !input.wish.mends) {
         plan.notes.emplace_back(
             "a node without network keeps its services; see max_on_ring_s in diskhb.toml(5)");
     }
-    if ((!ruled.empty() || limit_s) && conf.nodes.size() % 2 == 0) {
-        plan.price.emplace_back(
-            "If neither carrier nor gateway shows which half has lost its network, services stay "
-            "where they are.");
+    if (rules.moves_services() && !input.effect_of_rules.empty()) {
+        plan.notes.push_back(fmt::format(
+            "the rules diskhb-follow-* are not needed, but without them Pacemaker would act ({}); "
+            "set a resource-stickiness, and run this again",
+            input.effect_of_rules));
     }
 }
 

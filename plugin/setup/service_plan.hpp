@@ -3,20 +3,22 @@
 // Pure functions; thread-safe.
 #pragma once
 
+#include "plugin/rules/path_rules.hpp"
 #include "plugin/setup/setup_plan.hpp"
 
 namespace diskhb::cli {
 
-// The table [paths] of a new set-up.
-std::string paths_section(const plan_facts& input, bool with_quorum);
+// Whether the cluster has a manager, and diskhb.toml does not say yet what its services do.
+bool lacks_service_rule(const plan_facts& input);
+// The value that the key `services` gets; empty if it gets none now.
+std::string new_service_rule(const plan_facts& input);
+// They go only when all nodes have the key, so these must act together.
+bool deletes_former_rules(const plan_facts& input);
 
-// Those that get a rule unless it would move something: a cluster that has older agents must ask.
-std::vector<service> services_to_rule(const plan_facts& input);
 // `has_acted`: the steps before it may have mended what made an agent fail.
 setup_step agent_step(const plan_facts& input, bool with_quorum, bool has_acted);
 
-// Adds to the price and the notes. `config` and `conf` are as planned.
-void describe_services(const plan_facts& input, const host_config& config,
-                       const corosync::corosync_conf& conf, setup_plan& plan);
+// Adds to the price and the notes. `rules` are as planned.
+void describe_services(const plan_facts& input, const ringd::path_rules& rules, setup_plan& plan);
 
 }  // namespace diskhb::cli

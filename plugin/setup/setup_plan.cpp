@@ -24,6 +24,7 @@ namespace {
 
 // A volume that cannot be measured yet counts as fast.
 constexpr corosync::ring_times unmeasured{5'000, 20'000};
+constexpr const char* paths_section = "\n[paths]\navoid_faulty_network = true\n";
 
 std::string new_config(const plan_facts& input, unsigned link) {
     constexpr std::uint16_t usual_port = corosync::default_port - 1;
@@ -39,8 +40,7 @@ std::string new_config(const plan_facts& input, unsigned link) {
         toml_string(wish.interface), link, toml_string(wish.volume),
         wish.without_peers ? "" : "peers = true\n",
         port == usual_port ? "" : fmt::format("peer_port = {}\n", port),
-        input.is_sealed ? "\n[seal]\nrequired = true\n" : "",
-        paths_section(input, wish.with_quorum),
+        input.is_sealed ? "\n[seal]\nrequired = true\n" : "", paths_section,
         input.conf.path == corosync_path_default
             ? ""
             : fmt::format("\n[corosync]\nconf = {}\n", toml_string(input.conf.path)));
@@ -82,7 +82,7 @@ class planner {
         add_price();
         if (with_ring_) {
             add_notes();
-            describe_services(input_, config_, conf_, plan_);
+            describe_services(input_, planned_daemon().paths.rules, plan_);
         }
         const auto& wish = input_.wish;
         plan_.request = fmt::format("--interface {} --link {}{}{}{}", wish.interface, plan_.link,
@@ -103,6 +103,10 @@ class planner {
     bool is_unfinished() const { return !input_.planned_text.empty(); }
     bool lacks_device() const {
         return with_quorum_ && input_.cluster.votes && !input_.cluster.votes->has_device;
+    }
+
+    ringd::daemon_config planned_daemon() const {
+        return ringd::config_in(config_.root, config_.path, host_with(input_, conf_));
     }
 
     // The link may have come from another node already.
@@ -135,10 +139,13 @@ class planner {
         auto& text = plan_.new_config;
         text = input_.config.text ? *input_.config.text : new_config(input_, plan_.link);
         if (input_.config.text && !input_.config.root.contains("paths") && is_first_setup()) {
-            text += paths_section(input_, with_quorum_);
+            text += paths_section;
+        }
+        if (const auto rule = new_service_rule(input_); !rule.empty()) {
+            text = with_key(text, input_.config.path, "paths", "services", rule);
         }
         if (changes_mode(input_)) {
-            text = with_mode(text, input_.config.path, input_.wish.quorum_mode);
+            text = with_key(text, input_.config.path, "quorum", "mode", input_.wish.quorum_mode);
         } else if (const auto theirs = quorum_tables(input_.their_config);
                    with_quorum_ && !input_.config.has_quorum && !theirs.empty()) {
             text += "\n" + theirs;
@@ -172,6 +179,7 @@ class planner {
             adds_link() && input_.running_links && input_.running_links->contains(plan_.link);
         plan_.needs_all = must_reload_ && (push_actions(input_).empty() || adds_device() ||
                                            lacks_device() || is_known || is_unfinished());
+        plan_.needs_all |= deletes_former_rules(input_);
     }
 
     void refuse_what_the_daemons_would() const {
@@ -223,6 +231,9 @@ class planner {
         config.what = config.actions.empty() ? "let the daemons read their files" : config.what;
         for (const word_list& command : input_.repairs) {
             config.actions.push_back({command});
+        }
+        if (!new_service_rule(input_).empty() && input_.active_units.contains("diskhbd")) {
+            config.actions.push_back({{"systemctl", "reload", "diskhbd.service"}});
         }
         // No daemon starts while one with the former mode lives.
         if (changes_mode(input_)) {
@@ -384,7 +395,7 @@ class planner {
         if (!with_ring_) {
             return;
         }
-        const auto daemon = ringd::config_in(config_.root, config_.path, host_with(input_, conf_));
+        const auto daemon = planned_daemon();
         const bool has_peers = !daemon.peers.ring.empty();
         plan_.price.push_back(fmt::format(
             "Ports: UDP {} on {}{}.", conf_.links[plan_.link].port, input_.wish.interface,

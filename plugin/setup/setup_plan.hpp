@@ -14,7 +14,7 @@
 #include "plugin/facts/node_survey.hpp"
 #include "plugin/health/quorum_check.hpp"
 #include "plugin/model/firewall.hpp"
-#include "plugin/net/netlink.hpp"
+#include "plugin/net/network_use.hpp"
 #include "plugin/setup/conf_edit.hpp"
 
 namespace diskhb::cli {
@@ -71,8 +71,8 @@ struct plan_facts {
     std::optional<std::set<unsigned>> running_links;  // unset if Corosync is not responding
     std::string cib;                                  // Pacemaker's configuration; empty if unknown
     bool has_pacemaker = false;                       // it runs
-    service_facts services;
-    std::string effect_of_rules;  // what creating or deleting them would move; usually empty
+    net::network_use network_use;
+    std::string effect_of_rules;  // what deleting the former rules would move; usually empty
     bool has_dlm_on_tcp = false;  // DLM has lockspaces or a resource, and uses TCP
 
     std::vector<net::interface_address> addresses;

@@ -147,7 +147,8 @@ void survey_running(plan_facts& input) {
             addresses[peer.node] = peer.address;
         }
     }
-    input.services = survey_service_rules(input.cib, input.conf, answers.links);
+    input.network_use =
+        survey_network_use(input.config, answers.links.value_or(corosync::link_report()));
     if (!answers.links) {
         input.running_links.reset();
         return;
@@ -250,10 +251,11 @@ plan_facts survey_for_plan(const setup_wish& wish) {
     if (!wish.remove) {
         find_repairs(input);
     }
+    if (!wish.remove && input.config.text && lacks_service_rule(input)) {
+        ask_others(input.cluster, input.config, wish.socket);
+    }
     if (input.has_pacemaker) {
-        input.effect_of_rules = effect_of_change(
-            input.cib, wish.remove ? without_rules(input.cib)
-                                   : with_rules(input.cib, services_to_rule(input)));
+        input.effect_of_rules = effect_of_deleting_rules(input.cib);
     }
     return input;
 }

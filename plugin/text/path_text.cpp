@@ -9,6 +9,22 @@
 
 namespace diskhb::cli {
 
+namespace {
+
+std::string services_text(const control::services_status& services) {
+    if (!services.has_standby_process && !services.has_ha_guests && services.would_move) {
+        return "no service would move: neither Pacemaker with diskhb-ring nor an HA guest is seen";
+    }
+    if (services.gives_up) {
+        return "services keep off this node until its network is steady, if another can run them";
+    }
+    return fmt::format("services {} if this node is cut off: {}",
+                       services.would_move ? "move" : "stay",
+                       services.rule == "auto" ? services.reason : "diskhb.toml says so");
+}
+
+}  // namespace
+
 std::span<const control::node_path_status> node_paths(const control::ring_daemon_status& status) {
     return status.paths ? std::span(status.paths->nodes)
                         : std::span<const control::node_path_status>();
@@ -54,7 +70,10 @@ std::string path_lines(const control::paths_status& paths) {
         text += choice.empty() ? "\n" : fmt::format("\n    {}\n", in_colour(colour::bad, choice));
     }
     if (paths.cut_off) {
-        text += fmt::format("  {}\n", in_colour(colour::bad, "services should keep off this node"));
+        text += fmt::format("  {}\n", in_colour(colour::bad, "this node counts as cut off"));
+    }
+    if (paths.services && !paths.services->rule.empty()) {
+        text += fmt::format("  {}\n", services_text(*paths.services));
     }
     for (const auto& problem : paths.problems) {
         text += fmt::format("  {}\n", in_colour(colour::bad, problem));

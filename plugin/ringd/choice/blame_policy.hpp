@@ -1,38 +1,58 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Decides whether it is this node's network that has failed (doc/design/path-choice.md, "Whose
-// network has failed"). A pure state machine that counts steps of 100 ms; not thread-safe.
+// Decides whether this node's side is cut off, and whether it gives up its services
+// (doc/admin/services.md). A pure state machine that counts steps of 100 ms, so a stall only makes
+// it wait longer. Not thread-safe.
 #pragma once
 
 #include <map>
 
 #include "plugin/ringd/choice/fault_term.hpp"
-#include "plugin/rules/path_view.hpp"
+#include "plugin/rules/node_role.hpp"
+#include "plugin/rules/path_rules.hpp"
 
 namespace diskhb::ringd {
 
 struct blame {
-    bool is_cut_off = false;  // the mark: services should leave this node
+    // These two last until the network has been steady.
+    bool is_cut_off = false;
+    bool gives_up = false;
     // The rest is about now, and about the nodes that this one hears but does not reach.
     bool is_apart = false;
     bool is_better = false;     // than one of them, for the hold, and worse than none
     std::uint32_t node_id = 0;  // this node if it is worse, or else a worse one; 0: all are equal
     port_state port = port_state::unknown;  // of that node
+    std::map<std::uint32_t, rules::node_role> roles{};
+};
+
+struct blame_input {
+    std::map<std::uint32_t, const path_view*> views;  // ours, and the fresh ones; none is null
+    unsigned wait = 0;
+    std::map<std::uint32_t, unsigned> lost_for{};  // how long ago the loss of each node began
+    bool is_affected = false;                      // its clients are lost with its network
+    bool is_drill = false;                         // which cuts only Corosync
 };
 
 class blame_policy {
   public:
-    static constexpr unsigned hold = 20;
+    // The nodes find their evidence one after the other.
+    static constexpr unsigned hold = 10;
+    // A network that returns for less than this does not begin a new wait.
+    static constexpr unsigned blink = 15;
 
-    // An earlier diskhbd had set the mark.
-    void resume() noexcept { term_.take_sign(steps_); }
-    // `heard`: the views of the other nodes that are on the volume. A drill cuts only Corosync.
-    blame step(std::uint32_t own_id, const path_view& own,
-               const std::map<std::uint32_t, const path_view*>& heard, bool is_drill);
+    // Continues what an earlier diskhbd has found.
+    void resume(const blame& former) noexcept;
+    blame step(const path_rules& settings, const blame_input& input);
 
   private:
+    bool has_waited(bool is_worse, unsigned lost_for, unsigned wait) noexcept;
+
     std::uint64_t steps_ = 0;
-    unsigned worse_for_ = 0;
+    std::uint64_t worse_at_ = 0;
+    std::uint64_t worse_for_ = 0;
+    std::uint64_t head_start_ = 0;  // the time that the evidence has taken
+    std::uint64_t affected_from_ = 0;
     unsigned better_for_ = 0;
+    bool gives_up_ = false;
     fault_term term_;
 };
 

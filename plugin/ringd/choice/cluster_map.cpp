@@ -6,8 +6,9 @@
 
 namespace diskhb::ringd {
 
-cluster_map::cluster_map(std::uint32_t own_id, std::map<std::uint32_t, const path_view*> views)
-    : own_id_(own_id), views_(std::move(views)) {
+cluster_map::cluster_map(std::uint32_t own_id, std::map<std::uint32_t, const path_view*> views,
+                         bool path_entry::*joins)
+    : own_id_(own_id), views_(std::move(views)), joins_(joins) {
     std::set<std::uint32_t> unplaced;
     for (const auto& [node_id, view] : views_) {
         unplaced.insert(node_id);
@@ -38,23 +39,27 @@ cluster_map::cluster_map(std::uint32_t own_id, std::map<std::uint32_t, const pat
     });
 }
 
-bool cluster_map::has_device_vote(const network_side& side) const noexcept {
-    return std::ranges::any_of(side, [this](std::uint32_t node_id) {
-        const auto found = views_.find(node_id);
-        return found != views_.end() && found->second != nullptr && found->second->has_device_vote;
+const network_side& cluster_map::own_side() const noexcept {
+    return *std::ranges::find_if(sides_, [this](const network_side& side) {
+        return std::ranges::binary_search(side, own_id_);
     });
+}
+
+std::size_t cluster_map::count(const network_side& side, bool path_view::*flag) const noexcept {
+    return static_cast<std::size_t>(std::ranges::count_if(side, [&](std::uint32_t node_id) {
+        const auto found = views_.find(node_id);
+        return found != views_.end() && found->second != nullptr && found->second->*flag;
+    }));
 }
 
 // Two nodes that accept each other here choose the same sides, so the result is transitive although
 // each reads only the nodes that it hears.
 std::map<std::uint32_t, node_pair> cluster_map::excluded() const {
-    const auto own = std::ranges::find_if(sides_, [this](const network_side& side) {
-        return std::ranges::binary_search(side, own_id_);
-    });
-    network_side joined = *own;
+    const network_side& own = own_side();
+    network_side joined = own;
     std::map<std::uint32_t, node_pair> found;
     for (const network_side& side : sides_) {
-        if (&side == &*own) {
+        if (&side == &own) {
             continue;
         }
         if (const auto gap = gap_between(joined, side)) {
@@ -76,8 +81,8 @@ const path_entry* cluster_map::entry(std::uint32_t from, std::uint32_t to) const
 bool cluster_map::has_network(std::uint32_t one, std::uint32_t other) const noexcept {
     const path_entry* const there = entry(one, other);
     const path_entry* const back = entry(other, one);
-    return (there != nullptr || back != nullptr) && (there == nullptr || there->has_network) &&
-           (back == nullptr || back->has_network);
+    return (there != nullptr || back != nullptr) && (there == nullptr || there->*joins_) &&
+           (back == nullptr || back->*joins_);
 }
 
 bool cluster_map::has_ring(std::uint32_t one, std::uint32_t other) const noexcept {

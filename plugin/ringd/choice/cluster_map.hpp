@@ -20,12 +20,18 @@ using node_pair = std::pair<std::uint32_t, std::uint32_t>;
 class cluster_map {
   public:
     // `views`: of this node, and of each node that it hears on a ring; null if that node has none.
-    // They must outlive the map.
-    cluster_map(std::uint32_t own_id, std::map<std::uint32_t, const path_view*> views);
+    // They must outlive the map. `joins`: what counts as a network.
+    cluster_map(std::uint32_t own_id, std::map<std::uint32_t, const path_view*> views,
+                bool path_entry::*joins = &path_entry::has_network);
 
     // The sides of the nodes in `views`: the largest first, then by their lowest id.
     const std::vector<network_side>& sides() const noexcept { return sides_; }
-    bool has_device_vote(const network_side& side) const noexcept;
+    const network_side& own_side() const noexcept;
+    // The nodes of the side whose views have the flag.
+    std::size_t count(const network_side& side, bool path_view::*flag) const noexcept;
+    bool has_device_vote(const network_side& side) const noexcept {
+        return count(side, &path_view::has_device_vote) != 0;
+    }
 
     // The nodes that the ring must not join to our side, each with a pair that it cannot connect.
     // Reads the views anew, which may differ from before in their offers of the ring.
@@ -39,6 +45,7 @@ class cluster_map {
 
     std::uint32_t own_id_;
     std::map<std::uint32_t, const path_view*> views_;
+    bool path_entry::*joins_;
     std::vector<network_side> sides_;
 };
 

@@ -17,19 +17,18 @@ const path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcep
     return peer.view ? peer.view->find(own_id) : nullptr;
 }
 
+unsigned steps_in(std::chrono::nanoseconds time) noexcept {
+    return static_cast<unsigned>(time / path_policy::step_interval);
+}
+
 }  // namespace
 
-void path_policy::resume(const lonely_time& former, bool is_cut_off, time now) noexcept {
-    alone_since_ = former.since;
-    if (former.since) {
-        stay_ = former.has_left ? stay::left : stay::admitted;
-    }
+void path_policy::resume(const lonely_time& former, const blame& blamed, time now) noexcept {
+    leave_.resume(former.since, former.has_left, now);
+    blame_.resume(blamed);
     had_network_ = former.had_network;
-    had_corosync_at_ = others_quorate_at_ = now;
-    decision_.blamed.is_cut_off = is_cut_off;
-    if (is_cut_off) {
-        blame_.resume();
-    }
+    decision_.blamed.is_cut_off = blamed.is_cut_off;
+    decision_.blamed.gives_up = blamed.gives_up;
 }
 
 const path_decision& path_policy::step(const path_rules& rules, const path_input& input, time now) {
@@ -41,7 +40,7 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     std::erase_if(states_, is_removed);
     std::erase_if(decision_.peers, is_removed);
 
-    path_view view{input.votes.has_device_vote, {}, input.has_tap, input.port};
+    path_view view{input.votes.has_device_vote, {}, input.has_tap, input.network.port};
     std::map<std::uint32_t, const path_view*> views{{rules.node_id, &view}};
     for (const peer_sight& peer : input.peers) {
         peer_state& state = states_.try_emplace(peer.node_id, now).first->second;
@@ -52,10 +51,7 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
         }
     }
     const cluster_map map(rules.node_id, views);
-    follow_time_limit(at, map);
-    decision_.stays_out = rules.on_ring_most && (stay_ != stay::admitted || !input.has_corosync);
-    is_ring_needed_ = std::ranges::none_of(
-        map.sides(), [&](const network_side& side) { return is_quorate(at, map, side); });
+    follow_leaving(at, map);
     for (std::size_t index = 0; index < input.peers.size(); ++index) {
         view.entries[index].ring = offer_to(at, input.peers[index]);
     }
@@ -68,14 +64,7 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     }
     had_network_ = had_network_ || std::ranges::any_of(view.entries, &path_entry::is_reached);
     view.is_newcomer = !had_network_;
-    // A view from before a fault would look better than ours.
-    for (const peer_sight& peer : input.peers) {
-        if (!input.has_corosync || peer.silent_for >= stumble) {
-            views.erase(peer.node_id);
-        }
-    }
-    decision_.blamed = blame_.step(rules.node_id, view, views, input.is_drill);
-    view.takes_over = rules.on_ring_most && input.peers.size() == 1 && decision_.blamed.is_better;
+    follow_blame(at, view);
     decision_.view = input.has_corosync ? std::optional(std::move(view)) : std::nullopt;
     return decision_;
 }
@@ -129,78 +118,60 @@ void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_s
     }
 }
 
-bool path_policy::is_quorate(const moment& at, const cluster_map& map,
-                             const network_side& side) const {
-    unsigned votes = map.has_device_vote(side) ? at.input.votes.of_device : 0;
-    for (const std::uint32_t node_id : side) {
-        const auto found = at.rules.votes.find(node_id);
-        votes += found == at.rules.votes.end() ? 0 : found->second;
+void path_policy::follow_leaving(const moment& at, const cluster_map& map) {
+    leave_input input{.map = map,
+                      .blamed = decision_.blamed,
+                      .votes = at.input.votes,
+                      .manager = at.input.manager,
+                      .has_corosync = at.input.has_corosync,
+                      .has_lost_qnetd = at.input.network.has_lost_qnetd,
+                      .is_affected = at.is_affected(),
+                      .is_drill = at.input.is_drill};
+    for (const auto& [node_id, state] : states_) {
+        input.has_network |= state.has_network;
+        input.hears_others |= state.is_present;
     }
-    return at.input.votes.needed != 0 && votes >= at.input.votes.needed;
+    leave_.step(at.rules, input, at.now, at.passed);
+    decision_.stays_out = at.rules.may_leave() &&
+                          (leave_.state() != leave_policy::stay::admitted || !input.has_corosync);
+    is_ring_needed_ = std::ranges::none_of(
+        map.sides(), [&](const network_side& side) { return is_quorate(side, at.rules, input); });
 }
 
-// One of two nodes must have the better evidence, and so be sure to win the quorum disk's ballot.
-bool path_policy::would_go_on(const moment& at, const cluster_map& map,
-                              const network_side& side) const {
-    const auto peer = std::ranges::find(at.input.peers, side.front(), &peer_sight::node_id);
-    const bool takes_over = decision_.blamed.is_cut_off && peer != at.input.peers.end() &&
-                            peer->view.value_or(path_view()).takes_over &&
-                            map.has_device_vote(side);
-    return (side.size() > 1 || takes_over) && is_quorate(at, map, side);
-}
-
-void path_policy::follow_time_limit(const moment& at, const cluster_map& map) {
-    const bool is_corosync_new = !at.input.has_corosync || at.now - had_corosync_at_ > at.passed;
-    // A diskhbd that has just started has not asked Corosync yet.
-    if (at.input.has_corosync) {
-        had_corosync_at_ = at.now;
-    } else if (at.now - had_corosync_at_ < stumble) {
-        return;
-    }
-    const bool are_others_quorate = std::ranges::any_of(
-        map.sides(), [&](const network_side& side) { return would_go_on(at, map, side); });
-    (are_others_quorate ? others_quorate_at_ : others_inquorate_at_) = at.now;
-    const bool has_network =
-        std::ranges::any_of(states_, [](const auto& each) { return each.second.has_network; });
-    if (has_network || at.input.is_drill || !at.rules.on_ring_most) {
-        alone_since_.reset();
-        stay_ = stay::admitted;
-        return;
-    }
-    follow_arrival(at, is_corosync_new);
-    if (stay_ == stay::arriving) {
-        alone_since_.reset();
-        return;
-    }
-    alone_since_ = alone_since_.value_or(at.now);
-    if (at.now - others_quorate_at_ >= at.rules.token) {
-        stay_ = stay::admitted;
-    } else if (at.now - others_inquorate_at_ >= steady_tokens * at.rules.token &&
-               at.now - *alone_since_ >= *at.rules.on_ring_most) {
-        // Not sooner: if this node left while another joins, it would stay quorate beside them.
-        stay_ = stay::left;
-    }
-}
-
-// A cluster manager sends services to each node that joins, and may lose track of them if that
-// node leaves seconds later. So a node without network begins as one that has left. The wait lets
-// the others start, connect and weigh the evidence, before it is asked whether they need it.
-void path_policy::follow_arrival(const moment& at, bool is_corosync_new) {
-    const bool hears_others =
-        std::ranges::any_of(states_, [](const auto& each) { return each.second.is_present; });
-    if (at.input.has_corosync && at.input.votes.is_quorate) {
-        if (stay_ == stay::arriving) {
-            stay_ = stay::admitted;  // only diskhbd is new, or the others need this node's quorum
+void path_policy::follow_blame(const moment& at, path_view& view) {
+    // Corosync takes its own time to lose a node that leaves, or does not have it yet.
+    const bool would_leave = at.input.manager == rules::manager_state::proxmox ||
+                             leave_.state() == leave_policy::stay::arriving;
+    const time wait =
+        would_leave && at.rules.moves_services() ? at.rules.token : at.rules.cut_off_wait();
+    blame_input input{.views = {{at.rules.node_id, &view}},
+                      .wait = steps_in(wait),
+                      .is_affected = at.is_affected(),
+                      .is_drill = at.input.is_drill};
+    bool does_another_give_up = false;
+    for (const peer_sight& peer : at.input.peers) {
+        // A view from before a fault would look better than ours.
+        if (!at.input.has_corosync || !peer.view || peer.silent_for >= stumble) {
+            continue;
         }
-    } else if (is_corosync_new || !hears_others) {
-        stay_ = stay::arriving;
-        waited_ = {};
-    } else if (stay_ == stay::arriving) {
-        waited_ += at.passed;
-        if (waited_ >= steady_tokens * at.rules.token) {
-            stay_ = stay::left;
-        }
+        input.views.emplace(peer.node_id, &*peer.view);
+        does_another_give_up |= peer.view->gives_up;
+        // After a longer silence, it is the better side that is new, as when a switch returns.
+        const time silent = peer.unanswered_for <= at.rules.token ? peer.unanswered_for : time{0};
+        const time lossy =
+            (peer.up & peer.answering) != 0 ? states_.at(peer.node_id).lossy_for : time{0};
+        input.lost_for[peer.node_id] = steps_in(std::max(silent, lossy));
     }
+    view.gives_up = decision_.blamed.gives_up;
+    view.has_lost_other_network = at.input.network.has_lost_other_network;
+    decision_.blamed = blame_.step(at.rules, input);
+    view.gives_up = decision_.blamed.gives_up;
+
+    const bool has_manager = at.input.manager != rules::manager_state::none;
+    // During a ballot, quorum may be missing for a moment.
+    const bool could_serve = at.input.votes.is_quorate || at.input.votes.of_device != 0;
+    view.takes_over = decision_.blamed.is_better && could_serve &&
+                      (at.rules.on_ring_most || (has_manager && does_another_give_up));
 }
 
 ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
@@ -273,8 +244,12 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     const unsigned working = peer.up | peer.answering;
     const unsigned lossy = choice.avoided & peer.lossy;
     time& lossy_for = states_.at(peer.node_id).lossy_for;
-    lossy_for = (working & ~lossy) == 0 ? lossy_for + at.passed : time{0};
-    entry.is_reached = at.input.port != port_state::no_carrier && working != 0 &&
+    if ((working & ~lossy) != 0 || peer.unanswered_for > at.rules.token) {
+        lossy_for = {};
+    } else if (lossy != 0) {
+        lossy_for += at.passed;
+    }
+    entry.is_reached = at.input.network.port != port_state::no_carrier && working != 0 &&
                        lossy_for < at.rules.token + at.rules.consensus;
 }
 

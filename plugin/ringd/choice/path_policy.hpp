@@ -9,8 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "plugin/ringd/choice/blame_policy.hpp"
-#include "plugin/ringd/choice/cluster_map.hpp"
+#include "plugin/ringd/choice/leave_policy.hpp"
 #include "plugin/rules/path_rules.hpp"
 
 namespace diskhb::ringd {
@@ -28,7 +27,21 @@ struct peer_sight {
     link_set answering = 0;
     link_set faulty = 0;
     std::uint8_t loss_percent = 0;
-    link_set lossy = 0;  // network_verdict::is_lossy()
+    link_set lossy = 0;                          // they lose over a quarter of the packets
+    std::chrono::nanoseconds unanswered_for{0};  // on all of them; 0 if no probe has ever passed
+};
+
+// What this node can tell without another one.
+struct own_network {
+    port_state port = port_state::unknown;
+    bool serves_nodes_alone = false;  // Corosync's ports are known to carry no clients
+    bool has_lost_other_network = false;
+    bool has_lost_qnetd = false;
+
+    // Whether the clients would be lost with Corosync's network.
+    bool is_affected(service_rule rule) const noexcept {
+        return rule == service_rule::move || !serves_nodes_alone || has_lost_other_network;
+    }
 };
 
 struct path_input {
@@ -36,8 +49,9 @@ struct path_input {
     bool has_tap = false;       // this node sees knet's packets, and acknowledges them
     vote_count votes;
     std::vector<peer_sight> peers;
-    port_state port = port_state::unknown;
+    own_network network{};
     bool is_drill = false;
+    rules::manager_state manager = rules::manager_state::none;
 };
 
 struct peer_choice {
@@ -90,25 +104,19 @@ class path_policy {
     // After this long a silence, the node is taken for dead.
     static constexpr time dead_after(time token) noexcept { return 2 * token; }
 
-    // What must outlast a restart of diskhbd, beside blame::is_cut_off.
+    // What must outlast a restart of diskhbd, beside the lasting part of `blame`.
     struct lonely_time {
         std::optional<time> since;
         bool has_left = false;
         bool had_network = false;
     };
-    lonely_time alone() const noexcept { return {alone_since_, has_left(), had_network_}; }
+    lonely_time alone() const noexcept { return {leave_.alone_since(), has_left(), had_network_}; }
     // Call before the first step.
-    void resume(const lonely_time& former, bool is_cut_off, time now) noexcept;
+    void resume(const lonely_time& former, const blame& blamed, time now) noexcept;
 
     const path_decision& step(const path_rules& rules, const path_input& input, time now);
 
   private:
-    // Of a node that may live on the ring for on_ring_most only.
-    enum class stay {
-        arriving,  // it is no member, and does not know yet whether it would have to leave
-        admitted,
-        left,
-    };
     struct peer_state {
         explicit peer_state(time now) : known_at(now), steady_since(now) {}
 
@@ -140,15 +148,14 @@ class path_policy {
         bool needs_ring(const peer_state& to) const {
             return input.has_corosync && !to.has_network;
         }
+        bool is_affected() const { return input.network.is_affected(rules.services); }
     };
 
     void follow_ring(const moment& at, const peer_sight& peer, peer_state& state);
     void follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const;
-    bool is_quorate(const moment& at, const cluster_map& map, const network_side& side) const;
-    bool would_go_on(const moment& at, const cluster_map& map, const network_side& side) const;
-    bool has_left() const noexcept { return stay_ == stay::left; }
-    void follow_arrival(const moment& at, bool is_corosync_new);
-    void follow_time_limit(const moment& at, const cluster_map& map);
+    bool has_left() const noexcept { return leave_.state() == leave_policy::stay::left; }
+    void follow_leaving(const moment& at, const cluster_map& map);
+    void follow_blame(const moment& at, path_view& view);
     ring_offer offer_to(const moment& at, const peer_sight& peer);
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
                      path_entry& entry);
@@ -157,14 +164,9 @@ class path_policy {
     std::map<std::uint32_t, peer_state> states_;
     path_decision decision_;
     blame_policy blame_;
-    time had_corosync_at_{0};
+    leave_policy leave_;
     std::optional<time> last_step_;
-    std::optional<time> alone_since_;
-    time others_quorate_at_{0};
-    time others_inquorate_at_{0};
     bool is_ring_needed_ = false;  // no side is quorate without it
-    stay stay_ = stay::arriving;
-    time waited_{0};  // for the views of the others, while arriving
     bool had_network_ = false;
 };
 

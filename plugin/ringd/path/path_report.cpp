@@ -15,8 +15,8 @@ namespace diskhb::ringd {
 // - network_avoided (warning): a network link to another node is faulty, and Corosync's packets
 //   are copied to the ring; the text names the fault
 // - network_is_back (info): that link is sound again, or the ring no longer makes up for it
-// - node_cut_off (warning): this node has lost its network, and another has not; services should
-//   leave it
+// - node_cut_off (warning): this node has lost its network, and a better side has not; services
+//   leave it if clients use that network
 // - node_reachable (info): services may use this node again
 
 namespace {
@@ -34,7 +34,7 @@ double seconds_of(std::chrono::nanoseconds time) {
 
 std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
     if (choice.stands_back == stand_back::time_limit) {
-        return fmt::format("{} has been without a network for max_on_ring_s, or since its start",
+        return fmt::format("{} is cut off, and keeps out so that its services can run elsewhere",
                            choice.is_theirs ? fmt::format("node {}", node_id) : "this node");
     }
     if (choice.stands_back == stand_back::unsteady) {
@@ -107,8 +107,8 @@ path_event mark_event(const blame& now) {
     }
     const char* const fault = port_fault_text(now.port);
     return {true,
-            fmt::format("services should leave this node: it {}",
-                        fault != nullptr ? fault : "has reached fewer nodes than another"),
+            fmt::format("this node is cut off: it {}",
+                        fault != nullptr ? fault : "reaches less than other nodes do"),
             daemon::message_id::node_cut_off};
 }
 

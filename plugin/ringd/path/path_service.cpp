@@ -54,6 +54,42 @@ bool has_corosync(const link_monitor::answer& answer) noexcept {
     return answer.links.local_node_id != 0;
 }
 
+// knet takes seconds to give a link up, and the evidence should be ready by then.
+bool is_falling_silent(const peer_sight& peer) noexcept {
+    return peer.unanswered_for >= 300ms && peer.silent_for && peer.silent_for < path_policy::falter;
+}
+
+// A probe has two ways to get lost, and the flow's figure may be that of a past burst.
+bool loses_a_quarter(const network_finding& found) noexcept {
+    constexpr double quarter = 0.25;
+    return found.verdict.is_lossy(
+        found.flow.loss_share > quarter ? quarter : 1 - (1 - quarter) * (1 - quarter));
+}
+
+void add_networks(const network_findings& findings, peer_sight& sight) {
+    std::optional<unsigned> missed;
+    for (const auto& [address, found] : findings) {
+        if (found.path.node_id != sight.node_id || !found.path.link) {
+            continue;
+        }
+        if (found.verdict.is_proven) {
+            missed = std::min(missed.value_or(UINT_MAX), std::max(found.verdict.missed, 1U) - 1);
+        }
+        if (found.verdict.is_proven && !found.verdict.is_lost()) {
+            sight.answering |= bit_of(*found.path.link);
+        }
+        if (loses_a_quarter(found)) {
+            sight.lossy |= bit_of(*found.path.link);
+        }
+        if (found.flow.fault != network_fault::none) {
+            sight.faulty |= bit_of(*found.path.link);
+            sight.loss_percent =
+                std::max(sight.loss_percent, static_cast<std::uint8_t>(found.flow.loss_percent()));
+        }
+    }
+    sight.unanswered_for = missed.value_or(0) * network_judge::probe_interval;
+}
+
 // A node that only Corosync has is one without a ring. If the choice ignored it, the ring would
 // join others to only a part of its side.
 path_config with_nodes(path_config config, const std::vector<corosync::listed_node>& nodes) {
@@ -92,7 +128,9 @@ void path_service::start(const daemon_config& config, const daemon::network_reco
     const nanoseconds since(former.alone_since_ns);
     policy_.resume({since.count() == 0 ? std::nullopt : std::optional(since), former.has_left,
                     former.had_network},
-                   former.is_cut_off, nanoseconds(system_clock().now_ns()));
+                   {former.is_cut_off, former.gives_up}, nanoseconds(system_clock().now_ns()));
+    port_.network.serves_nodes_alone = former.serves_nodes_alone;
+    manager_.start(socket_);
     take_config(config);
     daemon::repeat(loop_, path_policy::step_interval, [this] { step(); });
     thread_ = std::thread([this] {
@@ -121,6 +159,16 @@ control::paths_status path_service::report() const {
     return status_;
 }
 
+void path_service::set_port(port_report port) {
+    const std::lock_guard lock(mutex_);
+    port_ = std::move(port);
+}
+
+port_report path_service::port() const {
+    const std::lock_guard lock(mutex_);
+    return port_;
+}
+
 network_findings path_service::findings() const {
     const std::lock_guard lock(mutex_);
     return findings_;
@@ -131,7 +179,9 @@ void path_service::step() {
     const auto answer = corosync_.latest();
     config_ = with_nodes(loaded_, answer.nodes);
     if (answer.is_refused) {
-        config_.rules.on_ring_most.reset();  // or the ring would wait for Corosync for ever
+        // Or the ring would wait for Corosync for ever.
+        config_.rules.on_ring_most.reset();
+        config_.rules.services = service_rule::stay;
     }
     read_rings(now);
     watch_.probe([&](const peer_path& path) { return surroundings_of(path, answer); });
@@ -143,7 +193,8 @@ void path_service::step() {
         },
         findings);
 
-    path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}, port_};
+    path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}, port().network};
+    input.manager = manager_.latest();
     input.is_drill = cli::drilled_node().has_value();
     std::vector<std::uint32_t> others;
     for (const auto& [node_id, votes] : config_.rules.votes) {
@@ -154,7 +205,9 @@ void path_service::step() {
     }
     decision_ = policy_.step(config_.rules, input, now);
     apply(decision_);
-    keep_record(input.port, now);
+    keep_record(input.network, now);
+    keep_roles(now);
+    is_in_doubt_ = decision_.blamed.is_apart || std::ranges::any_of(input.peers, is_falling_silent);
     for (auto& [address, found] : findings) {
         found.is_avoided = is_avoided(found, decision_);
     }
@@ -191,22 +244,7 @@ peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::ans
             sight.view = parse_path_view(peer->note.bytes());
         }
     }
-    for (const auto& [address, found] : findings) {
-        if (found.path.node_id != node_id || !found.path.link) {
-            continue;
-        }
-        if (found.verdict.is_proven && !found.verdict.is_lost()) {
-            sight.answering |= bit_of(*found.path.link);
-        }
-        if (found.verdict.is_lossy()) {
-            sight.lossy |= bit_of(*found.path.link);
-        }
-        if (found.flow.fault != network_fault::none) {
-            sight.faulty |= bit_of(*found.path.link);
-            sight.loss_percent =
-                std::max(sight.loss_percent, static_cast<std::uint8_t>(found.flow.loss_percent()));
-        }
-    }
+    add_networks(findings, sight);
     return sight;
 }
 
@@ -274,14 +312,17 @@ void path_service::apply(const path_decision& decision) {
     }
 }
 
-void path_service::keep_record(port_state port, nanoseconds now) {
+void path_service::keep_record(const own_network& network, nanoseconds now) {
     const auto alone = policy_.alone();
-    const daemon::network_record record{decision_.blamed.is_cut_off,
-                                        decision_.view && decision_.view->takes_over,
-                                        record_.had_gateway || port == port_state::gateway_answers,
-                                        alone.has_left,
-                                        alone.had_network,
-                                        alone.since.value_or(nanoseconds(0)).count()};
+    const daemon::network_record record{
+        decision_.blamed.is_cut_off,
+        decision_.view && decision_.view->takes_over,
+        record_.had_gateway || network.port == port_state::gateway_answers,
+        alone.has_left,
+        alone.had_network,
+        alone.since.value_or(nanoseconds(0)).count(),
+        decision_.blamed.gives_up,
+        network.serves_nodes_alone};
     if (record.is_cut_off != record_.is_cut_off) {
         log_event(log_, mark_event(decision_.blamed));
     }
@@ -289,6 +330,38 @@ void path_service::keep_record(port_state port, nanoseconds now) {
         record_error_ = daemon::write_network_record(socket_, record);
         renew_at_ = now + daemon::network_record::renewal;
     }
+}
+
+void path_service::keep_roles(nanoseconds now) {
+    std::optional<rules::node_roles> roles;
+    if (config_.rules.moves_services()) {
+        roles = {config_.rules.node_id, config_.rules.stop_deadline, decision_.blamed.roles};
+    }
+    if (std::exchange(roles_, roles) != roles || now >= renew_roles_at_) {
+        (void)daemon::write_roles(socket_, roles);  // the record beside it fails alike
+        renew_roles_at_ = now + daemon::roles_renewal;
+    }
+}
+
+control::services_status path_service::services(rules::manager_state manager) const {
+    using enum rules::manager_state;
+    const port_report found = port();
+    const path_rules& settings = config_.rules;
+    control::services_status status{
+        .rule = name_of(settings.services),
+        .reason = found.reason,
+        .would_move = settings.moves_services() && found.network.is_affected(settings.services),
+        .gives_up = decision_.blamed.gives_up,
+        .has_standby_process = manager == pacemaker_busy || manager == pacemaker_settled,
+        .has_ha_guests = manager == proxmox,
+        .has_time_limit = settings.on_ring_most.has_value()};
+    if (found.users != net::port_users::unknown) {
+        status.has_clients = found.users == net::port_users::clients;
+    }
+    if (found.network.has_lost_other_network) {
+        status.reason += ", which has failed";
+    }
+    return status;
 }
 
 void path_service::tell(const path_input& input, const link_monitor::answer& answer,
@@ -307,9 +380,10 @@ void path_service::tell(const path_input& input, const link_monitor::answer& ans
         words_.status(),
         problems(input, answer, findings),
         flows_.obstacles(),
-        name_of(input.port),
+        name_of(input.network.port),
         decision_.blamed.is_cut_off,
-        input.is_drill ? "" : evidence_text(decision_.blamed, config_.names)};
+        input.is_drill ? "" : evidence_text(decision_.blamed, config_.names),
+        services(input.manager)};
     if (!record_error_.empty()) {
         status.failures.push_back("services cannot follow the network: " + record_error_);
         status.problems.push_back(status.failures.back());

@@ -14,7 +14,9 @@
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/flow_watch.hpp"
 #include "plugin/ringd/path/link_monitor.hpp"
+#include "plugin/ringd/path/manager_watch.hpp"
 #include "plugin/ringd/path/path_report.hpp"
+#include "plugin/ringd/path/port_watch.hpp"
 
 namespace diskhb::ringd {
 
@@ -28,7 +30,7 @@ class path_service {
     path_service& operator=(const path_service&) = delete;
 
     void start(const daemon_config& config, const daemon::network_record& former);
-    void set_port(port_state port) noexcept { port_ = port; }
+    void set_port(port_report port);
     // Applies a changed configuration.
     void take_config(const daemon_config& config);
     // Ends the copies. A ring that stands back goes on doing so.
@@ -37,6 +39,7 @@ class path_service {
     // These are at most one step old.
     control::paths_status report() const;
     network_findings findings() const;
+    bool is_in_doubt() const noexcept { return is_in_doubt_; }  // see port_watch::step()
     corosync::link_report links() const { return corosync_.latest().links; }
     link_monitor::answer corosync() const { return corosync_.latest(); }
     std::set<net::ip_address> own_addresses() const {
@@ -63,7 +66,10 @@ class path_service {
     flow_facts facts_of(std::uint32_t node_id, unsigned link, const link_monitor::answer& answer,
                         nanoseconds now) const;
     void apply(const path_decision& decision);
-    void keep_record(port_state port, nanoseconds now);
+    void keep_record(const own_network& network, nanoseconds now);
+    void keep_roles(nanoseconds now);
+    port_report port() const;
+    control::services_status services(rules::manager_state manager) const;
     void tell(const path_input& input, const link_monitor::answer& answer,
               network_findings findings);
     std::vector<std::string> problems(const path_input& input, const link_monitor::answer& answer,
@@ -73,7 +79,8 @@ class path_service {
     boost::asio::io_context loop_;
     link_monitor corosync_;
     link_set ring_links_ = 0;
-    std::atomic<port_state> port_{port_state::unknown};
+    manager_watch manager_;
+    std::atomic<bool> is_in_doubt_ = true;
 
     // Used only by the thread.
     std::vector<ring_state> rings_;
@@ -89,8 +96,11 @@ class path_service {
     daemon::network_record record_;
     nanoseconds renew_at_{0};
     std::string record_error_;
+    std::optional<rules::node_roles> roles_;
+    nanoseconds renew_roles_at_{0};
 
-    mutable std::mutex mutex_;  // guards the next two
+    mutable std::mutex mutex_;  // guards the next three
+    port_report port_;
     control::paths_status status_;
     network_findings findings_;
 

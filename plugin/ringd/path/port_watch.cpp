@@ -4,14 +4,12 @@
 #include <linux/rtnetlink.h>
 #include <sys/socket.h>
 
-#include <boost/asio/post.hpp>
-
 namespace diskhb::ringd {
 
 namespace {
 
-constexpr unsigned steps_per_gateway_probe = 5;
-constexpr unsigned gateway_lost_after = 3;
+// Three inquiries stay below the ten ARP packets a second that switches may allow.
+constexpr unsigned steps_per_question = 4;
 // Routes can change all the time, so their events are not followed.
 constexpr unsigned steps_per_port_reading = 100;
 
@@ -25,33 +23,41 @@ owned_fd link_events() {
 
 }  // namespace
 
-port_watch::port_watch(boost::asio::io_context& loop, net::netlink& kernel, bool had_gateway)
-    : loop_(loop), kernel_(kernel), events_(link_events()), had_gateway_(had_gateway) {}
+port_watch::port_watch(const daemon_config& config, net::netlink& kernel, bool served_nodes_alone)
+    : config_(config), kernel_(kernel), events_(link_events()) {
+    report_.reason = "Corosync has not named its networks yet";
+    if (served_nodes_alone) {
+        report_ = {{}, net::port_users::nodes_alone, "clients use another network"};
+    }
+}
 
-port_state port_watch::step(const std::set<net::ip_address>& own) {
-    if (has_news() || own != own_ || !is_current_ || steps_ % steps_per_port_reading == 0) {
+port_report port_watch::step(const std::set<net::ip_address>& own, bool is_in_doubt) {
+    const bool is_new_doubt = !std::exchange(was_in_doubt_, is_in_doubt) && is_in_doubt;
+    if (has_news() || own != own_ || !is_current_ || is_new_doubt ||
+        steps_ % steps_per_port_reading == 0) {
         own_ = own;
-        const net::host_ports ports{kernel_.links(), kernel_.addresses()};
-        is_current_ = !ports.links.empty() && !ports.addresses.empty();
-        // A network manager may have taken the address away with the carrier.
-        has_carrier_ =
-            !is_current_ || own.empty() || std::ranges::any_of(own, [&](const auto& each) {
-                return ports.has_carrier(ports.with_address(each));
-            });
-        for (const net::ip_address& each : own) {
-            find_gateway(ports, each);
-        }
+        read_host(is_in_doubt);
     }
-    if (steps_++ % steps_per_gateway_probe == 0) {
-        probe();
+    const auto answers = socket_.answers();
+    for (inquiry* const each : {&gateway_, &other_network_, &qnetd_}) {
+        inquire(*each, answers, is_in_doubt);
     }
+    ++steps_;
+
+    own_network& found = report_.network;
     if (!has_carrier_) {
-        return port_state::no_carrier;
+        found.port = port_state::no_carrier;
+        gateway_ = {gateway_.witnesses};
+    } else if (gateway_.is_lost()) {
+        found.port = port_state::gateway_lost;
+    } else {
+        found.port = gateway_.has_answered ? port_state::gateway_answers : port_state::unknown;
     }
-    if (missed_ == gateway_lost_after) {
-        return had_gateway_ ? port_state::gateway_lost : port_state::unknown;
-    }
-    return has_answered_ ? port_state::gateway_answers : port_state::unknown;
+    found.serves_nodes_alone = report_.users == net::port_users::nodes_alone;
+    found.has_lost_other_network =
+        found.serves_nodes_alone && (other_network_.is_lost() || !has_other_carriers_);
+    found.has_lost_qnetd = qnetd_.is_lost();
+    return report_;
 }
 
 bool port_watch::has_news() {
@@ -63,38 +69,79 @@ bool port_watch::has_news() {
     return has_any;
 }
 
-// That of the widest route over the same ports, which is usually the default route.
-void port_watch::find_gateway(const net::host_ports& ports, const net::ip_address& own) {
-    auto routes = kernel_.foreign_routes(own.family);
-    std::ranges::stable_sort(routes, {}, [](const auto& each) { return each.destination.bits; });
-    const auto route = std::ranges::find_if(routes, [&](const net::prefix_route& each) {
-        return each.gateway && ports.share_a_port(each.interface_index, ports.with_address(own));
-    });
-    if (route == routes.end()) {
+void port_watch::read_host(bool is_in_doubt) {
+    // `peers` keeps an address there that a network manager has taken away with the carrier.
+    std::set<std::string> ours;
+    for (const ring_config& ring : config_.rings) {
+        ours.insert({ring.interface, ring.route_interface});
+    }
+    auto host = own_.empty() ? std::nullopt : net::read_host_network(kernel_, ours);
+    is_current_ = host.has_value();
+    if (!host) {
+        has_carrier_ = true;
         return;
     }
-    gateway& known = gateways_[own];
-    known.interface = ports.name_of(route->interface_index);
-    const net::ip_address address = route->gateway.value_or(own);
-    if (std::exchange(known.address, address) == address) {
-        return;
+    host_ = std::move(*host);
+    has_carrier_ = std::ranges::any_of(
+        own_, [&](const auto& each) { return host_.has_carrier(host_.with_address(each)); });
+    std::set of_nodes(config_.cluster_addresses.begin(), config_.cluster_addresses.end());
+    for (const peer_path& path : config_.peers.paths) {
+        of_nodes.insert({path.source, path.address});
     }
-    // The loop may have queued a handler of the former probe.
-    boost::asio::post(loop_, [former = std::move(known.probe)] {});
-    try {
-        known.probe = std::make_shared<net::gateway_probe>(loop_, address, false);
-    } catch (const setup_error&) {
-        known.probe = nullptr;  // without CAP_NET_RAW, the gateway stays unknown
+    net::network_use use = net::judge_network_use(host_, own_, of_nodes);
+    // A fault takes routes, addresses and neighbours away, so what was known before it stands.
+    const bool is_faulty = is_in_doubt || !has_carrier_;
+    if (!is_faulty || use.users == net::port_users::clients ||
+        report_.users == net::port_users::unknown) {
+        report_.users = use.users;
+        report_.reason = use.reason;
+    }
+    if (report_.users != net::port_users::nodes_alone) {
+        use.other_witnesses.clear();
+    }
+    has_other_carriers_ = use.has_other_carriers;
+    gateway_.take(std::move(use.witnesses), is_faulty);
+    other_network_.take(std::move(use.other_witnesses), is_faulty);
+    qnetd_.take(way_to_qnetd(), is_faulty);
+}
+
+std::vector<net::witness> port_watch::way_to_qnetd() {
+    const auto& qnetd = config_.paths.qnetd;
+    net::way_to way;
+    if (!qnetd || kernel_.find_way(*qnetd, way) != 0) {
+        return {};
+    }
+    const auto hop = host_.witness_at(way.interface_index, way.gateway.value_or(*qnetd));
+    return hop ? std::vector{*hop} : std::vector<net::witness>();
+}
+
+void port_watch::inquiry::take(std::vector<net::witness> fresh, bool is_faulty) {
+    if (!fresh.empty() && (!is_faulty || witnesses.empty() || is_lost())) {
+        witnesses = std::move(fresh);
+    } else if (!is_faulty) {
+        *this = {};
     }
 }
 
-void port_watch::probe() {
-    missed_ = std::min(missed_ + 1, gateway_lost_after);
-    for (const auto& [own, each] : gateways_) {
-        if (own_.contains(own) && each.probe && each.probe->ask(each.interface).value_or(false)) {
-            missed_ = 0;
-            had_gateway_ = has_answered_ = true;
+void port_watch::inquire(inquiry& whom, const std::vector<net::station>& answers,
+                         bool is_in_doubt) {
+    for (const net::station& each : answers) {
+        const auto asked = std::ranges::find(whom.witnesses, each.address, &net::witness::address);
+        if (asked != whom.witnesses.end() && !host_.is_local(asked->interface_index, each.mac)) {
+            whom.unanswered = 0;
+            whom.has_answered = true;
         }
+    }
+    const bool is_open = !whom.is_lost() && (whom.unanswered != 0 || !whom.has_answered);
+    if (whom.witnesses.empty() ||
+        steps_ % (is_in_doubt || is_open ? steps_per_question : steps_per_port_reading) != 0) {
+        return;
+    }
+    if (whom.unanswered != 0) {
+        ++whom.turn;
+    }
+    if (socket_.ask(whom.witnesses[whom.turn % whom.witnesses.size()]) && !whom.is_lost()) {
+        ++whom.unanswered;
     }
 }
 

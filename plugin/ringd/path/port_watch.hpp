@@ -1,47 +1,62 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What this node can tell about its own networks without another node: their carrier, and whether
-// their gateways answer. Main thread only.
+// What this node can tell about its own networks without another node: who uses them, their
+// carrier, and whether a host outside the cluster answers. Main thread only.
 #pragma once
 
-#include <map>
-
-#include "base/owned_fd.hpp"
-#include "plugin/net/gateway_probe.hpp"
-#include "plugin/net/ports.hpp"
-#include "plugin/rules/path_view.hpp"
+#include "plugin/config/ring_config.hpp"
+#include "plugin/net/network_use.hpp"
+#include "plugin/ringd/choice/path_policy.hpp"
 
 namespace diskhb::ringd {
 
+struct port_report {
+    own_network network;
+    net::port_users users = net::port_users::unknown;
+    std::string reason;
+};
+
 class port_watch {
   public:
-    // The references must outlive the watch. `had_gateway`: one has answered an earlier diskhbd.
-    port_watch(boost::asio::io_context& loop, net::netlink& kernel, bool had_gateway);
+    // The references must outlive the watch. `served_nodes_alone`: for an earlier diskhbd.
+    port_watch(const daemon_config& config, net::netlink& kernel, bool served_nodes_alone);
 
-    // Call every 100 ms, with this node's addresses on Corosync's networks.
-    port_state step(const std::set<net::ip_address>& own);
+    // Call every 100 ms, with this node's addresses on Corosync's networks. `is_in_doubt`: the
+    // network to a living node is silent. Otherwise questions are rare.
+    port_report step(const std::set<net::ip_address>& own, bool is_in_doubt);
 
   private:
-    struct gateway {
-        net::ip_address address;
-        std::string interface;
-        std::shared_ptr<net::gateway_probe> probe;
+    // Hosts of which one must answer. One is asked at a time, and the next if it is silent.
+    struct inquiry {
+        static constexpr unsigned lost_after = 3;
+        std::vector<net::witness> witnesses{};
+        std::size_t turn = 0;
+        unsigned unanswered = 0;
+        bool has_answered = false;
+
+        bool is_lost() const noexcept { return unanswered > lost_after; }
+        void take(std::vector<net::witness> fresh, bool is_faulty);
     };
 
     bool has_news();
-    void find_gateway(const net::host_ports& ports, const net::ip_address& own);
-    void probe();
+    void read_host(bool is_in_doubt);
+    std::vector<net::witness> way_to_qnetd();
+    void inquire(inquiry& whom, const std::vector<net::station>& answers, bool is_in_doubt);
 
-    boost::asio::io_context& loop_;
+    const daemon_config& config_;
     net::netlink& kernel_;
     owned_fd events_;
+    net::neighbour_socket socket_;
     std::set<net::ip_address> own_;
-    std::map<net::ip_address, gateway> gateways_;  // by our address; kept if the route goes
+    net::host_network host_;
+    port_report report_;
+    inquiry gateway_;
+    inquiry other_network_;
+    inquiry qnetd_;  // or the gateway to it
     unsigned steps_ = 0;
     bool is_current_ = false;
+    bool was_in_doubt_ = false;
     bool has_carrier_ = true;
-    bool had_gateway_;
-    bool has_answered_ = false;
-    unsigned missed_ = 0;
+    bool has_other_carriers_ = true;
 };
 
 }  // namespace diskhb::ringd

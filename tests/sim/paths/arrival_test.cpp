@@ -19,6 +19,7 @@ class limited_world : public path_world {
         if (nodes == 2) {
             votes = {2, 1, false};
             with_vote = {2};
+            rules(1).arbiter = rules(2).arbiter = ringd::quorum_arbiter::disk;
         }
         run(30s);
         network.set_all_of(1, nodes, false);

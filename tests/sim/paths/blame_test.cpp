@@ -27,6 +27,7 @@ class blamed_pair : public testing::Test {
         world_.votes = {2, 1, false};
         world_.with_vote = voters;
         world_.rules(1).on_ring_most = world_.rules(2).on_ring_most = 50s;
+        world_.rules(1).arbiter = world_.rules(2).arbiter = ringd::quorum_arbiter::disk;
     }
 
     path_world world_{2};
@@ -113,7 +114,7 @@ TEST_F(blamed_pair, keeps_the_mark_while_a_port_flaps_and_longer_each_time) {
             ASSERT_EQ(world_.marked(), ids{1});
             pull(1, 500ms);
         }
-        plug(term);
+        plug(term + 100ms);  // the view of the other node comes a step later
         ASSERT_EQ(world_.marked(), ids());
     }
 }

@@ -70,11 +70,19 @@ void path_world::run(milliseconds duration, milliseconds step_time) {
 
 void path_world::step(unsigned id) {
     node& own = nodes_[id - 1];
-    ringd::path_input input{
-        !without_corosync.contains(id), !without_tap.contains(id), votes, {}, ports[id], is_drill};
+    ringd::path_input input{!without_corosync.contains(id),
+                            !without_tap.contains(id),
+                            votes,
+                            {},
+                            hosts[id],
+                            is_drill,
+                            managers[id]};
+    input.network.port = ports[id];
     input.votes.has_device_vote = with_vote.contains(id);
+    own.has_seen_all |= own.members == nodes_.size();
     const unsigned of_device = with_vote.contains(id) ? votes.of_device : 0;
-    input.votes.is_quorate = own.members + of_device >= votes.needed;
+    input.votes.is_quorate =
+        own.members + of_device >= votes.needed && (own.has_seen_all || !waits_for_all);
     for (unsigned other = 1; other <= nodes_.size(); ++other) {
         if (other == id) {
             continue;
@@ -88,7 +96,14 @@ void path_world::step(unsigned id) {
         }
         // knet keeps the link over a ring up for seconds after the ring has stalled.
         sight.is_ring_sound = is_ring_sound && sight.silent_for && *sight.silent_for < 4s;
-        sight.up = network.has(id, other) ? 1 : 0;
+        if (network.has(id, other)) {
+            own.answered_at[other] = now_;
+            sight.answering = 1;
+        }
+        if (const auto last = own.answered_at.find(other); last != own.answered_at.end()) {
+            sight.unanswered_for = std::max(0ms, now_ - last->second - 100ms);
+            sight.up = now_ - last->second <= knet_delay ? 1 : 0;
+        }
         sight.faulty = faulty.contains({id, other}) ? 1 : 0;
         sight.lossy = lossy.contains({id, other}) ? 1 : 0;
     }
@@ -104,15 +119,15 @@ void path_world::restart(unsigned id, bool has_record) {
     node& own = nodes_[id - 1];
     ringd::path_policy fresh;
     if (has_record) {
-        fresh.resume(own.policy.alone(), own.decision.blamed.is_cut_off, now_);
+        fresh.resume(own.policy.alone(), own.decision.blamed, now_);
     }
-    own = {rules(id), fresh, {}, {}, own.incarnation + 1, own.members};
+    own = {rules(id), fresh, {}, {}, own.incarnation + 1, own.members, own.has_seen_all};
 }
 
 void path_world::boot(unsigned id, milliseconds delay) {
     node& own = nodes_[id - 1];
     own = {rules(id), {}, {}, {}, own.incarnation + 1};
-    own.policy.resume({}, false, now_);
+    own.policy.resume({}, {}, now_);
     with_vote.erase(id);
     without_corosync.insert(id);
     run(delay);

@@ -57,6 +57,8 @@ class path_world {
     bool stands_back(unsigned one, unsigned other) const;
     bool avoids(unsigned one, unsigned other) const;
     std::set<unsigned> marked() const;  // as cut off
+    const ringd::path_decision& decision(unsigned node) const { return nodes_[node - 1].decision; }
+    milliseconds now() const { return now_; }
     // How often any choice has changed.
     unsigned changes() const { return changes_; }
     ringd::path_rules& rules(unsigned node) { return nodes_[node - 1].rules; }
@@ -68,6 +70,10 @@ class path_world {
     std::set<unsigned> without_corosync;
     std::set<unsigned> without_tap;
     std::map<unsigned, ringd::port_state> ports;
+    std::map<unsigned, ringd::own_network> hosts;  // but for the port
+    std::map<unsigned, diskhb::rules::manager_state> managers;
+    milliseconds knet_delay{0};  // until it gives a silent link up
+    bool waits_for_all = false;  // a new Corosync
     bool is_drill = false;
     bool are_notes_hidden = false;  // as on a sealed volume right after a stall
     std::set<unsigned> old;         // nodes that have no policy
@@ -88,6 +94,8 @@ class path_world {
         std::map<unsigned, beat> heard;
         std::uint64_t incarnation = 0;
         unsigned members = 1;
+        bool has_seen_all = false;
+        std::map<unsigned, milliseconds> answered_at{};
     };
     void step(unsigned id);
     bool is_closed(unsigned one, unsigned other) const;

@@ -33,21 +33,21 @@ TEST(wait_before_cut, keeps_a_drill_from_looking_like_flapping) {
 }
 
 TEST(pacemaker_health, names_failed_and_blocked_resources_and_nodes_to_be_fenced) {
-    EXPECT_EQ(problem_in("<nodes><node name=\"n1\" online=\"true\" unclean=\"false\"/></nodes>"
-                         "<resources><resource id=\"ip\" failed=\"false\"/></resources>"),
+    EXPECT_EQ(problem_in("<r><nodes><node name=\"n1\" online=\"true\" unclean=\"false\"/></nodes>"
+                         "<resources><resource id=\"ip\" failed=\"false\"/></resources></r>"),
               "");
-    EXPECT_EQ(problem_in("<nodes><node name=\"n2\" unclean=\"true\"/></nodes><resource "
-                         "id=\"web\" blocked=\"false\" failed=\"true\">"),
+    EXPECT_EQ(problem_in("<r><nodes><node name=\"n2\" unclean=\"true\"/></nodes><resource "
+                         "id=\"web\" blocked=\"false\" failed=\"true\"/></r>"),
               "node n2 is waiting to be fenced, resource web has failed");
 }
 
 TEST(pacemaker_health, is_unknown_without_a_reply) {
-    constexpr const char* well = "<summary></summary><resource id=\"ip\" failed=\"false\"/>";
+    constexpr const char* well = "<r><summary/><resource id=\"ip\" failed=\"false\"/></r>";
     const auto health = [](std::optional<int> exit_code, const char* output) {
         return health_of({exit_code, output, "", ""});
     };
     EXPECT_EQ(health(0, well).how_bad, severity::note);
-    EXPECT_EQ(health(0, "<summary></summary><resource id=\"a\" failed=\"true\">").how_bad,
+    EXPECT_EQ(health(0, "<r><summary/><resource id=\"a\" failed=\"true\"/></r>").how_bad,
               severity::error);
     EXPECT_EQ(health(127, ""), (finding{severity::note, "is not installed here"}));
     EXPECT_EQ(health(102, "<status code=\"102\"/>"),

@@ -87,9 +87,10 @@ TEST_F(removal_test, bars_minorities_before_any_file_loses_the_device) {
 }
 
 TEST_F(removal_test, names_the_constraint_to_delete) {
-    input.cib = R"(<configuration><clone id="c"><primitive id="r" provider="diskhb"/></clone>
+    input.cib =
+        R"(<configuration><resources><clone id="c"><primitive id="r" provider="diskhb"/></clone></resources><constraints>
         <rsc_location id="location-web-ip" rsc="web-ip"><rule id="rule">
-        <expression id="location-web-ip-rule-expr" attribute="diskhb-network"/></rule></rsc_location></configuration>)";
+        <expression id="location-web-ip-rule-expr" attribute="diskhb-network"/></rule></rsc_location></constraints></configuration>)";
     EXPECT_THAT([&] { plan_removal(input); }, testing::ThrowsMessage<setup_error>(testing::EndsWith(
                                                   "crm configure delete location-web-ip")));
 }

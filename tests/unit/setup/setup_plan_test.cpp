@@ -216,7 +216,6 @@ TEST(mending, adds_nothing_unasked_and_never_formats) {
     auto input = mending(3);
     input.config =
         parse_host_config("[[ring]]\nlink = 1\nvolume = \"/dev/q\"\n[quorum]\n", "d.toml");
-    input.services.services = {{"web", "diskhb-cut-off"}};
     EXPECT_EQ(actions_of(plan_for(input)), "");
     EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("avoid_faulty_network")));
     input.volume_uuid.clear();
@@ -224,14 +223,21 @@ TEST(mending, adds_nothing_unasked_and_never_formats) {
     EXPECT_THAT(refusal_of(input), HasSubstr("only --volume formats"));
 }
 
-TEST(mending, gives_a_rule_to_a_later_address_but_none_that_was_deleted) {
-    auto input = mending(3);
+TEST(mending, replaces_former_rules_once_all_nodes_can_and_if_nothing_moves) {
+    auto input = mending(2);
     input.cib =
-        R"(<primitive id="r" provider="diskhb" type="ring" description="diskhb setup has made rules for: web; "/>)";
-    input.services = {{{"web", "diskhb-cut-off"}, {"we", "diskhb-cut-off"}}, true};
-    EXPECT_THAT(actions_of(plan_for(input)),
-                testing::AllOf(HasSubstr("for: web; we; "), HasSubstr("follow-we\""),
-                               Not(HasSubstr("follow-web"))));
+        R"(<configuration><resources><primitive id="r" provider="diskhb" type="ring"/></resources>
+        <constraints><rsc_location id="diskhb-follow-web" rsc="web">
+        <rule><expression attribute="diskhb-cut-off"/></rule></rsc_location></constraints></configuration>)";
+    input.cluster.notes[1].knows_services = true;
+    EXPECT_EQ(actions_of(plan_for(input)), "");
+    input.cluster.notes[2].knows_services = true;
+    EXPECT_TRUE(plan_for(input).needs_all);
+    EXPECT_THAT(actions_of(plan_for(input)), ContainsRegex("reload diskhbd.*--delete-all"));
+    input.effect_of_rules = "Move web";
+    EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"auto\""));
+    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("--delete")));
+    EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("Move web")));
 }
 
 TEST(mending, changes_votes_only_by_removing_the_device_under_its_guard) {
@@ -287,21 +293,15 @@ TEST(setup_plan, avoids_the_networks_of_the_other_nodes) {
     EXPECT_EQ(planned_conf(input).nodes[0].ring_address[1], "10.254.77.1");
 }
 
-TEST(setup_plan, creates_rules_only_with_a_new_agent_and_if_they_move_nothing) {
-    auto fresh = plain_cluster(3);
-    fresh.has_pacemaker = true;
-    fresh.cib = "<cib/>";
-    fresh.services.services = {{"web", "diskhb-cut-off"}};
-    EXPECT_THAT(actions_of(plan_setup(fresh)), HasSubstr("diskhb-follow-web"));
-    std::vector others(3, fresh);
-    others[0].wish.without_agents = true;
-    others[1].cib = R"(<primitive id="r" provider="diskhb" type="ring"/>)";
-    others[2].effect_of_rules = "Move web";
-    for (const auto& input : others) {
-        EXPECT_THAT(actions_of(plan_setup(input)), testing::Not(HasSubstr("diskhb-follow")));
-        EXPECT_THAT(plan_setup(input).notes,
-                    testing::ElementsAre(HasSubstr("location diskhb-follow-web web rule")));
-    }
+TEST(setup_plan, lets_services_move_only_with_a_manager_and_agents) {
+    auto input = plain_cluster(3);
+    EXPECT_THAT(plan_setup(input).new_config, Not(HasSubstr("services")));
+    input.has_pacemaker = true;
+    EXPECT_THAT(plan_setup(input).new_config, HasSubstr("services = \"auto\""));
+    EXPECT_THAT(plan_setup(input).price, testing::Contains(HasSubstr("up to 20 s later")));
+    EXPECT_THAT(actions_of(plan_setup(input)), ContainsRegex("#kind.*<clone"));
+    input.wish.without_agents = true;
+    EXPECT_THAT(plan_setup(input).new_config, HasSubstr("services = \"stay\""));
 }
 
 }  // namespace

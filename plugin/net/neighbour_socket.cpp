@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/net/neighbour_socket.hpp"
+
+#include <linux/filter.h>
+#include <net/ethernet.h>
+#include <net/if_arp.h>
+#include <netinet/icmp6.h>
+#include <netpacket/packet.h>
+#include <sys/socket.h>
+
+#include <cstring>
+
+namespace diskhb::net {
+namespace {
+
+constexpr unsigned answers_most = 256;
+
+template <class Address>
+void send_question(const owned_fd& socket, const witness& whom, const Address& to) {
+    const auto bytes = neighbour_question(whom.asker, whom.address);
+    (void)sendto(socket.get(), bytes.data(), bytes.size(), 0,
+                 reinterpret_cast<const sockaddr*>(&to), sizeof to);
+}
+
+}  // namespace
+
+neighbour_socket::neighbour_socket()
+    : arp_(socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, htons(ETH_P_ARP))),
+      discovery_(socket(AF_INET6, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_ICMPV6)) {
+    // The broadcasts of a large network must not crowd out an answer.
+    std::array<sock_filter, 4> only_replies{{BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 6),
+                                             BPF_JUMP(BPF_JMP | BPF_JEQ, ARPOP_REPLY, 0, 1),
+                                             BPF_STMT(BPF_RET, 64), BPF_STMT(BPF_RET, 0)}};
+    const sock_fprog program{only_replies.size(), only_replies.data()};
+    (void)setsockopt(arp_.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+    icmp6_filter filter{};
+    ICMP6_FILTER_SETBLOCKALL(&filter);
+    ICMP6_FILTER_SETPASS(ND_NEIGHBOR_ADVERT, &filter);
+    (void)setsockopt(discovery_.get(), IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof filter);
+    for (const auto& [option, value] :
+         {std::pair(IPV6_MULTICAST_HOPS, 255), std::pair(IPV6_MULTICAST_LOOP, 0)}) {
+        (void)setsockopt(discovery_.get(), IPPROTO_IPV6, option, &value, sizeof value);
+    }
+}
+
+bool neighbour_socket::ask(const witness& whom) {
+    if (whom.address.family == ip_family::v4) {
+        sockaddr_ll all{AF_PACKET, htons(ETH_P_ARP), whom.interface_index, 0, 0, ETH_ALEN, {}};
+        std::memset(all.sll_addr, 0xff, ETH_ALEN);
+        send_question(arp_, whom, all);
+        return static_cast<bool>(arp_);
+    }
+    constexpr std::array<std::uint8_t, 13> solicited{0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff};
+    sockaddr_in6 group{AF_INET6, 0, 0, {}, static_cast<std::uint32_t>(whom.interface_index)};
+    std::memcpy(&group.sin6_addr, whom.address.bytes.data(), whom.address.bytes.size());
+    std::memcpy(&group.sin6_addr, solicited.data(), solicited.size());
+    send_question(discovery_, whom, group);
+    return static_cast<bool>(discovery_);
+}
+
+std::vector<station> neighbour_socket::answers() {
+    std::vector<station> found;
+    std::array<std::byte, 128> buffer{};
+    for (const auto& [family, fd] :
+         {std::pair(ip_family::v4, arp_.get()), std::pair(ip_family::v6, discovery_.get())}) {
+        for (unsigned count = 0; count < answers_most; ++count) {
+            const auto size = recv(fd, buffer.data(), buffer.size(), 0);
+            if (size < 0) {
+                break;
+            }
+            if (const auto who = parse_neighbour_answer(
+                    family, std::span(buffer).first(static_cast<std::size_t>(size)))) {
+                found.push_back(*who);
+            }
+        }
+    }
+    return found;
+}
+
+}  // namespace diskhb::net

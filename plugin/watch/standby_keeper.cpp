@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/watch/standby_keeper.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+#include <syslog.h>
+
+#include <csignal>
+#include <filesystem>
+#include <future>
+#include <thread>
+
+#include "diskhb/error.hpp"
+#include "plugin/host/network_record.hpp"
+#include "plugin/host/programs.hpp"
+#include "plugin/model/pacemaker_nodes.hpp"
+
+namespace diskhb::watch {
+namespace {
+
+using namespace std::chrono_literals;
+using keeper_clock = std::chrono::steady_clock;
+
+constexpr auto keeper_tick = 200ms;
+constexpr auto tool_timeout = 8s;
+constexpr auto fencing_timeout = 600s;
+constexpr auto fencing_pause = 10s;
+// Between two questions to Pacemaker.
+constexpr auto pause_while_waiting = 400ms;
+constexpr auto pause_in_standby = 1s;
+constexpr auto pause_while_idle = 60s;
+constexpr int no_such_object = 105;  // CRM_EX_NOSUCH
+
+void run_logged(const std::string& what, const std::vector<std::string>& words,
+                std::chrono::seconds timeout) {
+    syslog(LOG_WARNING, "%s", what.c_str());
+    if (const auto problem = daemon::run_one({words}, timeout).problem; !problem.empty()) {
+        syslog(LOG_ERR, "%s has failed: %s", daemon::command_line(words).c_str(), problem.c_str());
+    }
+}
+
+void fence(const std::string& name) {
+    const model::xml_node options(
+        daemon::run_one({{"cibadmin", "--query", "--scope", "crm_config"}}, tool_timeout).output);
+    const bool stays_off = options.has(
+        "//nvpair[@name='stonith-action' or @name='fencing-action'][contains(@value,'off')]");
+    // The tolerance spares a node that another one has just had fenced.
+    run_logged(name + " is cut off, and has not stopped its services in time: asking for STONITH",
+               {"stonith_admin", stays_off ? "--fence" : "--reboot", name, "--tolerance", "20",
+                "--tag", "diskhb"},
+               fencing_timeout);
+    std::this_thread::sleep_for(fencing_pause);
+}
+
+class standby_keeper {
+  public:
+    explicit standby_keeper(const keeper_command& command) : command_(command) {}
+
+    void run() {
+        for (; kill(command_.pacemaker, 0) == 0; std::this_thread::sleep_for(keeper_tick)) {
+            const auto seen = daemon::read_roles(command_.socket);
+            if (!seen) {
+                if (end_own_standby()) {
+                    break;
+                }
+                std::this_thread::sleep_for(pause_in_standby);
+                continue;
+            }
+            const auto now = keeper_clock::now();
+            if (std::exchange(seen_, *seen) != *seen || now >= ask_at_) {
+                const auto pause = follow_pacemaker();
+                ask_at_ = keeper_clock::now() + pause;
+            }
+            if (now >= renew_at_) {
+                renew_at_ = now + daemon::roles_renewal;
+                (void)daemon::write_pacemaker_state(command_.socket, own_);
+                keep_spare();
+                // After an upgrade, the spares lead to the new program.
+                if (std::filesystem::read_symlink("/proc/self/exe") != daemon::own_program()) {
+                    return;
+                }
+            }
+        }
+        (void)daemon::write_pacemaker_state(command_.socket, rules::manager_state::none);
+    }
+
+  private:
+    // In a standby, no monitor would start this process again.
+    void keep_spare() {
+        if (spare_ <= 0 || waitpid(spare_, nullptr, WNOHANG) != 0) {
+            spare_ = daemon::spawn(
+                {daemon::own_program(), "watch", "--socket", command_.socket, "--standby",
+                 command_.lock, "--pacemaker", std::to_string(command_.pacemaker)},
+                {-1, -1, -1}, {}, true);
+        }
+    }
+
+    static bool end_own_standby() {
+        const auto found = daemon::run_one(
+            {{"crm_attribute", "--lifetime", "reboot", "--name", "standby", "--query", "--quiet"}},
+            tool_timeout);
+        if (found.output == std::string(model::our_standby) + "\n") {
+            run_logged("services no longer follow the network: the standby ends",
+                       {"attrd_updater", "--name", "standby", "--delete"}, tool_timeout);
+            return false;
+        }
+        return found.exit_code == 0 || found.exit_code == no_such_object;
+    }
+
+    // Returns the time until the next call.
+    keeper_clock::duration follow_pacemaker() {
+        own_ = rules::manager_state::pacemaker_busy;
+        const auto standbys = daemon::run_one(
+            {{"cibadmin", "--query", "--xpath",
+              fmt::format("//transient_attributes[*/nvpair[@name='standby'][@value='{}']]",
+                          model::our_standby)}},
+            tool_timeout);
+        if (standbys.exit_code == no_such_object &&
+            std::ranges::none_of(seen_.roles, [](auto each) { return gives_up(each.second); })) {
+            policy_ = {};
+            return pause_while_idle;
+        }
+        const auto state = daemon::run_one({{"crm_mon", "--output-as=xml", "--exclude=all",
+                                             "--include=dc,options,nodes,resources"}},
+                                           tool_timeout);
+        const auto nodes = model::pacemaker_nodes_in(model::xml_node(state.output),
+                                                     model::xml_node(standbys.output));
+        // The network may have returned while Pacemaker was asked.
+        if (!nodes || daemon::read_roles(command_.socket) != seen_) {
+            return pause_while_waiting;
+        }
+        const auto decision =
+            policy_.step(seen_, nodes->cluster, keeper_clock::now().time_since_epoch());
+        for (const auto& [action, node_id] : decision.orders) {
+            give(action, nodes->names.at(node_id));
+        }
+        own_ = decision.own;
+        return decision.is_waiting ? pause_while_waiting : pause_in_standby;
+    }
+
+    void give(rules::standby_action action, const std::string& name) {
+        switch (action) {
+            case rules::standby_action::begin:
+                run_logged(name + " is cut off from the network: it goes into standby",
+                           {"attrd_updater", "--node", name, "--name", "standby", "--update",
+                            model::our_standby},
+                           tool_timeout);
+                break;
+            case rules::standby_action::end:
+                run_logged("the standby of " + name + " ends",
+                           {"attrd_updater", "--node", name, "--name", "standby", "--delete"},
+                           tool_timeout);
+                break;
+            case rules::standby_action::fence:
+                if (auto& last = fencing_[name];
+                    !last.valid() || last.wait_for(0s) == std::future_status::ready) {
+                    last = std::async(std::launch::async, fence, name);
+                }
+                break;
+        }
+    }
+
+    const keeper_command& command_;
+    rules::standby_policy policy_;
+    rules::node_roles seen_;
+    rules::manager_state own_ = rules::manager_state::pacemaker_busy;
+    keeper_clock::time_point ask_at_;
+    keeper_clock::time_point renew_at_;
+    std::map<std::string, std::future<void>> fencing_;
+    pid_t spare_ = 0;
+};
+
+}  // namespace
+
+int keep_standby(const keeper_command& command) {
+    standby_keeper keeper(command);  // may wait for a STONITH after it has given up the lock
+    const owned_fd lock(open(command.lock.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600));
+    if (!lock || flock(lock.get(), LOCK_EX) != 0) {
+        throw setup_error(exit_failed, fmt::format("{}: cannot be locked: {}", command.lock,
+                                                   std::generic_category().message(errno)));
+    }
+    openlog("diskhb-standby", LOG_PID, LOG_DAEMON);
+    keeper.run();
+    return exit_ok;
+}
+
+}  // namespace diskhb::watch
