@@ -25,13 +25,23 @@ ATTRD_PATIENCE_S=5
 
 # The file that exists while the resource is started. ring and quorum have no process that could
 # show this.
-state_file() {
-    echo "${HA_RSCTMP:-/run/resource-agents}/diskhb-${AGENT}-${OCF_RESOURCE_INSTANCE:-default}.state"
+STATE=${HA_RSCTMP:-/run/resource-agents}/diskhb-${AGENT}-${OCF_RESOURCE_INSTANCE:-default}.state
+# Holds the prefix of the attributes that may be set. A start that fails may have set some.
+PREFIX_FILE=$STATE.prefix
+# Exists while the resource is stopped for Pacemaker, but works on during a standby of diskhb's.
+LINGERS=$STATE.lingers
+NEWLINE='
+'
+
+is_recurring() {
+    [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] && [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ]
 }
 
-# Holds the prefix of the attributes that may be set. A start that fails may have set some.
-prefix_file() {
-    echo "$(state_file).prefix"
+# Sets NOW to the seconds since boot. Loops use this clock instead of counting rounds, because one
+# round may take long on a busy machine.
+look_at_clock() {
+    read -r NOW _ </proc/uptime
+    NOW=${NOW%%.*}
 }
 
 is_pacemakers_probe() {
@@ -46,7 +56,7 @@ refuse() {
     # Pacemaker takes these results of a probe for a clean stop, so the attributes would stay for ever.
     case $refuse_code in
         "$OCF_ERR_ARGS" | "$OCF_ERR_INSTALLED" | "$OCF_NOT_RUNNING")
-            if is_pacemakers_probe && [ -e "$(state_file)" ]; then
+            if is_pacemakers_probe && [ -e "$STATE" ]; then
                 exit "$OCF_ERR_GENERIC"
             fi
             ;;
@@ -109,7 +119,7 @@ check_installed() {
         [ -x "$installed_program" ] || refuse "$OCF_ERR_INSTALLED" \
             "$installed_program is missing: install the package diskhb on this node"
     done
-    have_binary attrd_updater ||
+    command -v attrd_updater >/dev/null ||
         refuse "$OCF_ERR_INSTALLED" "attrd_updater is missing: install the package pacemaker-cli-utils"
 }
 
@@ -127,13 +137,26 @@ refuse_as_diskhb_does() { # CODE MESSAGE
 # Sets VALUES, or ends the action. Every answer of diskhb has "degraded".
 gather() {
     VALUES=$(gather_values 2>&1) || refuse_as_diskhb_does "$?" "$VALUES"
-    [ -n "$(value_of degraded)" ] ||
+    ! is degraded "" ||
         refuse "$OCF_ERR_GENERIC" "$DISKHB has printed nothing that tells the state: reinstall the package diskhb"
+}
+
+# look_up NAME LINES: sets FOUND to the value of NAME. An idle monitor should start few processes.
+look_up() {
+    FOUND=$NEWLINE$2$NEWLINE$1=
+    FOUND=${FOUND#*"$NEWLINE$1="}
+    FOUND=${FOUND%%"$NEWLINE"*}
 }
 
 # value_of NAME: the value of NAME in VALUES.
 value_of() {
-    printf '%s\n' "$VALUES" | sed -n "s/^$1=//p"
+    look_up "$1" "$VALUES"
+    printf '%s\n' "$FOUND"
+}
+
+is() { # NAME VALUE
+    look_up "$1" "$VALUES"
+    [ "$FOUND" = "$2" ]
 }
 
 # publish HOW NAME VALUE: sets a node attribute. HOW is -U, or -B to set its dampening too: -U ignores
@@ -160,14 +183,14 @@ withdraw_all() ( # PREFIX
 # Prints the prefix of the attributes that may be set, if any. It need not be the parameter: after a probe,
 # Pacemaker passes changed parameters even to the stop. The agents of version 0.1.0 have only a state file.
 prefix_in_use() {
-    grep . "$(prefix_file)" 2>/dev/null || { [ -e "$(state_file)" ] && echo "$OCF_RESKEY_prefix"; }
+    grep . "$PREFIX_FILE" 2>/dev/null || { [ -e "$STATE" ] && echo "$OCF_RESKEY_prefix"; }
 }
 
 # Must precede any publish, so that a stop finds all attributes.
 use_prefix() {
     former_prefix=$(prefix_in_use)
     [ "${former_prefix:-$OCF_RESKEY_prefix}" = "$OCF_RESKEY_prefix" ] || withdraw_all "$former_prefix"
-    replace_file "$(prefix_file)" "$OCF_RESKEY_prefix"
+    replace_file "$PREFIX_FILE" "$OCF_RESKEY_prefix"
 }
 
 # log_event MESSAGE_ID PRIORITY TEXT: logs to the journal with the id, or to the cluster's log if there is
@@ -192,28 +215,63 @@ bring_up() { :; }
 bring_down() { :; }
 check_alive() { :; }
 judge_values() { :; }
+# Whether VALUES differ from FORMER because another node may have died.
+has_lost_node() { false; }
 
 agent_start() {
     check_installed
+    [ ! -e "$LINGERS" ] || flock "$LINGERS" rm -f "$LINGERS"
     bring_up
-    mkdir -p "$(dirname "$(state_file)")"
+    mkdir -p "$(dirname "$STATE")"
     refresh -B
     return "$OCF_SUCCESS"
 }
 
-agent_stop() {
+# Only diskhb writes this value.
+is_in_our_standby() {
+    [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ] &&
+        timeout -s KILL 2 attrd_updater -Q -n standby -N "$OCF_RESKEY_CRM_meta_on_node" 2>/dev/null |
+        grep -q 'value="Y"'
+}
+
+stop_for_good() {
     if stop_prefix=$(prefix_in_use) && have_binary attrd_updater; then
         withdraw_all "$stop_prefix"
     fi
-    rm -f "$(state_file)" "$(state_file).clean" "$(prefix_file)"
+    rm -f "$STATE" "$STATE.clean" "$STATE.sent" "$STATE.held" "$PREFIX_FILE"
     bring_down
+    rm -f "$LINGERS"
+}
+
+# A node that is cut off needs its attributes, and the copy to the other site, more than ever.
+agent_stop() {
+    if [ -e "$STATE" ] && is_in_our_standby && echo $$ >"$LINGERS"; then
+        setsid "$0" linger $$ </dev/null >/dev/null 2>&1 &
+    else
+        stop_for_good
+    fi
     return "$OCF_SUCCESS"
+}
+
+# Stands in for the monitors until the next start. It stops the resource if none follows the standby.
+linger() { # PID_OF_STOP
+    linger_rounds=0
+    while sleep 5 && grep -qsx "$1" "$LINGERS"; do
+        linger_rounds=$((linger_rounds + 1))
+        if is_in_our_standby; then
+            linger_rounds=0
+            (OCF_RESKEY_CRM_meta_interval=5000 && bring_up && refresh -U)
+        elif [ "$linger_rounds" -ge 6 ]; then
+            # shellcheck disable=SC2094  # a start may have deleted it meanwhile
+            (flock 9 && [ -e "$LINGERS" ] && stop_for_good) 9<"$LINGERS"
+        fi
+    done
 }
 
 # Publishes the values of a resource that runs; otherwise ends the action. HOW is passed to publish.
 refresh_running() { # HOW
     # Must precede check_installed: on a node without the package, the result must be "not running".
-    [ -e "$(state_file)" ] || exit "$OCF_NOT_RUNNING"
+    [ -e "$STATE" ] && [ ! -e "$LINGERS" ] || exit "$OCF_NOT_RUNNING"
     check_installed
     check_alive
     refresh "$1"
@@ -240,8 +298,8 @@ agent_monitor() {
     else
         refresh_running -U
     fi
-    if [ "$(value_of degraded)" = 1 ]; then
-        rm -f "$(state_file).clean"
+    if is degraded 1; then
+        rm -f "$STATE.clean"
         # Not ocf_exit_reason, which would log an error at each monitor: tell_changes logs it once.
         printf '%s%s\n' "${OCF_EXIT_REASON_PREFIX:-ocf-exit-reason:}" "$(value_of reason)" >&2
         return "$OCF_DEGRADED"
@@ -258,8 +316,7 @@ agent_monitor() {
 # A node's death also gives a degraded result. A cleanup would delay its fencing by seconds, so it lets
 # Corosync notice the death, and then waits until Pacemaker is idle.
 forget_degraded() {
-    [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] && [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ] &&
-        [ ! -e "$(state_file).clean" ] && touch "$(state_file).clean" || return 0
+    is_recurring && [ ! -e "$STATE.clean" ] && touch "$STATE.clean" || return 0
     # shellcheck disable=SC2016  # for the inner shell
     setsid sh -c 'sleep 1
         timeout 20 cibadmin --query --xpath \
@@ -268,7 +325,7 @@ forget_degraded() {
             105) exit ;; # CRM_EX_NOSUCH
             0) sleep 8 && timeout 20 crm_resource --wait && timeout 20 crm_resource --refresh --force --resource "$1" --node "$2" ;;
         esac
-        rm -f "$4"' sh "$OCF_RESOURCE_INSTANCE" "$OCF_RESKEY_CRM_meta_on_node" "$OCF_DEGRADED" "$(state_file).clean" \
+        rm -f "$4"' sh "$OCF_RESOURCE_INSTANCE" "$OCF_RESKEY_CRM_meta_on_node" "$OCF_DEGRADED" "$STATE.clean" \
         </dev/null >/dev/null 2>&1 &
 }
 
@@ -278,7 +335,8 @@ replace_file() { # FILE TEXT
 }
 # was NAME: the value of NAME at the previous action; empty at the first one.
 was() {
-    sed -n "s/^$1=//p" "$(state_file)" 2>/dev/null
+    look_up "$1" "$FORMER"
+    printf '%s\n' "$FOUND"
 }
 
 # keep NAME [VALUE]: replaces the value of NAME in VALUES, or only this value, by the previous one.
@@ -286,10 +344,41 @@ keep() {
     VALUES=$(printf '%s\n' "$VALUES" | sed "s/^$1=${2:-.*}\$/$1=$(was "$1")/")
 }
 
+is_pacemaker_idle() {
+    timeout -s KILL 2 crmadmin --status "$(timeout -s KILL 2 crmadmin --dc_lookup --quiet 2>&1)" 2>&1 | grep -q S_IDLE
+}
+
+# Each new value or result makes Pacemaker plan again, which would delay the recovery from a node's death.
+# So these wait until Corosync has lost the node and Pacemaker has acted.
+hold_during_recovery() {
+    if [ "$VALUES" = "$FORMER" ] || ! is_recurring || ! has_lost_node; then
+        [ ! -e "$STATE.held" ] || rm -f "$STATE.held"
+        return
+    fi
+    look_at_clock
+    [ -s "$STATE.held" ] || echo "$NOW" >"$STATE.held"
+    read -r held_since <"$STATE.held"
+    if [ $((NOW - held_since)) -lt 15 ] || { [ $((NOW - held_since)) -lt 60 ] && ! is_pacemaker_idle; }; then
+        VALUES=$FORMER
+    fi
+}
+
+# Each update is a message to all nodes. So Pacemaker's monitors send none unless a value or attrd is new,
+# or some minutes have passed. Sets SENT to what they compare.
+has_news() {
+    look_at_clock
+    SENT="$((NOW / 300)) $(sed -n '/ 00010000 .* @attrd/{s/.* \([0-9]*\) @.*/\1/p;q}' /proc/net/unix)"
+    for news_name in $ATTRIBUTES health degraded; do
+        look_up "$news_name" "$VALUES"
+        SENT="$SENT $FOUND,"
+    done
+    ! { is_recurring && read -r news_before 2>/dev/null <"$STATE.sent" && [ "$news_before" = "$SENT" ]; }
+}
+
 # During maintenance of the storage, replaces each NAME=VALUE of ALARMS by the previous value, so that no
 # alert is sent and no resource moves. Without a previous value, the attribute is not set.
 hold_alarms() {
-    [ "$(value_of maintenance)" = 1 ] || return 0
+    is maintenance 1 || return 0
     for hold_alarm in $ALARMS; do
         keep "${hold_alarm%=*}" "${hold_alarm#*=}"
     done
@@ -297,9 +386,23 @@ hold_alarms() {
 
 # Gathers and publishes the values, logs changes, and keeps the values for the next action. HOW is passed to publish.
 refresh() { # HOW
+    FORMER=
+    [ ! -e "$STATE" ] || while IFS= read -r refresh_line; do
+        FORMER=${FORMER:+$FORMER$NEWLINE}$refresh_line
+    done <"$STATE"
     gather
     hold_alarms
     judge_values
+    hold_during_recovery
+    if has_news; then
+        publish_all "$1"
+        tell_changes
+        replace_file "$STATE.sent" "$SENT"
+    fi
+    [ "$VALUES" = "$FORMER" ] || replace_file "$STATE" "$VALUES"
+}
+
+publish_all() { # HOW
     use_prefix
     for refresh_name in $ATTRIBUTES; do
         refresh_value=$(value_of "$refresh_name")
@@ -308,8 +411,6 @@ refresh() { # HOW
     if [ -n "${HEALTH_IS_ON:-}" ]; then
         publish "$1" "$HEALTH_STEM-$OCF_RESKEY_prefix" "$(value_of health)"
     fi
-    tell_changes
-    replace_file "$(state_file)" "$VALUES"
 }
 
 usage() {
@@ -330,6 +431,7 @@ run_agent() { # ACTION
             # Works with invalid parameters too: a started resource must always be stoppable.
             agent_stop
             ;;
+        linger) linger "$2" ;;
         start | monitor | validate-all | reload-agent)
             validate_parameters
             case $1 in

@@ -10,8 +10,8 @@ import time
 from installed import DefaultLab
 from meter import gaps
 from pacemaker import Pacemaker
-from plain_lab import PlainLab
-from sandbox import wait_until
+from plain_lab import PlainLab, diskhb
+from sandbox import LabError, wait_until
 
 RESOURCE = "vip"
 ASK_S = 0.1
@@ -20,6 +20,17 @@ ADDRESS = ('<primitive id="{0}" class="ocf" provider="heartbeat" type="IPaddr2">
            '<operations><op id="{0}-m" name="monitor" interval="10s" timeout="20s"/></operations></primitive>')
 FENCE = ('<primitive id="fence" class="stonith" type="fence_lab">'
          '<instance_attributes id="f"><nvpair id="f-h" name="pcmk_host_list" value="{}"/></instance_attributes></primitive>')
+
+
+def wait_status(node, pattern, timeout_s=30):
+    def matches():
+        said[:] = diskhb(node, "status").stdout.split()
+        return re.search(pattern, " ".join(said))
+    said = []
+    try:
+        return wait_until(matches, timeout_s, f"the status {pattern}", 1)
+    except LabError as error:
+        raise LabError(f"{error}; it is: {' '.join(said)}") from error
 
 
 class ServiceLab(DefaultLab):
@@ -69,6 +80,15 @@ class ServiceLab(DefaultLab):
 
     def active(self):
         return self.node(self.places[-1])
+
+    def passive(self):
+        return next(node for node in self.nodes if node is not self.active())
+
+    def standbys(self):
+        return {name: value for name, value in self.pacemaker.attributes("standby").items() if value}
+
+    def unserved_s(self, since):
+        return sum(end - begin for begin, end in self.outages(since, time.time()))
 
     def switch_off(self, node):
         self.kill(node)

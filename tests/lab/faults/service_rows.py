@@ -10,8 +10,9 @@ from dataclasses import dataclass
 from typing import Callable
 
 from measure import RESULT
+from sandbox import wait_until
 from scenario import BACKOFF_S, copy_logs, run
-from service_lab import ServiceLab
+from service_lab import ADDRESS, RESOURCE, ServiceLab
 
 
 @dataclass(frozen=True)
@@ -22,18 +23,20 @@ class ServiceRow:
     text: str
     fault: Callable
     aim: str  # seconds without service on a quiet machine; a miss fails nothing
-    moves: bool | None = True  # None: either
+    moves: bool = True
     fences: bool = False
     own_network: bool = False
     volume: str = "file"
     after_fault: bool = False
+    prepare: Callable = lambda lab: None  # before the set-up
+    more_s: int = 0  # than the run was asked to take
 
     def misses(self, result):
         """What a result with diskhb lacks."""
         places = result["places"]
         return list(filter(None, (
             not result["served"] and "the service is down",
-            self.moves is not None and len(places) != 1 + self.moves and f"the address was on {', '.join(places)}",
+            len(places) != 1 + self.moves and f"the address was on {', '.join(places)}",
             result["fenced"] != places[:self.fences] and f"fenced: {', '.join(result['fenced']) or 'none'}")))
 
 
@@ -41,8 +44,8 @@ def pull(lab, node):
     lab.cut(node.name)
 
 
-def pull_passive(lab, active):
-    pull(lab, next(node for node in lab.nodes if node is not active))
+def pull_passive(lab, _active):
+    pull(lab, lab.passive())
 
 
 def lose_switch(lab, active):
@@ -59,13 +62,35 @@ def lose_both(lab, node):
     lab.volume_fault("eio", [node])
 
 
+def move_to(lab, name):
+    """Leaves the constraint behind, as `crm resource move` does."""
+    lab.create("constraints", f'<rsc_location id="cli-prefer" rsc="{RESOURCE}" node="{name}" score="INFINITY"/>')
+    wait_until(lambda: lab.active().name == name, 60, "the move")
+
+
+def entangle(lab):
+    move_to(lab, lab.active().name)
+    lab.create("resources", f'<group id="test">{ADDRESS.format("second", "10.77.0.101")}</group>')
+    lab.create("constraints", f'<rsc_colocation id="apart" rsc="test" with-rsc="{RESOURCE}" score="-INFINITY"/>')
+
+
+def hang_on_dc(lab):
+    move_to(lab, lab.pacemaker.state().find("summary/current_dc").get("name"))
+    lab.pacemaker.configure("primitive slow ocf:heartbeat:Delay params startdelay=0 mondelay=0 stopdelay=300 op stop timeout=400s",
+                            f"colocation together inf: slow {RESOURCE}", f"order after Mandatory: {RESOURCE} slow")
+
+
 SERVICE_ROWS = {row.name: row for nodes in (2, 3) for row in (
-    ServiceRow(f"client-cable-{nodes}", nodes, "the active node's cable is pulled", pull, "5"),
-    ServiceRow(f"client-drop-{nodes}", nodes, "its port drops all, and keeps its carrier", lambda lab, node: lab.drop(node.name, ""), "7"),
+    ServiceRow(f"client-cable-{nodes}", nodes, "the active node's cable is pulled", pull, "control + 2"),
+    ServiceRow(f"client-drop-{nodes}", nodes, "its port drops all, and keeps its carrier", lambda lab, node: lab.drop(node.name, ""), "control + 2"),
+    ServiceRow(f"client-apart-{nodes}", nodes, "a pulled cable, with a leftover move and a group that must run apart", pull,
+               "control + 2", prepare=entangle),
+    ServiceRow(f"client-hang-{nodes}", nodes, "a pulled cable, and a stop hangs on the DC", pull, f"control + {15 + 2 * nodes}",
+               fences=True, prepare=hang_on_dc, more_s=20),
     ServiceRow(f"client-passive-{nodes}", nodes, "a passive node's cable is pulled", pull_passive, "0", moves=False),
     ServiceRow(f"client-own-{nodes}", nodes, "only Corosync's own network fails", pull, "0", moves=False, own_network=True),
     ServiceRow(f"client-switch-{nodes}", nodes, "the switch is gone for 30 s, and its ports return 5 s apart; from the last",
-               lose_switch, "2", moves=None, after_fault=True),
+               lose_switch, "2", moves=False, after_fault=True),
     ServiceRow(f"client-death-{nodes}", nodes, "the active node dies", ServiceLab.switch_off, "control + 1", fences=True),
     ServiceRow(f"client-both-{nodes}", nodes, "it loses network and storage", lose_both, "control + 1", fences=True, volume="nbd"),
     ServiceRow(f"client-lun-{nodes}", nodes, "the LUN is lost", lambda lab, _: lab.volume_fault("eio"), "0", moves=False, volume="nbd"),
@@ -77,14 +102,16 @@ def main():
     name = "-".join([row.name, *variant])
 
     def body(lab, _report):
+        row.prepare(lab)
+        del lab.places[:-1]
         if not variant:
             lab.set_up()
         time.sleep(BACKOFF_S)
         began = time.time()
         row.fault(lab, lab.active())
         began = time.time() if row.after_fault else began
-        time.sleep(seconds)
-        print(RESULT + json.dumps({"standstill_s": round(sum(end - begin for begin, end in lab.outages(began, time.time())), 1),
+        time.sleep(seconds + row.more_s)
+        print(RESULT + json.dumps({"standstill_s": round(lab.unserved_s(began), 1),
                                    "served": lab.is_served(), "places": lab.places, "fenced": lab.fenced,
                                    "logs": copy_logs(lab, name)}), flush=True)
 

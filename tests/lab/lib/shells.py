@@ -64,6 +64,7 @@ case $verb in
         done
         ;;
     restart) stop $units && start $units ;;
+    reload) kill -HUP $(cat /run/${units# }.pid) ;;
     try-restart) ! systemctl is-active $units || systemctl restart $units ;;
     list-unit-files) ls /etc/systemd/system /lib/systemd/system | grep '\\.service$' | sed 's/$/ disabled enabled/' ;;
     is-active)

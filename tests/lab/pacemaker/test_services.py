@@ -2,117 +2,166 @@
 """What must not move a service, as installed, and what the status says.
 
     test_services.py 2|3
-    test_services.py 2 odd    an interface is taken down; a preferred node boots without its network
+    test_services.py 2 odd        an interface is taken down; a preferred node boots without its network
+    test_services.py 2 standby    who may begin and end a standby, and what may crash during it
 """
-import re
+import os
+import signal
 import sys
 import time
 
 from plain_lab import diskhb
 from sandbox import wait_until
 from scenario import run, settle
-from service_lab import ADDRESS, RESOURCE, ServiceLab
+from service_lab import RESOURCE, ServiceLab, wait_status
+
+TALK = os.path.join(os.path.dirname(os.path.abspath(__file__)), "talk")
+WAIT_S = 11  # longer than token + consensus
 
 
-def wait_status(node, pattern, timeout_s=30):
-    return wait_until(lambda: re.search(pattern, " ".join(diskhb(node, "status").stdout.split())), timeout_s, f"the status {pattern}", 0.5)
-
-
-def restart_all(lab, node):
-    for role, count in (("Stopped", 0), ("Started", len(lab.nodes))):
-        node.run(["crm_resource", "-r", "diskhb-ring-clone", "--meta", "-p", "target-role", "-v", role])
-        wait_until(lambda count=count: len(lab.pacemaker.where("diskhb-ring")) == count, 60, f"the agents to be {role}", 0.5)
-        if not count:
-            wait_until(lambda: "let the resource diskhb-ring run" in diskhb(node, "check").stdout, 30, "the check to miss the agent", 1)
+def restart_daemons(node):
     node.run(["sh", "-c", "systemctl restart diskhb-watch; systemctl restart diskhbd"])
-    time.sleep(7)
+    time.sleep(4)
 
 
-def later_address(lab, node):
-    lab.create("resources", f'<group id="later">{ADDRESS.format("second", "10.77.0.101")}</group>')
-    command = wait_status(node, r"^degraded: the address later stays .* run: (pcs .* ne 1)")[1]
-    node.run(["sh", "-c", command], timeout_s=120)
-    wait_status(node, "^protected")
+def keepers(lab, node):
+    return [pid for pid, line in lab.processes(node).items() if "--standby" in line]
+
+
+def prefer_active(lab):
+    """Without this preference, the service would not return even if the standby ended too soon."""
+    lab.create("constraints", f'<rsc_location id="home" rsc="{RESOURCE}" node="{lab.active().name}" score="50"/>')
+    lab.set_up()
+    wait_status(lab.active(), "^protected")
+    settle(lab)
+    return lab.active(), lab.passive()
+
+
+def expect(lab, report, moves, what):
+    report.step(what)
+    report.check(len(lab.places) == 1 + moves and not lab.fenced, f"{what}: the address was on {lab.places}; fenced: {lab.fenced}")
 
 
 def odd(lab, report):
-    first, second = lab.active(), next(node for node in lab.nodes if node is not lab.active())
-    lab.create("constraints", f'<rsc_location id="home" rsc="{RESOURCE}" node="{first.name}" score="50"/>')
-    lab.set_up()
-    settle(lab)
-    report.step("the interface is taken down")
+    first, second = prefer_active(lab)
     first.run(["ip", "link", "set", "eth0", "down"])
     wait_until(lambda: lab.active() is second and lab.is_served(), 30, "the address to be on the other node alone")
     lab.drop(first.name, "")
     first.run(["ip", "link", "set", "eth0", "up"])
-    # Pacemaker begins to move a service back before any agent has run on the node: see limits.md.
-    for stickiness, moves_max in ((0, 2), (100, 0)):
-        report.step(f"{first.name} boots behind a dead port, and the stickiness is {stickiness}")
-        second.run(["crm_resource", "-r", RESOURCE, "--meta", "-p", "resource-stickiness", "-v", str(stickiness)])
-        before = len(lab.places)
-        first.end_process("pacemakerd", timeout_s=60)
-        lab.shut_down(first)
-        began = time.time()
-        lab.boot(first)
-        lab.pacemaker.start_on(first)
-        wait_until(lambda: len(lab.pacemaker.where("diskhb-ring")) == 2, 90, "the node to join", 1)
-        wait_until(lambda: lab.active() is second and lab.is_served(), 30, "the address to be on the sound node")
-        time.sleep(5)
-        report.measured("seconds without service", sum(end - begin for begin, end in lab.outages(began, time.time())))
-        report.check(len(lab.places) - before <= moves_max and lab.is_served(), f"the address was on {lab.places}")
+    expect(lab, report, 1, "an interface that is taken down")
+    first.end_process("pacemakerd", timeout_s=60)
+    lab.shut_down(first)
+    lab.boot(first)
+    lab.pacemaker.start_on(first)
+    time.sleep(25)
+    report.check(not first.is_quorate() and lab.is_served(), f"{first.name} has joined without its network")
+    expect(lab, report, 1, "a boot behind a dead port")
+    lab.stop_dropping()
+    lab.wait_whole(60)
 
 
-def body(lab, report):
-    home = lab.active()
-    # Without this preference, the service would not return even if the mark were lost.
-    lab.create("constraints", f'<rsc_location id="home" rsc="{RESOURCE}" node="{home.name}" score="50"/>')
-    lab.set_up()
+def crash_all(lab, nodes):
+    for node in nodes:
+        for _ in range(2):
+            os.kill(min(keepers(lab, node)), signal.SIGKILL)
+            time.sleep(1)
+            wait_until(lambda node=node: len(keepers(lab, node)) == 2, 20, "a new spare process", 0.5)
+        lab.kill(node, "follow-mark|watch --serve|sbin/diskhbd")
+        node.run(["sh", "-c", "rm /run/diskhb*.pid; systemctl start diskhbd diskhb-watch"])
+        time.sleep(4)
 
-    def expect(moves, what):
-        report.step(what)
-        report.check(len(lab.places) == 1 + moves and not lab.fenced, f"{what}: the address was on {lab.places}; fenced: {lab.fenced}")
 
-    later_address(lab, home)
-    settle(lab)
+def standby(lab, report):
+    home, other = prefer_active(lab)
+
+    def wait_for(standbys, where):
+        wait_until(lambda: lab.standbys() == standbys and lab.active() is where, 90, f"{standbys}, and the address on {where.name}", 1)
+
+    other.run(["crm_attribute", "-l", "reboot", "-n", "standby", "-v", "on"])
+    lab.cut(home.name)
+    time.sleep(2 * WAIT_S)
+    wait_for({other.name: "on"}, home)
+    other.run(["sh", "-ec", "crm_attribute -n maintenance-mode -v true; crm_attribute -l reboot -n standby -D"])
+    time.sleep(WAIT_S + 2)
+    wait_for({}, home)
+    expect(lab, report, 0, "a cut beside a standby, and in maintenance-mode")
+    other.run(["crm_attribute", "-n", "maintenance-mode", "-D"])
+    wait_for({home.name: "Y"}, other)
+    crash_all(lab, lab.nodes)
+    expect(lab, report, 1, "kill -9 of each process")
+    report.check(lab.pacemaker.attributes("diskhb-verdict").get(home.name) == "network-lost", "the standby has ended the attributes")
+    lab.kill(home, "--standby")
+    lab.heal()
+    wait_for({}, home)
+    expect(lab, report, 2, "the other node has ended the standby")
+    wait_until(lambda: keepers(lab, home), 30, "the agent to start the process", 1)
+    lab.cut(home.name)
+    wait_for({home.name: "Y"}, other)
+    lab.heal()  # the fence device needs the network
+    lab.pacemaker.any_node = lambda: home
+    lab.switch_off(other)
+    began = time.time()
+    wait_for({}, home)
+    report.expect_within("after the better node's death, the address is back", (time.time() - began) * 1000, 12000)
+    report.check(lab.fenced == [other.name], f"fenced: {lab.fenced}")
+
+
+def disturb(lab, report, home):
     drill = diskhb(home, "drill")
     report.check(drill.returncode == 0 and "packets copied" in drill.stdout, drill.stdout + drill.stderr)
-    time.sleep(10)
+    restart_daemons(home)
     lab.cut(home.name)
-    time.sleep(0.5)
+    time.sleep(2.5)
     lab.heal()
-    time.sleep(5)
-    expect(0, "the set-up, a drill and a blink")
+    time.sleep(6)
+    expect(lab, report, 0, "the set-up, a drill, restarts and a short outage")
     if len(lab.nodes) == 2:
         lab.cut("n1|n2")
         wait_status(home, "cannot tell whose network has failed")
-        time.sleep(4)
+        time.sleep(WAIT_S)
         lab.heal()
-        expect(0, "equal evidence")
-    else:
-        lab.lose(home.name, 5)
-        wait_status(home, r"loses \d+ % of Corosync", 60)
-        time.sleep(15)
-        lab.stop_dropping()
-        expect(0, "light loss")
+        expect(lab, report, 0, "equal evidence")
+        return
+    lab.lose(home.name, 5)
+    wait_status(home, r"loses \d+ % of Corosync", 60)
+    time.sleep(WAIT_S)
+    lab.stop_dropping()
+    lab.hub_run(["tc", "qdisc", "add", "dev", f"port{home.id}", "root", "tbf", "rate", "20mbit", "burst", "32kb", "latency", "80ms"])
+    uploads = [lab.hub_popen([TALK, lab.address, "100000"]) for _ in range(8)]
+    time.sleep(2 * WAIT_S)
+    report.check(all(each.poll() is None for each in uploads), "an upload has broken")
+    for each in uploads:
+        each.terminate()
+    lab.hub_run(["tc", "qdisc", "delete", "dev", f"port{home.id}", "root"])
+    expect(lab, report, 0, "light loss, and a full port with its delay")
 
-    for _ in range(3):
+
+def body(lab, report):
+    lab.active().start_process("talk", [TALK])
+    home, other = prefer_active(lab)
+    connection = lab.hub_popen([TALK, lab.address])
+    disturb(lab, report, home)
+    report.check(connection.poll() is None, "the client's connection has broken")
+    for down_s in (WAIT_S, 5, 5):
         lab.heal()
         time.sleep(3)
         lab.cut(home.name)
-        time.sleep(5)
+        time.sleep(down_s)
     wait_status(home, f"{home.name} has no carrier")
-    expect(1, "a flapping port")
-    restart_all(lab, home)
-    expect(1, "a restart of agent, watch and diskhbd")
+    expect(lab, report, 1, "a flapping port")
+    for node in (home, other):
+        restart_daemons(node)
+    expect(lab, report, 1, "restarts during the standby")
     lab.heal()
     wait_until(lambda: lab.active() is home, 120, "the service to return")
-    wait_status(home, "^protected", 120)
+    wait_status(home, "^protected", 150)
     for node in lab.nodes:
         done = diskhb(node, "setup", "--remove", "--apply")
         report.check(done.returncode == 0, done.stdout + done.stderr)
     report.check("diskhb" not in home.run(["cibadmin", "--query", "--scope", "constraints"]).stdout, "a rule is left")
+    wait_until(lambda: not keepers(lab, home), 10, "the standby's process to end")
     report.check(not any("follow-mark" in line for line in lab.processes(home).values()), "the agent has left a process")
-    expect(2, "the removal")
+    expect(lab, report, 2, "the removal")
 
 
-run("_".join(["services", *sys.argv[1:]]), odd if sys.argv[2:] else body, kind=ServiceLab, nodes=int(sys.argv[1]))
+run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "standby": standby}.get(sys.argv[-1], body), kind=ServiceLab, nodes=int(sys.argv[1]))

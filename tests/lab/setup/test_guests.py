@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Two nodes with the files of Proxmox VE, a tie-breaker, and an HA guest on Corosync's bridge. Whichever node loses
+"""Two nodes with the files of Proxmox VE, a tie-breaker, and an HA guest that came later. Whichever node loses
 its cable leaves the cluster in time, although its diskhbd restarts, and the other keeps quorum. After its reset,
 it stays out until its cable is back."""
 import time
@@ -12,11 +12,11 @@ from sandbox import wait_until
 from scenario import run, settle
 from watch import Watch
 
-LIMIT_S = 20
-BRIDGES = """ip link add vmbr0 up type bridge; ip link add vmbr1 up type bridge
+TOKEN_S = 3
+LEAVES_S = 12  # a token, and then token + consensus
+BRIDGES = """ip link add vmbr0 up type bridge
 ip address flush dev eth0; ip link set eth0 master vmbr0; ip address add {}/24 dev vmbr0"""
-GUEST = """cd /etc/pve; mkdir -p ha nodes/n1/qemu-server; printf 'vm: 100\\n\\tstate started\\n' >ha/resources.cfg
-echo net0: virtio=02:00:00:00:00:01,bridge={},firewall=1 >nodes/n1/qemu-server/100.conf"""
+GUEST = "mkdir /etc/pve/ha; echo vm: 100 >/etc/pve/ha/resources.cfg"
 
 
 class GuestLab(DefaultLab):
@@ -34,7 +34,7 @@ def boot_without_cable(lab, report, watch, lost, other):
     began_ns = time.monotonic_ns()
     lab.shut_down(lost)
     lab.boot(lost)
-    while time.monotonic_ns() < began_ns + (LIMIT_S + 15) * 1e9:
+    while time.monotonic_ns() < began_ns + 2 * LEAVES_S * 1e9:
         report.check_law(not lost.is_quorate(), f"{lost.name} is quorate, so HA would send guests to it")
         time.sleep(0.5)
     report.check_law(all(state.quorate and state.members == (other.id,) for state in watch.history(other) if state.at_ns > began_ns),
@@ -45,23 +45,26 @@ def boot_without_cable(lab, report, watch, lost, other):
 def body(lab, report):
     lab.imitate_proxmox()
     first = lab.nodes[0]
-    for bridge in ("vmbr1", "vmbr0"):
-        first.run(["sh", "-ec", GUEST.format(bridge)])
-        plan = first.run([lab.binary("bin/diskhb"), "setup", "--local", "--volume", lab.volume.path(first), "--quorum=tie-breaker"]).stdout
-        for words in (f"max_on_ring_s = {LIMIT_S}", "watchdog"):
-            report.check((words in plan) == (bridge == "vmbr0"), f"with the guest on {bridge}, the plan is: {plan}")
-    lab.set_up(options=["--quorum=tie-breaker"])
+    said = []
+    lab.set_up(said.append, ["--quorum=tie-breaker"])
+    report.check("watchdog" in " ".join(said), f"the set-up has said: {said}")
+    settle(lab)
+    lab.cut(first.name)
+    time.sleep(LEAVES_S + 2)
+    report.check(first.is_quorate(), f"{first.name} has left, although there is no HA guest")
+    lab.heal()
+    first.run(["sh", "-ec", GUEST])
     watch = Watch(lab)
     for lost, other in (lab.nodes, lab.nodes[::-1]):
         settle(lab)
         began = time.monotonic()
         lab.cut(lost.name)
-        time.sleep(LIMIT_S / 2)
+        time.sleep(TOKEN_S + 2)
         lost.run(["systemctl", "restart", "diskhbd"])
         wait_until(lambda lost=lost: not watch.state(lost).quorate, 90, f"{lost.name} to give up quorum")
         took_s = time.monotonic() - began
-        report.check(took_s > LIMIT_S, f"{lost.name} has left after only {took_s:.0f} s")
-        report.expect_within(f"{lost.name} has no quorum after", took_s * 1000, (LIMIT_S + 14) * 1000)
+        report.check(took_s > 2 * TOKEN_S, f"{lost.name} has left after only {took_s:.0f} s")
+        report.expect_within(f"{lost.name} has no quorum after", took_s * 1000, LEAVES_S * 1000)
         time.sleep(15)
         report.check_law(all(state.quorate for state in watch.history(other) if state.at_ns > began * 1e9), f"{other.name} has lost quorum")
         report.check(watch.state(other).members == (other.id,) and not watch.state(lost).quorate, f"{lost.name} has not stayed out")

@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A Pacemaker cluster that version 0.3.0 has set up, with its rules, is upgraded node by node while a client is served,
+gets the rule about nodes, and goes back."""
+import glob
+import subprocess
+import time
+
+from fault_lab import UPGRADE_BUILD
+from installed import LUN
+from lab import SOURCE
+from plain_lab import diskhb, install_programs
+from sandbox import wait_until
+from scenario import run, settle
+from service_lab import RESOURCE, ServiceLab, wait_status
+
+EARLIER = "/run/earlier/usr"
+INSTALL = """for name in diskhb diskhbd; do ln -sf {0}/$name /usr/sbin/; done
+install {1}/ring /usr/lib/ocf/resource.d/diskhb/; install {2}/diskhb-agent.sh /usr/lib/ocf/lib/diskhb/
+systemctl try-restart diskhbd; systemctl try-restart diskhb-watch"""
+OLD = INSTALL.format(f"{EARLIER}/sbin", f"{EARLIER}/lib/ocf/resource.d/diskhb", f"{EARLIER}/lib/ocf/lib/diskhb")
+# The changelog's way back.
+DISARM = "sed -i '/^services/d' /etc/diskhb/diskhb.toml; systemctl reload diskhbd"
+RULE = f"crm configure location diskhb-follow-{RESOURCE} {RESOURCE} rule 100000: diskhb-cut-off ne 1"
+
+
+def has_rule(lab):
+    return "diskhb-follow" in lab.nodes[0].run(["cibadmin", "--query", "--scope", "constraints"]).stdout
+
+
+def set_up(lab, report, *words):
+    for node in lab.nodes:
+        done = diskhb(node, "setup", "--apply", *words)
+        report.check(done.returncode == 0, done.stdout + done.stderr)
+
+
+def pull(lab, report, when):
+    settle(lab)
+    lost, began = lab.active(), time.time()
+    lab.cut(lost.name)
+    wait_until(lambda: lab.active() is not lost and lab.is_served(), 40, f"the address to move {when}")
+    report.measured(f"seconds without service {when}", f"{lab.unserved_s(began):.1f}")
+    lab.heal()
+    wait_until(lambda: set(lab.pacemaker.attributes("diskhb-cut-off").values()) == {"0"} and not lab.standbys(), 150, "the repair", 1)
+
+
+def body(lab, report):
+    new = INSTALL.format(f"{lab.build()}/bin", *[f"{SOURCE}/resource-agents"] * 2)
+    first, second = lab.active(), lab.passive()
+    first.run(["crm_resource", "-r", RESOURCE, "--meta", "-p", "resource-stickiness", "-v", "1"])
+    install_programs(lab, True)
+    for node in lab.nodes:
+        for package in glob.glob(f"{cache}/packages/diskhb_*.deb") + glob.glob(f"{cache}/packages/diskhb-resource-agents_*.deb"):
+            node.run(["dpkg-deb", "--extract", package, "/run/earlier"])
+        node.run(["sh", "-ec", f"ln -s {lab.volume.path(node)} {LUN}; {OLD}"])
+    set_up(lab, report, "--volume", LUN)
+    lab.ring = True
+    wait_status(first, "^protected")
+
+    first.run(["sh", "-ec", new])
+    settle(lab)
+    report.check("do not follow the network yet" in diskhb(first, "setup", "--apply").stdout and has_rule(lab), "one node has armed the rule")
+    pull(lab, report, "while versions are mixed")
+    second.run(["sh", "-ec", new])
+    wait_status(first, "^degraded: .* run diskhb setup --apply", 60)
+    set_up(lab, report)
+    wait_status(first, "^protected")
+    report.check(not has_rule(lab), "the former rule is left")
+    pull(lab, report, "after the upgrade")
+
+    first.run(["sh", "-ec", RULE])
+    for node in lab.nodes:
+        node.run(["sh", "-ec", f"{DISARM}; sleep 2; {OLD}"])
+    wait_status(first, "^protected", 60)
+    report.check(not any("--standby" in line for line in lab.processes(first).values()), "a process of the later version is left")
+    report.check(len(lab.places) == 3 and not lab.fenced, f"after two cuts, the address was on {lab.places}; fenced: {lab.fenced}")
+
+
+cache = subprocess.run([UPGRADE_BUILD, "0.3.0"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+run("services_upgrade", body, kind=ServiceLab, nodes=2)
