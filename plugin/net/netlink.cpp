@@ -721,7 +721,7 @@ int netlink::add_peer_rule(const peer_rule& rule) {
     message.put(FRA_PROTOCOL, &carried_protocol, sizeof carried_protocol);
     if (rule.what == peer_rule::action::look_up) {
         fixed.action = FR_ACT_TO_TBL;
-        message.put(FRA_TABLE, peer_table_id);
+        message.put(FRA_TABLE, rule.table_id);
         message.put(FRA_IIFNAME, std::string("lo"));
     } else if (rule.what == peer_rule::action::skip) {
         fixed.action = FR_ACT_GOTO;
@@ -749,7 +749,7 @@ int netlink::add_peer_rule(const peer_rule& rule) {
 
 // The kernel removes the first rule that has the given attributes (rule_find in
 // net/core/fib_rules.c).
-void netlink::remove_peer_rules() {
+void netlink::remove_peer_rules(std::uint32_t first, std::uint32_t last) {
     const auto remove_one = [this](std::uint8_t family, std::uint32_t priority, std::uint8_t what) {
         request message(RTM_DELRULE, 0);
         auto& fixed = message.fixed<fib_rule_hdr>();
@@ -760,7 +760,7 @@ void netlink::remove_peer_rules() {
         return talk(message.header()) == 0;
     };
     for (const std::uint8_t what : {std::uint8_t{FR_ACT_TO_TBL}, std::uint8_t{FR_ACT_UNSPEC}}) {
-        for (auto priority = peer_priority_first; priority <= peer_priority_last; ++priority) {
+        for (auto priority = first; priority <= last; ++priority) {
             while (remove_one(AF_INET, priority, what) || remove_one(AF_INET6, priority, what)) {
             }
         }

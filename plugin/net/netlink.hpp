@@ -37,7 +37,10 @@ inline constexpr std::uint32_t carried_table = 217;
 inline constexpr std::uint32_t peer_table_id = 217001;
 inline constexpr std::uint32_t peer_priority_first = 21;
 inline constexpr std::uint32_t peer_priority_last = 25;
-// Packets with this mark skip those rules. It is set only after diskhbd has frozen.
+// The same for the route that knet's packets take if the host has none.
+inline constexpr std::uint32_t last_resort_table_id = 217002;
+inline constexpr std::uint32_t last_resort_priority = 217002;
+// Packets with this mark skip the rules of `peers`. It is set only after diskhbd has frozen.
 inline constexpr std::uint32_t peer_mark_mask = 0xff000000;
 inline constexpr std::uint32_t peer_expired_mark = std::uint32_t{carried_protocol} << 24;
 
@@ -109,7 +112,7 @@ struct prefix_route {
 // A rule for `peers`; see ip-rule(8).
 struct peer_rule {
     enum class action {
-        look_up,  // in peer_table_id; matches only packets that this host sends itself
+        look_up,  // in table_id; matches only packets that this host sends itself
         skip,     // continues at peer_priority_last
         none,
     };
@@ -122,6 +125,7 @@ struct peer_rule {
     std::pair<std::uint16_t, std::uint16_t> destination_ports{};
     std::pair<std::uint16_t, std::uint16_t> source_ports{};
     bool is_for_expired = false;  // matches only packets with peer_expired_mark
+    std::uint32_t table_id = peer_table_id;
     bool operator==(const peer_rule&) const = default;
 };
 
@@ -194,8 +198,9 @@ class netlink {
 
     // Returns EEXIST if the rule exists.
     int add_peer_rule(const peer_rule& rule);
-    // Removes all rules for `peers`; those that look up the table go first.
-    void remove_peer_rules();
+    // Removes our rules with these priorities; those that look up the table go first.
+    void remove_peer_rules(std::uint32_t first = peer_priority_first,
+                           std::uint32_t last = peer_priority_last);
     // Whether another program has a rule among or before those for `peers`.
     bool has_foreign_peer_rules();
 

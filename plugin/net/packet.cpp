@@ -182,6 +182,10 @@ std::optional<transport_header> parse_transport(std::span<const std::byte> bytes
     return header;
 }
 
+std::size_t ping_bytes_most(const knet_traits& knet) noexcept {
+    return encrypted_bytes(knet_ping_bytes, knet);
+}
+
 packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept {
     if (is_icmp(packet)) {
         return packet_type::control;

@@ -73,6 +73,9 @@ struct knet_traits {
     std::uint32_t mtu_bytes = 0;   // of the interface
 };
 
+// The largest UDP payload that a ping or a pong has. Every token is larger.
+std::size_t ping_bytes_most(const knet_traits& knet) noexcept;
+
 // Control: knet's own pings, pongs and path MTU probes, and ICMP. Cluster: everything else on
 // knet's port; with encryption, that is all knet traffic. Bulk: all other packets.
 packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept;

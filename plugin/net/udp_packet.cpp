@@ -100,6 +100,24 @@ std::optional<udp_view> parse_udp_start(std::span<const std::byte> bytes) noexce
         bytes.subspan(udp_at + sizeof(udphdr))};
 }
 
+bool has_bad_checksum(std::span<const std::byte> bytes) noexcept {
+    const auto view = parse_udp_start(bytes);
+    if (!view || view->payload.size() != view->payload_bytes) {
+        return false;
+    }
+    const std::size_t udp_at = header_bytes_of(view->head.source.family);
+    const std::size_t addresses = 2 * view->head.source.size_bytes();
+    const auto udp = bytes.subspan(udp_at);
+    constexpr std::size_t ones = 0xffff;
+    const std::size_t pseudo = ones -
+                               internet_checksum(bytes.subspan(udp_at - addresses, addresses)) +
+                               IPPROTO_UDP + udp.size();
+    const std::size_t field = word_at(udp, offsetof(udphdr, check));
+    // Between guests of one host, nobody completes the checksum.
+    return field != 0 && field % ones != pseudo % ones &&
+           internet_checksum(udp) % ones != pseudo % ones;
+}
+
 std::vector<std::byte> make_udp_packet(const ip_address& source, const ip_address& destination,
                                        std::uint16_t port, std::span<const std::byte> payload) {
     std::vector<std::byte> packet(udp_head_bytes_most + payload.size());

@@ -42,6 +42,9 @@ struct udp_view {
 // Reads a packet whose end may be cut off. nullopt unless it is UDP, without options or fragments.
 std::optional<udp_view> parse_udp_start(std::span<const std::byte> bytes) noexcept;
 
+// Whether the kernel will drop this whole UDP packet for its checksum.
+bool has_bad_checksum(std::span<const std::byte> bytes) noexcept;
+
 // A UDP datagram from injected_source_port to `port` (RFC 768, RFC 791, RFC 8200). Both addresses
 // must have the same family, and the packet must not exceed 65535 bytes.
 std::vector<std::byte> make_udp_packet(const ip_address& source, const ip_address& destination,

@@ -19,7 +19,7 @@ add_library(diskhb_ringd STATIC
     config/node_list.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp
     copy/copy_runner.cpp copy/copy_service.cpp
-    link/change_log.cpp link/ring_interface.cpp link/running_ring.cpp
+    link/change_log.cpp link/last_resort.cpp link/ring_interface.cpp link/running_ring.cpp
     route/route_message.cpp route/route_service.cpp
     tap/netfilter_socket.cpp tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp
     path/expiring_set.cpp path/flow_watch.cpp path/link_monitor.cpp path/manager_watch.cpp path/network_watch.cpp

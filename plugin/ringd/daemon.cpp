@@ -17,6 +17,7 @@
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/corosync_answer.hpp"
+#include "plugin/ringd/link/last_resort.hpp"
 
 namespace diskhb::ringd {
 
@@ -136,6 +137,7 @@ void ring_daemon::run() {
         for (auto& ring : rings_) {
             ring->check_interface();
         }
+        keep_last_resort(config_, kernel_);
         follow_corosync();
     });
     daemon::repeat(loop_, resolve_interval, [this] {

@@ -39,9 +39,9 @@ void copy_policy::acknowledge(packet_mark mark, time now) noexcept {
 }
 
 void copy_policy::step(time now) noexcept {
+    // A packet that others have overtaken gets its copy, but may still arrive.
     const auto is_settled = [&](const sent_packet& packet) {
-        return packet.is_acknowledged ||
-               (is_overdue(packet, now) && (considered_ != 0 || is_too_old(packet, now)));
+        return packet.is_acknowledged || (is_overdue(packet, now) && is_too_old(packet, now));
     };
     while (answered_ != 0 && is_settled(open_.front())) {
         close_oldest(now);

@@ -68,10 +68,14 @@ void flow_watch::step(const path_config& config, std::uint16_t receipt_port,
 }
 
 void flow_watch::judge(judged& flow, const flow_order& order, bool is_up, network_finding& found) {
-    const flow_report& report = seen_.flows[order.ends.other];
+    flow_report& report = seen_.flows[order.ends.other];
     const auto round_trip = found.verdict.round_trip;
-    flow.judge.step(report.tally, {is_up && seen_.is_working && order.ring != nullptr,
-                                   round_trip > order.wait ? round_trip : round_trip.zero()});
+    if (found.is_drilled) {
+        report.tally.lost = report.tally.gaps = report.tally.outages = 0;
+    }
+    flow.judge.step(report.tally,
+                    {is_up && !found.is_drilled && seen_.is_working && order.ring != nullptr,
+                     round_trip > order.wait ? round_trip : round_trip.zero()});
     if (report.interface != 0 &&
         std::exchange(flow.interface, report.interface) != report.interface) {
         std::array<char, IF_NAMESIZE> name{};

@@ -186,6 +186,10 @@ void path_service::step() {
     read_rings(now);
     watch_.probe([&](const peer_path& path) { return surroundings_of(path, answer); });
     auto findings = watch_.findings();
+    const bool is_drill = cli::drilled_node().has_value();
+    for (auto& [address, found] : findings) {
+        found.is_drilled = is_drill;
+    }
     flows_.step(
         config_, watch_.port(),
         [&](const peer_path& path, unsigned link) {
@@ -195,7 +199,7 @@ void path_service::step() {
 
     path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}, port().network};
     input.manager = manager_.latest();
-    input.is_drill = cli::drilled_node().has_value();
+    input.is_drill = is_drill;
     std::vector<std::uint32_t> others;
     for (const auto& [node_id, votes] : config_.rules.votes) {
         if (node_id != config_.rules.node_id) {

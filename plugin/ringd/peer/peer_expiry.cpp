@@ -2,10 +2,10 @@
 #include "plugin/ringd/peer/peer_expiry.hpp"
 
 #include <fmt/core.h>
+#include <net/if.h>
 
 #include <array>
 #include <condition_variable>
-#include <cstring>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -26,13 +26,13 @@ constexpr const char* expiry_removal =
     "add table inet diskhb_peers\ndelete table inet diskhb_peers\n";
 
 // The chains come last, so that no other chain routes the packet again. Only the routing rules see
-// the mark.
-std::string expiry_script(int interface_index) {
+// the mark. With an index for the name, a saved ruleset would not load at the next boot.
+std::string expiry_script(const std::string& interface) {
     return fmt::format(R"({0}table inet diskhb_peers {{
-    set renewed {{ type iface_index; flags timeout; timeout {1}ms; elements = {{ {2} }} }}
+    set renewed {{ type ifname; flags timeout; timeout {1}ms; elements = {{ "{2}" }} }}
     chain expire {{
         type route hook output priority 2000000000; policy accept;
-        oif {2} oif != @renewed meta mark & {4} == 0 meta mark set meta mark | {3}
+        oifname "{2}" oifname != @renewed meta mark & {4} == 0 meta mark set meta mark | {3}
     }}
     chain restore {{
         type filter hook output priority 2000000001; policy accept;
@@ -40,7 +40,7 @@ std::string expiry_script(int interface_index) {
     }}
 }}
 )",
-                       expiry_removal, peer_expiry::lifetime.count(), interface_index,
+                       expiry_removal, peer_expiry::lifetime.count(), interface,
                        net::peer_expired_mark, net::peer_mark_mask, ~net::peer_mark_mask);
 }
 
@@ -54,7 +54,7 @@ std::string load_script(const std::string& script) {
 class peer_expiry::worker {
   public:
     struct order {
-        int interface_index = 0;
+        std::string interface {};
         expiry_clock::time_point until{};
         bool is_last = false;
     };
@@ -67,9 +67,9 @@ class peer_expiry::worker {
 
     void run() {
         for (order now = take(); !now.is_last; now = take()) {
-            if (now.interface_index == 0) {
+            if (now.interface.empty()) {
                 remove();
-            } else if (now.interface_index != made_for_ || !fill(now)) {
+            } else if (now.interface != made_for_ || !fill(now)) {
                 make(now);
             }
         }
@@ -89,8 +89,8 @@ class peer_expiry::worker {
 
     // Returns false if there is no table, as after a firewall has flushed the rules.
     bool fill(const order& now) {
-        std::vector<std::uint8_t> key(sizeof now.interface_index);
-        std::memcpy(key.data(), &now.interface_index, key.size());
+        std::vector<std::uint8_t> key(now.interface.begin(), now.interface.end());
+        key.resize(IF_NAMESIZE);
         const std::array sets{set_content{"renewed", {key}}};
         return !sets_.replace(
             sets, std::chrono::floor<std::chrono::milliseconds>(now.until - expiry_clock::now()));
@@ -98,18 +98,18 @@ class peer_expiry::worker {
 
     // An earlier diskhbd may have left the table.
     void remove() {
-        if (fill({}) || made_for_ != 0) {
+        if (fill({}) || !made_for_.empty()) {
             (void)load_script(expiry_removal);
         }
-        made_for_ = 0;
+        made_for_.clear();
     }
 
     // A table that cannot be renewed would keep all traffic off the ring, so it must not stay.
-    void make(order now) {
+    void make(const order& now) {
         if (expiry_clock::now() < retry_at_) {
             return;
         }
-        made_for_ = now.interface_index;
+        made_for_ = now.interface;
         auto problem = load_script(expiry_script(made_for_));
         if (problem.empty() && !fill(now)) {
             problem = "the kernel does not renew its set";
@@ -128,7 +128,7 @@ class peer_expiry::worker {
 
     // Used only by the thread.
     expiring_sets sets_{"diskhb_peers"};
-    int made_for_ = 0;
+    std::string made_for_;
     expiry_clock::time_point retry_at_;
 
     std::mutex mutex_;  // guards the members below; never held during a call to the kernel
@@ -143,9 +143,9 @@ peer_expiry::peer_expiry() : worker_(std::make_shared<worker>()) {
 
 peer_expiry::~peer_expiry() { worker_->put({.is_last = true}); }
 
-void peer_expiry::renew(int interface_index) {
-    if (std::exchange(interface_index_, interface_index) != 0 || interface_index != 0) {
-        worker_->put({interface_index, expiry_clock::now() + lifetime});
+void peer_expiry::renew(const std::string& interface) {
+    if (std::exchange(may_have_table_, !interface.empty()) || !interface.empty()) {
+        worker_->put({interface, expiry_clock::now() + lifetime});
     }
 }
 

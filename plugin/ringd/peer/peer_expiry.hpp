@@ -21,16 +21,16 @@ class peer_expiry {
     peer_expiry(const peer_expiry&) = delete;
     peer_expiry& operator=(const peer_expiry&) = delete;
 
-    // Keeps the routes over this interface in effect for `lifetime`. 0: there are none, and the
+    // Keeps the routes over this interface in effect for `lifetime`. Empty: there are none, and the
     // table is removed.
-    void renew(int interface_index);
+    void renew(const std::string& interface);
     // Why the routes could not be made to expire when that was last tried; usually empty.
     std::string error() const;
 
   private:
     class worker;
     std::shared_ptr<worker> worker_;
-    int interface_index_ = -1;
+    bool may_have_table_ = true;
 };
 
 }  // namespace diskhb::ringd

@@ -47,6 +47,8 @@ void add_family_rules(net::ip_family family, const std::set<net::ip_address>& so
         {.family = family, .priority = first, .what = rule_action::skip, .is_for_expired = true});
     for (const auto port : network_ports) {
         rules.push_back({family, first, rule_action::skip, {}, IPPROTO_UDP, {port, port}});
+        // A strict rp_filter looks up the way back of a receipt, which comes from any port.
+        rules.push_back({family, first, rule_action::skip, {}, IPPROTO_UDP, {}, {port, port}});
     }
     for (const auto& source : sources) {
         add_lookups(family, first + 1, net::ip_prefix{source, source.host_prefix_bits()}, rules);
@@ -147,8 +149,9 @@ void peer_routes::add_own_floating(wish& wanted, const address_list& present) {
 }
 
 // A network manager removes the addresses of an interface that has lost its carrier, and the kernel
-// then neither sends nor accepts their packets. An entry of peer_addresses that this host has never
-// had may be a mistake, and another host's. Floating addresses are left to the cluster manager.
+// then neither sends nor accepts their packets. And a rule that masquerades takes the address of
+// the outgoing interface. An entry of peer_addresses that this host has never had may be a mistake,
+// and another host's. Floating addresses are left to the cluster manager.
 void peer_routes::hold_addresses(const wish& wanted, const address_list& present) {
     for (const auto& address : std::exchange(held_, {})) {
         if (std::ranges::count(wanted.on_ring, address, &peer_path::source) != 0) {
@@ -159,8 +162,10 @@ void peer_routes::hold_addresses(const wish& wanted, const address_list& present
         }
     }
     for (const auto& path : wanted.on_ring) {
-        if (std::ranges::count(present, path.source, &net::interface_address::address) == 0 &&
-            (path.link || homes_.contains(path.source))) {
+        const auto is_held = [&](const net::interface_address& each) {
+            return each.address == path.source && each.interface_index == wanted.interface_index;
+        };
+        if (std::ranges::none_of(present, is_held) && (path.link || homes_.contains(path.source))) {
             (void)kernel_.add_address(wanted.interface_index, path.source);
             held_.insert(path.source);
         }

@@ -124,6 +124,9 @@ void peer_service::tick() {
         const peer_path& path = state.path;
         peer_facts facts{state.found.verdict, state.found.is_avoided, on_ring[path.node_id],
                          view_of(path.node_id, path.link, links)};
+        if (state.found.is_drilled && facts.link == link_view::up && facts.network.is_lost()) {
+            facts.link = link_view::down;
+        }
         if (path.link) {
             facts.knet_delay = config_.peers.knet_delay;
         }
@@ -283,9 +286,9 @@ void peer_service::keep_routes() {
 // Routes that are no longer wanted, but that the kernel has not removed yet, expire.
 void peer_service::renew_routes() {
     if (std::ranges::any_of(paths_, [](const auto& each) { return each.second.wants_ring; })) {
-        expiry_.renew(ring_.route_interface_index());
+        expiry_.renew(ring_.config().route_interface);
     } else if (routes_.is_empty()) {
-        expiry_.renew(0);
+        expiry_.renew("");
     }
 }
 

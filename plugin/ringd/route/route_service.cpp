@@ -465,6 +465,7 @@ void route_service::add_use(control::route_status& report, const used_route& use
 
 void remove_all_carried(net::netlink& kernel) {
     kernel.remove_peer_rules();
+    kernel.remove_peer_rules(net::last_resort_priority, net::last_resort_priority);
     for (const auto& destination : kernel.carry_rules()) {
         (void)kernel.remove_carry_rules(destination);
     }

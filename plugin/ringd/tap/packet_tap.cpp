@@ -145,7 +145,8 @@ bool packet_tap::read_log() {
 
 void packet_tap::take(const logged_packet& logged, time now) {
     const auto packet = net::parse_udp_start(logged.bytes);
-    if (!packet) {
+    // The kernel tests the checksum only behind the tap.
+    if (!packet || (!logged.is_outbound && net::has_bad_checksum(logged.bytes))) {
         return;
     }
     const net::udp_head& head = packet->head;

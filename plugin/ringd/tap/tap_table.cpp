@@ -16,7 +16,6 @@
 #include <thread>
 
 #include "plugin/host/programs.hpp"
-#include "plugin/net/udp_packet.hpp"
 #include "plugin/ringd/choice/receipt.hpp"
 #include "plugin/ringd/tap/netfilter_socket.hpp"
 
@@ -53,8 +52,8 @@ std::vector<std::string> tap_rules(const std::set<std::pair<net::ip_address, std
         const auto text = net::to_string(address);
         rules.push_back(
             fmt::format("output udp dport {} {} saddr {} log group {}", port, family, text, group));
-        rules.push_back(fmt::format("input udp dport {} {} daddr {} log group {} snaplen {}", port,
-                                    family, text, group, net::udp_head_bytes_most + marked_bytes));
+        rules.push_back(
+            fmt::format("input udp dport {} {} daddr {} log group {}", port, family, text, group));
     }
     // Read from the log, a receipt never comes before the packets that it names.
     if (!own.empty()) {

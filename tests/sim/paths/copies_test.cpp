@@ -51,6 +51,7 @@ class copied_flow : public testing::Test {
     milliseconds now_{1'000'000};
     milliseconds spacing_{2};
     milliseconds one_way_{0};
+    milliseconds overtaken_by_{0};  // of every seventh packet
     milliseconds slow_probe_{0};
     double loss_ = 0;
     double receipt_loss_ = 0;
@@ -71,7 +72,7 @@ class copied_flow : public testing::Test {
             missing_.insert(mark);
             return;
         }
-        events_.emplace(now_ + one_way_, [this, mark] {
+        events_.emplace(now_ + one_way_ + (mark % 7 == 0 ? overtaken_by_ : 0ms), [this, mark] {
             book_.add(mark);
             if (book_.is_full()) {
                 send_receipt();
@@ -105,6 +106,13 @@ TEST_F(copied_flow, copies_nothing_on_a_healthy_network_however_long_it_is) {
     policy_.set_wait(copy_policy::wait_for(2 * one_way_));
     run(60s);
     EXPECT_EQ(copied_.size(), 0U);
+    EXPECT_EQ(verdict().total.lost, 0U);
+}
+
+TEST_F(copied_flow, copies_a_late_packet_but_does_not_call_it_lost) {
+    overtaken_by_ = 70ms;
+    run(10s);
+    EXPECT_GT(copied_.size(), 500U);
     EXPECT_EQ(verdict().total.lost, 0U);
 }
 

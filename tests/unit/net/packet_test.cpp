@@ -316,5 +316,18 @@ TEST(udp_start, reads_a_packet_of_either_family_wherever_it_is_cut) {
     }
 }
 
+TEST(udp_checksum, shows_each_damaged_byte_of_the_payload) {
+    for (const char* const text : {"10.1.0.1", "fd00::1"}) {
+        const auto end = *parse_ip_address(text);
+        auto whole = make_udp_packet(end, end, 5405, std::vector<std::byte>(99));
+        for (std::byte& each : std::span(whole).last(99)) {
+            EXPECT_FALSE(has_bad_checksum(whole));
+            each ^= std::byte{4};
+            EXPECT_TRUE(has_bad_checksum(whole));
+            each ^= std::byte{4};
+        }
+    }
+}
+
 }  // namespace
 }  // namespace diskhb::net::packet_tests
