@@ -48,9 +48,11 @@ struct node_note {
     std::optional<cluster_check_output> check;  // only on request
     std::vector<std::uint32_t> late{};          // nodes that miss read_deadline_ms
     bool knows_services = false;                // its diskhbd accepts that key
+    std::vector<std::uint32_t> faulty{};        // nodes to which a network works, but badly
 };
 BOOST_DESCRIBE_STRUCT(node_note, (),
-                      (ring_use, choice, ring_stands_back, problems, check, late, knows_services))
+                      (ring_use, choice, ring_stands_back, problems, check, late, knows_services,
+                       faulty))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"

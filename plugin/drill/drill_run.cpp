@@ -277,8 +277,9 @@ class drill_run {
         plan.messages_per_s = command_.messages_per_s;
         plan.message_bytes = command_.message_bytes;
         plan.for_all = command_.for_all;
+        plan.spares_pings = facts_.limits.spares_pings;
         // With a long token, knet would not notice the cut before it ends.
-        if (command_.seconds == drill_command().seconds) {
+        if (command_.seconds == drill_command().seconds && !plan.spares_pings) {
             command_.seconds = std::max(command_.seconds, facts_.limits.detection_ms / 1000 + 4);
         }
         plan.during = seconds(command_.seconds);

@@ -25,6 +25,9 @@ drill_actions drill_script::start(steady_time now) {
     first.time_limit_ms = static_cast<std::uint32_t>(milliseconds(time_limit).count());
     first.silence_ms = static_cast<std::uint32_t>(plan_.silence.count());
     first.participants = plan_.participants;
+    if (plan_.spares_pings) {
+        return {send_to_group{first}, send_to_group{drill_spares_pings{plan_.drill}}};
+    }
     return {send_to_group{first}};
 }
 
@@ -195,7 +198,7 @@ drill_result drill_script::result() const {
         }
         const auto& report = found->second;
         judge(report, each.node_id, result);
-        if (stopped_.empty() && !report.detected_ms) {
+        if (stopped_.empty() && !report.detected_ms && !plan_.spares_pings) {
             result.failures.push_back(fmt::format(
                 "{} did not notice the loss of the network; repeat the drill with more --seconds",
                 name(each.node_id)));

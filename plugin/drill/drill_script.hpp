@@ -20,7 +20,8 @@ struct drill_plan {
     std::uint64_t drill = 0;
     std::uint32_t messages_per_s = 100;
     std::uint32_t message_bytes = 1024;
-    bool for_all = false;  // every node loses its network, not only this one
+    bool for_all = false;       // every node loses its network, not only this one
+    bool spares_pings = false;  // see drill_limits
     // Durations of the stages. `before` should be longer than 10 s: for 10 s after a link was down,
     // knet takes longer to detect another failure (doc/admin/drill.md, "back-off").
     std::chrono::milliseconds before{};

@@ -148,13 +148,16 @@ std::string result_text(const drill_result& result, const watch::node_names& nam
     for (const auto& failure : result.failures) {
         text += "  " + in_colour(colour::bad, printable(failure)) + "\n";
     }
-    return folded(text, terminal_width()) +
-           (result.has_passed
-                ? fmt::format(
-                      "{}: network loss detected after {} ms, no messages lost; the ring works\n",
-                      in_colour(colour::good, "passed"), result.detected_ms.value_or(0))
-                : in_colour(colour::bad, "FAILED") +
-                      ": fix the cause, and repeat the drill; diskhb report collects the logs\n");
+    text = folded(text, terminal_width());
+    if (!result.has_passed) {
+        return text + in_colour(colour::bad, "FAILED") +
+               ": fix the cause, and repeat the drill; diskhb report collects the logs\n";
+    }
+    const auto figure = result.detected_ms
+                            ? fmt::format("network loss detected after {}", *result.detected_ms)
+                            : "longest gap " + ms_text(result.longest_gap_us);
+    return fmt::format("{}{}: {} ms, no messages lost; the ring works\n", text,
+                       in_colour(colour::good, "passed"), figure);
 }
 
 control::drill_result_output output_of(const drill_result& result, const watch::node_names& names) {

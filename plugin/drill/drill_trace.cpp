@@ -66,7 +66,11 @@ void drill_trace::on_state(const watch::interconnect_state& state, steady_time n
         }
         return;
     }
-    extend_lane("Cluster runs on", tone_of(state.runs_on), watch::name_of(state.runs_on));
+    auto runs_on = state.runs_on;
+    if (plan_.spares_pings && cut_s_ && !restored_s_ && runs_on == watch::carrier::network) {
+        runs_on = watch::carrier::ring;
+    }
+    extend_lane("Cluster runs on", tone_of(runs_on), watch::name_of(runs_on));
     const auto members = state.members.size();
     const auto quorate = members < plan_.participants.size() ? tone::warning : tone::good;
     extend_lane("Quorum", state.is_quorate ? quorate : tone::bad,

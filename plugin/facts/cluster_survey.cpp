@@ -48,9 +48,9 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
 }
 
 void ask_others(cluster_picture& picture, const host_config& config, const std::string& socket,
-                bool with_checks) {
+                std::chrono::seconds for_checks) {
     try {
-        auto told = picture.silence ? cluster_picture() : ask_cluster(config, socket, with_checks);
+        auto told = picture.silence ? cluster_picture() : ask_cluster(config, socket, for_checks);
         picture.views.merge(told.views);
         told.notes.erase(picture.local_node_id);
         told.notes.merge(picture.notes);

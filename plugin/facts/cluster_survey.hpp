@@ -19,7 +19,7 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
 // Adds what diskhb-watch says on the other nodes, where it runs. Not for a process that has joined
 // its process group, such as a drill.
 void ask_others(cluster_picture& picture, const host_config& config, const std::string& socket,
-                bool with_checks = false);
+                std::chrono::seconds for_checks = {});  // see ask_cluster()
 
 // Both. Throws setup_error if corosync.conf cannot be read.
 cluster_picture survey_cluster(const host_config& config, const std::string& socket);

@@ -11,12 +11,15 @@
 namespace diskhb::cli {
 namespace {
 
+// During a fault, a name server may be lost too, and the status must not wait for it.
+constexpr std::chrono::seconds urgent_check_timeout{3};
+
 control::cluster_check_output check_in_child(const host_config& config, const std::string& socket,
-                                             bool is_watch) {
+                                             bool is_watch, std::chrono::seconds timeout) {
     const auto done =
         daemon::run_one({{daemon::own_program(), "check", is_watch ? "--for-watch" : "--for-status",
                           "--json", "--config", config.path, "--socket", socket}},
-                        check_timeout);
+                        timeout);
     std::optional<control::cluster_check_output> told;
     if (control::read_json(control::json::parse(done.output, nullptr, false), told) && told) {
         return *told;
@@ -49,7 +52,7 @@ cluster_check check_cluster(const host_config& config, const std::string& socket
     auto input = survey_node(config, socket);
     auto& picture = input.cluster;
     if (with_others || input.users.has_dlm || input.users.dlm_uses_sctp) {
-        ask_others(picture, config, socket, with_others);
+        ask_others(picture, config, socket, with_others ? check_timeout : std::chrono::seconds(0));
         add_dlm_of_cluster(input);
     }
     picture.notes[picture.local_node_id].check = check_node(input);
@@ -59,19 +62,25 @@ cluster_check check_cluster(const host_config& config, const std::string& socket
 cluster_state survey_protection(const host_config& config, const std::string& socket,
                                 bool is_watch) {
     auto picture = look_here(config, socket);
-    if (auto state = present_fault(picture, config, socket)) {
-        return std::move(*state);
+    auto present = present_fault(picture, config, socket);
+    if (present && (present->level <= protection::planned || picture.silence)) {
+        return std::move(*present);
     }
-    auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket, is_watch);
-    ask_others(picture, config, socket, true);
+    const auto timeout = present ? urgent_check_timeout : check_timeout;
+    auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket, is_watch,
+                          timeout);
+    ask_others(picture, config, socket, timeout);
     picture.notes[picture.local_node_id].check = own.get();
     auto checked = judge_all(picture, true).state;
-    if (checked.level == protection::full) {
-        return checked;
+    if (!present && checked.level != protection::full) {
+        // The checks may have waited for storage that has begun to hang, so the picture can be old.
+        picture = look_here(config, socket);
+        present = present_fault(picture, config, socket);
     }
-    // The checks may have waited for storage that has begun to hang, so the picture can be old.
-    picture = look_here(config, socket);
-    return present_fault(picture, config, socket).value_or(std::move(checked));
+    if (present && present->level <= checked.level) {
+        return std::move(*present);
+    }
+    return checked;
 }
 
 cluster_state protection_without_files(const setup_error& problem, const std::string& socket) {

@@ -25,8 +25,9 @@ constexpr std::chrono::milliseconds services_timeout{3000};
 // Asks all members of the process group for their views of the cluster, and collects the replies.
 class question {
   public:
-    question(const host_config& config, const std::string& socket, bool with_checks)
-        : with_checks_(with_checks),
+    question(const host_config& config, const std::string& socket, std::chrono::seconds for_checks)
+        : for_checks_(for_checks),
+          with_checks_(for_checks.count() != 0),
           session_({config, socket, std::chrono::milliseconds(100), true}, handlers()) {
         picture_.cluster_name = session_.conf().totem.cluster_name;
     }
@@ -105,7 +106,7 @@ class question {
                 return answered_.contains(each);
             });
         const bool has_checks =
-            waited > check_timeout || std::ranges::none_of(picture_.views, [&](const auto& each) {
+            waited > for_checks_ || std::ranges::none_of(picture_.views, [&](const auto& each) {
                 return owes_check(each.first, each.second);
             });
         if (has_views && has_checks) {
@@ -113,6 +114,7 @@ class question {
         }
     }
 
+    const std::chrono::seconds for_checks_;
     const bool with_checks_;
     cluster_picture picture_;
     cluster_session session_;
@@ -202,8 +204,8 @@ control::cluster_view view_output(const drill::view& view, std::uint32_t node_id
 }  // namespace
 
 cluster_picture ask_cluster(const host_config& config, const std::string& socket,
-                            bool with_checks) {
-    return question(config, socket, with_checks).ask();
+                            std::chrono::seconds for_checks) {
+    return question(config, socket, for_checks).ask();
 }
 
 std::string cluster_text(const cluster_picture& picture) {

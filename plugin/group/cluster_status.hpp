@@ -16,7 +16,7 @@ namespace diskhb::cli {
 // Queries all nodes, which takes a few seconds at most. Throws setup_error: exit_no_daemon if the
 // local Corosync is not responding, exit_permission, exit_config.
 cluster_picture ask_cluster(const host_config& config, const std::string& socket,
-                            bool with_checks = false);
+                            std::chrono::seconds for_checks = {});  // 0: none are asked for
 
 // Pure functions.
 std::string cluster_text(const cluster_picture& picture);

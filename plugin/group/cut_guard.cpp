@@ -107,22 +107,23 @@ std::string nft_program() {
 
 int cut_guard_main(const std::vector<std::string>& arguments) {
     const auto hold_ms = arguments.empty() ? std::nullopt : number(arguments[0]);
-    if (!hold_ms || *hold_ms > hold_max.count() || arguments.size() % 3 != 1 ||
+    if (!hold_ms || *hold_ms > hold_max.count() || arguments.size() % 3 == 0 ||
         arguments.size() < 4) {
         write_all(STDOUT_FILENO, "no path to cut\n");
         return exit_usage;
     }
     std::vector<knet_path> paths;
-    for (std::size_t i = 1; i < arguments.size(); i += 3) {
+    for (std::size_t i = 1; i + 2 < arguments.size(); i += 3) {
         const auto port = number(arguments[i + 2]);
         paths.push_back(
             {arguments[i], arguments[i + 1], static_cast<std::uint16_t>(port.value_or(0))});
     }
+    const unsigned spared = arguments.size() % 3 == 2 ? number(arguments.back()).value_or(0) : 0;
     const int signals = block_signals();
     const std::chrono::milliseconds hold(*hold_ms);
     const auto began = steady::now();
     const auto end = began + hold;
-    if (const auto problem = run_nft(cut_script(paths, hold)); !problem.empty()) {
+    if (const auto problem = run_nft(cut_script(paths, hold, spared)); !problem.empty()) {
         // If nft was killed because it took too long, it may already have created the table.
         (void)run_nft(remove_script);
         write_all(STDOUT_FILENO, problem + "\n");
@@ -131,6 +132,10 @@ int cut_guard_main(const std::vector<std::string>& arguments) {
     write_all(STDOUT_FILENO,
               fmt::format("cut {}\n", std::chrono::nanoseconds(began.time_since_epoch()).count()));
     wait_for_the_end(signals, end);
+    // A link that stays up does not show an early end.
+    if (spared != 0 && !run_nft("delete table inet diskhb_drill\n").empty()) {
+        write_all(STDOUT_FILENO, "gone\n");
+    }
     // At `end`, the kernel removes the addresses from the table, even if nft still fails.
     while (!run_nft(remove_script).empty() && steady::now() < end + nft_timeout) {
         poll(nullptr, 0, static_cast<int>(remove_again.count()));

@@ -77,6 +77,8 @@ drill_actions drill_participant::on_message(const corosync::group_member& from,
         }
     } else if (from != coordinator_) {
         return {};
+    } else if (const auto* const kind_of_cut = std::get_if<drill_spares_pings>(&message)) {
+        spares_pings_ = kind_of_cut->drill == plan_.drill;
     } else if (const auto* const phase = std::get_if<drill_phase>(&message)) {
         if (phase->drill == plan_.drill) {
             const bool is_ours = from == corosync::group_member{node_id_, pid_};
@@ -156,7 +158,11 @@ drill_actions drill_participant::enter(const drill_phase& message, bool is_ours,
     part_ = message.part;
     if (part_ == drill_part::after) {
         back_at_ = now;
-        return let_go();
+        auto actions = let_go();
+        if (spares_pings_) {
+            actions.emplace_back(hold_agents{cut_node_id_, aftermath_on_network});
+        }
+        return actions;
     }
     cut_at_ = now;
     hold_ = milliseconds(message.hold_ms);
@@ -166,7 +172,7 @@ drill_actions drill_participant::enter(const drill_phase& message, bool is_ours,
         return {};
     }
     holds_network_ = true;
-    return {cut_network{hold_}};
+    return {cut_network{hold_, spares_pings_}};
 }
 
 drill_actions drill_participant::on_cut(const std::string& problem, steady_time at) {
@@ -205,7 +211,8 @@ void drill_participant::count_latency(const drill_data& data, steady_time now) {
     if (part_ == drill_part::after) {
         part = 3;
     } else if (part_ == drill_part::during) {
-        part = detected_at_ && sent > *detected_at_ + switching_time ? 2 : 1;
+        const auto switched_at = spares_pings_ ? cut_at_ : detected_at_;
+        part = switched_at && sent > *switched_at + switching_time ? 2 : 1;
     }
     // sent_ns is untrusted: for a negative time or one in the future, the latency counts as 0.
     const bool is_possible = data.sent_ns >= 0 && data.sent_ns <= ns_of(now);

@@ -32,6 +32,7 @@ struct send_to_group {
 };
 struct cut_network {
     std::chrono::milliseconds hold{};
+    bool spares_pings = false;
 };
 struct give_network_back {};
 // Makes the resource agents overlook the cut, until the next such action or for at most `time`.
@@ -134,6 +135,7 @@ class drill_participant {
     drill_part part_ = drill_part::before;
     bool holds_network_ = false;  // the network is cut or about to be
     bool is_cut_ = false;
+    bool spares_pings_ = false;
     std::uint32_t cut_node_id_ = 0;     // as in hold_agents
     steady_time renew_at_{};            // of hold_agents
     std::chrono::milliseconds hold_{};  // the longest time for which the network stays cut

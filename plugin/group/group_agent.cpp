@@ -194,7 +194,7 @@ void group_agent::run(const drill::drill_actions& actions) {
         if (const auto* const message = std::get_if<drill::send_to_group>(&action)) {
             options_.send(drill::encode(message->message));
         } else if (const auto* const wanted = std::get_if<drill::cut_network>(&action)) {
-            cut(wanted->hold);
+            cut(*wanted);
         } else if (const auto* const hold = std::get_if<drill::hold_agents>(&action)) {
             if (const auto why = mark_drilled_node(hold->node_id, hold->time); !why.empty()) {
                 fmt::print(stderr, "diskhb: Pacemaker may take this drill for a fault: {}\n", why);
@@ -236,7 +236,7 @@ std::string group_agent::cut_refusal() const {
                : "must not cut its network, because diskhb watch is running there with --no-cut";
 }
 
-void group_agent::cut(std::chrono::milliseconds hold) {
+void group_agent::cut(const drill::cut_network& wanted) {
     const auto done = [this](const std::string& problem, watch::steady_time at) {
         tell(problem.empty() ? "the network is cut" : "the network was not cut: " + problem);
         if (problem.empty() && handlers_.on_cut) {
@@ -260,10 +260,12 @@ void group_agent::cut(std::chrono::milliseconds hold) {
         done(why, std::chrono::steady_clock::now());
         return;
     }
-    tell(fmt::format("a drill is cutting this node's network for at most {} ms", hold.count()));
+    tell(fmt::format("a drill is cutting this node's network for at most {} ms",
+                     wanted.hold.count()));
     cut_.emplace(loop_, std::vector<std::string>{"/proc/self/exe", "drill", "--guard"},
                  drill::network_cut::handlers{done, ended});
-    cut_->cut(paths_to_cut(), hold);
+    cut_->cut(paths_to_cut(), wanted.hold,
+              wanted.spares_pings ? drill::pings_of(options_.conf) : 0);
 }
 
 // Runs the participant's own timer during a drill, because cluster_session ticks too slowly for it.

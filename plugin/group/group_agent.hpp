@@ -77,7 +77,7 @@ class group_agent {
     void follow_tcp(const drill::group_message& message);
     std::vector<drill::knet_path> paths_to_cut() const;
     std::string cut_refusal() const;
-    void cut(std::chrono::milliseconds hold);
+    void cut(const drill::cut_network& wanted);
     void record_pass();
     void tell(const std::string& activity) const;
     void keep_ticking();

@@ -18,6 +18,7 @@
 #include "base/owned_fd.hpp"
 #include "plugin/group/cut_guard.hpp"
 #include "plugin/host/child_process.hpp"
+#include "plugin/net/packet.hpp"
 #include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::drill {
@@ -83,6 +84,18 @@ std::string tcp_rules(const std::vector<knet_path>& paths, std::chrono::millisec
     return script;
 }
 
+// The probes and receipts of diskhbd are small too, and begin with "dh".
+std::string ping_rules(unsigned spared) {
+    constexpr unsigned udp_header_bytes = 8;
+    const auto match = spared == pings_by_type
+                           ? "meta l4proto udp @th,72,8 > 128"
+                           : fmt::format("udp length <= {}", spared + udp_header_bytes);
+    return fmt::format(
+        "insert rule {0} input {1} @th,64,16 != 0x6468 accept\n"
+        "insert rule {0} output {1} @th,64,16 != 0x6468 accept\n",
+        table, match);
+}
+
 // Whether CAP_NET_ADMIN is effective (proc(5), /proc/PID/status).
 bool may_change_network() {
     constexpr unsigned cap_net_admin = 12;
@@ -123,7 +136,15 @@ std::vector<knet_path> network_paths(const corosync::link_report& report,
     return paths;
 }
 
-std::string cut_script(const std::vector<knet_path>& paths, std::chrono::milliseconds hold) {
+unsigned pings_of(const corosync::corosync_conf& conf) {
+    if (conf.totem.crypto_cipher == "none") {
+        return pings_by_type;
+    }
+    return static_cast<unsigned>(net::ping_bytes_most({0, true, true, conf.totem.hash_bytes()}));
+}
+
+std::string cut_script(const std::vector<knet_path>& paths, std::chrono::milliseconds hold,
+                       unsigned spared) {
     std::string script = fmt::format("add table {0}\ndelete table {0}\nadd table {0}\n", table);
     for (const bool is_v6 : {false, true}) {
         const auto name = is_v6 ? "pairs6" : "pairs4";
@@ -158,6 +179,9 @@ std::string cut_script(const std::vector<knet_path>& paths, std::chrono::millise
             table, ip, pairs);
     }
     script += tcp_rules(paths, hold);
+    if (spared != 0) {
+        script += ping_rules(spared);
+    }
     // diskhbd's test of the firewall on the ring arrives from a pair of addresses that is cut.
     script += fmt::format("insert rule {} input meta iiftype {} udp sport {} accept\n", table,
                           tun_link_type, net::injected_source_port);
@@ -189,12 +213,16 @@ network_cut::network_cut(asio::io_context& loop, std::vector<std::string> guard,
 
 network_cut::~network_cut() { release(); }
 
-void network_cut::cut(const std::vector<knet_path>& paths, std::chrono::milliseconds hold) {
+void network_cut::cut(const std::vector<knet_path>& paths, std::chrono::milliseconds hold,
+                      unsigned spared) {
     auto words = guard_;
     words.push_back(std::to_string(std::min(hold, hold_max).count()));
     for (const auto& path : paths) {
         words.insert(words.end(),
                      {path.local_address, path.peer_address, std::to_string(path.port)});
+    }
+    if (spared != 0) {
+        words.push_back(std::to_string(spared));
     }
     std::array<int, 2> in{-1, -1};
     std::array<int, 2> out{-1, -1};
@@ -249,6 +277,11 @@ void network_cut::take(std::size_t bytes) {
             std::int64_t began_ns = 0;
             (void)std::from_chars(line.data() + 4, line.data() + line.size(), began_ns);
             handlers_.on_cut("", watch::steady_time(std::chrono::nanoseconds(began_ns)));
+        } else if (line == "gone") {
+            handlers_.on_cut(
+                "another program, such as a firewall reload, has removed the nftables table inet "
+                "diskhb_drill; prevent that and repeat the drill",
+                std::chrono::steady_clock::now());
         } else if (line == "back") {
             is_back_ = true;
             handlers_.on_back(true);

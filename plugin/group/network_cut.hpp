@@ -13,7 +13,7 @@
 // connections on the network. No other traffic and none of the host's other firewall rules are
 // affected. Outgoing UDP is turned back to this node, and dropped on arrival. Otherwise sendto()
 // would fail, and knet would not send the other fragments of a message, which diskhbd must copy.
-// The link goes down after its ping timeout, as with a cut cable.
+// The link goes down after its ping timeout, as with a cut cable, unless the pings are spared.
 #pragma once
 
 #include <sys/types.h>
@@ -46,8 +46,14 @@ std::vector<knet_path> network_paths(const corosync::link_report& report,
                                      const corosync::corosync_conf& conf,
                                      const std::vector<unsigned>& ring_links);
 
+// How the cut knows the packets with which knet tests a link: by their largest size, or without a
+// cipher by their type. 0 lets none pass.
+inline constexpr unsigned pings_by_type = 1;
+unsigned pings_of(const corosync::corosync_conf& conf);
+
 // The script for nft -f, executed as one transaction; it replaces a leftover table.
-std::string cut_script(const std::vector<knet_path>& paths, std::chrono::milliseconds hold);
+std::string cut_script(const std::vector<knet_path>& paths, std::chrono::milliseconds hold,
+                       unsigned spared = 0);
 // Why this process cannot cut all of these paths; empty if it can.
 std::string why_not_able_to_cut(const std::vector<knet_path>& paths);
 
@@ -58,7 +64,8 @@ class network_cut {
   public:
     struct handlers {
         // Called once. If `problem` is empty, the network was cut at `at` or slightly later;
-        // otherwise `problem` is the reason why it was not cut.
+        // otherwise `problem` is the reason why it was not cut. Called again if
+        // another program has ended a cut that spares pings.
         std::function<void(const std::string& problem, watch::steady_time at)> on_cut;
         // Called once after a successful cut. is_clean: the table is gone; otherwise the guard has
         // died, and the kernel restores the network when the timeout expires.
@@ -73,7 +80,7 @@ class network_cut {
     network_cut& operator=(const network_cut&) = delete;
 
     // Call once. `hold` is capped at hold_max.
-    void cut(const std::vector<knet_path>& paths, std::chrono::milliseconds hold);
+    void cut(const std::vector<knet_path>& paths, std::chrono::milliseconds hold, unsigned spared);
     void release();
 
   private:
@@ -96,7 +103,7 @@ class network_cut {
 // The guard process. Cuts the network and writes "cut NS" to stdout, where NS is the steady clock
 // in ns when the cut began, or a line with the reason why it failed. Waits for EOF on stdin, the
 // timeout or a signal, restores the network, then writes "back". Arguments: the timeout in ms, then
-// local address, peer address and port of each path.
+// local address, peer address and port of each path, and then what is spared, if anything.
 int cut_guard_main(const std::vector<std::string>& arguments);
 
 }  // namespace diskhb::drill

@@ -33,6 +33,15 @@ std::string ring_use_of(const control::ring_daemon_status& status) {
     return {};
 }
 
+// diskhbd remembers a loss for some time, also of a network that has since failed altogether.
+bool is_faulty_but_up(const control::node_path_status& path, const corosync::link_report& links) {
+    const auto node = std::ranges::find(links.others, path.node, &corosync::node_links::node_id);
+    return std::ranges::any_of(path.avoided_links, [&](unsigned link) {
+        return node == links.others.end() || link >= node->links.size() ||
+               node->links[link].connected;
+    });
+}
+
 node_facts facts_in(const ring_answer& daemon, const corosync::link_report& links,
                     const std::vector<unsigned>& ring_links) {
     if (daemon.status && !daemon.status->rings.empty()) {
@@ -49,7 +58,7 @@ node_facts facts_in(const ring_answer& daemon, const corosync::link_report& link
 
 // Corosync also has the vote by count or by an override, which says nothing about the disk.
 answer cluster_picture::disk_vote(std::uint32_t node_id) const {
-    if (!votes || !votes->has_device || !votes->voters.contains(node_id)) {
+    if (!votes || !votes->has_device || !votes->has_vote(node_id)) {
         return answer::no;
     }
     if (!quorum || (!quorum->ready && node_id != local_node_id)) {
@@ -107,7 +116,16 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
     }
     const auto& status = *daemon.status;
     note.ring_use = ring_use_of(status);
-    note.choice = choices_text(node_paths(status));
+    std::vector<control::node_path_status> chosen;
+    for (const auto& path : node_paths(status)) {
+        if (path.ring_stands_back) {
+            chosen.push_back(path);
+        } else if (is_faulty_but_up(path, links)) {
+            chosen.push_back(path);
+            note.faulty.push_back(path.node);
+        }
+    }
+    note.choice = choices_text(chosen);
     note.ring_stands_back =
         std::ranges::any_of(node_paths(status), &control::node_path_status::ring_stands_back);
     const auto nodes = status.node_list.value_or(control::node_list_status());

@@ -254,6 +254,11 @@ drill_limits limits_of(const corosync::corosync_conf& conf, const std::vector<un
         limits.has_copies ? std::min(limits.detection_ms, copies_ms) : limits.detection_ms;
     limits.silence_ms = switch_ms + conf.totem.token_retransmit_ms + margin_ms;
     limits.return_ms += conf.totem.token_retransmit_ms;
+    if (limits.has_copies && !limits.leave_room()) {
+        limits.spares_pings = true;
+        limits.silence_ms = std::min(limits.silence_ms, limits.token_ms * 3 / 5);
+        limits.return_ms = conf.totem.token_retransmit_ms;
+    }
     // The token must be able to go around all nodes three times within its timeout, so that one
     // slow hop does not cause a token loss. A message waits for at most one such rotation.
     const auto nodes = std::max<std::size_t>(conf.nodes.size(), 2);

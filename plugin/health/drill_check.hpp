@@ -26,7 +26,8 @@ struct drill_limits {
     std::uint32_t hop_max_ms = 0;      // maximum latency from node to node over the ring
     std::uint32_t latency_max_ms = 0;  // maximum latency of a message on the ring
     std::uint32_t token_ms = 0;
-    bool has_copies = false;  // which carry the cluster until knet detects the cut
+    bool has_copies = false;    // which carry the cluster until knet detects the cut
+    bool spares_pings = false;  // a link that is down would return too late, so it stays up
     // Whether the cluster would survive a ring failure during the drill.
     bool leave_room() const noexcept { return silence_ms + return_ms < token_ms; }
 };

@@ -103,7 +103,7 @@ std::string missing_protection(const maintenance_facts& facts) {
             }
         }
     }
-    if (facts.quorum && facts.quorum->vote.state != "yes") {
+    if (facts.quorum && !(facts.votes && facts.votes->has_vote(facts.links.local_node_id))) {
         return "the quorum device does not vote for this node";
     }
     return {};

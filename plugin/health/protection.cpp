@@ -41,7 +41,8 @@ class cluster_judge {
 
     cluster_state make() {
         judge_corosync();
-        judge_notes();
+        judge_choices(true);
+        judge_problems();
         for (const auto& [node_id, view] : picture_.views) {
             if (!picture_.silence || picture_.silence->how_bad == error) {
                 judge_daemon(node_id, view);
@@ -53,6 +54,7 @@ class cluster_judge {
                                                          : judge_absent(node_id));
             }
         }
+        judge_choices(false);  // a lost network is worse than a faulty one
         for (const auto& [node_id, note] : picture_.notes) {
             if (!note.ring_use.empty() && concerns_.empty()) {
                 add(protection::degraded, {advice, of(node_id, note.ring_use), "", "network"});
@@ -131,11 +133,16 @@ class cluster_judge {
 
     way_state state_of(std::uint32_t node_id, node_way way) const {
         using enum way_state;
-        return is_cut_off(node_id, way)                                   ? lost
-               : !gaps(node_id, way).empty()                              ? partial
-               : members_.size() == 1 || (way == by_ring && !wants_ring_) ? unused
-               : where(node_id, way, answer::yes).empty()                 ? not_told
-                                                                          : ok;
+        if (is_cut_off(node_id, way)) {
+            return lost;
+        }
+        if (!gaps(node_id, way).empty()) {
+            return partial;
+        }
+        if (members_.size() == 1 || (way == by_ring && !wants_ring_)) {
+            return unused;
+        }
+        return where(node_id, way, answer::yes).empty() ? not_told : ok;
     }
 
     // Whether a member that lacks the disk's vote needs the votes of another member.
@@ -205,20 +212,38 @@ class cluster_judge {
         }
     }
 
-    void judge_notes() {
+    void judge_choices(bool of_standing_back) {
+        const auto own = note_from(picture_.local_node_id);
+        // Both ends of a link report the choice; this node's report is enough.
+        const bool is_told_here = !own.choice.empty() && own.ring_stands_back >= of_standing_back;
         for (const auto& [node_id, note] : picture_.notes) {
-            // Both ends of a link report the choice; this node's report is enough.
-            if (!note.choice.empty() && (node_id == picture_.local_node_id ||
-                                         note_from(picture_.local_node_id).choice.empty())) {
-                add(note.ring_stands_back ? protection::none : protection::degraded,
-                    {note.ring_stands_back ? error : advice,
-                     node_id == picture_.local_node_id ? note.choice : of(node_id, note.choice),
-                     "repair the network", "network"});
+            const bool is_own = node_id == picture_.local_node_id;
+            if (note.choice.empty() || note.ring_stands_back != of_standing_back ||
+                (is_told_here && !is_own)) {
+                continue;
             }
+            const auto text = is_own ? note.choice : of(node_id, note.choice);
+            if (of_standing_back) {
+                add(protection::none, {error, text, "repair the network", "network"});
+            } else {
+                add(protection::degraded, {advice, text, "repair the network", "network"});
+            }
+        }
+    }
+
+    void judge_problems() {
+        for (const auto& [node_id, note] : picture_.notes) {
             for (const auto& problem : note.problems) {
                 add(protection::degraded, {error, of(node_id, problem), "", "ring"});
             }
         }
+    }
+
+    // Earlier versions do not say to whom.
+    bool finds_faulty(std::uint32_t node_id, std::uint32_t other) const {
+        const auto note = note_from(node_id);
+        return !note.choice.empty() && !note.ring_stands_back &&
+               (note.faulty.empty() || std::ranges::count(note.faulty, other) != 0);
     }
 
     control::node_note note_from(std::uint32_t node_id) const {
@@ -319,9 +344,12 @@ class cluster_judge {
         });
         const bool is_general =
             std::ranges::all_of(members_, [&](auto each) { return is_cut_off(each, by_network); });
-        if (const auto choice =
-                note_from(view(row.node) != nullptr ? row.node : picture_.local_node_id);
-            !choice.choice.empty() && !choice.ring_stands_back) {
+        const auto is_faulty = [&](std::uint32_t other) {
+            return finds_faulty(row.node, other) || finds_faulty(other, row.node);
+        };
+        if (row.network == way_state::lost
+                ? std::ranges::any_of(missing, is_faulty)
+                : std::ranges::all_of(gaps(row.node, by_network), is_faulty)) {
             // Only this node's view tells faulty from sound. It has sound ways too, so its own
             // port works.
             const bool is_witness =
@@ -397,7 +425,7 @@ cluster_state judge_cluster(const cluster_picture& picture) {
 
 void cluster_state::add(std::vector<finding> more) {
     std::ranges::stable_sort(more, {}, &finding::level);
-    if (!has_fault() && !more.empty() && more.front().level() < level) {
+    if (!more.empty() && more.front().level() < level) {
         level = more.front().level();
         reason = more.front().line();
         findings.insert(findings.begin(), more.front());

@@ -16,7 +16,7 @@ struct cluster_state {
     std::uint32_t local_node_id = 0;
     bool forbids_stop = false;  // for lack of the disk's vote; many findings must not hide that
 
-    // Findings set the level. A fault of the present keeps it, since the status looks no further.
+    // The worst finding sets the level; of equal ones, the first gives the reason.
     void add(std::vector<finding> more);
     bool has_fault() const { return level <= protection::degraded; }
 };

@@ -153,10 +153,17 @@ class setup_checker {
         }
     }
 
-    // The set-up keeps a token that is safe, so a longer one is no advice.
+    // The set-up keeps the owner's timers of totem if they are safe, so longer ones are no advice.
+    // With copies, the ring takes over before knet has noticed anything, whatever the token is.
     void add_timer(const finding& each, const std::string& sample) {
-        const bool is_note =
-            !sample.empty() || (each.subject == "totem.token" && each.how_bad != severity::error);
+        const bool has_copies =
+            limits_of(input_.conf, input_.ring_links, input_.avoids_faulty_network).has_copies;
+        bool is_note = !sample.empty();
+        if (each.subject == "totem.token" || each.subject == "totem.consensus") {
+            is_note |= has_copies || each.how_bad != severity::error;
+        } else if (each.subject == "totem.join") {
+            is_note |= has_copies && each.how_bad != severity::error;
+        }
         const bool is_mended = each.subject.ends_with("knet_link_priority");
         add(is_note ? severity::note : each.how_bad,
             fmt::format("{} = {}: {}{}; {}", each.subject, each.value, each.text, sample,

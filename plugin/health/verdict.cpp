@@ -86,6 +86,7 @@ void add_what_is_heard(const control::ring_status& ring, std::vector<peer_facts>
                 const bool is_late = node.state == "late";
                 const bool is_in_time = node.state == "alive";
                 peer.name = node.name;
+                peer.falters = peer.falters && node.heard_ago_ms.value_or(1000) >= 1000;
                 // A peer is late only if it misses the read deadline on every ring on which it is
                 // heard.
                 peer.late = is_late ? !peer.heard || peer.late : peer.late && !is_in_time;

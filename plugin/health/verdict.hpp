@@ -49,6 +49,7 @@ struct peer_facts {
     bool late = false;        // reads our writes later than read_deadline_ms on every ring
     bool in_maintenance = false;
     control::node_path_status path;  // as diskhbd reports it; the defaults if it does not
+    bool falters = true;  // no beat in the last second, although it may still count as heard
 };
 
 struct node_facts {

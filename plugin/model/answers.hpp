@@ -36,6 +36,9 @@ struct vote_count {
     bool is_quorate = true;
     bool has_device = false;           // of any model, and with votes
     std::set<std::uint32_t> voters{};  // the members for which a device casts its vote
+
+    // Only Corosync can tell: what a daemon has sent may not have arrived, or may have expired.
+    bool has_vote(std::uint32_t node_id) const { return voters.contains(node_id); }
 };
 
 // Why a daemon gives no status. `busy`: it has taken the connection, so it runs.

@@ -43,6 +43,7 @@ BOOST_DESCRIBE_STRUCT(dlm_protocols, (), (configured, running))
 BOOST_DESCRIBE_STRUCT(dlm_view, (), (protocols))
 BOOST_DESCRIBE_STRUCT(note_message, (), (json))
 BOOST_DESCRIBE_STRUCT(check_request, (), (token))
+BOOST_DESCRIBE_STRUCT(drill_spares_pings, (), (drill))
 
 namespace {
 

@@ -165,9 +165,14 @@ struct check_request {
     std::uint64_t token = 0;
 };
 
-using group_message =
-    std::variant<view_request, view, drill_begin, drill_phase, drill_data, drill_end, drill_report,
-                 drill_passed, drill_tcp_report, dlm_view, note_message, check_request>;
+// Follows drill_begin if the cut must let knet's pings pass, so that the link stays up.
+struct drill_spares_pings {
+    std::uint64_t drill = 0;
+};
+
+using group_message = std::variant<view_request, view, drill_begin, drill_phase, drill_data,
+                                   drill_end, drill_report, drill_passed, drill_tcp_report,
+                                   dlm_view, note_message, check_request, drill_spares_pings>;
 
 // Lists, texts and payloads that are too long are truncated.
 std::vector<std::byte> encode(const group_message& message);

@@ -154,12 +154,13 @@ void add_addresses(line_editor& file, const corosync::corosync_conf& conf,
     }
 }
 
+// An interval of 0 leaves all timers to Corosync.
 void add_interface(line_editor& file, const corosync::conf_item& after, unsigned link,
                    unsigned priority, std::uint32_t interval_ms, std::uint32_t timeout_ms,
                    std::uint32_t pong_count) {
     if (const auto section = fmt::format("totem.interface.{}", link); file.has_any(section + ".")) {
         // Corosync takes the two timers only together.
-        if (!file.has_any(section + ".knet_ping_interval") &&
+        if (interval_ms != 0 && !file.has_any(section + ".knet_ping_interval") &&
             !file.has_any(section + ".knet_ping_timeout")) {
             file.add_after(file.place_in(section),
                            fmt::format("knet_ping_interval: {}", interval_ms));
@@ -174,7 +175,9 @@ void add_interface(line_editor& file, const corosync::conf_item& after, unsigned
                                      {"knet_ping_interval", interval_ms},
                                      {"knet_ping_timeout", timeout_ms},
                                      {"knet_pong_count", pong_count}}) {
-        file.add_after(after, fmt::format("    {}: {}", key, value));
+        if (interval_ms != 0 || !std::string_view(key).starts_with("knet_p")) {
+            file.add_after(after, fmt::format("    {}: {}", key, value));
+        }
     }
     file.add_after(after, "}");
 }
@@ -351,7 +354,7 @@ std::string edited(std::string_view text, const corosync::corosync_conf& conf,
         add_addresses(file, conf, change);
         raise(file, *place, "token", timers.token_ms);
         // Corosync calculates the consensus timeout, unless the file sets it.
-        if (file.find("totem.consensus") != nullptr) {
+        if (file.find("totem.consensus") != nullptr && timers.join_ms != 0) {
             raise(file, *place, "consensus", needed_consensus_ms(conf, timers.token_ms));
         }
         raise(file, *place, "token_retransmits_before_loss_const",

@@ -66,10 +66,12 @@ std::string with_fit_networks(const plan_facts& input, const std::string& text,
             set("knet_link_priority", priority);
         }
         const bool is_new =
+            !config.avoids_faulty_network() &&
             conf.values(fmt::format("totem.interface.{}.knet_ping_", link)).empty() &&
             (outranked != 0 || !is_used(set_up, link));
-        if (is_new || (has_shrunk && now.ping_timeout_ms == set_up.totem.token_ms / 2 &&
-                       4 * now.ping_timeout_ms > 3 * conf.totem.token_ms)) {
+        if (is_new ||
+            (has_shrunk && now.timers_given && now.ping_timeout_ms == set_up.totem.token_ms / 2 &&
+             4 * now.ping_timeout_ms > 3 * conf.totem.token_ms)) {
             set("knet_ping_interval", timers.network_ping_interval_ms);
             set("knet_ping_timeout", conf.totem.token_ms / 2);
         }

@@ -8,6 +8,7 @@
 
 #include "base/content_of.hpp"
 #include "plugin/facts/cluster_survey.hpp"
+#include "plugin/group/group_agent.hpp"
 #include "plugin/host/key_maker.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/host/service_account.hpp"
@@ -20,7 +21,7 @@ namespace {
 // Empty unless all other nodes that have a file have the same settings.
 std::string config_of_others(const plan_facts& input) {
     auto cluster = ask_here(input.config, input.conf, input.wish.socket).cluster;
-    ask_others(cluster, input.config, input.wish.socket, true);
+    ask_others(cluster, input.config, input.wish.socket, check_timeout);
     host_config first;
     for (const auto& [node_id, note] : cluster.notes) {
         const auto& check = note.check;

@@ -309,9 +309,12 @@ class setup_job {
 
     std::string why_not_voting() const {
         const auto& votes = input_.cluster.votes;
-        return votes && votes->voters.size() == names_.size()
-                   ? ""
-                   : "the quorum disk does not vote for all nodes; see diskhb quorum status";
+        for (const auto& [node_id, name] : names_) {
+            if (!votes || !votes->has_vote(node_id)) {
+                return "the quorum disk does not vote for all nodes; see diskhb quorum status";
+            }
+        }
+        return {};
     }
 
     // Alone, this node does not wait for nodes that have not begun.
@@ -364,7 +367,9 @@ class setup_job {
             input_.conf = corosync::parse_corosync_conf(plan_.new_conf, input_.conf.path);
             input_.config = parse_host_config(plan_.new_config, input_.config.path);
             // Time for a new diskhbd to hear the others.
-            std::this_thread::sleep_for(output_.changed && !output_.needs_all ? 2s : 0s);
+            if (output_.changed && !output_.needs_all) {
+                std::this_thread::sleep_for(2s);
+            }
         }
         const auto timeout = needed == precondition::independent ? 0s
                              : needed == precondition::released  ? 10s

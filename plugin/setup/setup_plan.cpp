@@ -9,6 +9,7 @@
 #include "diskhb/node_options.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/health/cib.hpp"
+#include "plugin/health/drill_check.hpp"
 #include "plugin/health/relay_firewall.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/setup/conf_steps.hpp"
@@ -117,6 +118,17 @@ class planner {
                                 !input_.active_units.contains("diskhbd")));
     }
 
+    // Empty if the owner's timers stay.
+    std::string why_timers_change() const {
+        if (input_.is_volume_slow) {
+            return "the volume was slow in each of three measurements";
+        }
+        if (!limits_of(input_.conf, config_.links(), config_.avoids_faulty_network()).has_copies) {
+            return "lost packets will not be copied to the ring, so knet must notice a cut in time";
+        }
+        return {};
+    }
+
     std::string with_link() const {
         const auto& conf = input_.conf;
         const auto times = input_.measured.value_or(unmeasured);
@@ -125,6 +137,10 @@ class planner {
                            config_.links(),
                            corosync::needed_timers(conf, times),
                            {}};
+        if (why_timers_change().empty()) {
+            change.timers = corosync::ring_timers();
+            return edited(input_.conf_text, conf, change);
+        }
         const auto draft =
             corosync::parse_corosync_conf(edited(input_.conf_text, conf, change), conf.path);
         // A network that keeps timers of its own may need a longer token for the switch.
@@ -379,6 +395,9 @@ class planner {
             fmt::format("A dead node is noticed after {:.1f} s (before: {:.1f} s){}.",
                         death_s(conf_), death_s(input_.conf),
                         adds_link() && !input_.measured ? ", unless the volume is slow" : ""));
+        if (const auto why = why_timers_change(); adds_link() && !why.empty()) {
+            plan_.price.push_back("Corosync's timers change, because " + why + ".");
+        }
         const auto nodes = conf_.nodes.size();
         if (adds_device() && is_unfinished()) {
             plan_.price.emplace_back("Below, \"before\" is the cluster without a quorum disk.");

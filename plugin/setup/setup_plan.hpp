@@ -98,6 +98,7 @@ struct plan_facts {
     std::vector<word_list> repairs;  // commands that this host needs before its daemons can start
     std::vector<std::uint32_t> departed;  // nodes whose slots are needed
     std::optional<corosync::ring_times> measured;
+    bool is_volume_slow = false;  // in each of several measurements
 
     // The new corosync.conf, once the nodes have agreed on it.
     std::optional<std::string> agreed;

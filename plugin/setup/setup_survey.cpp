@@ -210,18 +210,24 @@ void measure_for_plan(plan_facts& input) {
         is_used(input.conf, link_of_ring(input))) {
         return;
     }
-    const auto measured =
-        measure_volume({input.wish.volume, std::chrono::seconds(input.wish.seconds), false,
-                        [](auto) { return true; }});
-    const auto& write = measured.write.value_or(measured.read);
-    const auto poll_us =
-        static_cast<std::uint64_t>(node_options().poll_idle / std::chrono::microseconds(1));
-    const auto one_way = [&](double write_us, double read_us) {
-        return corosync::one_way_us(static_cast<std::uint64_t>(write_us),
-                                    static_cast<std::uint64_t>(read_us), poll_us);
-    };
-    input.measured = {one_way(write.p999_us, measured.read.p999_us),
-                      one_way(write.max_us, measured.read.max_us)};
+    // One bad moment must not change the owner's timers for good.
+    constexpr int measurements_most = 3;
+    for (int count = 0; count < measurements_most && (count == 0 || input.is_volume_slow);
+         ++count) {
+        const auto measured =
+            measure_volume({input.wish.volume, std::chrono::seconds(input.wish.seconds), false,
+                            [](auto) { return true; }});
+        const auto one_way = [&](double io_times::*which) {
+            return corosync::one_way_us(
+                static_cast<std::uint64_t>(measured.write.value_or(measured.read).*which),
+                static_cast<std::uint64_t>(measured.read.*which),
+                static_cast<std::uint64_t>(node_options().poll_idle /
+                                           std::chrono::microseconds(1)));
+        };
+        const corosync::ring_times times{one_way(&io_times::p999_us), one_way(&io_times::max_us)};
+        input.measured = times;
+        input.is_volume_slow = corosync::is_slow_volume(one_way(&io_times::p50_us), times);
+    }
 }
 
 plan_facts survey_for_plan(const setup_wish& wish) {

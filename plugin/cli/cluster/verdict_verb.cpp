@@ -126,6 +126,9 @@ int run_verdict(const verdict_command& command) {
     if (command.attributes) {
         fmt::print("{}{}{}", to_attributes(report), maintenance_attribute(report.maintenance),
                    drilled ? "drill=1\n" : "");
+        fmt::print("absent={}\n", std::ranges::count_if(facts.peers, [](const peer_facts& peer) {
+                       return !peer.on_network && peer.falters;
+                   }));
         return exit_ok;
     }
     const auto needs = what_needs_the_network(command, std::move(config));

@@ -299,6 +299,19 @@ timers needed_timers(const corosync_conf& conf, const ring_times& times) {
     return chosen;
 }
 
+bool is_slow_volume(std::uint64_t median_us, const ring_times& times) {
+    constexpr std::uint32_t usual_join_ms = 50;
+    return to_ms_up(2 * median_us) > usual_join_ms ||
+           least_ring_timeout_ms(times) > ring_timers().ring_ping_timeout_ms;
+}
+
+timers ring_timers() {
+    const timers advised = advise_timers({}, 2);
+    return {.ring_ping_interval_ms = advised.ring_ping_interval_ms,
+            .ring_ping_timeout_ms = advised.ring_ping_timeout_ms,
+            .pong_count = advised.pong_count};
+}
+
 std::vector<finding> check_timers(const corosync_conf& conf, std::size_t ring_link,
                                   const ring_times& times, const timers& advised,
                                   std::span<const unsigned> other_rings) {

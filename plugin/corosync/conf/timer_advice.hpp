@@ -60,6 +60,11 @@ timers advise_timers(const ring_times& times, unsigned nodes);
 // must outlast the switch to the ring and the stalls that were measured, but no longer one.
 timers needed_timers(const corosync_conf& conf, const ring_times& times);
 
+// Whether Corosync's own timers are too short for a volume with these one-way times.
+bool is_slow_volume(std::uint64_t median_us, const ring_times& times);
+// Only the timers of the ring's link. With copies, a fast volume needs no others.
+timers ring_timers();
+
 // `ring_link` is the ring's link number; all links but it and `other_rings` count as networks.
 // Returns errors first: with them, the ring can make the cluster less reliable than it was. With
 // advice, it tolerates fewer failures than it could. The subject is a key, such as "totem.token".

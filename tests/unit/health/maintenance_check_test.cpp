@@ -18,6 +18,7 @@ class maintenance_test : public testing::Test {
         facts_.ring_links = {1};
         facts_.links.local_node_id = 7;
         facts_.votes = vote_count{{{7, 1}, {100, 1}, {300, 1}}, 3};
+        facts_.votes->voters = {7};
         facts_.quorum.emplace().vote.state = "yes";
         auto& ring = facts_.ring.emplace().rings.emplace_back();
         ring.interface = "dhb0";
@@ -107,7 +108,7 @@ TEST_F(maintenance_test, is_over_when_ring_and_vote_are_back) {
     EXPECT_EQ(missing_protection(facts_), "ring dhb0 does not reach node 100");
     facts_.links.in_maintenance = {100};
     EXPECT_EQ(missing_protection(facts_), "");
-    facts_.quorum->vote.state = "no";
+    facts_.votes->voters.clear();
     EXPECT_THAT(missing_protection(facts_), HasSubstr("does not vote"));
 }
 

@@ -111,6 +111,47 @@ TEST_F(protection_test, takes_no_override_of_another_node_for_the_vote_of_the_di
     EXPECT_EQ(row(2), "ok ok ok unknown");
 }
 
+TEST_F(protection_test, never_improves_the_level_for_a_further_fault) {
+    const auto tell = [&](std::uint32_t id, const char* severity, const char* level) {
+        auto& check = picture_.notes[id].check;
+        auto& found = (check ? *check : check.emplace()).findings.emplace_back();
+        found.severity = severity;
+        found.text = level;
+        found.state = level;
+    };
+    const std::vector<std::function<void()>> faults{
+        [&] { cut(2, &watch::node_view::on_network); },
+        [&] { silence(3); },
+        [&] { votes_.members.erase(5); },
+        [&] { votes_.voters.erase(4); },
+        [&] { votes_.is_quorate = false; },
+        [&] { picture_.notes[1].choice = "a lossy link"; },
+        [&] { picture_.notes[4].choice = "a stall", picture_.notes[4].ring_stands_back = true; },
+        [&] { picture_.notes[3].check.reset(); },
+        [&] { tell(1, "error", "degraded"); },
+        [&] { tell(2, "error", "not protected"); }};
+    const auto healthy = std::pair(picture_, votes_);
+    std::vector<protection> levels;
+    for (unsigned chosen = 0; chosen < 1U << faults.size(); ++chosen) {
+        std::tie(picture_, votes_) = healthy;
+        protection at_best = protection::full;
+        for (unsigned bit = 0; bit < faults.size(); ++bit) {
+            if ((chosen >> bit & 1U) != 0) {
+                faults[bit]();
+                at_best = std::min(at_best, levels.at(chosen ^ 1U << bit));
+            }
+        }
+        ASSERT_LE(levels.emplace_back(checked().state.level), at_best) << chosen << ": " << text();
+    }
+}
+
+TEST_F(protection_test, names_a_lost_network_before_a_faulty_one) {
+    picture_.notes[1].choice = "a lossy link";
+    picture_.notes[1].faulty = {3};
+    cut(2, &watch::node_view::on_network);
+    EXPECT_THAT(first_line(), StartsWith("degraded: n2 has lost its network"));
+}
+
 TEST_F(protection_test, calls_a_healthy_cluster_protected) {
     EXPECT_THAT(first_line(), StartsWith("protected: cluster tide"));
     EXPECT_EQ(row(3), "ok ok ok yes");

@@ -450,7 +450,7 @@ TEST(one_judgement, status_check_nagios_and_verdict_agree_on_generated_facts) {
             << now.reason;
         ASSERT_TRUE(report.storage || level == protection::none);
         ASSERT_EQ(level == protection::full, now.level == protection::full && would_return);
-        ASSERT_TRUE(!now.has_fault() || level == now.level);
+        ASSERT_LE(level, now.level);
         ASSERT_EQ(output_of(check).safe, level == protection::full);
         const int code = for_nagios(check).first;
         ASSERT_EQ(code == 0, level == protection::full);

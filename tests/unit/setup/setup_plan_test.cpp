@@ -119,6 +119,21 @@ TEST(setup_plan, finds_link_and_device_on_a_node_that_has_only_corosync_conf) {
     EXPECT_THAT(plan.new_config, HasSubstr("[quorum]"));
 }
 
+TEST(setup_plan, writes_no_timer_of_totem_or_of_a_network_for_a_fast_volume) {
+    auto input = plain_cluster(3, "    token: 1000\n    consensus: 1700\n");
+    const auto unmeasured = plan_setup(input).new_conf;
+    input.measured = {60'000, 700'000};
+    EXPECT_FALSE(corosync::is_slow_volume(13'000, *input.measured));
+    EXPECT_TRUE(corosync::is_slow_volume(30'000, *input.measured));
+    EXPECT_EQ(plan_setup(input).new_conf, unmeasured);
+    for (const auto& item : planned_conf(input).items) {
+        if (input.conf.find(item.path) != item.value) {
+            EXPECT_THAT(item.path,
+                        ContainsRegex("^quorum|ring1_addr|interface.1|linknumber|priority"));
+        }
+    }
+}
+
 TEST(setup_plan, keeps_a_token_with_which_a_drill_is_safe) {
     for (const unsigned nodes : {2U, 3U, 5U, 16U}) {
         auto input = plain_cluster(nodes);
@@ -129,15 +144,17 @@ TEST(setup_plan, keeps_a_token_with_which_a_drill_is_safe) {
     }
 }
 
-TEST(setup_plan, raises_a_token_that_is_too_short_for_the_volume_or_the_switch) {
+TEST(setup_plan, raises_a_token_that_is_too_short_for_the_volume) {
     auto slow = plain_cluster(3);
     slow.measured = {100'000, 900'000};
+    slow.is_volume_slow = true;
+    EXPECT_THAT(plan_setup(slow).price, testing::Contains(HasSubstr("timers change")));
     EXPECT_GT(planned_conf(slow).totem.token_ms, 1000U + 4 * 900);
     EXPECT_TRUE(
         limits_of(planned_conf(plain_cluster(2, "    token: 1000\n")), {1}, true).leave_room());
 }
 
-TEST(setup_plan, raises_a_token_that_is_too_short_for_the_timers_of_the_network) {
+TEST(setup_plan, allows_a_drill_with_the_timers_of_the_owner) {
     const auto conf = planned_conf(
         plain_cluster(2, "interface {\nknet_ping_interval: 400\nknet_ping_timeout: 1200\n}\n"));
     EXPECT_EQ(conf.links[0].ping_timeout_ms, 1200U);
