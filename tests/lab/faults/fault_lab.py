@@ -12,6 +12,7 @@ from sandbox import wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 UPGRADE_BUILD = os.path.join(HERE, "../ring/upgrade_build")
+ECHO_STREAM = os.path.join(HERE, "echo_stream")
 AVOID = "avoid_faulty_network = true\n"
 LAST_RELEASE = "0.2.0"
 

@@ -162,8 +162,7 @@ AS_INSTALLED += [
         message_bytes=1024, rate=900),
     Row("large-start", "it has dropped large packets since before Corosync started", Fault("large from the start", ()), SIZE_LIMIT,
         message_bytes=4000, at_start=LARGE.steps[0][1]),
-    Row("down", "node 1's interface is taken down", once("down", lambda lab: lab.node("n1").run(["ip", "link", "set", "eth0", "down"])),
-        Goal(4, same_membership=True, aim_s=3)),
+    Row("down", "node 1's interface is taken down", once("down", lambda lab: lab.node("n1").run(["ip", "link", "set", "eth0", "down"])), CARRIED),
     *(Row(f"{word}-{name}", f"{text}, among {word} nodes", fault, CARRIED, nodes=nodes)
       for word, nodes in (("five", 5), ("eight", 8)) for name, text, fault in CUT_AND_LOSS),
     *(Row(f"slow-{name}", f"{text}, and the volume has 120 IOPS", fault, Goal(math.inf, same_membership=True, pause_s=3), volume="slow")

@@ -44,6 +44,7 @@ class ServiceLab(DefaultLab):
         self.address, self.gateway = (f"10.77.{2 if own_network else 0}.{host}" for host in (100, 254))
         self.pacemaker = Pacemaker(self)
         self.fenced, self.places = [], []  # names; where the address has been, in order
+        self.client = None
         self._doubles = set()
         self._is_over = threading.Event()
         self._watch = threading.Thread(target=self._keep_watch, daemon=True)
@@ -62,7 +63,7 @@ class ServiceLab(DefaultLab):
         self.create("resources", ADDRESS.format(RESOURCE, self.address))
         self._watch.start()
         wait_until(lambda: self.places, 60, "the floating address")
-        self.hub_process(["ping", "-D", "-n", "-i", str(ASK_S), self.address])
+        self.client = self.hub_popen(["ping", "-D", "-n", "-i", str(ASK_S), self.address])
         return self
 
     def stop(self):

@@ -10,12 +10,12 @@ import signal
 import sys
 import time
 
+from fault_lab import ECHO_STREAM
 from plain_lab import diskhb
 from sandbox import wait_until
 from scenario import run, settle
 from service_lab import RESOURCE, ServiceLab, wait_status
 
-TALK = os.path.join(os.path.dirname(os.path.abspath(__file__)), "talk")
 WAIT_S = 11  # longer than token + consensus
 
 
@@ -127,7 +127,7 @@ def disturb(lab, report, home):
     time.sleep(WAIT_S)
     lab.stop_dropping()
     lab.hub_run(["tc", "qdisc", "add", "dev", f"port{home.id}", "root", "tbf", "rate", "20mbit", "burst", "32kb", "latency", "80ms"])
-    uploads = [lab.hub_popen([TALK, lab.address, "100000"]) for _ in range(8)]
+    uploads = [lab.hub_popen([ECHO_STREAM, lab.address, "100000"]) for _ in range(8)]
     time.sleep(2 * WAIT_S)
     report.check(all(each.poll() is None for each in uploads), "an upload has broken")
     for each in uploads:
@@ -137,9 +137,9 @@ def disturb(lab, report, home):
 
 
 def body(lab, report):
-    lab.active().start_process("talk", [TALK])
+    lab.active().start_process("echo", [ECHO_STREAM])
     home, other = prefer_active(lab)
-    connection = lab.hub_popen([TALK, lab.address])
+    connection = lab.hub_popen([ECHO_STREAM, lab.address])
     disturb(lab, report, home)
     report.check(connection.poll() is None, "the client's connection has broken")
     for down_s in (WAIT_S, 5, 5):

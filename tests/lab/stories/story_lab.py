@@ -6,6 +6,7 @@ import pathlib
 
 import config
 from fault_lab import AVOID, reference_build, slew_clock
+from hardened import harden
 from installed import LUN_BYTES
 from lab import HUB, Lab
 from plain_lab import install_programs
@@ -26,6 +27,7 @@ class StoryLab(Lab):
 
     def __init__(self, story, directory, is_control=False, daemons=""):
         self.cluster = cluster = story["cluster"]
+        self.is_hardened = story["seed"] % 4 >= 2
         self.events = story["events"]
         self.is_control, self.daemons = is_control, daemons
         is_reference = daemons == REFERENCE
@@ -63,6 +65,8 @@ class StoryLab(Lab):
             node.create()
         if self.shape["networks"] == 2:
             self.add_second_network()
+        if self.is_hardened:
+            harden(self)
         install_programs(self)
         self._create_volumes()
         self._choose_programs()
