@@ -185,7 +185,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	documentation.
 
 	Without *--volume*, it mends a cluster that has diskhb: slots, votes, priorities of links, a missing diskhb.toml or key, the
-	access to these files, location rules and daemons. It then never formats, and never replaces a key. If there is nothing to change,
+	access to these files, the key *services* and daemons. It then never formats, and never replaces a key. If there is nothing to change,
 	the plan says how to add a node, with a free ring address. See _operating.md_ of the documentation.
 
 	The nodes agree on the new values, and each edits its own corosync.conf. If the files differ otherwise, it exits with 3.
@@ -296,7 +296,8 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	fails before it, if a node falls silent, or if the 99th percentile of the latency already exceeds a third of the token timeout.
 
 	The cut drops only UDP and SCTP between the addresses and ports of knet's links that are not rings, with a separate nftables
-	table (*inet diskhb_drill*, nft(8)), so ssh keeps working. Only one drill runs at a time; if two start at once, Corosync's
+	table (*inet diskhb_drill*, nft(8)), so ssh keeps working. It lets knet's pings pass if the link would otherwise return too slowly;
+	no node detects the cut then. Only one drill runs at a time; if two start at once, Corosync's
 	message order decides. Each node restores its network as soon as quorum, a member or the ring is lost, or no message
 	arrives for longer than knet may need. If the drill or a watch is interrupted or killed, a guard process in its own session
 	restores it, and the other nodes follow at once; if the guard is killed too, the kernel does so when the time is over, because

@@ -224,11 +224,23 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 	nft(8), and an open UDP port *peer_port*. *diskhbd --check* names the links whose packets cannot be copied.
 	Default: false; *diskhb setup* writes true.
 
+*services* = "auto" | "move" | "stay"
+	Whether a node that is cut off gives up its services under Pacemaker or Proxmox VE; see _services.md_ of the documentation.
+	With "auto" it does, unless the lost network is known to serve the nodes alone. Without the key, only location rules move
+	services, and *diskhb check* says so. *diskhb setup* writes "auto", or "stay" with *--no-agents*.
+
+*cut_off_after_s* = _1..3600_
+	How long a side must be without a network to a better one. Default: _token_ + _consensus_, or 2 without the key *services*.
+	With HA guests of Proxmox VE, one _token_ applies instead.
+
+*stop_deadline_s* = _1..86400_
+	How long a node that is cut off may take to stop its resources, before this node has it fenced. Default: 10.
+
 *max_on_ring_s* = _10..86400_
 	A node that alone has lost its network leaves the ring after this time if the others are quorate without it, so that
 	they take over its resources. It returns with its network, and stays out if it boots without one.
-	Needs three nodes, or a quorum disk. A restart of diskhbd does
-	not reset the time, but the node leaves no sooner than three tokens after it. Default: no limit; *diskhb setup* writes 20 if HA guests of Proxmox VE share a port with Corosync.
+	Needs three nodes, or a quorum device. A restart of diskhbd does not reset the time, but the node leaves no sooner than
+	three tokens after it. Default: a node leaves only as *services* says.
 
 # [[route]]
 

@@ -103,13 +103,14 @@ diskhbd decides for each other node which path Corosync should use; _faulty-netw
 change is one message in the journal, with its cause, and shows in *diskhb status*.
 
 The ring *stands back* from a node without a network if it joins only some of the live nodes, if it keeps stalling, or
-after *max_on_ring_s*. diskhbd then drops knet's packets and ICMP to and from that node on the ring, and the cluster
+if that node must leave for its services. diskhbd then drops knet's packets and ICMP to and from that node on the ring, and the cluster
 splits as it would without diskhb.
 
 With *avoid_faulty_network* in diskhb.toml(5), the nodes acknowledge knet's packets to each other on UDP port 5404, and
 diskhbd copies those that get no receipt to the ring. It sees them through the nftables table _inet diskhb_tap_, which it
 makes with nft(8), and through a log group of netfilter from 54040 on. The table never drops or holds a packet of Corosync.
-It remains when diskhbd ends, and then has no effect.
+It remains when diskhbd ends, and then has no effect. If knet's packets have no route, rule and table 217002 lead them
+through that table into the ring's interface, which drops them.
 
 # ROUTES
 
@@ -300,6 +301,9 @@ _/run/diskhb/diskhbd.sock_
 _/run/diskhb/diskhbd.network_
 	Whether this node is cut off, and since when; for the resource agent, diskhb-quorumd and the next diskhbd. Each of them looks
 	in the folder of its own socket. diskhbd renews the file every 10 s, and it counts for a minute.
+
+_/run/diskhb/diskhbd.roles_, _/run/diskhb/pacemaker.state_
+	Which nodes must give up their services, and the answer of the process that tells Pacemaker. Both are renewed every second.
 
 # SEE ALSO
 

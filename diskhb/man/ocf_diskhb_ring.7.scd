@@ -19,7 +19,7 @@ monitor operation sets node attributes that show whether this node reaches the o
 volume. Location rules can use them to place resources, and an alert can report a broken spare link
 before it is needed. Run it as a clone on all nodes.
 
-On a node that is cut off, it deletes virtual IPs that IPaddr2 would leave behind; see _services.md_.
+It starts the process that puts a node that is cut off into standby, and there deletes virtual IPs that IPaddr2 would leave behind; see _services.md_.
 Start, stop and recovery do not affect diskhbd or the ring. While the cluster runs
 on the ring alone, has no spare link, or a node reads later than *read_deadline_ms* of diskhb.toml(5) allows, the
 monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the fault, the first healthy monitor
@@ -50,8 +50,8 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 	A change to false deletes the attribute.
 
 *follow* (false)
-	Whether *diskhb status* says "degraded" while a floating address on Corosync's ports would not move. *diskhb setup* sets it,
-	and creates the rules for later addresses only while it is true.
+	Whether services should leave a node that is cut off. *diskhb setup* sets it. If you have set it to false when *diskhb setup*
+	adds the key *services* to diskhb.toml(5), that key becomes "stay". From then on, the key decides.
 
 *socket* (/run/diskhb/diskhbd.sock)
 	The control socket of diskhbd.
