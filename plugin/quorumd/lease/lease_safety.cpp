@@ -209,9 +209,8 @@ void lease_safety::follow_chain() {
 }
 
 void lease_safety::judge_volumes() {
-    if (!takes_part_ && agreement_.was_completed()) {
-        agreement_.arrive(now_ns());
-        context_.majority = volume_majority(agreement_.in_force());
+    if (!takes_part_) {
+        change_.resume();
     }
     agreement_.judge({others_.all(), ring(), corosync_.members(), takes_part_, now_ns()});
     if (block_.sequence == 0 && agreement_.to_come() == 0) {

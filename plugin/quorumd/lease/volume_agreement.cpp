@@ -234,6 +234,25 @@ void volume_agreement::arrive(std::uint64_t now_ns) {
     }
 }
 
+// Our leaving block may be the only one with the generation, and a joint block would erase that.
+// It cannot state the generation before, either: the old set may have been replaced by then.
+void volume_agreement::resume(std::uint64_t now_ns) {
+    retreat();
+    inherit_generation();
+    become_joint();
+    const volume_set& own = nodes_[options_.slot].highest;
+    const bool was_leaving = own.phase == volume_set_phase::leaving &&
+                             needs(own, statement_.digest) && needs(own, statement_.other) &&
+                             own.generation > base_generation_ && own.generation <= followed_max;
+    if (was_completed()) {
+        arrive(now_ns);
+    } else if (was_leaving) {
+        base_generation_ = own.generation - 1;
+        leave(own.digest == statement_.digest ? volume_direction::to_old
+                                              : volume_direction::to_new);
+    }
+}
+
 // A node may have begun to return to the old set since; both sets are then needed.
 bool volume_agreement::was_completed() const noexcept {
     const auto is_undone = [this](const volume_set& done) {
@@ -327,7 +346,11 @@ void volume_agreement::look_at(slot_index slot, const quorum_block& block) {
     if (!options_.how || !is_stated(stated) || stated == highest) {
         return;
     }
-    if (!is_stated(highest) || stated.generation >= highest.generation) {
+    // A dropped volume keeps our leaving block, which must not hide that we have arrived.
+    const bool is_left_behind =
+        slot == options_.slot && stated.phase == volume_set_phase::leaving &&
+        stated.generation == highest.generation && stated.digest == highest.digest;
+    if (!is_stated(highest) || (stated.generation >= highest.generation && !is_left_behind)) {
         highest = stated;
         if (statement_.phase == volume_set_phase::stable) {
             inherit_generation();

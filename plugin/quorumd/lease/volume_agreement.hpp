@@ -111,6 +111,9 @@ class volume_agreement {
     void arrive(std::uint64_t now_ns);
     // Whether a node reports that the change we are about to join is already complete.
     bool was_completed() const noexcept;
+    // Call before our first block, with both sets. Takes the phase that the blocks read so far
+    // call for: stable if the change is complete, leaving if our own slot says so, or else joint.
+    void resume(std::uint64_t now_ns);
     volume_mask in_force() const noexcept { return in_force_; }
     volume_mask to_come() const noexcept { return to_come_; }
 

@@ -42,6 +42,16 @@ void volume_change::take_back() {
     is_to_finish_ = false;
 }
 
+void volume_change::resume() {
+    if (!agreement_.is_joint() && agreement_.statement().phase != volume_set_phase::leaving) {
+        return;
+    }
+    agreement_.resume(context_.now_ns);
+    const bool is_leaving = agreement_.statement().phase == volume_set_phase::leaving;
+    leaving_.put(is_leaving ? chain_.next_sequence() : 0);
+    context_.majority = volume_majority(agreement_.in_force(), agreement_.to_come());
+}
+
 void volume_change::show(const volume_was_read& done, const block_chain::reading& own) noexcept {
     if (own.has_lost) {
         leaving_.forget(done.volume);

@@ -30,6 +30,8 @@ class volume_change {
     std::vector<unsigned> begin(volume_mask new_volumes);
     void finish();
     void take_back();
+    // Call until we take part. Continues a change that our configuration names.
+    void resume();
     // Call after each read, with what it has shown in our slot.
     void show(const volume_was_read& done, const block_chain::reading& own) noexcept;
     // Takes the next step, if the data read so far allows it. has_ballot: a ballot of ours is in

@@ -34,6 +34,13 @@ foreach(seed 2267 7167 7522)
         ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 120 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
     quick_tests(quorum_sim.torn_claim_${seed})
 endforeach()
+# A node that changes the volumes alone restarts while it leaves the old set.
+foreach(seed 8222)
+    add_test(NAME quorum_sim.lone_change_${seed} COMMAND quorum_sim --seed ${seed})
+    set_tests_properties(quorum_sim.lone_change_${seed} PROPERTIES
+        ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 120 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
+    quick_tests(quorum_sim.lone_change_${seed})
+endforeach()
 # Gives the lease timeouts that are too short: the simulation must then find a violation. Excludes
 # the faults that end votes before the timeouts matter.
 if(NOT DISKHB_SANITIZE)

@@ -20,6 +20,26 @@ class change_conflict : public volume_cluster {
         EXPECT_TRUE(nodes_[late].must_end);
         EXPECT_FALSE(votes(late));
     }
+    // Node 0 is the only one to state {c}, at generation 2, and is joint with {d}.
+    void change_alone() {
+        start_all({&a});
+        change_all({&a, &b, &c});
+        finish(0);
+        run(milliseconds(5000));
+        kill(1);
+        kill(2);
+        part(0);
+        begin_change(0, {&c});
+        run(milliseconds(60'000));
+        finish(0);
+        run(milliseconds(5000));
+        begin_change(0, {&d});
+        run(milliseconds(60'000));
+        ASSERT_EQ(generation(0), 2U);
+    }
+    std::uint64_t generation(slot_index slot) const {
+        return nodes_[slot].logic->volumes().statement().generation;
+    }
     static constexpr slot_index late = nodes;
 };
 
@@ -146,6 +166,32 @@ TEST_F(change_conflict, does_not_oscillate_between_two_departed_nodes) {
     run(milliseconds(60'000));
     EXPECT_TRUE(is_on(1, {&b}));
     EXPECT_TRUE(votes(1));
+}
+
+TEST_F(change_conflict, keeps_the_generation_over_a_restart_while_it_leaves) {
+    change_alone();
+    finish(0);
+    run(milliseconds(100));
+    ASSERT_EQ(phase(0), volume_set_phase::leaving);
+    start(0, {&c}, {&d});
+    run(milliseconds(100'000));
+    EXPECT_FALSE(nodes_[0].must_end);
+    EXPECT_TRUE(is_on(0, {&d}) && votes(0));
+    EXPECT_EQ(generation(0), 3U);
+}
+
+TEST_F(change_conflict, keeps_the_generation_over_restarts_during_and_after_a_take_back) {
+    change_alone();
+    take_back(0);
+    run(milliseconds(100));
+    ASSERT_EQ(phase(0), volume_set_phase::leaving);
+    start(0, {&c}, {&d});
+    run(milliseconds(100'000));
+    EXPECT_TRUE(is_on(0, {&c}) && votes(0));
+    start(0, {&c}, {&d});
+    run(milliseconds(100'000));
+    EXPECT_TRUE(phase(0) == volume_set_phase::joint && votes(0));
+    EXPECT_EQ(generation(0), 3U);
 }
 
 }  // namespace
