@@ -63,7 +63,7 @@ const lease_actions& lease::step(const lease_input& input, std::uint64_t now_ns)
     }
     if (phase_ == phase::taking_part || phase_ == phase::stopping) {
         safety_->end_quarantine();
-        safety_->advance_change();
+        safety_->advance_change(volumes_read_back());
         decide();
         finish();
         publish();
@@ -131,6 +131,7 @@ void lease::handle(const volume_was_read& done) {
     volume.busy = false;
     volume.next_read_ns = safety_->now_ns() + (is_hot() ? interval_ns / 10 : interval_ns / 2);
     if (!done.table.empty()) {
+        volume.is_read_back = false;
         volume.is_foreign = !safety_->show(done);
         if (!volume.is_foreign) {
             look_at_own_slot(done);
@@ -146,6 +147,7 @@ void lease::look_at_own_slot(const volume_was_read& done) {
         shown.stamp.sequence <= safety_->block().sequence) {
         // The volume may have lost a block although the write succeeded: write the block again.
         volume.written = std::min(volume.written, shown.stamp.sequence);
+        volume.is_read_back = volume.written == volume.writing;
         return;
     }
     volume.written = 0;
@@ -288,7 +290,9 @@ void lease::drive_volumes() {
         // Read each block back before the next write: only blocks that were read back allow this
         // node to vote.
         if (volume.next_read_ns != 0 && volume.written < safety_->block().sequence &&
-            !volume.is_foreign && safety_->now_ns() >= volume.next_write_ns) {
+            !volume.is_foreign && !has_volume(safety_->change().volumes_at_rest(), index) &&
+            safety_->now_ns() >= volume.next_write_ns) {
+            volume.is_read_back = false;
             volume.busy = true;
             volume.writing = safety_->block().sequence;
             actions_.writes.push_back(index);
@@ -319,6 +323,16 @@ std::uint64_t lease::wake_time() const noexcept {
         not_after(next_block_ns_);
     }
     return std::min(wake_ns, safety_->next_end_ns());
+}
+
+volume_mask lease::volumes_read_back() const noexcept {
+    volume_mask found = 0;
+    for (unsigned index = 0; index < volumes_.size(); ++index) {
+        if (volumes_[index].is_read_back) {
+            found |= volume_mask{1} << index;
+        }
+    }
+    return found;
 }
 
 // Whether a decision is pending, so that the volumes should be read more often.

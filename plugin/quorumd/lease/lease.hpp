@@ -68,6 +68,7 @@ class lease {
     struct volume_state {
         bool busy = false;
         bool is_foreign = false;         // not in our set of volumes: never written to
+        bool is_read_back = false;       // our last write has succeeded, and the last read shows it
         std::uint64_t written = 0;       // sequence of the last block written, as far as we know
         std::uint64_t writing = 0;       // sequence of the block being written
         std::uint64_t next_read_ns = 0;  // 0: as soon as possible
@@ -103,6 +104,7 @@ class lease {
     void publish();
     void drive_volumes();
     std::uint64_t wake_time() const noexcept;
+    volume_mask volumes_read_back() const noexcept;
     bool is_hot() const noexcept;
 
     std::unique_ptr<lease_safety> safety_;  // its parts refer to each other, so it cannot move

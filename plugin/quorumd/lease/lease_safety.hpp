@@ -122,7 +122,9 @@ class lease_safety {
     std::vector<unsigned> begin_change(volume_mask new_volumes);
     void finish_change() { change_.finish(); }
     void take_back_change() { change_.take_back(); }
-    void advance_change() { change_.advance(takes_part_, grant_.is_ballot()); }
+    void advance_change(volume_mask read_back) {
+        change_.advance(takes_part_, grant_.is_ballot(), read_back);
+    }
     // Ends our vote and grant; blocks created from then on claim neither.
     void stop();
     // If none of our votes can still count, publishes the state `stopped` in the next block and

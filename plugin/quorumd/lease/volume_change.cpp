@@ -63,7 +63,8 @@ void volume_change::show(const volume_was_read& done, const block_chain::reading
     }
 }
 
-void volume_change::advance(bool takes_part, bool has_ballot) {
+void volume_change::advance(bool takes_part, bool has_ballot, volume_mask read_back) {
+    at_rest_ = 0;
     waits_for_ = {};
     if (!takes_part) {
         return;
@@ -80,7 +81,7 @@ void volume_change::advance(bool takes_part, bool has_ballot) {
             begin_leaving();
         }
     } else if (agreement_.statement().phase == volume_set_phase::leaving) {
-        finish_leaving();
+        finish_leaving(read_back);
     }
 }
 
@@ -163,7 +164,7 @@ void volume_change::begin_leaving() {
 // Completes the volume change once it is safe to drop a set: every other node either uses the
 // remaining set, too, or has neither a vote nor a grant, and will read about the change before it
 // can get either.
-void volume_change::finish_leaving() {
+void volume_change::finish_leaving(volume_mask read_back) {
     if (is_opposed()) {
         // Another node is leaving the joint phase in the opposite direction at the same time, so no
         // node has completed the change yet.
@@ -181,7 +182,7 @@ void volume_change::finish_leaving() {
             waits_for_.set(slot);
         }
     }
-    if (waits_for_ != slot_set{}) {
+    if (waits_for_ != slot_set{} || !secure_notice(read_back)) {
         return;
     }
     agreement_.arrive(context_.now_ns);
@@ -189,6 +190,27 @@ void volume_change::finish_leaving() {
     is_to_finish_ = is_to_take_back_ = false;
     leaving_.put(0);
     context_.announce(lease_event::volumes_changed);
+}
+
+// Our leaving block may be the only notice of the change that an absent node finds, and any write
+// may tear it. Returns whether it is intact on a majority. A volume that will be dropped rests as
+// soon as it has the notice; otherwise slow volumes might never be idle at the same time.
+bool volume_change::secure_notice(volume_mask read_back) {
+    const volume_mask kept = agreement_.leaving_towards() == volume_direction::to_new
+                                 ? agreement_.to_come()
+                                 : agreement_.in_force();
+    auto has_notice = leaving_read_;
+    for (unsigned volume = 0; volume < volumes_max; ++volume) {
+        if (has_notice[volume] == 0 || has_volume(kept, volume)) {
+            continue;
+        }
+        if (has_volume(read_back, volume)) {
+            at_rest_ |= volume_mask{1} << volume;
+        } else {
+            has_notice[volume] = 0;
+        }
+    }
+    return context_.majority.reached(has_notice) != 0;
 }
 
 // Whether the node in `slot` neither has nor can get a vote that is based only on the set being

@@ -25,6 +25,8 @@ class volume_change {
     bool is_under_way() const noexcept;
     // The nodes for which a requested step is waiting.
     const slot_set& waits_for() const noexcept { return waits_for_; }
+    // The volumes that are about to be dropped, and must not be written to.
+    volume_mask volumes_at_rest() const noexcept { return at_rest_; }
 
     // The administrator's commands. begin() returns the indices of the added volumes.
     std::vector<unsigned> begin(volume_mask new_volumes);
@@ -35,14 +37,15 @@ class volume_change {
     // Call after each read, with what it has shown in our slot.
     void show(const volume_was_read& done, const block_chain::reading& own) noexcept;
     // Takes the next step, if the data read so far allows it. has_ballot: a ballot of ours is in
-    // progress.
-    void advance(bool takes_part, bool has_ballot);
+    // progress. read_back: the volumes from which we have read the last write that we began.
+    void advance(bool takes_part, bool has_ballot, volume_mask read_back);
 
   private:
     void become_joint(bool has_ballot);
     void begin_leaving();
     void catch_up();
-    void finish_leaving();
+    void finish_leaving(volume_mask read_back);
+    bool secure_notice(volume_mask read_back);
     void give_up_leaving();
     std::optional<volume_direction> followed_direction() const noexcept;
     bool is_beyond(slot_index slot, volume_direction towards) const noexcept;
@@ -58,6 +61,7 @@ class volume_change {
     read_fence leaving_;  // behind our first block in the leaving phase
     // Per volume: 1 once a read behind that fence has completed.
     std::array<std::uint64_t, volumes_max> leaving_read_{};
+    volume_mask at_rest_ = 0;
     slot_set waits_for_;
 };
 

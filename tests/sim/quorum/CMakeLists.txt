@@ -34,8 +34,9 @@ foreach(seed 2267 7167 7522)
         ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 120 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
     quick_tests(quorum_sim.torn_claim_${seed})
 endforeach()
-# A node that changes the volumes alone restarts while it leaves the old set.
-foreach(seed 8222)
+# A node that changes the volumes alone restarts while it leaves the old set (8222), or tears its
+# last block there (9826).
+foreach(seed 8222 9826)
     add_test(NAME quorum_sim.lone_change_${seed} COMMAND quorum_sim --seed ${seed})
     set_tests_properties(quorum_sim.lone_change_${seed} PROPERTIES
         ${DISKHB_COMPUTES_ON_ALL} LABELS sim TIMEOUT 120 ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})

@@ -194,5 +194,25 @@ TEST_F(change_conflict, keeps_the_generation_over_restarts_during_and_after_a_ta
     EXPECT_EQ(generation(0), 3U);
 }
 
+// The old volume confirms the leaving block, and fails while the change waits for the new one.
+TEST_F(change_conflict, drops_no_volume_on_which_a_failed_write_has_destroyed_the_notice) {
+    change_alone();
+    finish(0);
+    run(milliseconds(100));
+    d.is_lost = true;
+    run(milliseconds(1000));
+    c.tears = c.is_lost = true;
+    run(milliseconds(600));
+    d.is_lost = false;
+    run(milliseconds(5000));
+    EXPECT_EQ(phase(0), volume_set_phase::leaving);
+    c.tears = c.is_lost = false;
+    run(milliseconds(60'000));
+    EXPECT_TRUE(is_on(0, {&d}));
+    ASSERT_TRUE(c.table[0]);
+    EXPECT_EQ(c.table[0]->volumes.phase, volume_set_phase::leaving);
+    expect_refusal_of_late_node({&c});
+}
+
 }  // namespace
 }  // namespace diskhb::quorumd::lease_change_conflict_tests

@@ -30,6 +30,7 @@ struct memory_volume {
     explicit memory_volume(std::uint8_t number) : id{number} {}
     uuid id;
     bool is_lost = false;
+    bool tears = false;  // each write fails, and destroys the block
     std::array<std::optional<quorum_block>, slots> table;
 };
 
@@ -208,10 +209,12 @@ class volume_cluster : public testing::Test {
             memory_volume& volume = *each.volumes.at(index);
             const bool is_lost = volume.is_lost || cut_.count({slot, &volume}) != 0;
             if (is_write) {
-                if (!is_lost) {
+                if (volume.tears) {
+                    volume.table[slot].reset();
+                } else if (!is_lost) {
                     volume.table[slot] = each.logic->block();
                 }
-                step(slot, volume_was_written{index, !is_lost});
+                step(slot, volume_was_written{index, !is_lost && !volume.tears});
                 continue;
             }
             std::array<sighting, slots> table;
