@@ -102,7 +102,8 @@ the last node may not be able to continue alone.
 
 *--check*
 	Checks the configuration, corosync.conf and the volumes, prints what the daemon would do and how all times relate,
-	with their values, and exits. If the daemon would not start, it prints only the first reason and exits with its code.
+	with their values, and exits. If the daemon would not start, or would refuse a volume, it prints only the first reason
+	and exits with its code.
 	As root it also checks that the account diskhb, under which the service runs, may open the volumes.
 	*diskhb quorum check* lists all errors.
 
@@ -115,14 +116,6 @@ The daemon casts no vote, and ends with a one-line error and an exit code, if it
 
 - a configuration that violates one of the relations in _timeouts.md_ (but a _take_ms_ that is too short is raised),
   or an even number of volumes;
-- a volume of another cluster or without a slot for this node, a device that is not a diskhb volume, a read-only
-  device;
-- a sealed volume whose key is missing or wrong, or whose superblock is forged; an unsealed one, if *[seal]* requires a seal;
-- two volumes with the same uuid, one device under two names, a DRBD or md device;
-- a copy of a volume, such as a replica: its blocks show that a node that has not stopped writes to another
-  device. (A host identifies a device by its WWID or serial, or a file by its inode number while it runs. If it cannot
-  identify the device, it does not refuse it.) A volume that was moved to another device with its contents is also
-  refused, unless all daemons were stopped before the move: stop them all, and format the volume again;
 - a second daemon on the node, or a second host that writes to the same slot;
 - other volumes, or another mode, than those of a running node. The daemon detects this on a volume, or the other
   daemon tells it through Corosync. Exit code 10: the running nodes keep their votes. Set _volumes_ and _mode_ of
@@ -133,8 +126,19 @@ The daemon records such a node in _/var/lib/diskhb/quorum-mismatch_. It then cas
 own volumes have changed, or that node is seen to use the same ones or to have stopped. If that node cannot come back,
 switch it off; then stop the daemon, delete the file, and start the daemon.
 
-If a running daemon detects that a volume is such a copy, or has been replaced by another one, it treats the volume as
-lost.
+The daemon never writes to the following volumes. It logs the reason and treats them as lost, so that the vote by count and
+*diskhb quorum override* still work. *--check* ends with an error for them:
+
+- a volume of another cluster or without a slot for this node, a device that is not a diskhb volume, a read-only
+  device;
+- a sealed volume whose key is missing or wrong, or whose superblock is forged; an unsealed one, if *[seal]* requires a seal;
+- two volumes with the same uuid, one device under two names, a DRBD or md device;
+- a copy of a volume, such as a replica: its blocks show that a node that has not stopped writes to another
+  device. (A host identifies a device by its WWID or serial, or a file by its inode number while it runs. If it cannot
+  identify the device, it does not refuse it.) A volume that was moved to another device with its contents is also
+  refused, unless all daemons were stopped before the move: stop them all, and format the volume again.
+
+A volume that is replaced by another one while the daemon runs is lost too.
 
 A volume that is missing, does not answer or fails does not end the daemon. Without a majority of the volumes it
 has no vote, logs that, and retries at every interval. The log and *diskhb quorum status* show the error of the device (a
@@ -232,18 +236,18 @@ _/usr/share/doc/diskhb/limits.md_ lists the cases, with how long each lasts and 
 |  2
 :  wrong command line
 |  3
-:  diskhb.toml or corosync.conf is wrong, or this node has no slot (with *--check*: any node)
+:  diskhb.toml or corosync.conf is wrong, or *--check* finds a node without a slot
 |  4
-:  a volume must not be used, or cannot be opened, and a retry would not help
+:  *--check*: a volume must not be used, or cannot be opened, and a retry would not help
 |  5
-:  not a diskhb volume, or one of another version; a forged superblock, or no seal where one is required
+:  *--check*: not a diskhb volume, or one of another version; a forged superblock, or no seal where one is required
 |  6
-:  a volume of another cluster
+:  *--check*: a volume of another cluster
 |  7
 :  the control socket is taken, or another daemon writes to this node's slot
 |  9
-:  no permission for a volume, a file or the control socket: the unit runs as diskhb, to whose group udev assigns
-   the volumes; if you start it manually, run it as root. Also a key that is missing or wrong
+:  no permission for a file, the control socket or, with *--check*, a volume: the unit runs as diskhb, to whose group udev assigns
+   the volumes; if you start it manually, run it as root. *--check*: also a key that is missing or wrong
 |  10
 :  its volumes or its mode differ from those of the running nodes: see *WHAT IT REFUSES*
 

@@ -133,12 +133,7 @@ quorum_daemon::quorum_daemon(const quorum_config& config, spdlog::logger& log)
       volume_slots_(volumes_max, format::slot_map(0)),
       vote_since_ns_(started_ns_),
       views_(volumes_max) {
-    try {
-        open_volumes();
-    } catch (const setup_error&) {
-        keep_farewells();  // at boot, udev may not have given us the volume yet
-        throw;
-    }
+    open_volumes();
     votes_ = make_vote_thread();
 }
 
@@ -400,13 +395,6 @@ void quorum_daemon::open_volumes() {
         // If the daemon had to wait for its configuration, it has already reported READY to
         // systemd, so the watchdog is active.
         daemon::notify_watchdog();
-    }
-    for (std::size_t index = 0; index < paths.size(); ++index) {
-        const auto failure = disks_[index]->failure();
-        if (failure && failure->is_lasting &&
-            (!failure->lacks_slot || claims_->slot() == format::no_slot)) {
-            throw setup_error(failure->exit_code, failure->text);
-        }
     }
     for (std::size_t index = 0; index < disks_.size(); ++index) {
         watch_volume(index);

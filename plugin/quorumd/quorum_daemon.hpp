@@ -35,7 +35,8 @@ namespace diskhb::quorumd {
 class quorum_daemon {
   public:
     // Creates the control socket and opens the volumes. If it throws setup_error, no vote has been
-    // cast and nothing has been written. A missing or hanging volume does not prevent startup.
+    // cast and nothing has been written. A missing, hanging or refused volume does not prevent
+    // startup: the vote by count and the override must work without it.
     quorum_daemon(const quorum_config& config, spdlog::logger& log);
 
     // Runs until SIGTERM, SIGINT or a fatal error. Returns the exit code. If a volume or Corosync

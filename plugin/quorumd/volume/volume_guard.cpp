@@ -83,9 +83,7 @@ volume_step volume_guard::read_superblock(const format::superblock& found, std::
         return refuse(why->exit_code, why->reason, now_ns);
     }
     if (const auto why = check_slot()) {
-        refuse(why->exit_code, why->reason, now_ns);
-        failure_->lacks_slot = slots_.slot_of(options_.node_id) == format::no_slot;
-        return volume_step::failed;
+        return refuse(why->exit_code, why->reason, now_ns);
     }
     is_open_ = true;
     failure_.reset();

@@ -39,9 +39,8 @@ struct disk_options {
 struct disk_failure {
     std::string text;
     int exit_code = 0;
-    bool is_lasting = false;  // an administrator must act; the daemon does not start
+    bool is_lasting = false;  // an administrator must act; --check fails
     int io_errno = 0;         // errno from the device, if I/O failed
-    bool lacks_slot = false;  // the daemon starts nevertheless if another volume has its slot
 };
 
 enum class volume_request { open, read, write };

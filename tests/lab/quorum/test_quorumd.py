@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks that diskhb-quorumd refuses wrong configurations in a running cluster: it must print one
-clear line, exit with the code that the manual documents, and not vote.
+clear line, exit with the code that the manual documents, and not vote. For a wrong volume,
+only --check exits: the daemon runs without that volume, and writes nothing to it.
 
 The cluster has two nodes. n1 runs its normal daemon all the time; on n2 one daemon after another
 starts with a wrong configuration. Only the copies of the files that this daemon reads are wrong:
 Corosync has the correct ones.
 """
 import os
-import re
+import pathlib
 import re
 import shutil
 import subprocess
@@ -17,6 +18,7 @@ from dataclasses import dataclass
 import config
 from quorum import SIZE_BYTES
 from quorum_scenario import Case, hold
+from sandbox import wait_until
 from scenario import run
 from volume import Volume
 
@@ -24,6 +26,7 @@ EXIT_FAILED, EXIT_CONFIG, EXIT_VOLUME, EXIT_FORMAT, EXIT_CLUSTER, EXIT_IN_USE = 
 EXIT_UNSAFE = 10
 # Before a daemon refuses its configuration, it may watch its slot and the volume for a while.
 PATIENCE_S = 20
+LOG = "/var/log/diskhb-quorumd.log"
 
 
 @dataclass
@@ -35,6 +38,7 @@ class Wrong:
     toml: str = ""
     conf: tuple = ()        # (old text, new text)
     check_sees_it: bool = True  # --check refuses it too
+    untouched: str = ""     # the daemon runs, but must not write to this volume
 
 
 def complaints(output):
@@ -95,7 +99,7 @@ class Refusals:
         report = self.case.report
         path = self.write(wrong)
         lines = []
-        for options in (["--check"], []) if wrong.check_sees_it else ([],):
+        for options in ([["--check"]] if wrong.check_sees_it else []) + ([] if wrong.untouched else [[]]):
             code, output = self.start(path, *options)
             what = f"{wrong.what}{' (--check)' if options else ''}"
             if code is None:
@@ -107,6 +111,22 @@ class Refusals:
             report.check(len(lines) == 1 and wrong.says in lines[0],
                          f"{what}: not one line with '{wrong.says}': {lines}")
         print(f"  {wrong.what}: {(lines or ['-'])[-1]}", flush=True)
+
+    def run_without(self, wrong):
+        """Checks that the daemon treats a refused volume as lost."""
+        lab, report, node = self.case.lab, self.case.report, self.node
+        content = pathlib.Path(lab.hub.path(wrong.untouched)).read_bytes
+        before, logged = content(), len(node.log_text(LOG))
+        node.start_process("diskhb-quorumd", [lab.binary(self.quorum.program), "--config", self.write(wrong)])
+        wait_until(lambda: wrong.says in node.log_text(LOG)[logged:], PATIENCE_S, f"the refusal of {wrong.what}")
+        hold(2 * self.quorum.timing("drop") / 1000)
+        status = node.quorumd_status()
+        node.end_process("diskhb-quorumd")
+        lost = [each["error"] for each in status["volumes"] if each["state"] == "lost"]
+        report.check(len(lost) == 1 and wrong.says in lost[0], f"{wrong.what}: the lost volumes are {lost}")
+        report.check_law(status["vote"]["state"] != "yes" and "grant obtained" not in node.log_text(LOG)[logged:],
+                         f"{wrong.what}: it has the disk's vote")
+        report.check_law(content() == before and not any(each["writes"] for each in status["volumes"]), f"{wrong.what}: it has written")
 
 
 def volumes(*paths):
@@ -150,14 +170,14 @@ def of_the_volumes(refusals):
     refusals.make("third", *cluster, "--slots", "8")
     copies = copy(refusals)
     return [
-        Wrong("no diskhb volume", EXIT_FORMAT, path("noise"), volumes(path("noise"))),
-        Wrong("a volume of another cluster", EXIT_CLUSTER, "tide", volumes(path("foreign"))),
+        Wrong("no diskhb volume", EXIT_FORMAT, path("noise"), volumes(path("noise")), untouched=path("noise")),
+        Wrong("a volume of another cluster", EXIT_CLUSTER, "tide", volumes(path("foreign")), untouched=path("foreign")),
         Wrong("one wrong volume of three", EXIT_CLUSTER, "tide",
-              volumes(refusals.good, path("other"), path("foreign"))),
+              volumes(refusals.good, path("other"), path("foreign")), untouched=path("foreign")),
         Wrong("a volume without slot for the node", EXIT_CONFIG, "slot", volumes(path("small")),
-              conf=(("        nodeid: 2\n", "        nodeid: 5\n"),)),
+              conf=(("        nodeid: 2\n", "        nodeid: 5\n"),), untouched=path("small")),
         Wrong("one volume under two names", EXIT_VOLUME, "the same",
-              volumes(refusals.good, path("other"), path("link"))),
+              volumes(refusals.good, path("other"), path("link")), untouched=path("other")),
         *copies,
         Wrong("more volumes than the node at work has", EXIT_UNSAFE, "different volumes",
               volumes(refusals.good, path("other"), path("third")), check_sees_it=False),
@@ -181,9 +201,9 @@ def copy(refusals):
             shutil.copyfileobj(good, target)
             os.fsync(target.fileno())
     return [Wrong("a copy of the volume, a file", EXIT_VOLUME, "copy",
-                  volumes(refusals.path("replica")), check_sees_it=False),
+                  volumes(refusals.path("replica")), untouched=refusals.path("replica")),
             Wrong("a copy of the volume, a device", EXIT_VOLUME, "copy", volumes(device.device),
-                  check_sees_it=False)]
+                  untouched=device.device)]
 
 
 def short_take(refusals):
@@ -240,6 +260,8 @@ def refuse_all(lab, report):
     # These daemons run until they have met the other one. Meanwhile, both nodes are a majority by count.
     for wrong in [each for each in wrongs if each.code == EXIT_UNSAFE]:
         refusals.refuse(wrong)
+    for wrong in [each for each in wrongs if each.untouched]:
+        refusals.run_without(wrong)
     short_take(refusals)
     unsuitable_votes(refusals)
     second_daemon(refusals)

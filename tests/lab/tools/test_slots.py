@@ -76,13 +76,15 @@ def lose_slot(lab, report):
     refused(report, diskhb(first, "slot", "list", check=False), 1, remedy)
     refused(report, diskhb(first, "quorum", "check", check=False), 1, remedy)
     refused(report, diskhb(first, "setup", "--check", check=False), 1, remedy)
-    refused(report, last.run([lab.binary("bin/diskhb-quorumd")], check=False), 3, remedy)
+    refused(report, last.run([lab.binary("bin/diskhb-quorumd"), "--check"], check=False), 3, remedy)
     last.start_diskhbd()
     last.start_corosync()
     wait_until(lambda: last.id in first.members() and first.device().votes, 60, "the vote with the new member")
     for node, command in ((first, ["status"]), (last, ["status"]), (first, ["quorum", "status"])):
         wait_until(lambda: remedy in diskhb(node, *command, check=False).stdout, 10,
                    f"{command} on {node.name} to name the remedy", 0.2)
+    last.start_quorumd()
+    wait_until(lambda: remedy in last.log_text("/var/log/diskhb-quorumd.log"), 10, "diskhb-quorumd to name the remedy")
 
 
 def body(lab, report):
@@ -97,7 +99,6 @@ def body(lab, report):
     report.step("it gets another slot")
     diskhb(first, "slot", "add")
     report.check(slots(first)[0][last.id] != before, "it has the same slot as before")
-    last.start_quorumd()
     settle(lab, stream)
     cut_for(lab, stream, "all", 3)
     report.check_exact(stream.stop())
