@@ -91,10 +91,6 @@ void read_addresses(const daemon::toml_section& section, const corosync::corosyn
         }
         ring.peers.push_back({node.node_id, node.name, address});
     }
-    if (ring.peers.empty()) {
-        section.fail("link",
-                     fmt::format("{} lists no node other than {}", conf.path, local.node_id));
-    }
 }
 
 void check_against_corosync(const daemon::toml_section& section,

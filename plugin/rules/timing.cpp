@@ -267,7 +267,10 @@ unsigned device_votes(mode which, unsigned nodes) noexcept {
 std::optional<std::string> check_votes(mode which, unsigned nodes, unsigned votes) {
     const unsigned right = device_votes(which, nodes);
     if (nodes < 2) {
-        return fmt::format("a quorum device needs at least 2 nodes, not {}; remove it", nodes);
+        return fmt::format(
+            "a quorum device needs at least 2 nodes, not {}; add a node, or remove the device if "
+            "this one stays alone",
+            nodes);
     }
     if (right == 0 && votes == 1) {
         return fmt::format(

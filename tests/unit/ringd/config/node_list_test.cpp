@@ -56,6 +56,15 @@ TEST(node_list, applies_added_and_removed_nodes_without_a_restart) {
     EXPECT_EQ(to_text(change.nodes), "node 4 was added, node 2 was removed");
 }
 
+TEST(node_list, passes_through_a_cluster_of_one_without_a_restart) {
+    const auto alone = take_nodes(config_of({1, 2}), config_of({1}));
+    EXPECT_EQ(peers_of(alone.config), ids{});
+    EXPECT_EQ(alone.needs_restart, "");
+    const auto joined = take_nodes(config_of({1}), config_of({1, 3}));
+    EXPECT_EQ(peers_of(joined.config), ids{3});
+    EXPECT_EQ(joined.needs_restart, "");
+}
+
 TEST(node_list, is_in_force_only_if_corosync_has_both_ends_of_each_link) {
     corosync::link_report running{1, {{2, true, {}}}, {}};
     running.others[0].links[0] = {true, true, "192.0.2.1", "192.0.2.2", 0};
