@@ -4,6 +4,7 @@
     installed_rows.py CLUSTER SET-UP ROW...
 """
 import json
+import os
 import pathlib
 import re
 import signal
@@ -26,6 +27,10 @@ OPTIONS = {RING: [], TIES: [TIE_BREAKER], LAST_MAN: ["--quorum"]}
 # "pair" has no two_node, like two nodes of Proxmox VE.
 CLUSTERS = {"2": {"nodes": 2}, "pair": {"nodes": 2, "two_node": False}, "3": {"nodes": 3}, "4": {"nodes": 4}, "5": {"nodes": 5},
             "2-slow": {"nodes": 2, "token_ms": 30000}, "pair-slow": {"nodes": 2, "two_node": False, "token_ms": 30000}}
+
+
+def without_node(conf, node):
+    return re.sub(r" *node \{\s*name: " + node.name + r"\n[^}]*\}\n", "", conf)
 
 
 class Play:
@@ -118,7 +123,7 @@ class Play:
         self.lab.nodes.remove(self.last)
         for node in self.lab.nodes:
             conf = pathlib.Path(node.holder.path(CONF))
-            conf.write_text(re.sub(r" *node \{\s*name: " + self.last.name + r"\n[^}]*\}\n", "", conf.read_text()))
+            conf.write_text(without_node(conf.read_text(), self.last))
         self.lab.nodes[0].run(["corosync-cfgtool", "-R"])
         time.sleep(2)
         return self.restart()
@@ -227,12 +232,59 @@ class Play:
         time.sleep(2)
         return self.seconds([first], since_ns + 200_000_000)
 
+    def blank(self):
+        """The LUN is zeroed while all nodes are off. One boots, gets quorum by the word, and writes nothing."""
+        first, *off = self.lab.nodes
+        self.shut_down(*off, first)
+        with open(self.lab.hub.path(self.lab.volume.image), "r+b") as image:
+            content = image.read()
+            zeros = bytes(len(content))
+            os.pwrite(image.fileno(), zeros, 0)
+            self.lab.boot(first)
+            wait_until(lambda: "vote" in first.quorumd_status(), 30, "diskhb-quorumd")
+            self.report.check_law(not first.is_quorate(), "quorum by a blank LUN")
+            self.give_word(first, off, 0, "This node has quorum", "--apply")
+            since_ns = time.monotonic_ns()
+            time.sleep(4)
+            lost_s = self.seconds([first], since_ns + 200_000_000)
+            self.shut_down(first)
+            self.report.check_law(os.pread(image.fileno(), len(zeros), 0) == zeros, "the blank LUN was written to")
+            os.pwrite(image.fileno(), content, 0)
+        return lost_s
+
+    def alone(self):
+        """One of two nodes leaves the nodelist, the other reboots, and the first is added again. That needs no command of ours."""
+        first = self.lab.nodes[0]
+        conf = pathlib.Path(first.holder.path(CONF))
+        whole = conf.read_text()
+
+        def expect_protection():
+            deadline = time.monotonic() + 40
+            while not (said := diskhb(first, "status").stdout).startswith("protected") and time.monotonic() < deadline:
+                time.sleep(2)
+            self.report.check(said.startswith("protected") and first.is_quorate(), f"the status says: {said}")
+
+        self.shut_down(self.last)
+        since_ns = time.monotonic_ns()
+        conf.write_text(without_node(whole, self.last))
+        first.run(["corosync-cfgtool", "-R"])
+        expect_protection()
+        lost_s = self.seconds([first], since_ns)
+        self.shut_down(first)
+        self.lab.boot(first)
+        expect_protection()
+        conf.write_text(whole)
+        first.run(["corosync-cfgtool", "-R"])
+        self.repair()
+        expect_protection()
+        return lost_s
+
 
 ROWS = {"stale": Play.stale, "slow-stop": partial(Play.slow, cuts=False), "pause": Play.pause,
         "pause-last": partial(Play.pause, survivors=1, seconds=20), "lun-lost": Play.lun_lost,
         **{f"death-{lun}": partial(Play.death, lun=lun) for lun in ("sound", "slow", "hung", "gone")},
         "halves": Play.halves, "override": Play.override, "rescue": Play.rescue, "slow-cut": partial(Play.slow, cuts=True),
-        "restart": Play.restart, "removed": Play.removed}
+        "blank": Play.blank, "alone": Play.alone, "restart": Play.restart, "removed": Play.removed}
 
 
 def main():

@@ -29,6 +29,7 @@ def applies(cluster, set_up, row):
     if row.startswith("death"):
         return nodes == 4 and set_up in (CONTROL, TIES)
     return {"slow-stop": nodes > 2, "removed": nodes > 2, "halves": set_up == TIES, "pause-last": set_up == LAST_MAN,
+            **dict.fromkeys(("blank", "alone"), is_pair and set_up == TIES),
             **dict.fromkeys(("override", "rescue"), set_up == TIES or (set_up, nodes) == (LAST_MAN, 3))}.get(row, True)
 
 
