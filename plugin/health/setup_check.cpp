@@ -247,6 +247,7 @@ class setup_checker {
                             volume.volume));
         }
         check_last_path(volume);
+        check_login(volume);
     }
 
     // Reports a long wait after the loss of all paths: while I/O waits for a lost array, diskhbd
@@ -269,6 +270,16 @@ class setup_checker {
     }
 
     // The kernel's workers for a loop device are ordinary threads, whatever priority diskhbd has.
+    // Only a note: another service, such as a storage of Proxmox, may log in to the same target.
+    void check_login(const ring_volume_paths& volume) {
+        if (std::ranges::count(volume.paths, std::string("iSCSI"), &path_silence::transport) != 0) {
+            add(severity::note,
+                fmt::format("{}: the iSCSI login at boot was not checked; it needs node.startup = "
+                            "automatic for this target",
+                            volume.volume));
+        }
+    }
+
     void check_loop_device(const ring_volume_paths& volume) {
         const auto& conf = input_.conf;
         if (!volume.is_loop || !conf.is_realtime() || volume.link >= conf.links.size()) {

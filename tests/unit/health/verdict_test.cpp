@@ -602,6 +602,19 @@ TEST(setup_check, compares_the_path_failover_time_with_the_link_timeout) {
     EXPECT_EQ(says({path, path}).find("advice: "), 0U) << says({path, path});
 }
 
+TEST(setup_check, names_the_login_at_boot_only_for_iscsi) {
+    const auto names_it = [](const char* transport) {
+        auto input = good_setup();
+        input.paths = {{"/dev/x", 1, {path_silence{}}}};
+        input.paths[0].paths[0].transport = transport;
+        return std::ranges::any_of(check_setup(input), [](const finding& each) {
+            return each.text.find("node.startup") != std::string::npos;
+        });
+    };
+    EXPECT_TRUE(names_it("iSCSI"));
+    EXPECT_FALSE(names_it("FC"));
+}
+
 TEST(setup_check, lists_network_dependencies_besides_corosync) {
     const network_target path{"iSCSI", "192.0.2.9", answer::yes};
     auto input = good_setup();
