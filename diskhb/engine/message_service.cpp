@@ -107,13 +107,15 @@ void message_service::restart(std::uint64_t our_incarnation) noexcept {
 }
 
 boost::system::error_code message_service::send(format::slot_index to,
-                                                std::span<const std::byte> payload) noexcept {
+                                                std::span<const std::byte> payload,
+                                                bool may_be_running) noexcept {
     const std::lock_guard guard(lock_);
     if (to >= outboxes_.size() || !outboxes_[to]) {
         return errc::no_such_node;
     }
     outbox& box = *outboxes_[to];
-    if (box.peer_incarnation == 0 || our_incarnation_.load(std::memory_order_relaxed) == 0) {
+    if (!may_be_running || box.peer_incarnation == 0 ||
+        our_incarnation_.load(std::memory_order_relaxed) == 0) {
         return errc::not_reachable;
     }
     const std::size_t count =

@@ -45,8 +45,8 @@ class message_service {
 
     // Errors: window_shut, not_reachable (the peer has never been seen, or we have
     // not joined), no_such_node.
-    boost::system::error_code send(format::slot_index to,
-                                   std::span<const std::byte> payload) noexcept;
+    boost::system::error_code send(format::slot_index to, std::span<const std::byte> payload,
+                                   bool may_be_running = true) noexcept;
     result<received> receive(std::span<std::byte> into, std::chrono::nanoseconds timeout) noexcept {
         return inbox_.take(into, timeout);
     }

@@ -298,7 +298,7 @@ boost::system::error_code node::implementation::send_message(
     if (slot == format::no_slot || to == options_.node_id) {
         return errc::no_such_node;
     }
-    return engine_.get()->messages().send(slot, payload);
+    return engine_.get()->messages().send(slot, payload, engine_.get()->may_be_running(to));
 }
 
 result<received> node::implementation::receive_message(std::span<std::byte> buffer,

@@ -141,6 +141,7 @@ class receiver {
     // The node features reported in the last block read from this peer, however old; 0 if no block
     // has been read.
     std::uint64_t features_of(std::uint32_t node_id) const noexcept;
+    bool may_be_running(std::uint32_t node_id) const noexcept;
     // peer_status::unread_by_peer of one peer; 0 if this receiver does not read that peer.
     std::uint64_t unread_by(std::uint32_t node_id, std::uint64_t our_end) const noexcept;
     // The feature bits in `own` that every live peer read by this receiver supports.

@@ -98,6 +98,16 @@ std::uint64_t receiver::unread_by(std::uint32_t node_id, std::uint64_t our_end) 
     return value_of(node_id, [&](const auto& peer) { return unread_by(peer, our_end); });
 }
 
+// A silent peer that has seen us may only stall. Any other block may be of a run that ended long
+// ago.
+bool receiver::may_be_running(std::uint32_t node_id) const noexcept {
+    return value_of(node_id, [](const peer_entry& peer) -> std::uint64_t {
+               const peer_status& seen = peer.published;
+               return seen.state == peer_state::alive ||
+                      (seen.acknowledges_us && seen.state != peer_state::stopped);
+           }) != 0;
+}
+
 std::uint64_t receiver::features_of(std::uint32_t node_id) const noexcept {
     return value_of(node_id, [](const auto& peer) {
         return peer.published.program_version == 0 ? 0 : peer.published.features;

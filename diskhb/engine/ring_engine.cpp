@@ -229,6 +229,13 @@ std::uint64_t ring_engine::unread_by(std::uint32_t node_id) noexcept {
     return unread;
 }
 
+bool ring_engine::may_be_running(std::uint32_t node_id) noexcept {
+    bool is_so = false;
+    for_each_receiver(
+        [&](std::size_t, const engine::receiver& each) { is_so |= each.may_be_running(node_id); });
+    return is_so;
+}
+
 ring_engine::slot_change ring_engine::watch_slot() {
     const bool has_joined = incarnation_.load(std::memory_order_relaxed) != 0;
     const bool is_reassigned = receiver_.lost() && receiver_.loss().error == errc::slot_reassigned;

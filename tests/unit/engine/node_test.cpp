@@ -68,6 +68,23 @@ TEST_P(node_test, carries_datagrams_of_every_size_in_order) {
               0U + 1 + 256 + 1500 + 4000 + 9000 + 40000 + 65536);
 }
 
+TEST_P(node_test, refuses_messages_for_a_peer_that_has_stopped) {
+    std::optional<node> one;
+    for (int run = 0; run < 2; ++run) {
+        one.emplace(volume_.path(), options(1, {2})).start();
+        ASSERT_TRUE(eventually([&] { return one->count_of(counter::table_writes) > 3; }));
+        EXPECT_EQ(one->send_message(2, payload(9, 1)), errc::not_reachable);
+        node two(volume_.path(), options(2, {1}));
+        two.start();
+        wait_for_both(*one, two);
+        EXPECT_FALSE(one->send_message(2, payload(9, 1)));
+        two.stop(20s);
+        ASSERT_TRUE(
+            eventually([&] { return one->statistics().peers[0].state == peer_state::stopped; }));
+        EXPECT_EQ(one->send_message(2, payload(9, 1)), errc::not_reachable);
+    }
+}
+
 TEST_P(node_test, shows_the_present_note_of_a_peer) {
     std::atomic<std::size_t> size = node_note::bytes_max;
     auto noting = options(1, {2});
