@@ -230,8 +230,8 @@ agent_start() {
 # Only diskhb writes this value.
 is_in_our_standby() {
     [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ] &&
-        timeout -s KILL 2 attrd_updater -Q -n standby -N "$OCF_RESKEY_CRM_meta_on_node" 2>/dev/null |
-        grep -q 'value="Y"'
+        timeout -s KILL 2 crm_attribute -Gq -l reboot -n standby -N "$OCF_RESKEY_CRM_meta_on_node" 2>/dev/null |
+        grep -qx Y
 }
 
 stop_for_good() {

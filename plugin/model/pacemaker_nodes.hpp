@@ -18,8 +18,20 @@ struct pacemaker_nodes {
     std::map<std::uint32_t, std::string> names;
 };
 
-// `state`: from crm_mon. `standbys`: the transient_attributes that have our standby. Unset if
-// crm_mon has not answered.
-std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& standbys);
+// What crm_mon does not show: whose a standby is, and the node of a resource that is stopping.
+inline constexpr const char* status_xpath =
+    "//transient_attributes[*/nvpair[@name='standby']]"
+    "|//lrm_resource[not(@class='stonith' or @provider='diskhb')]"
+    "/lrm_rsc_op[@op-status='-1'][@operation!='monitor']";
+
+// `state`: from crm_mon. `status`: what status_xpath finds. Unset if crm_mon has not answered.
+std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& status);
+
+// Finds our standby on the nodes that the predicate selects.
+std::string our_standby_xpath(const std::string& predicate = {});
+
+// For cibadmin --modify. The attribute daemon must not know our standby: crmsh goes past it, so it
+// would later write its own value, or none, over the administrator's.
+std::string standby_update(const xml_node& status, std::uint32_t node_id);
 
 }  // namespace diskhb::model

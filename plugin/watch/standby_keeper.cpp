@@ -48,10 +48,15 @@ void fence(const std::string& name) {
         "//nvpair[@name='stonith-action' or @name='fencing-action'][contains(@value,'off')]");
     // The tolerance spares a node that another one has just had fenced.
     run_logged(name + " is cut off, and has not stopped its services in time: asking for STONITH",
-               {"stonith_admin", stays_off ? "--fence" : "--reboot", name, "--tolerance", "20",
-                "--tag", "diskhb"},
+               {"stonith_admin", stays_off ? "--fence" : "--reboot", name, "--tolerance", "20"},
                fencing_timeout);
     std::this_thread::sleep_for(fencing_pause);
+}
+
+// One request tests the value and deletes it, so the administrator's standby is safe.
+void end_standby(const std::string& what, const std::string& predicate) {
+    run_logged(what, {"cibadmin", "--delete", "--xpath", model::our_standby_xpath(predicate)},
+               tool_timeout);
 }
 
 class standby_keeper {
@@ -102,8 +107,9 @@ class standby_keeper {
             {{"crm_attribute", "--lifetime", "reboot", "--name", "standby", "--query", "--quiet"}},
             tool_timeout);
         if (found.output == std::string(model::our_standby) + "\n") {
-            run_logged("services no longer follow the network: the standby ends",
-                       {"attrd_updater", "--name", "standby", "--delete"}, tool_timeout);
+            const auto id = daemon::run_one({{"crm_node", "--cluster-id"}}, tool_timeout).output;
+            end_standby("services no longer follow the network: the standby ends",
+                        "[@id=" + id + "]");
             return false;
         }
         return found.exit_code == 0 || found.exit_code == no_such_object;
@@ -112,12 +118,13 @@ class standby_keeper {
     // Returns the time until the next call.
     keeper_clock::duration follow_pacemaker() {
         own_ = rules::manager_state::pacemaker_busy;
-        const auto standbys = daemon::run_one(
-            {{"cibadmin", "--query", "--xpath",
-              fmt::format("//transient_attributes[*/nvpair[@name='standby'][@value='{}']]",
-                          model::our_standby)}},
-            tool_timeout);
-        if (standbys.exit_code == no_such_object &&
+        const auto answer = daemon::run_one(
+            {{"cibadmin", "--query", "--xpath", model::status_xpath}}, tool_timeout);
+        if (answer.exit_code != 0 && answer.exit_code != no_such_object) {
+            return pause_in_standby;
+        }
+        const model::xml_node status(answer.output);
+        if (!status.has(model::our_standby_xpath()) &&
             std::ranges::none_of(seen_.roles, [](auto each) { return gives_up(each.second); })) {
             policy_ = {};
             return pause_while_idle;
@@ -125,8 +132,7 @@ class standby_keeper {
         const auto state = daemon::run_one({{"crm_mon", "--output-as=xml", "--exclude=all",
                                              "--include=dc,options,nodes,resources"}},
                                            tool_timeout);
-        const auto nodes = model::pacemaker_nodes_in(model::xml_node(state.output),
-                                                     model::xml_node(standbys.output));
+        const auto nodes = model::pacemaker_nodes_in(model::xml_node(state.output), status);
         // The network may have returned while Pacemaker was asked.
         if (!nodes || daemon::read_roles(command_.socket) != seen_) {
             return pause_while_waiting;
@@ -134,24 +140,23 @@ class standby_keeper {
         const auto decision =
             policy_.step(seen_, nodes->cluster, keeper_clock::now().time_since_epoch());
         for (const auto& [action, node_id] : decision.orders) {
-            give(action, nodes->names.at(node_id));
+            give(action, node_id, nodes->names.at(node_id), status);
         }
         own_ = decision.own;
         return decision.is_waiting ? pause_while_waiting : pause_in_standby;
     }
 
-    void give(rules::standby_action action, const std::string& name) {
+    void give(rules::standby_action action, std::uint32_t node_id, const std::string& name,
+              const model::xml_node& status) {
         switch (action) {
             case rules::standby_action::begin:
                 run_logged(name + " is cut off from the network: it goes into standby",
-                           {"attrd_updater", "--node", name, "--name", "standby", "--update",
-                            model::our_standby},
+                           {"cibadmin", "--modify", "--scope", "status", "--xml-text",
+                            model::standby_update(status, node_id)},
                            tool_timeout);
                 break;
             case rules::standby_action::end:
-                run_logged("the standby of " + name + " ends",
-                           {"attrd_updater", "--node", name, "--name", "standby", "--delete"},
-                           tool_timeout);
+                end_standby("the standby of " + name + " ends", fmt::format("[@id={}]", node_id));
                 break;
             case rules::standby_action::fence:
                 if (auto& last = fencing_[name];

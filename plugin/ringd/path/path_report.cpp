@@ -117,7 +117,14 @@ std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::s
         return "diskhb cannot tell whose network has failed, so no service moves";
     }
     const char* const fault = port_fault_text(now.port);
-    return fault == nullptr ? "" : fmt::format("{} {}", names.at(now.node_id), fault);
+    std::string text = fault == nullptr ? "" : fmt::format("{} {}", names.at(now.node_id), fault);
+    for (const auto& [node_id, role] : now.roles) {
+        if (rules::gives_up(role) && names.contains(node_id)) {
+            text += fmt::format("{}services avoid {} until its network is steady",
+                                text.empty() ? "" : "; ", names.at(node_id));
+        }
+    }
+    return text;
 }
 
 std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choice& choice,

@@ -6,6 +6,7 @@ import pathlib
 import re
 import threading
 import time
+from xml.etree import ElementTree
 
 from installed import DefaultLab
 from meter import gaps
@@ -86,7 +87,8 @@ class ServiceLab(DefaultLab):
         return next(node for node in self.nodes if node is not self.active())
 
     def standbys(self):
-        return {name: value for name, value in self.pacemaker.attributes("standby").items() if value}
+        status = ElementTree.fromstring(self.pacemaker.any_node().run(["cibadmin", "--query", "--scope", "status"]).stdout)
+        return {node.get("uname"): pair.get("value") for node in status for pair in node.findall(".//nvpair[@name='standby'][@value]")}
 
     def unserved_s(self, since):
         return sum(end - begin for begin, end in self.outages(since, time.time()))

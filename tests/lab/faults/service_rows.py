@@ -75,9 +75,11 @@ def entangle(lab):
 
 
 def hang_on_dc(lab):
+    """Pacemaker shows a node as empty while its last resource stops, so both orders are played."""
+    order = f"slow {RESOURCE}" if len(lab.nodes) == 2 else f"{RESOURCE} slow"
     move_to(lab, lab.pacemaker.state().find("summary/current_dc").get("name"))
     lab.pacemaker.configure("primitive slow ocf:heartbeat:Delay params startdelay=0 mondelay=0 stopdelay=300 op stop timeout=400s",
-                            f"colocation together inf: slow {RESOURCE}", f"order after Mandatory: {RESOURCE} slow")
+                            f"colocation together inf: slow {RESOURCE}", f"order after Mandatory: {order}")
 
 
 SERVICE_ROWS = {row.name: row for nodes in (2, 3) for row in (

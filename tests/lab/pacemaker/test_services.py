@@ -4,6 +4,7 @@
     test_services.py 2|3
     test_services.py 2 odd        an interface is taken down; a preferred node boots without its network
     test_services.py 2 standby    who may begin and end a standby, and what may crash during it
+    test_services.py 3 owner      what an administrator may do during a standby
 """
 import os
 import signal
@@ -106,6 +107,29 @@ def standby(lab, report):
     report.check(lab.fenced == [other.name], f"fenced: {lab.fenced}")
 
 
+def owner(lab, report):
+    home, other = prefer_active(lab)
+    lab.pacemaker.any_node = lambda: other
+    lab.cut(home.name)
+    wait_until(lambda: lab.active() not in (home, None), 40, "the address to move")
+    home.end_process("pacemakerd", timeout_s=60)
+    lab.pacemaker.start_on(home)
+    time.sleep(2 * WAIT_S)
+    expect(lab, report, 1, "a restart of Pacemaker on the cut node")
+    other.run(["crm_attribute", "-t", "rsc_defaults", "-n", "resource-stickiness", "-v", "100"])
+    other.run(["crm", "node", "online", home.name])
+    wait_until(lambda: lab.standbys() == {home.name: "Y"}, 20, "the standby to be back", 1)
+    other.run(["crm", "node", "standby", home.name, "reboot"])
+    lab.heal()
+    time.sleep(WAIT_S)
+    idle = next(node for node in lab.nodes if node not in (home, lab.active()))
+    lab.cut(idle.name)
+    wait_until(lambda: lab.standbys() == {home.name: "on", idle.name: "Y"}, 60, "the standby of crmsh beside ours", 1)
+    idle.run(["sh", "-ec", """sed -i 's/"auto"/"stay"/' /etc/diskhb/diskhb.toml; systemctl reload diskhbd"""])
+    wait_until(lambda: lab.standbys() == {home.name: "on"}, 20, "only ours to end", 1)
+    expect(lab, report, 1, "the commands of crmsh")
+
+
 def disturb(lab, report, home):
     drill = diskhb(home, "drill")
     report.check(drill.returncode == 0 and "packets copied" in drill.stdout, drill.stdout + drill.stderr)
@@ -164,4 +188,5 @@ def body(lab, report):
     expect(lab, report, 2, "the removal")
 
 
-run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "standby": standby}.get(sys.argv[-1], body), kind=ServiceLab, nodes=int(sys.argv[1]))
+run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "standby": standby, "owner": owner}.get(sys.argv[-1], body),
+    kind=ServiceLab, nodes=int(sys.argv[1]))

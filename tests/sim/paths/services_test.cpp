@@ -163,8 +163,23 @@ TEST(standby, becomes_a_fencing_at_the_deadline) {
         world.live(1s);
         EXPECT_EQ(world.fenced, id_set{1});
         world.live(60s);
-        EXPECT_EQ(world.orders, 2U);
+        EXPECT_EQ(world.fenced, id_set{1});
+        EXPECT_EQ(world.in_standby(), id_set());
     }
+}
+
+TEST(standby, outlasts_maintenance_and_a_restart_of_pacemaker) {
+    service_world world(2);
+    world.pull(1);
+    world.live(30s);
+    world.managed(2).is_in_maintenance = true;
+    world.live(30s);
+    EXPECT_EQ(world.orders, 1U);
+    world.managed(2).is_in_maintenance = false;
+    world.without_keeper = {1};
+    world.managed(1) = {.node_id = 1};
+    world.live(100ms);
+    EXPECT_EQ(world.in_standby(), id_set{1});
 }
 
 TEST(standby, fences_no_node_whose_network_has_returned) {

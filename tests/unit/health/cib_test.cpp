@@ -40,9 +40,14 @@ TEST(pacemaker_nodes, count_only_services_that_stonith_would_free) {
       <resource resource_agent="ocf:diskhb:ring" managed="true"><node name="a"/></resource>
       <resource resource_agent="ocf:x:y" managed="false"><node name="a"/></resource>
       <group><resource managed="false" failed="true"><node name="b"/></resource></group></resources></r>)");
-    const auto found = pacemaker_nodes_in(state, model::xml_node("<transient_attributes id='7'/>"))
-                           .value_or(model::pacemaker_nodes())
-                           .cluster;
+    const model::xml_node status(R"(<transient_attributes id="7"><instance_attributes id="s">
+      <nvpair id="p" name="standby" value="Y"/></instance_attributes></transient_attributes>)");
+    EXPECT_TRUE(model::xml_node(standby_update(status, 7)).has("//*[@id='s']/nvpair[@id='p']"));
+    EXPECT_TRUE(pacemaker_nodes_in(state, model::xml_node("<lrm_rsc_op on_node='a'/>"))
+                    .value_or(model::pacemaker_nodes())
+                    .cluster.nodes.at(0)
+                    .runs_services);
+    const auto found = pacemaker_nodes_in(state, status).value_or(model::pacemaker_nodes()).cluster;
     ASSERT_EQ(found.nodes.size(), 2U);
     EXPECT_TRUE(found.can_fence);
     EXPECT_FALSE(found.nodes[0].runs_services || found.nodes[0].has_our_standby);

@@ -134,8 +134,8 @@ TEST_F(path_report_test, names_each_cause_and_the_node_that_found_it) {
     EXPECT_EQ(shown().cause, "unsteady");
     EXPECT_THAT(on_standing_back(stand_back::unsteady, true), HasSubstr("node 2 saw it stall"));
     EXPECT_THAT(on_standing_back(stand_back::partial, true), HasSubstr("that node 2 reaches"));
-    EXPECT_THAT(on_standing_back(stand_back::time_limit, false), HasSubstr("this node has been"));
-    EXPECT_THAT(on_standing_back(stand_back::time_limit, true), HasSubstr("node 2 has been"));
+    EXPECT_THAT(on_standing_back(stand_back::time_limit, false), HasSubstr("this node is cut off"));
+    EXPECT_THAT(on_standing_back(stand_back::time_limit, true), HasSubstr("node 2 is cut off"));
     EXPECT_EQ(shown().cause, "time_limit");
 }
 
