@@ -43,14 +43,14 @@ setup_action create_placement() {
 }
 
 // The agents only watch, so a stop that fails is no reason to fence the node.
-setup_action create_agent(const std::string& type, const char* interval) {
+setup_action create_agent(const std::string& type) {
     const auto xml = fmt::format(
         R"(<clone id="diskhb-{0}-clone"><primitive id="diskhb-{0}" class="ocf" provider="diskhb" type="{0}">)"
-        R"({2}<operations><op id="diskhb-{0}-monitor" name="monitor" interval="{1}" timeout="60s"/>)"
+        R"({1}<operations><op id="diskhb-{0}-monitor" name="monitor" interval="10s" timeout="60s"/>)"
         R"(<op id="diskhb-{0}-start" name="start" interval="0s" timeout="60s"/>)"
         R"(<op id="diskhb-{0}-stop" name="stop" interval="0s" timeout="60s" on-fail="block"/>)"
         R"(</operations></primitive></clone>)",
-        type, interval,
+        type,
         type != "ring"
             ? ""
             : R"(<instance_attributes id="diskhb-ring-parameters">)"
@@ -112,11 +112,11 @@ setup_step agent_step(const plan_facts& input, bool with_quorum, bool has_acted)
     }
     const bool moves = will_move_services(input);
     if (std::ranges::count(present.types, "ring") == 0 && (!input.wish.mends || moves)) {
-        step.actions.push_back(create_agent("ring", "5s"));
+        step.actions.push_back(create_agent("ring"));
     }
     if (with_quorum && std::ranges::count(present.types, "quorum") == 0 &&
         (!input.wish.mends || !present.types.empty())) {
-        step.actions.push_back(create_agent("quorum", "10s"));
+        step.actions.push_back(create_agent("quorum"));
     }
     if (!present.has_placement && (!step.actions.empty() || !new_service_rule(input).empty())) {
         step.actions.insert(step.actions.begin(), create_placement());
