@@ -278,7 +278,7 @@ class cluster_judge {
     control::node_row judge_absent(std::uint32_t node_id) {
         add(protection::degraded,
             {unknown, picture_.name(node_id) + " is not a member, and may be down",
-             is_heard(node_id) ? "start Corosync there, or repair the network if it runs"
+             is_heard(node_id) ? "repair its network, or start Corosync there if it is stopped"
                                : "start Corosync there",
              "quorum"});
         return {
@@ -302,7 +302,11 @@ class cluster_judge {
         if (is_broken(row.ring) || (view(node_id) == nullptr && !is_heard(node_id))) {
             judge_ring(row);
         }
-        if (faults_.has(fault_kind::no_vote, node_id) && !is_in_maintenance(node_id)) {
+        const bool is_waiting = picture_.quorum && picture_.quorum->succession &&
+                                !picture_.quorum->succession->waits_for.empty() &&
+                                !lacks_quorum_daemon(node_id);
+        if (faults_.has(fault_kind::no_vote, node_id) && !is_in_maintenance(node_id) &&
+            !is_waiting) {
             add(protection::degraded, {error, row.name + " has no vote of the quorum disk",
                                        lacks_quorum_daemon(node_id)
                                            ? "start diskhb-quorumd there, or read its journal"

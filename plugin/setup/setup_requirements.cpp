@@ -35,11 +35,6 @@ void refuse_unfit(const corosync::corosync_conf& conf) {
                                           conf.path, node.line, node.node_id));
         }
     }
-    if (conf.nodes.size() < 2) {
-        throw setup_error(
-            exit_config,
-            fmt::format("{}: lists fewer than two nodes; create the cluster first", conf.path));
-    }
 }
 
 }  // namespace diskhb::cli

@@ -242,6 +242,11 @@ plan_facts survey_for_plan(const setup_wish& wish) {
         if (!wish.mends || !input.config.rings.empty()) {
             refuse_unfit(input.conf);
         }
+        if (!wish.mends && input.conf.nodes.size() < 2) {
+            throw setup_error(
+                exit_config,
+                input.conf.path + ": lists fewer than two nodes; create the cluster first");
+        }
         survey_volume(input);
         const auto users = find_network_users(input.conf, {}, {});
         input.has_dlm_on_tcp =

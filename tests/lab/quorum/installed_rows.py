@@ -273,6 +273,8 @@ class Play:
         self.shut_down(first)
         self.lab.boot(first)
         expect_protection()
+        plan = diskhb(first, "setup")
+        self.report.check("To add a node" in plan.stdout, plan.stdout + plan.stderr)
         conf.write_text(whole)
         first.run(["corosync-cfgtool", "-R"])
         self.repair()

@@ -79,7 +79,7 @@ class protection_test : public testing::Test {
 TEST_F(protection_test, suspects_the_network_of_an_absent_node_only_while_it_is_heard) {
     votes_.members.erase(5);
     picture_.views.erase(5);
-    EXPECT_THAT(first_line(), HasSubstr("start Corosync there, or repair the network"));
+    EXPECT_THAT(first_line(), HasSubstr("repair its network, or start Corosync there"));
     silence(5);
     EXPECT_THAT(first_line(), testing::EndsWith("start Corosync there\n"));
 }
