@@ -18,7 +18,7 @@ Run these as root, on any one node.
 	Prints the plan that adds a ring, a second link over a shared volume, to the whole cluster. *--apply* follows it.
 
 *diskhb setup* [*--apply*]
-	Mends a cluster that has diskhb, as after a node or a network was added. In a sound cluster, the plan says how to add a node.
+	Repairs a cluster that has diskhb, as after a node or a network was added. In a sound cluster, the plan says how to add a node.
 
 *diskhb drill*
 	Cuts Corosync's network on this node for 10 s, to show that the ring takes over.
@@ -181,10 +181,10 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 *setup*
 	Adds a ring to the running cluster: formats and measures the volume, writes diskhb.toml and corosync.conf with a free link
 	and a free private network, starts the daemons, reloads Corosync, starts diskhb-watch, and creates the resource agents if
-	Pacemaker runs. Without *--apply*, it prints the plan: its price, the steps and a diff of both files. See _setup.md_ of the
+	Pacemaker runs. Without *--apply*, it prints the plan: its cost, the steps and a diff of both files. See _setup.md_ of the
 	documentation.
 
-	Without *--volume*, it mends a cluster that has diskhb: slots, votes, priorities of links, a missing diskhb.toml or key, the
+	Without *--volume*, it repairs a cluster that has diskhb: slots, votes, priorities of links, a missing diskhb.toml or key, the
 	access to these files, the key *services* and daemons. It then never formats, and never replaces a key. If there is nothing to change,
 	the plan says how to add a node, with a free ring address. See _operating.md_ of the documentation.
 

@@ -71,17 +71,17 @@ diskhb reads corosync.conf as Corosync does: a _node_ without keys is no node, a
 
 *realtime* = "auto" | true | false
 	Which threads run with SCHED_RR, priority 50, below Corosync's 99. Without real-time priority, a client that floods
-	Corosync can leave so little processor time to a ring that its link goes down.
+	Corosync can leave so little CPU time to a ring that its link goes down.
 
-	"auto", the default: the threads that carry Corosync's packets, if diskhbd may use at least two processors
+	"auto", the default: the threads that carry Corosync's packets, if diskhbd may use at least two CPUs
 	and corosync.conf does not turn _sched_rr_ off.
 
-	true: all threads, except the reader of routed packets. Do not use it with one processor: a busy Corosync then
+	true: all threads, except the reader of routed packets. Do not use it with one CPU: a busy Corosync then
 	stops the ring completely.
 
 	false: none.
 
-	Each real-time thread of a ring uses at most half of a processor. If the host does not permit real-time
+	Each real-time thread of a ring uses at most half of a CPU. If the host does not permit real-time
 	scheduling, diskhbd runs without it, and *diskhb check* reports that.
 
 # [seal]
@@ -221,7 +221,7 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 
 *avoid_faulty_network* = true | false
 	Whether Corosync's packets also go over the ring while a network loses or delays them. Both nodes of the link need true,
-	nft(8), and an open UDP port *peer_port*. *diskhbd --check* names the links whose packets cannot be copied.
+	nft(8), and an open UDP port *peer_port*. *diskhbd --check* names the links whose packets cannot be duplicated.
 	Default: false; *diskhb setup* writes true.
 
 *services* = "auto" | "move" | "stay"
@@ -240,7 +240,7 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 	A node that alone has lost its network leaves the ring after this time if the others are quorate without it, so that
 	they take over its resources. It returns with its network, and stays out if it boots without one.
 	Needs three nodes, or a quorum device. A restart of diskhbd does not reset the time, but the node leaves no sooner than
-	three tokens after it. Default: a node leaves only as *services* says.
+	three token timeouts after it. Default: a node leaves only as *services* says.
 
 # [[route]]
 

@@ -107,7 +107,7 @@ if that node must leave for its services. diskhbd then drops knet's packets and 
 splits as it would without diskhb.
 
 With *avoid_faulty_network* in diskhb.toml(5), the nodes acknowledge knet's packets to each other on UDP port 5404, and
-diskhbd copies those that get no receipt to the ring. It sees them through the nftables table _inet diskhb_tap_, which it
+diskhbd duplicates those that get no receipt to the ring. It sees them through the nftables table _inet diskhb_tap_, which it
 makes with nft(8), and through a log group of netfilter from 54040 on. The table never drops or holds a packet of Corosync.
 It remains when diskhbd ends, and then has no effect. If knet's packets have no route, rule and table 217002 lead them
 through that table into the ring's interface, which drops them.
@@ -143,7 +143,7 @@ each change, which routes are carried and which nodes are ready. A report is val
 
 With *peers* = true in diskhb.toml(5), diskhbd probes each address of the other nodes every 100 ms, on UDP port 5404.
 While an address does not answer reliably, or Corosync keeps reaching its node
-only over a ring, table 217001 has routes to it and to that node's floating addresses by *dhb0r*, with the smaller of the MTUs of network and
+only over a ring, table 217001 has routes to it and to that node's virtual IPs by *dhb0r*, with the smaller of the MTUs of network and
 ring. While this table has a route, there are rules with the priorities 21 to 25. They lead this host's own TCP, UDP and
 ICMP packets to the table, except those to the UDP ports of knet and of the probes.
 

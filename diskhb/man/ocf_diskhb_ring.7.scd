@@ -74,7 +74,7 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 *diskhb-cut-off*
 	1 if this node has lost its network, and another is better off; see _services.md_ of the documentation. Unset counts as 0.
 	A process of the agent sets it at once, without _dampen_. If it is 1 at a stop, that process deletes it when the fault is over.
-	While it is 1, the agent deletes floating addresses that IPaddr2 would leave on an interface that is down.
+	While it is 1, the agent deletes virtual IPs that IPaddr2 would leave on an interface that is down.
 
 *diskhb-on-ring*
 	1 if this node reaches at least one node over the ring only.

@@ -150,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The network from {{ $labels.instance }} to node {{ $labels.node }} is faulty
-          description: Corosync depends on copies over the ring. diskhb status and the journal name the fault.
+          description: Corosync depends on duplicates over the ring. diskhb status and the journal name the fault.
       - alert: DiskhbPathRuleIneffective
         expr: diskhb_path_problems > 0
         for: 1h
