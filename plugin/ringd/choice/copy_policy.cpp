@@ -68,7 +68,7 @@ void copy_policy::close_oldest(time now) noexcept {
         tally_.largest_arrived = std::max<std::uint32_t>(tally_.largest_arrived, packet.bytes);
     } else if (answered_ != 0 && unjudged_ == 0) {
         count_loss(packet);
-        hold_until_ = packet.at + hold;
+        hold_until_ = std::min(now, packet.at + wait_) + hold;
     }
     open_.pop_front();
     for (std::size_t* const count : {&answered_, &unjudged_, &considered_}) {
