@@ -68,6 +68,7 @@ def crash_all(lab, nodes):
             time.sleep(1)
             wait_until(lambda node=node: len(keepers(lab, node)) == 2, 20, "a new spare process", 0.5)
         lab.kill(node, "follow-mark|watch --serve|sbin/diskhbd")
+        wait_until(lambda node=node: "diskhbd.sock" not in node.run(["ss", "-Hlx"]).stdout, 10, "its last thread, as systemd does")
         node.run(["sh", "-c", "rm /run/diskhb*.pid; systemctl start diskhbd diskhb-watch"])
         time.sleep(4)
 
@@ -90,7 +91,7 @@ def standby(lab, report):
     wait_for({home.name: "Y"}, other)
     crash_all(lab, lab.nodes)
     expect(lab, report, 1, "kill -9 of each process")
-    report.check(lab.pacemaker.attributes("diskhb-verdict").get(home.name) == "network-lost", "the standby has ended the attributes")
+    wait_until(lambda: lab.pacemaker.attributes("diskhb-verdict").get(home.name) == "network-lost", 15, "the attributes to go on", 1)
     lab.kill(home, "--standby")
     lab.heal()
     wait_for({}, home)
@@ -132,7 +133,7 @@ def owner(lab, report):
 
 def disturb(lab, report, home):
     drill = diskhb(home, "drill")
-    report.check(drill.returncode == 0 and "packets copied" in drill.stdout, drill.stdout + drill.stderr)
+    report.check(drill.returncode == 0 and "packets duplicated" in drill.stdout, drill.stdout + drill.stderr)
     restart_daemons(home)
     lab.cut(home.name)
     time.sleep(2.5)
