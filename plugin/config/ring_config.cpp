@@ -245,7 +245,7 @@ void read_routes(daemon::toml_section& top, const corosync::corosync_conf& conf,
                 return route.ring == ring.interface &&
                        (route.user(config.node_id) != nullptr || route.is_carrier(config.node_id));
             });
-        if (has_route || ring.interface == config.peers.ring) {
+        if (has_route || !config.peers.ring.empty()) {
             ring.engine.routed_queue_bytes = routed_queue_bytes_default;
         }
     }

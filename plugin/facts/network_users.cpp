@@ -280,7 +280,6 @@ network_users find_network_users(const corosync::corosync_conf& conf, const host
     if (found.has_peers && !found.drbd_devices.empty()) {
         sort_drbd_addresses(*status, found);
     }
-    found.has_several_rings = rings.size() > 1;
     const auto cib_text = stored_cib();
     const model::xml_node cib(cib_text);
     found.is_cib_closed = cib_text.empty() && access(cib_path(), R_OK) != 0 && errno == EACCES;

@@ -49,14 +49,6 @@ network_need dlm_need(const network_users& users) {
         services.emplace_back("lvmlockd");
     }
     const auto name = fmt::format("{}", fmt::join(services, ", "));
-    if (users.has_peers && users.has_several_rings) {
-        return {name,
-                {finding::severity::advice,
-                 name + ": DLM uses TCP, which only the ring with peers = true carries; DLM hangs "
-                        "if that ring and the network fail while another ring works; set "
-                        "protocol=sctp in /etc/dlm/dlm.conf (see /usr/share/doc/diskhb/peers.md)"},
-                true};
-    }
     if (users.has_peers) {
         return {
             name,
@@ -107,8 +99,7 @@ network_need drbd_need(const network_users& users) {
             {finding::severity::note,
              name +
                  " replicates over the ring while the network is lost, at the ring's speed; check "
-                 "that it has ping-timeout 40, or it may disconnect during the switch" +
-                 (users.has_several_rings ? "; only the ring with peers = true carries it" : "")},
+                 "that it has ping-timeout 40, or it may disconnect during the switch"},
             true};
     }
     return {

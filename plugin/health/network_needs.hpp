@@ -33,7 +33,6 @@ struct network_users {
     bool dlm_uses_sctp = false;  // with SCTP, DLM also uses the rings' addresses
     std::vector<std::string> drbd_devices;
     bool has_peers = false;  // `peers` works; see find_network_users()
-    bool has_several_rings = false;
     // Those in DRBD's configuration. Covered: `peers` leads the address over the ring.
     std::vector<std::string> drbd_addresses_covered;
     std::vector<std::string> drbd_addresses_uncovered;

@@ -59,13 +59,12 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
     for (const auto& ring : config_.rings) {
         rings_.push_back(std::make_unique<running_ring>(
             ring, config_, kernel_,
-            [this, &ring](std::uint32_t from, daemon_topic topic,
-                          std::span<const std::byte> bytes) {
+            [this](std::uint32_t from, daemon_topic topic, std::span<const std::byte> bytes) {
                 if (topic == daemon_topic::copy) {
                     copies_->on_ring_message(from, bytes);
                 } else if (topic == daemon_topic::routes) {
                     routes_->on_ring_message(from, bytes);
-                } else if (topic == daemon_topic::peers && ring.interface == config_.peers.ring) {
+                } else if (topic == daemon_topic::peers && peers_) {
                     peers_->on_ring_message(from, bytes);
                 }
             },
@@ -81,6 +80,11 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
             peers_ = std::make_unique<peer_service>(loop_, config_, *ring, *paths_, kernel_, log_);
         }
     }
+    for (const auto& ring : rings_) {
+        if (peers_ && ring->config().interface != config_.peers.ring) {
+            peers_->add_spare(*ring);
+        }
+    }
     copies_ = std::make_unique<copy_service>(loop_, config_, ring_accesses(), log_);
     routes_ = std::make_unique<route_service>(loop_, config_, rings_, kernel_, log_);
 }
@@ -88,6 +92,12 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
 ring_daemon::~ring_daemon() {
     // The threads of the rings call into the services, so the rings must be destroyed first.
     paths_->stop();
+    // They also call each other. After an exception, they still run.
+    for (const auto& ring : rings_) {
+        if (std::uncaught_exceptions() != 0) {
+            ring->stop(std::chrono::seconds(1));
+        }
+    }
     rings_.clear();
 }
 

@@ -87,6 +87,10 @@ running_ring::running_ring(const ring_config& config, const daemon_config& whole
             on_message(from, *topic, packet);
             return true;
         }
+        if (home_ != nullptr && (!routed_ || home_->peers_.decide_inbound(from, packet))) {
+            home_->routed_->deliver(from, packet);
+            return true;
+        }
         if (routed_) {
             routed_->deliver(from, packet);
         }
@@ -94,13 +98,24 @@ running_ring::running_ring(const ring_config& config, const daemon_config& whole
     });
 }
 
+void running_ring::set_way(std::uint32_t node_id, running_ring& ring) {
+    const std::lock_guard guard(ways_lock_);
+    ways_[node_id] = &ring.engine_;
+}
+
+node& running_ring::way_to(std::uint32_t node_id) {
+    const std::lock_guard guard(ways_lock_);
+    const auto found = ways_.find(node_id);
+    return found == ways_.end() ? engine_ : *found->second;
+}
+
 void running_ring::start() {
     if (routed_) {
         routed_->start(
             [this](std::uint32_t to, packet_type type, std::span<const std::byte> payload) {
-                return engine_.submit(to, type, payload);
+                return way_to(to).submit(to, type, payload);
             },
-            [this](std::uint32_t node_id) { return engine_.unread_by(node_id); });
+            [this](std::uint32_t node_id) { return way_to(node_id).unread_by(node_id); });
     }
     tunnel_.start(
         [this](std::uint32_t to, packet_type type, std::span<const std::byte> payload) {

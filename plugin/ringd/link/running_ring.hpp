@@ -5,7 +5,9 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 #include <span>
 #include <string>
@@ -70,6 +72,13 @@ class running_ring {
     void inject(std::span<const std::byte> packet) const noexcept { routed_->inject(packet); }
     peer_table& peers() noexcept { return peers_; }
 
+    // The ring with `peers` lends its route interface to the others. Call before start(), and stop
+    // all rings before one is destroyed.
+    void deliver_peers_to(running_ring& home) noexcept { home_ = &home; }
+    // Which ring carries the packets of this ring's route interface to a node. Thread-safe.
+    void set_way(std::uint32_t node_id, running_ring& ring);
+    node& way_to(std::uint32_t node_id);
+
     // For path_service, on its threads. See node_options::note.
     void set_note(const node_note& note) noexcept;
     tunnel& packets() noexcept { return tunnel_; }
@@ -86,6 +95,9 @@ class running_ring {
     ring_interface interface_;
     route_table table_;
     peer_table peers_;
+    running_ring* home_ = nullptr;
+    std::mutex ways_lock_;
+    std::map<std::uint32_t, node*> ways_;
     std::unique_ptr<route_tunnel> routed_;  // null if neither a route nor `peers` uses the ring
     std::shared_ptr<shared_note> note_;
     tunnel tunnel_;

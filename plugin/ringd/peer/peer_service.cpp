@@ -92,6 +92,11 @@ peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& c
       inbox_(loop, peer_messages_most,
              [this](std::uint32_t from, auto bytes) { on_ring_probe(from, bytes); }) {}
 
+void peer_service::add_spare(running_ring& ring) {
+    ring.deliver_peers_to(ring_);
+    rings_.push_back(&ring);
+}
+
 void peer_service::start() {
     take_paths();
     daemon::repeat(loop_, peer_policy::step_interval, [this] { tick(); });
@@ -118,7 +123,7 @@ void peer_service::tick() {
             blocked.insert(state.path.node_id);
         }
     }
-    auto on_ring = nodes_on_ring();
+    auto on_ring = choose_rings();
     const auto links = watch_.corosync().links;
     for (auto& [address, state] : paths_) {
         const peer_path& path = state.path;
@@ -145,18 +150,29 @@ void peer_service::tick() {
 }
 
 // The engine's statistics are costly, and matter only if a network is in doubt.
-std::map<std::uint32_t, ring_view> peer_service::nodes_on_ring() const {
+std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
     std::map<std::uint32_t, ring_view> nodes;
     const auto is_well = [](const auto& each) {
         return each.second.found.verdict.missed <= 1 && each.second.policy.network_answers();
     };
-    if (!std::ranges::all_of(paths_, is_well)) {
-        for (const auto& peer : ring_.engine().statistics().peers) {
-            if (peer.hears_us) {
-                nodes[peer.node_id] = peer.heard_ago < path_policy::falter ? ring_view::beating
-                                                                           : ring_view::faltering;
+    std::map<std::uint32_t, running_ring*> ways;
+    for (running_ring* const ring : rings_) {
+        if (std::ranges::all_of(paths_, is_well)) {
+            break;
+        }
+        for (const auto& peer : ring->engine().statistics().peers) {
+            const auto view =
+                peer.heard_ago < path_policy::falter ? ring_view::beating : ring_view::faltering;
+            ring_view& best = nodes[peer.node_id];
+            if (peer.hears_us && best != ring_view::beating && best != view) {
+                best = view;
+                ways[peer.node_id] = ring;
             }
         }
+    }
+    for (const auto& [address, state] : paths_) {
+        const auto node_id = state.path.node_id;
+        ring_.set_way(node_id, *ways.try_emplace(node_id, &ring_).first->second);
     }
     return nodes;
 }
@@ -246,8 +262,8 @@ void peer_service::send_over_ring(const peer_path& path, const peer_probe& probe
     const auto head = encode(probe);
     std::vector<std::byte> message(head.begin(), head.end());
     append_claim(floating_of(floating_, path.source), message);
-    (void)ring_.engine().submit_daemon_message(path.node_id, packet_type::control,
-                                               daemon_topic::peers, message);
+    (void)ring_.way_to(path.node_id)
+        .submit_daemon_message(path.node_id, packet_type::control, daemon_topic::peers, message);
 }
 
 void peer_service::keep_routes() {

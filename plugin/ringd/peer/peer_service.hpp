@@ -28,6 +28,8 @@ class peer_service {
     peer_service(boost::asio::io_context& loop, const daemon_config& config, running_ring& ring,
                  const path_service& watch, net::netlink& kernel, spdlog::logger& log);
 
+    // A further ring, for when the first does not reach a node. Call before either starts.
+    void add_spare(running_ring& ring);
     void start();
     // Applies a changed config.peers. Addresses that remain keep their state.
     void take_paths();
@@ -61,7 +63,7 @@ class peer_service {
     };
 
     void tick();
-    std::map<std::uint32_t, ring_view> nodes_on_ring() const;
+    std::map<std::uint32_t, ring_view> choose_rings();
     link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
                       const corosync::link_report& links) const;
     void step(path_state& state, const peer_facts& facts);
@@ -78,6 +80,7 @@ class peer_service {
     boost::asio::io_context& loop_;
     const daemon_config& config_;
     running_ring& ring_;
+    std::vector<running_ring*> rings_{&ring_};
     spdlog::logger& log_;
     peer_routes routes_;
     peer_expiry expiry_;

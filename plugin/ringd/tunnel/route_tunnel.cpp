@@ -169,10 +169,9 @@ route_statistics route_tunnel::statistics() const noexcept {
     return values;
 }
 
-// Only one thread at a time changes a counter, so no atomic read-modify-write is needed.
 void route_tunnel::count(route_counter which, std::uint64_t amount) noexcept {
     auto& counter = counters_[static_cast<std::size_t>(which)];
-    counter.store(counter.load(std::memory_order_relaxed) + amount, std::memory_order_relaxed);
+    counter.fetch_add(amount, std::memory_order_relaxed);
 }
 
 }  // namespace diskhb::ringd

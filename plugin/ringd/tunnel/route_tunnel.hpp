@@ -2,8 +2,8 @@
 // Carries routed packets between the host and the ring. It has its own TUN, separate from the
 // ring's, so that a flood cannot fill the queue of Corosync's packets, and its reader yields to
 // other threads. The interface is not persistent: however the daemon exits, it disappears with its
-// routes. Outbound packets are handled on the reader's thread; deliver() runs on the engine's
-// receiver threads, one call at a time; all other functions run on the main thread.
+// routes. Outbound packets are handled on the reader's thread; deliver() runs on the
+// receiver threads of all rings; all other functions run on the main thread.
 #pragma once
 
 #include <array>
@@ -91,8 +91,6 @@ class route_tunnel {
     tunnel::submit_function submit_;
     unread_function unread_;
     route_window window_;  // used on the reader's thread only
-    // Each counter is changed either only by the reader's thread or only by deliver(); any thread
-    // may read it.
     std::array<std::atomic<std::uint64_t>, route_counter_count> counters_{};
     tun_reader reader_;
 };
