@@ -54,6 +54,16 @@ diskhb reads corosync.conf as Corosync does: a _node_ without keys is no node, a
 *conf* = "_PATH_"
 	Default: "/etc/corosync/corosync.conf".
 
+# [cluster]
+
+Names the hosts if they have no Corosync, and so excludes *[corosync]*, *[paths]* and *[quorum]*. See _without-corosync.md_ of the documentation.
+
+*name* = "_NAME_"
+	The name that the volumes were formatted for.
+
+*nodes* = [{ *id* = _N_, *name* = "_HOST_", *address* = "_ADDRESS_" }, ...]
+	Two hosts or more, each with an id from 1 to 254, and its numeric address on the network.
+
 # [control]
 
 *socket* = "_PATH_"
@@ -120,7 +130,7 @@ Each ring has a link, a volume and an interface of its own; no two rings may sha
 
 *peers* = true | false
 	Whether TCP, UDP and ICMP between the nodes' network addresses use this ring while their network does not work.
-	Only a sealed volume encrypts them. Only one ring can have true. Default: false; *diskhb setup* writes true.
+	Only a sealed volume encrypts them. Only one ring can have true; the others stand in while it does not reach a node. Default: false; *diskhb setup* writes true.
 	See diskhbd(8), "PEERS", and _/usr/share/doc/diskhb/peers.md_.
 
 *peer_addresses* = { _ID_ = ["_ADDRESS_", ...], ... }

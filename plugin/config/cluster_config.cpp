@@ -13,6 +13,7 @@
 #include <sstream>
 
 #include "base/printable.hpp"
+#include "plugin/config/host_list.hpp"
 #include "plugin/config/suggestion.hpp"
 
 namespace diskhb::daemon {
@@ -110,13 +111,14 @@ toml::table parse_toml(std::string_view text, const std::string& path) {
                           fmt::format("{}:{}:{}: {}", path, error.source().begin.line,
                                       error.source().begin.column, syntax_error_text(text, error)));
     }
-    const std::vector<std::string> known = {"corosync", "control", "process", "ring",
-                                            "route",    "quorum",  "paths",   "seal"};
+    const std::vector<std::string> known = {"corosync", "control", "process", "ring",   "route",
+                                            "quorum",   "paths",   "seal",    "cluster"};
     for (const auto& [key, node] : root) {
         if (std::ranges::count(known, key.str()) == 0) {
             top_of(root, path)
                 .fail(key,
-                      "is not a valid table; valid tables are [corosync], [control], [process], "
+                      "is not a valid table; valid tables are [corosync], [cluster], [control], "
+                      "[process], "
                       "[paths], [seal], [[ring]], [[route]] and [quorum]" +
                           suggestion(key, known));
         }
@@ -128,7 +130,7 @@ std::string corosync_path_in(const toml::table& root, const std::string& path) {
     auto section = top_of(root, path).section("corosync");
     auto conf_path = section.text("conf").value_or("/etc/corosync/corosync.conf");
     section.refuse_unknown_keys();
-    return conf_path;
+    return has_host_list(root) ? path : conf_path;
 }
 
 std::string key_file_of(const std::string& path) {
@@ -145,7 +147,7 @@ volume_key key_in(const toml::table& root, const std::string& path) {
 corosync::corosync_conf read_cluster(const toml::table& root, const std::string& path,
                                      const host_questions& host) {
     const auto conf_path = corosync_path_in(root, path);
-    auto conf = host.corosync_conf(conf_path);
+    auto conf = has_host_list(root) ? host_list_in(root, path) : host.corosync_conf(conf_path);
     if (conf.totem.cluster_name.empty()) {
         throw setup_error(
             exit_config,

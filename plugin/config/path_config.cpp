@@ -19,7 +19,8 @@ void choose_tapped(const nodelist_facts& facts, path_config& paths) {
             continue;
         }
         if (const auto why = why_not_copied(facts.conf, link); !why.empty()) {
-            paths.problems.push_back(fmt::format("no packet of link {} is copied: {}", link, why));
+            paths.problems.push_back(
+                fmt::format("no packet of link {} is duplicated: {}", link, why));
         } else {
             paths.tapped |= static_cast<link_set>(1U << link);
         }
@@ -72,7 +73,7 @@ std::string why_not_copied(const corosync::corosync_conf& conf, unsigned link) {
     }
     // An encrypted MTU probe looks like data, and only knet's access list rejects its copy.
     if (conf.totem.crypto_cipher != "none" && conf.find("totem.block_unlisted_ips") == "no") {
-        return "knet would believe the copy of an MTU probe; remove block_unlisted_ips from "
+        return "knet would believe the duplicate of an MTU probe; remove block_unlisted_ips from "
                "corosync.conf";
     }
     return {};
@@ -124,7 +125,8 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
 std::string describe(const path_config& paths) {
     std::string text;
     if (paths.avoids_faulty_network) {
-        text += "paths: Corosync's packets are copied to the ring while the network loses them\n";
+        text +=
+            "paths: Corosync's packets are duplicated to the ring while the network loses them\n";
     }
     if (paths.rules.on_ring_most) {
         text += fmt::format("paths: this node leaves the ring after {} s without a network\n",

@@ -49,10 +49,11 @@ struct node_note {
     std::vector<std::uint32_t> late{};          // nodes that miss read_deadline_ms
     bool knows_services = false;                // its diskhbd accepts that key
     std::vector<std::uint32_t> faulty{};        // nodes to which a network works, but badly
+    std::string copy_fault{};  // why its writes do not reach the other site in time
 };
 BOOST_DESCRIBE_STRUCT(node_note, (),
                       (ring_use, choice, ring_stands_back, problems, check, late, knows_services,
-                       faulty))
+                       faulty, copy_fault))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"

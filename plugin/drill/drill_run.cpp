@@ -324,7 +324,8 @@ class drill_run {
         result.packets_copied = std::max(now ? packets_copied(*now) : 0, before) - before;
         if (result.has_passed && result.packets_copied == 0U) {
             result.has_passed = false;
-            result.failures.emplace_back("no packet was copied to the ring; see diskhb status -v");
+            result.failures.emplace_back(
+                "no packet was duplicated to the ring; see diskhb status -v");
         }
     }
 

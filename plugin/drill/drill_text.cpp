@@ -138,10 +138,11 @@ std::string result_text(const drill_result& result, const watch::node_names& nam
                    latency(0), latency(2), latency(3)});
     }
     auto text = nodes.text(terminal_width() != 0 ? terminal_width() : 80);
-    text += fmt::format(
-        "  messages delivered: {} of {}, {} lost{}\n", result.delivered, result.expected,
-        result.lost,
-        result.packets_copied ? fmt::format("; {} packets copied", *result.packets_copied) : "");
+    text += fmt::format("  messages delivered: {} of {}, {} lost{}\n", result.delivered,
+                        result.expected, result.lost,
+                        result.packets_copied
+                            ? fmt::format("; {} packets duplicated", *result.packets_copied)
+                            : "");
     if (const auto tcp = connections_text(output_of(result, names).connections); !tcp.empty()) {
         text += "  " + tcp + "\n";
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/facts/cluster_survey.hpp"
 
+#include "plugin/config/host_list.hpp"
 #include "plugin/config/quorum_config.hpp"
 #include "plugin/group/cluster_status.hpp"
 #include "plugin/host/corosync_answer.hpp"
@@ -62,8 +63,7 @@ void ask_others(cluster_picture& picture, const host_config& config, const std::
 }
 
 cluster_picture survey_cluster(const host_config& config, const std::string& socket) {
-    auto picture =
-        ask_here(config, corosync::read_corosync_conf(config.corosync_conf), socket).cluster;
+    auto picture = ask_here(config, daemon::read_node_file(config.corosync_conf), socket).cluster;
     ask_others(picture, config, socket);
     return picture;
 }

@@ -9,6 +9,7 @@
 
 #include "base/content_of.hpp"
 #include "diskhb/error.hpp"
+#include "plugin/config/host_list.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
@@ -144,7 +145,7 @@ void look_at_files(const host_config& config, bool is_watch, setup_check_facts& 
         }
     }
     // The node that asks the watch compares this file with its own, which it has tested.
-    if (is_watch) {
+    if (is_watch || daemon::has_host_list(config.root)) {
         return;
     }
     try {
@@ -232,7 +233,7 @@ qdevice_unit find_qdevice_unit() {
 
 setup_check_facts survey_node(const host_config& config, const std::string& socket, bool is_watch) {
     setup_check_facts input;
-    input.conf = corosync::read_corosync_conf(config.corosync_conf);
+    input.conf = daemon::read_node_file(config.corosync_conf);
     input.ring_links = config.links();
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
     input.avoids_faulty_network = config.avoids_faulty_network();
@@ -255,6 +256,11 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     } else {
         look_at_volumes(config.rings, "/sys", input);
     }
+    const auto firewall = daemon::read_firewall();
+    if (daemon::has_host_list(config.root)) {
+        look_at_firewall(firewall, input);
+        return input;
+    }
     if (!config.rings.empty()) {
         input.users = find_network_users(input.conf, config, input.status);
         input.users.is_cib_closed &= !is_watch;
@@ -263,7 +269,6 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
         input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
     }
     look_at_services(input);
-    const auto firewall = daemon::read_firewall();
     look_at_firewall(firewall, input);
     auto dlm = find_dlm_facts(input.conf, firewall);
     for (const auto& ring : config.rings) {

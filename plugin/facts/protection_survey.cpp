@@ -4,9 +4,12 @@
 #include <future>
 
 #include "base/printable.hpp"
+#include "plugin/config/host_list.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/node_survey.hpp"
 #include "plugin/group/group_agent.hpp"
+#include "plugin/health/host_protection.hpp"
+#include "plugin/host/units.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -45,10 +48,39 @@ std::optional<cluster_state> present_fault(cluster_picture& picture, const host_
     return state.level == protection::full ? std::nullopt : std::optional(std::move(state));
 }
 
+cluster_check check_hosts(const host_config& config, const std::string& socket) {
+    using enum finding::severity;
+    const auto input = survey_node(config, socket);
+    auto state = judge_hosts(input.conf, ask_here(config, input.conf, socket).daemon);
+    auto found = input.of_host;
+    for (const auto* const texts : {&input.refusals, &input.closed}) {
+        for (const auto& text : *texts) {
+            found.push_back({error, printable(text), "", "configuration"});
+        }
+    }
+    for (const auto& [link, use] : input.volumes) {
+        if (use.is_in_force == answer::no) {
+            found.push_back({error, "diskhb.toml has another volume for " + link + " than diskhbd",
+                             "correct the file, or restart diskhbd", "configuration"});
+        }
+    }
+    if (!daemon::is_wanted_by("diskhbd", "multi-user.target")) {
+        found.push_back({error, "diskhbd does not start at boot",
+                         "run systemctl add-wants multi-user.target diskhbd", "configuration"});
+    }
+    state.add(found);
+    std::erase_if(found, [](const finding& each) { return each.level() != protection::full; });
+    found.insert(found.begin(), state.findings.begin(), state.findings.end());
+    return {std::move(state), std::move(found)};
+}
+
 }  // namespace
 
 cluster_check check_cluster(const host_config& config, const std::string& socket,
                             bool with_others) {
+    if (daemon::has_host_list(config.root)) {
+        return check_hosts(config, socket);
+    }
     auto input = survey_node(config, socket);
     auto& picture = input.cluster;
     if (with_others || input.users.has_dlm || input.users.dlm_uses_sctp) {
@@ -61,6 +93,9 @@ cluster_check check_cluster(const host_config& config, const std::string& socket
 
 cluster_state survey_protection(const host_config& config, const std::string& socket,
                                 bool is_watch) {
+    if (daemon::has_host_list(config.root)) {
+        return check_hosts(config, socket).state;
+    }
     auto picture = look_here(config, socket);
     auto present = present_fault(picture, config, socket);
     if (present && (present->level <= protection::planned || picture.silence)) {

@@ -10,6 +10,7 @@
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/host/address_conflict.hpp"
+#include "plugin/host/units.hpp"
 #include "plugin/host/volume_check.hpp"
 
 namespace diskhb::cli {
@@ -17,14 +18,13 @@ namespace {
 
 using path_list = std::vector<std::string>;
 
-// Without systemd, something else starts the daemons.
-bool is_disabled(const std::string& unit) {
-    const std::string folder = "/etc/systemd/system/";
+// ocf:diskhb:copy can start that daemon instead of its unit.
+bool has_copy_agent() {
     std::error_code ignored;
-    return std::filesystem::exists("/run/systemd/system", ignored) &&
-           (!std::filesystem::is_symlink(folder + "corosync.service.wants/" + unit + ".service",
-                                         ignored) ||
-            std::filesystem::read_symlink(folder + unit + ".service", ignored) == "/dev/null");
+    return std::ranges::any_of(
+        std::filesystem::directory_iterator("/run/resource-agents", ignored), [](const auto& each) {
+            return each.path().filename().string().starts_with("diskhb-copy-");
+        });
 }
 
 // Only root may read the authkey, but the watch can see its size.
@@ -135,7 +135,7 @@ void survey_start(const host_config& config, bool is_watch, setup_check_facts& i
     look_at_authkey(input);
     compare_rings(config, input);
     const auto attempt = [&](const char* unit, const auto& start) {
-        if (is_disabled(unit)) {
+        if (!daemon::is_wanted_by(unit, "corosync.service")) {
             input.disabled_units.emplace_back(unit);
         }
         try {
@@ -148,6 +148,12 @@ void survey_start(const host_config& config, bool is_watch, setup_check_facts& i
     };
     if (!config.rings.empty()) {
         attempt("diskhbd", [&] { start_rings(config, host, input); });
+    }
+    if (std::ranges::any_of(config.rings,
+                            [](const auto& ring) { return ring.written.size() > 1; }) &&
+        !daemon::is_wanted_by("diskhb-copyd", "multi-user.target") &&
+        !daemon::is_wanted_by("diskhb-copyd", "corosync.service") && !has_copy_agent()) {
+        input.disabled_units.emplace_back("diskhb-copyd");
     }
     if (used.has_quorum) {
         attempt("diskhb-quorumd", [&] { start_quorum(config, is_watch, input); });

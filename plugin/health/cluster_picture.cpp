@@ -54,6 +54,26 @@ node_facts facts_in(const ring_answer& daemon, const corosync::link_report& link
     return facts_without_daemon(rings, links, daemon.problem);
 }
 
+std::string copy_fault_of(const control::ring_status& ring) {
+    if (ring.state != "running") {
+        return {};
+    }
+    if (ring.copy.state == "no_daemon") {
+        return "the copy to the other site has stopped: diskhb-copyd does not do it; run systemctl "
+               "restart diskhb-copyd there";
+    }
+    const auto error = ring.copy.error.value_or("");
+    const double limit_ms =
+        ring.read_deadline_ms.value_or(0) > 0 ? ring.read_deadline_ms.value_or(0) : ring.ttl_ms;
+    if (const double behind_ms = ring.copy.behind_ms.value_or(0);
+        error.empty() && behind_ms > limit_ms) {
+        return fmt::format(
+            "the copy to the other site is {:.1f} s late; check the link between the arrays",
+            behind_ms / 1000);
+    }
+    return error.empty() ? "" : "the copy to the other site fails: " + error;
+}
+
 }  // namespace
 
 // Corosync also has the vote by count or by an override, which says nothing about the disk.
@@ -134,6 +154,9 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
         // The error of a ring that runs is about a receive volume, or a peer's slot.
         note.problems.push_back(ring.state == "running" ? ring.error : "");
         note.problems.push_back(ring.interface_error.value_or(""));
+        if (note.copy_fault.empty()) {
+            note.copy_fault = copy_fault_of(ring);
+        }
         if (ring.qdisc == "noqueue") {
             note.problems.push_back(
                 fmt::format("{0}: its queue discipline is noqueue, so a full ring blocks all "

@@ -41,6 +41,7 @@ class cluster_judge {
 
     cluster_state make() {
         judge_corosync();
+        judge_copies();
         judge_choices(true);
         judge_problems();
         for (const auto& [node_id, view] : picture_.views) {
@@ -231,6 +232,17 @@ class cluster_judge {
         }
     }
 
+    // It comes before the lost links that it causes, and so needs their level.
+    void judge_copies() {
+        const bool has_lost_link = !faults_.select({by_ring}).empty();
+        for (const auto& [node_id, note] : picture_.notes) {
+            if (!note.copy_fault.empty() && !is_in_maintenance(node_id)) {
+                add(has_lost_link ? protection::none : protection::degraded,
+                    {error, of(node_id, note.copy_fault), "", "storage"});
+            }
+        }
+    }
+
     void judge_problems() {
         for (const auto& [node_id, note] : picture_.notes) {
             for (const auto& problem : note.problems) {
@@ -249,6 +261,12 @@ class cluster_judge {
     control::node_note note_from(std::uint32_t node_id) const {
         const auto found = picture_.notes.find(node_id);
         return found == picture_.notes.end() ? control::node_note() : found->second;
+    }
+
+    bool has_copy_fault() const {
+        return std::ranges::any_of(picture_.notes, [&](const auto& each) {
+            return !each.second.copy_fault.empty() && !is_in_maintenance(each.first);
+        });
     }
 
     bool does_ring_stand_back() const {
@@ -382,7 +400,7 @@ class cluster_judge {
         const bool is_unheard =
             view(row.node) == nullptr && !is_heard(row.node) && !is_blind(picture_.local_node_id);
         if ((missing.empty() && !is_unheard) || is_blind(row.node) || is_in_maintenance(row.node) ||
-            does_ring_stand_back()) {
+            does_ring_stand_back() || (!missing.empty() && has_copy_fault())) {
             return;
         }
         // Without another witness, nothing is known about how this node is heard.

@@ -316,7 +316,7 @@ class setup_checker {
                 add(severity::advice,
                     fmt::format("{}: Corosync has real-time priority, but this ring does not, so a "
                                 "client that floods Corosync can stall it; give the node at least "
-                                "two processors, and see realtime in diskhb.toml(5)",
+                                "two CPUs, and see realtime in diskhb.toml(5)",
                                 ring.interface));
             }
         }

@@ -74,7 +74,9 @@ int check(const daemon_config& config, const std::string& path) {
     warn(key_warning(config));
     print_safely(describe(config));
     print_safely(check_volumes(config).text);
-    have_corosync_test(config.corosync_conf_path);
+    if (config.corosync_conf_path != path) {
+        have_corosync_test(config.corosync_conf_path);
+    }
     return exit_ok;
 }
 

@@ -12,6 +12,7 @@
 #include "plugin/cli/report/secret_filter.hpp"
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/config/host_config.hpp"
+#include "plugin/config/host_list.hpp"
 #include "plugin/host/programs.hpp"
 
 namespace diskhb::cli {
@@ -140,7 +141,7 @@ class report_collector {
         plan("corosync-quorum.txt", {"corosync-quorumtool", "-s", "-i"}, 2);
         plan("corosync-cmap.txt", {"corosync-cmapctl"});
         try {
-            const auto conf = corosync::read_corosync_conf(conf_path_);
+            const auto conf = daemon::read_node_file(conf_path_);
             if (const auto log = conf.find("logging.logfile");
                 log && conf.find("logging.to_logfile") == "yes") {
                 plan("corosync.log", {"tail", "--lines=20000", "--", *log});

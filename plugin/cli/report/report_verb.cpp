@@ -14,6 +14,7 @@
 #include "plugin/cli/report/report_archive.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
 #include "plugin/config/host_config.hpp"
+#include "plugin/config/host_list.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/text/json_output.hpp"
@@ -40,7 +41,7 @@ std::vector<remote_node> nodes_in(const std::string& config) {
     } catch (const setup_error&) {
         // The report of this node names the problem.
     }
-    return other_nodes(corosync::read_corosync_conf(conf_path));
+    return other_nodes(daemon::read_node_file(conf_path));
 }
 
 control::report_node read_node_report(const std::string& name, const daemon::program_result& done) {

@@ -17,6 +17,7 @@
 #include "base/printable.hpp"
 #include "plugin/cli/common/daemon_sockets.hpp"
 #include "plugin/config/host_config.hpp"
+#include "plugin/config/host_list.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/corosync/maintenance_group.hpp"
 #include "plugin/daemon/maintenance.hpp"
@@ -70,7 +71,7 @@ bool is_there(const std::string& socket) {
 watch::node_names names_in(const host_config& config) {
     watch::node_names names;
     try {
-        for (const auto& node : corosync::read_corosync_conf(config.corosync_conf).nodes) {
+        for (const auto& node : daemon::read_node_file(config.corosync_conf).nodes) {
             names[node.node_id] = node.name;
         }
     } catch (const setup_error&) {
@@ -232,7 +233,7 @@ int print_state(const maintenance_command& command, const maintenance_facts& fac
 
 // All nodes at once: a ring that reaches only some of them protects none.
 maintenance_facts turn_all(const maintenance_command& command, bool is_on) {
-    auto others = other_nodes(corosync::read_corosync_conf(command.settings.corosync_conf));
+    auto others = other_nodes(daemon::read_node_file(command.settings.corosync_conf));
     if (const auto why = is_on ? maintenance_refusal(gather_for_guard(command)) : "";
         !why.empty()) {
         throw setup_error(exit_unsafe, "maintenance refused: " + why);

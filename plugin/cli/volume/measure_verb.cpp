@@ -18,6 +18,7 @@
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/cli/volume/measure_page.hpp"
 #include "plugin/config/host_config.hpp"
+#include "plugin/config/host_list.hpp"
 #include "plugin/control/volume_output.hpp"
 #include "plugin/corosync/conf/iops_advice.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
@@ -106,7 +107,7 @@ std::optional<corosync::corosync_conf> read_conf(const measure_command& command)
     if (access(config_of_host().corosync_conf.c_str(), F_OK) != 0) {
         return std::nullopt;
     }
-    return corosync::read_corosync_conf(config_of_host().corosync_conf);
+    return daemon::read_node_file(config_of_host().corosync_conf);
 }
 
 diagnostics gather(const measure_command& command) {

@@ -6,6 +6,7 @@
 
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/config/host_config.hpp"
+#include "plugin/config/host_list.hpp"
 #include "plugin/control/slot_output.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/text/json_output.hpp"
@@ -98,7 +99,7 @@ slot_scope scope_of(const slot_command& command, bool writes) {
     if (!std::filesystem::exists(config.corosync_conf)) {
         return scope;
     }
-    const auto conf = corosync::read_corosync_conf(config.corosync_conf);
+    const auto conf = daemon::read_node_file(config.corosync_conf);
     const auto& cluster = scope.volumes.front().opened.superblock.cluster_name;
     if (conf.totem.cluster_name == cluster) {
         for (const auto& node : conf.nodes) {

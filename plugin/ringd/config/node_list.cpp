@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/ringd/config/node_list.hpp"
+#include "plugin/config/host_list.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -218,7 +219,7 @@ const node_list_watch::report& node_list_watch::look(const std::vector<conf_node
         seen_ = state;
         report_.error.clear();
         try {
-            nodes_ = corosync::read_corosync_conf(path_).nodes;
+            nodes_ = daemon::read_node_file(path_).nodes;
         } catch (const setup_error& problem) {
             report_.error = problem.what();
         }
@@ -236,9 +237,10 @@ std::string to_text(const node_list_watch::report& report, const std::string& pa
         return {};
     }
     return fmt::format(
-        "{} in {}, but diskhbd still uses the old node list: run corosync-cfgtool -R if "
+        "{} in {}, but diskhbd still uses the old node list: run {} if "
         "that file is right",
-        to_text(report.difference), path);
+        to_text(report.difference), path,
+        path.ends_with(".toml") ? "systemctl reload diskhbd" : "corosync-cfgtool -R");
 }
 
 }  // namespace diskhb::ringd

@@ -25,7 +25,7 @@ void flow_watch::step(const path_config& config, std::uint16_t receipt_port,
                       const facts_function& facts_of, network_findings& findings) {
     obstacles_.clear();
     if (!seen_.error.empty()) {
-        obstacles_.push_back("lost packets of Corosync are not copied to the ring, because " +
+        obstacles_.push_back("lost packets of Corosync are not duplicated to the ring, because " +
                              seen_.error);
     }
     std::erase_if(flows_, [&](const auto& each) { return !findings.contains(each.first); });

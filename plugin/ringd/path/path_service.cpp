@@ -423,10 +423,10 @@ std::vector<std::string> path_service::problems(const path_input& input,
     std::ranges::for_each(flows_.obstacles(), add);
     for (const peer_sight& peer : input.peers) {
         if (input.has_tap && peer.is_ring_sound && peer.view && !peer.view->acknowledges) {
-            add(
-                fmt::format("no packet to node {} is copied, because it sends no receipts; upgrade "
-                            "diskhb there, and set avoid_faulty_network",
-                            peer.node_id));
+            add(fmt::format(
+                "no packet to node {} is duplicated, because it sends no receipts; upgrade "
+                "diskhb there, and set avoid_faulty_network",
+                peer.node_id));
         }
     }
     return all;

@@ -115,7 +115,7 @@ def blocked(lab, report):
     wait_until(lambda: "taken" in first.log_text("/var/log/logger.log"), 10, "the groups to be taken")
     first.run(["rm", "/run/diskhbd.pid"])
     lab.start_diskhbd(first)
-    wait_status(first, r"^degraded: .*not copied .* log group 54040")
+    wait_status(first, r"^degraded: .*not duplicated .* log group 54040")
     settle(lab)
     survives_cut(lab, report, meter)
     first.end_process("logger")

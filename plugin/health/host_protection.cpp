@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/health/host_protection.hpp"
+
+#include "base/printable.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+finding host_fault(protection level, const std::string& text, const char* fix,
+                   const char* subject) {
+    return finding{finding::severity::error, printable(text), fix, subject}.leaving(level);
+}
+
+control::node_row judge_host(const corosync::conf_node& host,
+                             const control::ring_daemon_status& status,
+                             std::vector<finding>& found) {
+    const auto rings = std::ranges::count_if(status.rings, [&](const control::ring_status& ring) {
+        const auto peer =
+            std::ranges::find(ring.peers, host.node_id, &control::ring_peer_status::node);
+        return peer != ring.peers.end() && peer->state == "alive" && peer->hears_us == true;
+    });
+    control::node_row row{host.node_id,
+                          host.name,
+                          status.peers ? "ok" : "-",
+                          rings != 0 ? "ok" : "lost",
+                          rings != 0 ? "ok" : "silent",
+                          "-"};
+    if (rings != std::ssize(status.rings)) {
+        found.push_back(host_fault(rings != 0 ? protection::degraded : protection::none,
+                                   host.name + " is not reached in time over a volume",
+                                   "check its storage, and that diskhbd runs there", "ring"));
+    }
+    for (const auto& path : status.peers.value_or(control::peers_status()).paths) {
+        if (path.node != host.node_id || (path.network_answers && path.way != "ring")) {
+            continue;
+        }
+        row.network = "lost";
+        if (path.way == "ring") {
+            found.push_back(host_fault(protection::degraded,
+                                       "traffic to " + host.name + " runs only on the ring",
+                                       "repair the network", "network"));
+        } else {
+            found.push_back(host_fault(protection::none,
+                                       host.name + " answers no probes at " + path.address,
+                                       "check the network and both firewalls", "network"));
+        }
+    }
+    return row;
+}
+
+}  // namespace
+
+cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answer& daemon) {
+    cluster_state state;
+    if (!daemon.status) {
+        state.add({host_fault(protection::none, "diskhbd does not answer",
+                              "run systemctl status diskhbd as root", "ring")});
+        return state;
+    }
+    const auto& status = *daemon.status;
+    state.local_node_id = status.node;
+    state.reason =
+        "this host keeps reaching those of " + hosts.totem.cluster_name + " if the network fails";
+    const auto working = std::ranges::count(status.rings, "running", &control::ring_status::state);
+    std::vector<finding> found;
+    for (const auto& ring : status.rings) {
+        if (ring.state != "running") {
+            found.push_back(host_fault(
+                working == 0 ? protection::none : protection::degraded,
+                "ring " + ring.interface + ": " + (ring.error.empty() ? ring.state : ring.error),
+                "check the storage", "storage"));
+        }
+    }
+    if (!status.peers) {
+        found.push_back(
+            host_fault(protection::none, "no ring carries the traffic between the hosts",
+                       "set peers = true under [[ring]], and restart diskhbd", "configuration"));
+    }
+    for (const auto& problem : note_of(daemon, {}).problems) {
+        found.push_back(host_fault(protection::degraded, problem, "", "ring"));
+    }
+    for (const auto& host : hosts.nodes) {
+        if (host.node_id == status.node) {
+            state.rows.push_back({host.node_id, host.name, "-", "-",
+                                  working == std::ssize(status.rings) ? "ok" : "lost", "-"});
+        } else {
+            state.rows.push_back(judge_host(host, status, found));
+        }
+    }
+    state.add(std::move(found));
+    return state;
+}
+
+}  // namespace diskhb::cli
