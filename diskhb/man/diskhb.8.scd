@@ -34,9 +34,9 @@ Run these as root, on any one node.
 
 # SYNOPSIS
 
-*diskhb setup* [--volume _VOLUME_] [--quorum[=_MODE_]] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--network _NETWORK_] [--link _N_] [--json]
+*diskhb setup* [--volume _VOLUME_]... [--copy-to _TARGET_ --receive _COPY_] [--quorum[=_MODE_]] [--quorum-volume _VOLUME_] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--network _NETWORK_] [--link _N_] [--json]
 
-*diskhb setup* --remove [--all | --local] [--pcs | --crm] [--apply] [--keep-timers] [--json]
+*diskhb setup* --remove [--volume _VOLUME_] [--all | --local] [--pcs | --crm] [--apply] [--keep-timers] [--json]
 
 *diskhb status* [-v] [--cluster [--pacemaker-helper _PATH_]] [--config _FILE_] [--socket _PATH_] [--json]
 
@@ -197,10 +197,19 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	authkey, and a new diskhb.toml gets *required* = true in *[seal]*.
 
 	A new diskhb.toml has *avoid_faulty_network* = true. An existing one gets a missing _[paths]_ at the first set-up, and a missing
-	_[quorum]_. To start a second ring, you restart diskhbd yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
+	_[quorum]_. To start a ring that you have added to the file, you restart diskhbd yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
 
 	*--volume* _VOLUME_
-		The shared block device, by an absolute path that is the same on all nodes.
+		The shared block device, by an absolute path that is the same on all nodes. Given several times, each volume gets a ring, and a new
+		volume replaces one that is not named; that restarts diskhbd, and exits with 10 while a node needs the ring. With *--remove*, only the ring of this
+		volume goes. See _two-sites.md_ of the documentation.
+
+	*--copy-to* _TARGET_, *--receive* _COPY_
+		For two sites that share no disk. *--volume* is then the send volume of this node's site, _TARGET_ its copy at the other site, and
+		_COPY_ this site's copy of the other send volume. _TARGET_ is the word _storage_ if the arrays copy.
+
+	*--quorum-volume* _VOLUME_
+		With *--quorum*: a volume that all nodes share, for the quorum disk alone. Default: the first *--volume*.
 
 	*--apply*
 		Takes the steps. Exits with 10 if corosync.conf must change and a node is not a member, or if a node is in

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "plugin/config/cluster_config.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -71,6 +72,44 @@ std::string with_key(const std::string& text, const std::string& path, const std
         return its_table == head && bare.starts_with(key + "=") ? "" : line;
     };
     return proven(with_lines(is_new ? text + "\n" + head : text, edit), wanted, path, head);
+}
+
+std::string with_ring_volume(const std::string& text, const std::string& path, std::ptrdiff_t index,
+                             const std::string& volume) {
+    auto wanted = daemon::parse_toml(text, path);
+    wanted["ring"].as_array()->begin()[index].as_table()->insert_or_assign("volume", volume);
+    std::ptrdiff_t at = -1;
+    const auto edit = [&](const std::string& line, const auto& table, const auto& bare) {
+        at += bare == "[[ring]]" ? 1 : 0;
+        const bool is_volume = at == index && table == "[[ring]]" && bare.starts_with("volume=");
+        return is_volume ? "volume = " + toml_string(volume) + "\n" : line;
+    };
+    return proven(with_lines(text, edit), wanted, path, "[[ring]]");
+}
+
+std::string without_ring(const std::string& text, const std::string& path, std::ptrdiff_t index) {
+    auto wanted = daemon::parse_toml(text, path);
+    auto& rings = *wanted["ring"].as_array();
+    auto leaving = *rings.begin()[index].as_table();
+    rings.erase(rings.begin() + index);
+    std::ostringstream moved;
+    for (const char* const key : {"peers", "peer_port", "peer_addresses"}) {
+        if (auto* const table = leaving[key].as_table()) {
+            table->is_inline(true);
+        }
+        if (leaving[key] && rings.front().as_table()->insert(key, leaving[key]).second) {
+            moved << key << " = " << leaving[key] << "\n";
+        }
+    }
+    std::ptrdiff_t at = -1;
+    const auto edit = [&](const std::string& line, const auto& table, const auto& bare) {
+        at += bare == "[[ring]]" ? 1 : 0;
+        if (at == index && !bare.empty() && table.find("[ring") != std::string::npos) {
+            return "# " + line;
+        }
+        return bare == "[[ring]]" && at == (index == 0 ? 1 : 0) ? line + moved.str() : line;
+    };
+    return proven(with_lines(text, edit), wanted, path, "[[ring]]");
 }
 
 }  // namespace diskhb::cli

@@ -15,4 +15,10 @@ std::string without_quorum_tables(const std::string& text, const std::string& pa
 std::string with_key(const std::string& text, const std::string& path, const std::string& table,
                      const std::string& key, const std::string& word);
 
+// `index`: of the [[ring]] in the file.
+std::string with_ring_volume(const std::string& text, const std::string& path, std::ptrdiff_t index,
+                             const std::string& volume);
+// Its lines become comments, and the first of the other rings gets its keys for `peers`.
+std::string without_ring(const std::string& text, const std::string& path, std::ptrdiff_t index);
+
 }  // namespace diskhb::cli

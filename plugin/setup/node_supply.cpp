@@ -12,6 +12,7 @@
 #include "plugin/host/key_maker.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/host/service_account.hpp"
+#include "plugin/setup/layout.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 #include "plugin/volume/volume_access.hpp"
 
@@ -95,6 +96,12 @@ void find_config(plan_facts& input) {
         }
     }
     if (!wish.mends) {
+        // The first ring may have been removed.
+        if (const auto* const ring = ring_on(config, wish.volume);
+            ring != nullptr && wish.interface == setup_wish().interface &&
+            wish.more_volumes.empty()) {
+            wish.interface = ring->interface;
+        }
         return;
     }
     if (config.shared_volumes().empty()) {

@@ -10,15 +10,18 @@
 #include "plugin/host/network_record.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/config_edit.hpp"
+#include "plugin/setup/layout.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 
 namespace diskhb::cli {
 namespace {
 
-// A device that diskhb.toml does not configure belongs to another product.
+// One that the removal concerns. A device that diskhb.toml does not configure belongs to another
+// product.
 bool has_own_device(const plan_facts& input) {
-    return input.conf.has_our_device() && (input.config.has_quorum || !input.wish.remove);
+    return input.conf.has_our_device() && !input.wish.drops_ring() &&
+           (input.config.has_quorum || !input.wish.remove);
 }
 
 std::vector<setup_action> delete_agents(const plan_facts& input) {
@@ -150,7 +153,7 @@ void add_obstacles(const plan_facts& input, const corosync::corosync_conf& plann
         !why.empty()) {
         plan.obstacles.emplace_back(exit_unsafe, why);
     }
-    if (input.wish.remove && !input.effect_of_rules.empty()) {
+    if (input.wish.remove && !input.wish.drops_ring() && !input.effect_of_rules.empty()) {
         plan.obstacles.emplace_back(
             exit_unsafe,
             fmt::format(
@@ -231,9 +234,57 @@ setup_step release_step(const plan_facts& input, const setup_plan& plan) {
             precondition::released};
 }
 
+// diskhb.toml changes last, so that a run that was interrupted still finds the ring there.
+setup_plan plan_ring_removal(const plan_facts& input) {
+    const auto& config = input.config;
+    const auto* const ring = ring_on(config, input.wish.volume);
+    setup_plan plan;
+    plan.request = "--remove --volume";
+    plan.new_config = config.text.value_or("");
+    auto wanted = input.conf_text;
+    setup_step clean{"take the ring out of " + config.path + ", and restart diskhbd",
+                     {},
+                     precondition::released};
+    if (ring != nullptr) {
+        if (config.rings.size() == 1) {
+            throw setup_error(
+                exit_usage,
+                input.wish.volume + " has the only ring; to remove diskhb, leave out --volume");
+        }
+        refuse_quorum_change(config, input.wish.volume);
+        refuse_network(input, ring->link, ring->interface);
+        wanted = undone(wanted, input.conf, {ring->link}, false, {wanted, wanted});
+        plan.new_config = without_ring(plan.new_config, config.path, ring - config.rings.data());
+        clean.actions = {{.command = {}, .file = config.path, .content = plan.new_config},
+                         {{"systemctl", "try-restart", "diskhbd.service"}},
+                         {{"ip", "link", "delete", ring->interface}, true},
+                         {{"systemctl", "try-restart", "diskhb-watch.service"}}};
+        if (ring->has_peers) {
+            plan.notes.push_back(fmt::format(
+                "a firewall must now treat {}r as it did {}r",
+                config.rings.at(ring == config.rings.data() ? 1 : 0).interface, ring->interface));
+        }
+    }
+    const auto planned = settle_conf(input, wanted, plan);
+    for (const auto& refusal :
+         refusals_of(parse_host_config(plan.new_config, config.path), host_with(input, planned))) {
+        plan.obstacles.emplace_back(exit_config, refusal);
+    }
+    plan.rank = {wanted == input.conf_text, version_of(planned)};
+    const auto guard = ring != nullptr ? precondition::independent : precondition::none;
+    add_conf_steps(input, ring != nullptr || input.agreed, guard, {}, plan);
+    plan.steps.at(1).what = "write " + input.conf.path + " without that ring";
+    plan.steps.push_back(clean);
+    add_obstacles(input, planned, guard, plan);
+    return plan;
+}
+
 }  // namespace
 
 setup_plan plan_removal(const plan_facts& input) {
+    if (input.wish.drops_ring()) {
+        return plan_ring_removal(input);
+    }
     setup_plan plan;
     plan.request = "--remove";
     const bool has_config = input.config.text.has_value();
@@ -283,7 +334,7 @@ setup_plan plan_device_removal(const plan_facts& input) {
     const bool returns = wants_device(input);
     plan.new_config =
         returns ? *input.config.text : without_quorum_tables(*input.config.text, input.config.path);
-    plan.link = input.config.rings.empty() ? 0 : link_of_ring(input);
+    plan.link = input.config.rings.empty() ? 0 : wanted_rings(input).front().link;
     const auto wanted = conf_without_diskhb(input);
     const auto planned = settle_conf(input, wanted, plan);
     // What would be refused then is refused now.
@@ -316,6 +367,11 @@ setup_plan plan_device_removal(const plan_facts& input) {
 }
 
 bool is_released(const plan_facts& input) {
+    if (input.wish.drops_ring()) {
+        const auto* const ring = ring_on(input.config, input.wish.volume);
+        return ring == nullptr ||
+               (input.running_links && !input.running_links->contains(ring->link));
+    }
     const bool has_other_device = input.conf.find("quorum.device.model") && !has_own_device(input);
     return input.running_links && input.cluster.votes &&
            (!input.cluster.votes->has_device || has_other_device) &&

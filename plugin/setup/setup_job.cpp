@@ -12,7 +12,9 @@
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/layout.hpp"
 #include "plugin/setup/setup_survey.hpp"
+#include "plugin/setup/sites.hpp"
 #include "plugin/setup/team.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/waiting.hpp"
@@ -165,7 +167,7 @@ class setup_job {
             own.has_pacemaker = input_.has_pacemaker;
             own.conf = input_.conf_text;
             own.drops_device = plan_.next != nullptr;
-            own.volume_uuid = input_.volume_uuid;
+            tell_volumes(own);
             own.key_id = input_.key_id;
             std::ranges::transform(input_.host_networks, std::back_inserter(own.networks),
                                    [](const auto& each) { return net::to_string(each); });
@@ -181,13 +183,7 @@ class setup_job {
                     net::parse_ip_prefix(text).value_or(net::ip_prefix()));
             }
         }
-        record(
-            (input_.is_sealed ? "format and seal " : "format ") + input_.wish.volume,
-            step([&](team_message& own) {
-                refuse_differences(checked);
-                own.has_acted = plan_.format && own_id_ == leader_;
-                perform(own.has_acted ? std::vector{*plan_.format} : std::vector<setup_action>());
-            }));
+        format_volumes(checked);
         const auto offers = step([&](team_message& own) { make_offer(own); });
         const auto& best = std::ranges::max_element(offers, {}, [](const auto& each) {
                                return each.second.rank;
@@ -196,11 +192,7 @@ class setup_job {
         may_undo_ =
             std::ranges::all_of(offers, [](const auto& each) { return each.second.has_acted; });
         step([&](team_message&) {
-            if (best.volume_uuid != input_.volume_uuid) {
-                throw setup_error(exit_volume, input_.wish.volume +
-                                                   " is not the volume that the other nodes see; "
-                                                   "map the same LUN to every node");
-            }
+            compare_volumes(offers, best);
             input_.agreed = output_.needs_all ? std::optional(best.conf) : std::nullopt;
             plan_again();
             test_conf();
@@ -223,7 +215,7 @@ class setup_job {
             refuse_other_conf(input_, plan_,
                               corosync::parse_corosync_conf(message.conf, input_.conf.path),
                               "that on " + name);
-            if (plan_.format && input_.is_sealed && message.volume_uuid.empty() &&
+            if (!plan_.format.empty() && input_.is_sealed && message.volume_uuid.empty() &&
                 message.key_id != input_.key_id) {
                 throw setup_error(exit_permission,
                                   fmt::format("{} has another key for the volume than this node; "
@@ -233,24 +225,115 @@ class setup_job {
         }
     }
 
-    void make_offer(team_message& own) {
-        if (const auto& volume = input_.wish.volume; !input_.wish.remove) {
-            survey_volume(input_);
-            if (input_.volume_uuid.empty()) {
-                throw setup_error(
-                    exit_volume,
-                    volume +
-                        " is not the volume that was formatted; map the same LUN to every node");
+    void tell_volumes(team_message& own) const {
+        own.volume_uuid = input_.uuid_of(input_.wish.volume);
+        for (const auto& volume : input_.wish.all_volumes()) {
+            own.uuids.push_back(input_.uuid_of(volume));
+        }
+    }
+
+    // What another node sees in the place of one of our volumes.
+    std::string uuid_in(const team_message& message, const std::string& volume) const {
+        const auto all = input_.wish.all_volumes();
+        const auto index = static_cast<std::size_t>(std::ranges::find(all, volume) - all.begin());
+        if (index == 0) {
+            return message.volume_uuid;  // all that earlier versions send
+        }
+        return index < message.uuids.size() ? message.uuids[index] : "";
+    }
+
+    std::vector<site_view> site_views(const messages& all) const {
+        const auto& wish = input_.wish;
+        std::vector<site_view> views;
+        for (const auto& [node_id, message] : all) {
+            views.push_back(
+                {node_id, names_.at(node_id), message.volume_uuid, uuid_in(message, wish.receive),
+                 wish.has_target() ? std::optional(uuid_in(message, wish.copy_to)) : std::nullopt});
+        }
+        return views;
+    }
+
+    bool finds_sites() const { return input_.wish.has_sites() && output_.needs_all; }
+
+    // Empty volumes cannot be told apart. So one site formats, and all look before the next does.
+    void format_volumes(messages seen) {
+        const auto what = format_text(input_, plan_);
+        for (int round = 0; round < (finds_sites() ? 2 : 1); ++round) {
+            const auto views = finds_sites() ? site_views(seen) : std::vector<site_view>();
+            const auto next = std::ranges::find_if(views, &site_view::must_format);
+            const auto actor = next == views.end() ? leader_ : next->node_id;
+            record(views.empty()
+                       ? what
+                       : "format the empty volumes that " + names_.at(actor) + " writes to",
+                   step([&](team_message& own) {
+                       refuse_differences(seen);
+                       refuse_misfit(views);
+                       own.has_acted = !plan_.format.empty() && own_id_ == actor;
+                       perform(own.has_acted ? plan_.format : std::vector<setup_action>());
+                   }));
+            if (finds_sites()) {
+                seen = step([&](team_message& own) { look_for_copy(round == 0, own); });
             }
-            if (const auto why =
-                    daemon::why_closed_to_service(volume, daemon::volume_access::write);
-                !why.empty()) {
-                throw setup_error(exit_permission, why);
+        }
+    }
+
+    void look_for_copy(bool is_first_site, team_message& own) {
+        const auto& wish = input_.wish;
+        wait_while(wish.has_target() ? 0s : state_timeout, false, [&] {
+            survey_volume(input_);
+            const bool has_come = input_.uuids.contains(wish.receive) ||
+                                  (is_first_site && input_.uuids.contains(wish.volume));
+            return std::string(has_come || interrupted ? "" : "the arrays have not copied yet");
+        });
+        plan_again();
+        tell_volumes(own);
+    }
+
+    void compare_volumes(const messages& offers, const team_message& best) {
+        const auto& wish = input_.wish;
+        const auto send = input_.uuid_of(wish.volume);
+        if (finds_sites()) {
+            input_.site = site_of(site_views(offers), send);
+        }
+        site_leader_ = std::ranges::find(offers, send, [](const auto& each) {
+                           return each.second.volume_uuid;
+                       })->first;
+        for (const auto& volume : wish.own_volumes()) {
+            const auto* const ring = ring_on(input_.config, volume);
+            const bool is_of_site = (wish.has_sites() && volume == wish.volume) ||
+                                    (ring != nullptr && !ring->received.empty());
+            if (!is_of_site && uuid_in(best, volume) != input_.uuid_of(volume)) {
+                throw setup_error(exit_volume, volume +
+                                                   " is not the volume that the other nodes see; "
+                                                   "map the same LUN to every node");
+            }
+        }
+    }
+
+    void refuse_unusable(const std::string& volume) const {
+        if (!input_.uuids.contains(volume)) {
+            throw setup_error(exit_volume,
+                              volume + " is not the volume that was formatted; " +
+                                  (input_.wish.has_sites() ? "check the mapping at both sites"
+                                                           : "map the same LUN to every node"));
+        }
+        const auto access = volume == input_.wish.receive ? daemon::volume_access::read
+                                                          : daemon::volume_access::write;
+        if (const auto why = daemon::why_closed_to_service(volume, access); !why.empty()) {
+            throw setup_error(exit_permission, why);
+        }
+    }
+
+    void make_offer(team_message& own) {
+        if (!input_.wish.remove) {
+            survey_volume(input_);
+            for (const auto& volume : input_.wish.all_volumes()) {
+                refuse_unusable(volume);
             }
             measure_for_plan(input_);
         }
         plan_again();
-        own.volume_uuid = input_.volume_uuid;
+        tell_volumes(own);
         own.rank = plan_.rank;
         own.conf = plan_.new_conf;
         own.has_acted = plan_.new_conf != input_.conf_text;
@@ -277,8 +360,9 @@ class setup_job {
                 }
                 may_undo_ = may_undo_ && !each.is_commit;
                 record(each.what, step([&](team_message& own) {
-                           own.has_acted =
-                               !each.actions.empty() && (!each.is_for_one || own_id_ == leader_);
+                           own.has_acted = !each.actions.empty() &&
+                                           (!each.is_for_one ||
+                                            own_id_ == (each.is_for_site ? site_leader_ : leader_));
                            perform(own.has_acted ? each.actions : std::vector<setup_action>());
                        }));
             } catch (const team_broken&) {
@@ -386,6 +470,7 @@ class setup_job {
     const job_report& report_;
     const std::uint32_t own_id_;
     std::uint32_t leader_;  // acts in the steps that one node takes for all
+    std::uint32_t site_leader_ = 0;
     const watch::node_names names_;
     team team_;
     control::setup_output output_;

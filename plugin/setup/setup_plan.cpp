@@ -15,6 +15,7 @@
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/config_edit.hpp"
 #include "plugin/setup/growth.hpp"
+#include "plugin/setup/layout.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_quorum.hpp"
@@ -25,27 +26,6 @@ namespace {
 
 // A volume that cannot be measured yet counts as fast.
 constexpr corosync::ring_times unmeasured{5'000, 20'000};
-constexpr const char* paths_section = "\n[paths]\navoid_faulty_network = true\n";
-
-std::string new_config(const plan_facts& input, unsigned link) {
-    constexpr std::uint16_t usual_port = corosync::default_port - 1;
-    auto port = usual_port;
-    // diskhbd refuses a peer_port that a link uses; see diskhb.toml(5).
-    while (std::ranges::count(input.conf.links, port, &corosync::knet_link::port) != 0) {
-        --port;
-    }
-    const auto& wish = input.wish;
-    return fmt::format(
-        "# See diskhb.toml(5). Keep this file the same on all nodes.\n[[ring]]\n"
-        "interface = {}\nlink = {}\nvolume = {}\n{}{}{}{}{}",
-        toml_string(wish.interface), link, toml_string(wish.volume),
-        wish.without_peers ? "" : "peers = true\n",
-        port == usual_port ? "" : fmt::format("peer_port = {}\n", port),
-        input.is_sealed ? "\n[seal]\nrequired = true\n" : "", paths_section,
-        input.conf.path == corosync_path_default
-            ? ""
-            : fmt::format("\n[corosync]\nconf = {}\n", toml_string(input.conf.path)));
-}
 
 // A daemon that still runs knows what the file has lost.
 std::string new_quorum_table(const plan_facts& input) {
@@ -53,7 +33,15 @@ std::string new_quorum_table(const plan_facts& input) {
         input.conf.find("quorum.device.votes") == "1" && input.conf.nodes.size() > 2;
     std::string mode = has_one_vote ? "tie-breaker" : "last-man-standing";
     mode = input.wish.quorum_mode.empty() ? mode : input.wish.quorum_mode;
-    word_list volumes{toml_string(input.wish.volume)};
+    const auto& wish = input.wish;
+    const auto* const ring = ring_on(input.config, wish.volume);
+    if (wish.quorum_volume.empty() && !input.cluster.quorum &&
+        (wish.has_sites() || (ring != nullptr && !ring->received.empty()))) {
+        throw setup_error(
+            exit_usage,
+            "a quorum disk cannot use copies; name a volume at a third site with --quorum-volume");
+    }
+    word_list volumes{toml_string(wish.quorum_volume.empty() ? wish.volume : wish.quorum_volume)};
     if (const auto& running = input.cluster.quorum) {
         mode = running->mode;
         volumes.clear();
@@ -72,8 +60,14 @@ class planner {
           with_ring_(!input.wish.mends || !input.config.rings.empty()) {}
 
     setup_plan make() {
-        plan_.link = with_ring_ ? link_of_ring(input_) : 0;
-        plan_files();
+        if (with_ring_) {
+            rings_ = wanted_rings(input_);
+            plan_.link = rings_.front().link;
+            std::ranges::transform(rings_, std::back_inserter(plan_.links), &wanted_ring::link);
+        }
+        plan_.format = format_actions(input_);
+        plan_config();
+        plan_conf();
         refuse_what_the_daemons_would();
         add_file_steps();
         add_vote_step();
@@ -92,6 +86,10 @@ class planner {
                                                                         : " --quorum",
                                     wish.without_peers ? " --no-peers" : "",
                                     wish.without_agents ? " --no-agents" : "");
+        if (const auto count = wish.all_volumes().size(); count > 1) {
+            plan_.request +=
+                fmt::format(", {} volumes{}", count, wish.has_sites() ? ", two sites" : "");
+        }
         // A file that an earlier run has written wins, since daemons may run with it.
         plan_.rank = {!adds_link(), !adds_device(), !wish.network.empty(), version_of(conf_),
                       conf_.totem.token_ms};
@@ -99,7 +97,24 @@ class planner {
     }
 
   private:
-    bool adds_link() const { return with_ring_ && !is_used(input_.conf, plan_.link); }
+    bool adds_link() const {
+        return !std::ranges::all_of(plan_.links,
+                                    [&](unsigned link) { return is_used(input_.conf, link); });
+    }
+    bool runs_links() const {
+        return input_.running_links && std::ranges::all_of(plan_.links, [&](unsigned link) {
+                   return input_.running_links->contains(link);
+               });
+    }
+    // With one --volume, the owner has edited the file, and restarts node by node.
+    bool restarts_rings() const {
+        const auto& served = input_.served_volumes;
+        return rings_.size() > 1 && !served.empty() &&
+               std::ranges::any_of(rings_, [&](const wanted_ring& ring) {
+                   return !served.contains(ring.link) ||
+                          ring_on(config_, served.at(ring.link)) != ring_on(config_, ring.volume);
+               });
+    }
     bool adds_device() const { return with_quorum_ && !input_.conf.has_our_device(); }
     bool is_unfinished() const { return !input_.planned_text.empty(); }
     bool lacks_device() const {
@@ -113,7 +128,7 @@ class planner {
     // The link may have come from another node already.
     bool is_first_setup() const {
         return !input_.wish.mends && !input_.is_config_borrowed &&
-               input_.config.rings.size() <= 1 &&
+               input_.config.rings.size() <= 1 && rings_.size() == 1 &&
                (adds_link() || (input_.interfaces.empty() && !input_.record &&
                                 !input_.active_units.contains("diskhbd")));
     }
@@ -124,36 +139,42 @@ class planner {
             return "the volume was slow in each of three measurements";
         }
         if (!limits_of(input_.conf, config_.links(), config_.avoids_faulty_network()).has_copies) {
-            return "lost packets will not be copied to the ring, so knet must notice a cut in time";
+            return "lost packets will not be duplicated to the ring, so knet must notice a cut in "
+                   "time";
         }
         return {};
     }
 
-    std::string with_link() const {
-        const auto& conf = input_.conf;
+    std::string with_link(const std::string& text, unsigned link) const {
+        auto so_far = input_;
+        so_far.conf = corosync::parse_corosync_conf(text, input_.conf.path,
+                                                    corosync::is_encryption_enforced());
+        const auto& conf = so_far.conf;
+        if (is_used(conf, link)) {
+            return text;
+        }
         const auto times = input_.measured.value_or(unmeasured);
-        conf_change change{plan_.link,
-                           ring_addresses(input_, plan_.link),
+        conf_change change{link,
+                           ring_addresses(so_far, link),
                            config_.links(),
                            corosync::needed_timers(conf, times),
                            {}};
         if (why_timers_change().empty()) {
             change.timers = corosync::ring_timers();
-            return edited(input_.conf_text, conf, change);
+            return edited(text, conf, change);
         }
-        const auto draft =
-            corosync::parse_corosync_conf(edited(input_.conf_text, conf, change), conf.path);
+        const auto draft = corosync::parse_corosync_conf(edited(text, conf, change), conf.path);
         // A network that keeps timers of its own may need a longer token for the switch.
         if (!slow_links(draft, config_.links(), config_.avoids_faulty_network()).empty()) {
             change.timers =
                 corosync::advise_timers(times, static_cast<unsigned>(conf.nodes.size()));
         }
-        return edited(input_.conf_text, conf, change);
+        return edited(text, conf, change);
     }
 
-    void plan_files() {
+    void plan_config() {
         auto& text = plan_.new_config;
-        text = input_.config.text ? *input_.config.text : new_config(input_, plan_.link);
+        text = config_with(input_, rings_);
         if (input_.config.text && !input_.config.root.contains("paths") && is_first_setup()) {
             text += paths_section;
         }
@@ -170,6 +191,9 @@ class planner {
         }
         config_ = text == input_.config.text ? input_.config
                                              : parse_host_config(text, input_.config.path);
+    }
+
+    void plan_conf() {
         auto wanted = input_.conf_text;
         if (adds_link()) {
             if (input_.has_dlm_on_tcp) {
@@ -179,23 +203,24 @@ class planner {
                     "Corosync has more than one link; stop the cluster, set protocol=sctp in "
                     "/etc/dlm/dlm.conf on all nodes, start the cluster, and run this again");
             }
-            wanted = with_link();
+            for (const unsigned link : plan_.links) {
+                wanted = with_link(wanted, link);
+            }
         } else if (with_ring_) {
             wanted = with_fit_networks(input_, wanted, config_);
         }
         conf_ = settle_conf(input_, adds_device() ? with_device(input_, wanted, config_) : wanted,
                             plan_);
-        must_reload_ =
-            plan_.new_conf != input_.conf_text || is_master_behind(input_, conf_) ||
-            lacks_device() || is_unfinished() ||
-            (with_ring_ && input_.running_links && !input_.running_links->contains(plan_.link));
+        must_reload_ = plan_.new_conf != input_.conf_text || is_master_behind(input_, conf_) ||
+                       lacks_device() || is_unfinished() || (input_.running_links && !runs_links());
         // A link does no harm on a node that is not ready for it. The device does, and so does a
         // second link in the place of one that this node's file has lost.
-        const bool is_known =
-            adds_link() && input_.running_links && input_.running_links->contains(plan_.link);
+        const bool is_known = adds_link() && runs_links();
         plan_.needs_all = must_reload_ && (push_actions(input_).empty() || adds_device() ||
                                            lacks_device() || is_known || is_unfinished());
-        plan_.needs_all |= deletes_former_rules(input_);
+        plan_.needs_all |= deletes_former_rules(input_) || restarts_rings() ||
+                           (input_.wish.all_volumes().size() > 1 &&
+                            (!plan_.format.empty() || !input_.is_in_config(plan_.new_config)));
     }
 
     void refuse_what_the_daemons_would() const {
@@ -218,17 +243,7 @@ class planner {
 
     void add_file_steps() {
         const auto& path = config_.path;
-        if (input_.volume_uuid.empty() && !input_.wish.mends) {
-            plan_.format = {{daemon::own_program(), "format", input_.wish.volume, "--cluster",
-                             input_.conf.totem.cluster_name, "--slots",
-                             std::to_string(input_.slots)}};
-        }
         const auto& key_file = input_.config.key.file;
-        if (plan_.format && input_.is_sealed) {
-            plan_.format->command.push_back("--key=" + key_file);
-            plan_.format->file = input_.authkey.empty() ? "" : key_file;
-            plan_.format->authkey = input_.authkey;
-        }
         auto& config =
             add_step("write " + path + (input_.is_sealed ? ", and the key beside it" : ""));
         if (!input_.is_in_config(plan_.new_config)) {
@@ -256,7 +271,7 @@ class planner {
             config.actions.push_back({{"systemctl", "stop", "diskhb-quorumd.service"}});
         }
         auto& slots = add_step("give each node a slot on the volume");
-        slots.is_for_one = true;
+        slots.is_for_one = slots.is_for_site = true;
         for (const std::uint32_t node_id : input_.departed) {
             slots.actions.push_back({{daemon::own_program(), "slot", "remove",
                                       std::to_string(node_id), "--config", path}});
@@ -293,6 +308,37 @@ class planner {
         }
     }
 
+    void start_rings(setup_step& step) {
+        std::set<std::string> added;
+        for (const auto& ring : rings_) {
+            if (!is_used(input_.conf, ring.link)) {
+                added.insert(ring.interface);
+            }
+        }
+        const bool are_first = adds_link() && added.size() == config_.rings.size();
+        const bool copies = std::ranges::any_of(
+            config_.rings, [](const auto& ring) { return ring.written.size() > 1; });
+        if (copies && std::ranges::count(agents_in(input_.cib).types, "copy") == 0) {
+            start(step, "diskhb-copyd", are_first);
+            step.what += step.what.ends_with("diskhbd") ? " and diskhb-copyd" : "";
+        }
+        if (with_ring_) {
+            start(step, "diskhbd", are_first);
+        }
+        const setup_action restart{{"systemctl", "restart", "diskhbd.service"}};
+        if (restarts_rings()) {
+            step.actions.push_back(restart);
+        }
+        if (are_first) {
+            std::ranges::move(network_cleanup(input_, added), std::back_inserter(plan_.undo));
+        } else if (restarts_rings()) {
+            plan_.undo.push_back(restart);
+            for (const auto& interface : added) {
+                plan_.undo.push_back({{"ip", "link", "delete", interface}});
+            }
+        }
+    }
+
     void add_start_steps() {
         const auto& path = input_.conf.path;
         const bool writes = plan_.new_conf != input_.conf_text;
@@ -320,21 +366,14 @@ class planner {
             std::ranges::copy(push, std::back_inserter(plan_.undo));
         }
         std::ranges::copy(push, std::back_inserter(step.actions));
-        const bool is_first_ring = adds_link() && config_.rings.size() == 1;
-        if (with_ring_) {
-            start(step, "diskhbd", is_first_ring);
-        }
-        if (is_first_ring) {
-            std::ranges::move(network_cleanup(input_, {input_.wish.interface}),
-                              std::back_inserter(plan_.undo));
-        }
+        start_rings(step);
         auto& reload = plan_.steps.emplace_back(
             reload_step(input_, is_joint ? precondition::ready : precondition::none));
         if (!must_reload_ && !input_.agreed) {
             reload.actions.clear();
         }
         auto& watch = add_step("start diskhb-watch");
-        if (!input_.active_units.contains("diskhb-watch") || must_reload_) {
+        if (!input_.active_units.contains("diskhb-watch") || must_reload_ || restarts_rings()) {
             watch.actions = {{{"systemctl", "enable", "diskhb-watch.service"}},
                              {{"systemctl", "restart", "diskhb-watch.service"}}};
         }
@@ -361,7 +400,7 @@ class planner {
             input_.conf.path +
                 ": this host is not in the nodelist: neither its name nor its addresses are there");
         add(!input_.volume_problem.empty(), exit_volume, input_.volume_problem);
-        add(input_.wish.mends && input_.volume_uuid.empty(), exit_format,
+        add(input_.wish.mends && input_.uuids.empty(), exit_format,
             input_.wish.volume +
                 " is not a volume of this cluster, and only --volume formats one; correct " +
                 config_.path);
@@ -380,8 +419,11 @@ class planner {
                         input_.qdevice == qdevice_unit::real ? "remove the real one, and " : ""));
         add(input_.is_in_maintenance || !input_.cluster.in_maintenance.empty(), exit_unsafe,
             "a node is in maintenance; run diskhb maintenance off --all first");
-        const auto missing = must_reload_ ? missing_members(input_.cluster) : "";
+        const auto missing =
+            must_reload_ || restarts_rings() ? missing_members(input_.cluster) : "";
         add(!missing.empty(), exit_unsafe, missing);
+        const auto need = restarts_rings() ? ring_need(input_.cluster, true) : "";
+        add(!need.empty(), exit_unsafe, need);
     }
 
     void add_price() {
@@ -416,16 +458,21 @@ class planner {
         }
         const auto daemon = planned_daemon();
         const bool has_peers = !daemon.peers.ring.empty();
-        plan_.price.push_back(fmt::format(
-            "Ports: UDP {} on {}{}.", conf_.links[plan_.link].port, input_.wish.interface,
-            has_peers || daemon.paths.avoids_faulty_network
-                ? fmt::format("; UDP{} {} between the nodes", has_peers ? " and TCP" : "",
-                              daemon.peers.port)
-                : ""));
+        word_list ports(rings_.size());
+        std::ranges::transform(rings_, ports.begin(), [&](const wanted_ring& ring) {
+            return fmt::format("UDP {} on {}", conf_.links[ring.link].port, ring.interface);
+        });
+        plan_.price.push_back(
+            fmt::format("Ports: {}{}.", fmt::join(ports, "; "),
+                        has_peers || daemon.paths.avoids_faulty_network
+                            ? fmt::format("; UDP{} {} between the nodes",
+                                          has_peers ? " and TCP" : "", daemon.peers.port)
+                            : ""));
         const auto beats = std::chrono::seconds(1) / daemon.rings.front().engine.beat_interval;
         const auto of_quorum = with_quorum_ ? 2 : 0;
         plan_.price.push_back(
-            fmt::format("Each node reads the volume {} times a second, and writes it {} times.",
+            fmt::format("Each node reads {} volume {} times a second, and writes it {} times.",
+                        rings_.size() > 1 ? "each" : "the",
                         1000 / corosync::spare_poll_ms(nodes) + 2 * of_quorum, beats + of_quorum));
         if (has_peers && !input_.is_sealed) {
             plan_.price.emplace_back(
@@ -442,6 +489,11 @@ class planner {
         std::ranges::move(slow_links(conf_, config_.links(), config_.avoids_faulty_network()),
                           std::back_inserter(found));
         std::ranges::transform(found, std::back_inserter(plan_.notes), &finding::line);
+        if (input_.wish.has_sites() && !input_.config.text && input_.site.empty()) {
+            plan_.notes.emplace_back(
+                "--apply finds the nodes of each site, and the read deadline; those below are "
+                "placeholders");
+        }
         if (input_.wish.mends && !config_.root["paths"]["avoid_faulty_network"]) {
             plan_.notes.emplace_back(
                 "the ring can also make up for a network that loses packets; to ask for that, set "
@@ -453,7 +505,7 @@ class planner {
             plan_.notes.emplace_back(
                 "accept the ports above under [RULES] in /etc/pve/firewall/cluster.fw");
         }
-        if (adds_link() && config_.rings.size() > 1) {
+        if (adds_link() && config_.rings.size() > 1 && rings_.size() == 1) {
             plan_.notes.emplace_back(
                 "to start the new ring, run on each node in turn: diskhb check --ring-idle && "
                 "systemctl restart diskhbd");
@@ -463,6 +515,7 @@ class planner {
     const plan_facts& input_;
     const bool with_quorum_;
     const bool with_ring_;
+    std::vector<wanted_ring> rings_;
     setup_plan plan_;
     host_config config_;            // as planned
     corosync::corosync_conf conf_;  // as planned
@@ -472,7 +525,7 @@ class planner {
 }  // namespace
 
 bool setup_plan::changes_anything() const {
-    return format ||
+    return !format.empty() ||
            std::ranges::any_of(steps, [](const auto& step) { return !step.actions.empty(); });
 }
 

@@ -28,12 +28,18 @@ inline constexpr const char* with_suffix = ".with-diskhb";
 // The removal puts diskhb.toml and the key aside.
 inline constexpr const char* removed_suffix = ".removed";
 
+inline constexpr const char* paths_section = "\n[paths]\navoid_faulty_network = true\n";
+
 // The command line.
 struct setup_wish {
     bool remove = false;
     bool mends = false;  // no volume was named: the cluster has diskhb, and gets nothing new
     std::string shell;   // "pcs" or "crm", if the administrator has named one
-    std::string volume;
+    std::string volume;  // in a removal: of the only ring that goes
+    word_list more_volumes;
+    std::string copy_to;  // a device, or "storage"
+    std::string receive;
+    std::string quorum_volume;  // empty: `volume`
     std::string interface = "dhb0";
     std::optional<unsigned> link;
     std::string network;  // "10.9.1.0/24"; empty: choose a free one
@@ -47,6 +53,13 @@ struct setup_wish {
     std::string conf;      // empty: the corosync.conf that the daemons read
     std::string config = daemon::config_path_default;
     std::string socket;
+
+    bool has_sites() const { return !receive.empty(); }
+    bool has_target() const { return has_sites() && copy_to != "storage"; }
+    bool drops_ring() const { return remove && !volume.empty(); }
+    word_list ring_volumes() const;
+    word_list own_volumes() const;  // also that of the quorum disk
+    word_list all_volumes() const;  // also the copies
 };
 
 struct plan_facts {
@@ -86,24 +99,30 @@ struct plan_facts {
     daemon::firewall firewall;
     bool is_in_maintenance = false;
 
-    std::string volume_uuid;     // empty unless the volume is formatted for this cluster
-    std::string volume_problem;  // why this node cannot write to it
-    std::uint16_t slots = 0;     // to format the volume with
-    bool lacks_slots = false;    // a node needs `diskhb slot add`
-    bool is_sealed = false;      // the volume is, or will be
-    std::string authkey;         // to make the key file from; empty if that is not needed
-    std::string found_keys;      // the same, if only another node or an earlier set-up has the key
-    std::uint32_t key_id = 0;    // for a new volume
+    std::map<std::string, std::string> uuids;        // by path, of the volumes that are formatted
+    std::map<unsigned, std::string> served_volumes;  // diskhbd's, by link
+    std::set<std::uint32_t> site;  // the nodes that share our send volume, once they have met
+    std::string volume_problem;    // why this node cannot use one
+    std::uint16_t slots = 0;       // to format the volume with
+    bool lacks_slots = false;      // a node needs `diskhb slot add`
+    bool is_sealed = false;        // the volume is, or will be
+    std::string authkey;           // to make the key file from; empty if that is not needed
+    std::string found_keys;    // the same, if only another node or an earlier set-up has the key
+    std::uint32_t key_id = 0;  // for a new volume
     bool has_key = false;
     std::vector<word_list> repairs;  // commands that this host needs before its daemons can start
     std::vector<std::uint32_t> departed;  // nodes whose slots are needed
     std::optional<corosync::ring_times> measured;
-    bool is_volume_slow = false;  // in each of several measurements
+    std::chrono::microseconds usual_lag{0};  // from a write until another node has read it
+    bool is_volume_slow = false;             // in each of several measurements
 
     // The new corosync.conf, once the nodes have agreed on it.
     std::optional<std::string> agreed;
     bool must_drop_device = false;  // another node does
 
+    std::string uuid_of(const std::string& path) const {
+        return uuids.contains(path) ? uuids.at(path) : "";
+    }
     bool is_in_config(const std::string& text) const {
         return !is_config_borrowed && text == config.text;
     }
@@ -133,15 +152,17 @@ struct setup_step {
     std::string what;
     std::vector<setup_action> actions{};  // none if this node has nothing to do
     precondition needs = precondition::none;
-    bool is_for_one = false;  // one node acts for all
-    bool is_commit = false;   // from here on, a failure is not undone
+    bool is_for_one = false;   // one node acts for all
+    bool is_commit = false;    // from here on, a failure is not undone
+    bool is_for_site = false;  // with is_for_one: one for each send volume
 };
 
 struct setup_plan {
     unsigned link = 0;
-    std::string request;     // nodes act together only if this is the same
-    bool needs_all = false;  // the other nodes must take the same steps at the same time
-    std::optional<setup_action> format;  // comes before the measurement, and so before the steps
+    std::vector<unsigned> links;       // of all rings that the command names
+    std::string request;               // nodes act together only if this is the same
+    bool needs_all = false;            // the other nodes must take the same steps at the same time
+    std::vector<setup_action> format;  // comes before the measurement, and so before the steps
     std::vector<setup_step> steps;
     std::vector<setup_action> undo;
     std::string new_conf;             // corosync.conf afterwards

@@ -13,7 +13,8 @@ void look_at_slots(plan_facts& input) {
         nodes.insert(node.node_id);
     }
     auto paths = input.config.shared_volumes();
-    paths.push_back(input.wish.volume);
+    const auto named = input.wish.own_volumes();
+    std::ranges::copy(named, std::back_inserter(paths));
     input.slots = slots_for(nodes);
     std::vector<volume_slots> volumes;
     for (const auto& path : paths) {
@@ -25,7 +26,8 @@ void look_at_slots(plan_facts& input) {
             // The volume is not formatted yet, or it has failed and is being replaced.
         }
     }
-    if (input.volume_uuid.empty() || volumes.empty()) {
+    if (std::ranges::any_of(named, [&](const auto& path) { return !input.uuids.contains(path); }) ||
+        volumes.empty()) {
         volumes.push_back(
             {input.wish.volume, format::slot_map(input.slots), format::slot_map(input.slots)});
     }

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "diskhb/node_options.hpp"
+#include "plugin/config/host_list.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
@@ -15,7 +16,9 @@
 #include "plugin/host/firewall_reader.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/remote.hpp"
+#include "plugin/host/units.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/layout.hpp"
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/service_plan.hpp"
@@ -35,6 +38,11 @@ bool is_there(const std::string& path) {
 void survey_files(plan_facts& input) {
     const auto& wish = input.wish;
     input.config = read_host_config_if_any(wish.config);
+    if (daemon::has_host_list(input.config.root)) {
+        throw setup_error(exit_config, wish.config +
+                                           ": has [cluster], but the set-up needs Corosync; see "
+                                           "/usr/share/doc/diskhb/without-corosync.md");
+    }
     auto path = wish.conf.empty() ? input.config.corosync_conf
                                   : std::filesystem::absolute(wish.conf).string();
     // The daemons may not read the master, which the plan writes anyway.
@@ -93,7 +101,7 @@ void survey_services(plan_facts& input) {
     if (is_there("/usr/lib/ocf/resource.d/diskhb/ring")) {
         input.programs.insert("ocf:diskhb");
     }
-    const word_list units{"diskhbd", "diskhb-quorumd", "diskhb-watch"};
+    const word_list units(daemon::cluster_units.begin(), daemon::cluster_units.end());
     std::vector<daemon::program_call> calls;
     for (const auto& unit : units) {
         calls.push_back({{"systemctl", "is-enabled", unit + ".service"}});
@@ -135,6 +143,70 @@ void survey_overwritten(plan_facts& input) {
     }
 }
 
+// Unset if it is not formatted.
+std::optional<format::superblock> look_at_named(plan_facts& input, const std::string& volume) {
+    const auto& name = input.conf.totem.cluster_name;
+    device::path_source source(volume, device::path_source::access::read_only);
+    auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
+    std::string unreadable;
+    if (!opened) {
+        // Any other error means that the device is not formatted yet, or that `format` refuses it.
+        const auto problem = volume_error(volume, opened.error());
+        if (problem.exit_code() == exit_permission || opened.error() == errc::format_1) {
+            throw setup_error(problem);
+        }
+        // Mending runs no `format` that would name the error.
+        if (input.wish.mends && problem.exit_code() == exit_volume) {
+            unreadable =
+                fmt::format("{}; repair the storage, or see /usr/share/doc/diskhb/emergency.md",
+                            problem.what());
+        }
+    } else if (opened->superblock.cluster_name != name) {
+        throw setup_error(exit_cluster,
+                          fmt::format("{}: belongs to cluster '{}', not to '{}'; if that cluster "
+                                      "is gone, run diskhb format --force on it",
+                                      volume, opened->superblock.cluster_name, name));
+    }
+    const auto unseen = why_unseen(volume);
+    const auto read_only =
+        unseen.empty() && volume != input.wish.receive ? why_read_only(volume) : "";
+    if (!unseen.empty()) {
+        input.volume_problem =
+            fmt::format("{}: {}; map the volume to every node first", volume, unseen);
+    } else if (!read_only.empty()) {
+        input.volume_problem =
+            fmt::format("{}: read-only ({}), but every node must write to it", volume, read_only);
+    } else if (!unreadable.empty()) {
+        input.volume_problem = unreadable;
+    }
+    return opened ? std::optional(opened->superblock) : std::nullopt;
+}
+
+struct way_times {
+    std::uint64_t usual_us = 0;
+    corosync::ring_times times;
+
+    bool is_slow() const { return corosync::is_slow_volume(usual_us, times); }
+};
+
+way_times measure_way(const setup_wish& wish, const std::string& volume) {
+    const auto measure = [&](const std::string& path) {
+        return measure_volume(
+            {path, std::chrono::seconds(wish.seconds), false, [](auto) { return true; }});
+    };
+    const auto near = measure(volume);
+    const auto far = wish.has_target() ? measure(wish.copy_to) : volume_times();
+    const auto one_way = [&](double io_times::*which) {
+        // The data is at the other site when half of the write's time has passed.
+        const double write_us =
+            near.write.value_or(near.read).*which + far.write.value_or(far.read).*which / 2;
+        return corosync::one_way_us(
+            static_cast<std::uint64_t>(write_us), static_cast<std::uint64_t>(near.read.*which),
+            static_cast<std::uint64_t>(node_options().poll_idle / std::chrono::microseconds(1)));
+    };
+    return {one_way(&io_times::p50_us), {one_way(&io_times::p999_us), one_way(&io_times::max_us)}};
+}
+
 }  // namespace
 
 void survey_running(plan_facts& input) {
@@ -142,6 +214,7 @@ void survey_running(plan_facts& input) {
     input.cluster = answers.cluster;
     const auto ours = answers.daemon.status.value_or(control::ring_daemon_status());
     for (const auto& ring : ours.rings) {
+        input.served_volumes[ring.link] = ring.volume;
         auto& addresses = input.served[ring.link] = {{ours.node, ring.address}};
         for (const auto& peer : ring.peers) {
             addresses[peer.node] = peer.address;
@@ -168,65 +241,58 @@ void survey_running(plan_facts& input) {
 }
 
 void survey_volume(plan_facts& input) {
-    const auto& volume = input.wish.volume;
-    const auto& name = input.conf.totem.cluster_name;
-    device::path_source source(volume, device::path_source::access::read_only);
-    auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
-    input.volume_uuid = opened ? format::to_string(opened->superblock.volume_uuid) : "";
-    std::string unreadable;
-    if (!opened) {
-        // Any other error means that the device is not formatted yet, or that `format` refuses it.
-        const auto problem = volume_error(volume, opened.error());
-        if (problem.exit_code() == exit_permission || opened.error() == errc::format_1) {
-            throw setup_error(problem);
+    input.uuids.clear();
+    input.volume_problem.clear();
+    std::optional<format::superblock> first;
+    for (const auto& volume : input.wish.all_volumes()) {
+        const auto found = look_at_named(input, volume);
+        if (!found) {
+            continue;
         }
-        // Mending runs no `format` that would name the error.
-        if (input.wish.mends && problem.exit_code() == exit_volume) {
-            unreadable =
-                fmt::format("{}; repair the storage, or see /usr/share/doc/diskhb/emergency.md",
-                            problem.what());
+        input.uuids[volume] = format::to_string(found->volume_uuid);
+        if (!first) {
+            first = found;
+        } else if (first->is_sealed() != found->is_sealed()) {
+            input.volume_problem =
+                volume +
+                ": only some of the volumes are sealed; empty the new one with blkdiscard -z";
         }
-    } else if (opened->superblock.cluster_name != name) {
-        throw setup_error(exit_cluster,
-                          fmt::format("{}: belongs to cluster '{}', not to '{}'; if that cluster "
-                                      "is gone, run diskhb format --force on it",
-                                      volume, opened->superblock.cluster_name, name));
     }
-    const auto unseen = why_unseen(volume);
-    const auto read_only = unseen.empty() ? why_read_only(volume) : "";
-    input.volume_problem =
-        !unseen.empty() ? fmt::format("{}: {}; map the volume to every node first", volume, unseen)
-        : !read_only.empty()
-            ? fmt::format("{}: read-only ({}), but every node must write to it", volume, read_only)
-            : unreadable;
-    find_key(input, opened ? std::optional(opened->superblock) : std::nullopt);
+    std::set<std::string> seen;
+    for (const auto& volume : input.wish.own_volumes()) {
+        if (input.uuids.contains(volume) && !seen.insert(input.uuids[volume]).second) {
+            input.volume_problem = volume +
+                                   ": is another path to a volume that is named already, or a copy "
+                                   "of it; name each LUN once";
+        }
+    }
+    find_key(input, first);
     input.lacks_slots = false;
     look_at_slots(input);
 }
 
 void measure_for_plan(plan_facts& input) {
-    if (input.volume_uuid.empty() || input.wish.seconds == 0 ||
-        (input.wish.mends && input.config.rings.empty()) ||
-        is_used(input.conf, link_of_ring(input))) {
+    if (input.uuids.size() != input.wish.all_volumes().size() || input.wish.seconds == 0 ||
+        (input.wish.mends && input.config.rings.empty())) {
         return;
     }
-    // One bad moment must not change the owner's timers for good.
-    constexpr int measurements_most = 3;
-    for (int count = 0; count < measurements_most && (count == 0 || input.is_volume_slow);
-         ++count) {
-        const auto measured =
-            measure_volume({input.wish.volume, std::chrono::seconds(input.wish.seconds), false,
-                            [](auto) { return true; }});
-        const auto one_way = [&](double io_times::*which) {
-            return corosync::one_way_us(
-                static_cast<std::uint64_t>(measured.write.value_or(measured.read).*which),
-                static_cast<std::uint64_t>(measured.read.*which),
-                static_cast<std::uint64_t>(node_options().poll_idle /
-                                           std::chrono::microseconds(1)));
-        };
-        const corosync::ring_times times{one_way(&io_times::p999_us), one_way(&io_times::max_us)};
-        input.measured = times;
-        input.is_volume_slow = corosync::is_slow_volume(one_way(&io_times::p50_us), times);
+    for (const auto& ring : wanted_rings(input)) {
+        if (is_used(input.conf, ring.link)) {
+            continue;
+        }
+        // One bad moment must not change the owner's timers for good.
+        constexpr int measurements_most = 3;
+        auto found = measure_way(input.wish, ring.volume);
+        for (int count = 1; count < measurements_most && found.is_slow(); ++count) {
+            found = measure_way(input.wish, ring.volume);
+        }
+        const std::chrono::microseconds lag(found.usual_us);
+        if (!input.measured ||
+            std::pair(found.is_slow(), lag) > std::pair(input.is_volume_slow, input.usual_lag)) {
+            input.measured = found.times;
+            input.usual_lag = lag;
+            input.is_volume_slow = found.is_slow();
+        }
     }
 }
 
@@ -262,7 +328,8 @@ plan_facts survey_for_plan(const setup_wish& wish) {
     if (!wish.remove) {
         find_repairs(input);
     }
-    if (!wish.remove && input.config.text && lacks_service_rule(input)) {
+    if (!wish.remove && input.config.text &&
+        (lacks_service_rule(input) || !wish.more_volumes.empty())) {
         ask_others(input.cluster, input.config, wish.socket);
     }
     if (input.has_pacemaker) {

@@ -28,11 +28,12 @@ struct team_message {
     std::vector<std::uint64_t> rank;
     std::string conf;
     bool drops_device = false;
-    std::uint32_t key_id = 0;  // of the key that a new volume would get
+    std::uint32_t key_id = 0;        // of the key that a new volume would get
+    std::vector<std::string> uuids;  // of setup_wish::all_volumes()
 };
 BOOST_DESCRIBE_STRUCT(team_message, (),
                       (request, step, exit_code, error, has_acted, has_pacemaker, volume_uuid,
-                       networks, rank, conf, drops_device, key_id))
+                       networks, rank, conf, drops_device, key_id, uuids))
 
 // A node has left in the middle of a step, so nobody knows what it has done.
 class team_broken : public setup_error {

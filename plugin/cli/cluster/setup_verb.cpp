@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 #include <filesystem>
 
+#include "device/same_place.hpp"
 #include "diskhb/copy.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/config/ring_config.hpp"
@@ -14,6 +15,7 @@
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/growth.hpp"
 #include "plugin/setup/job_process.hpp"
+#include "plugin/setup/layout.hpp"
 #include "plugin/setup/setup_survey.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/table.hpp"
@@ -32,6 +34,7 @@ struct setup_command : setup_wish {
     bool local = false;
     bool together = false;
     bool json = false;
+    word_list volumes;
 };
 
 // The arguments that ask for the same on another node.
@@ -43,7 +46,11 @@ word_list arguments_of(const setup_wish& wish) {
     };
     add(!wish.shell.empty(), {"--" + wish.shell});
     add(wish.remove, {"--remove"});
-    add(!wish.remove && !wish.mends, {"--volume", wish.volume});
+    for (const auto& volume : wish.ring_volumes()) {
+        add(!volume.empty(), {"--volume", volume});
+    }
+    add(wish.has_sites(), {"--copy-to", wish.copy_to, "--receive", wish.receive});
+    add(!wish.quorum_volume.empty(), {"--quorum-volume", wish.quorum_volume});
     add(wish.interface != usual.interface, {"--interface", wish.interface});
     add(wish.link.has_value(), {"--link", std::to_string(wish.link.value_or(0))});
     add(!wish.network.empty(), {"--network", wish.network});
@@ -64,6 +71,43 @@ word_list joined(word_list words, const word_list& more) {
     return words;
 }
 
+void refuse_bad_layout(const setup_command& command) {
+    const auto volumes = command.all_volumes();
+    for (auto each = volumes.begin(); each != volumes.end(); ++each) {
+        if (!each->starts_with('/')) {
+            throw setup_error(exit_usage,
+                              (each == volumes.begin() ? "--volume" : "'" + *each + "'") +
+                                  ": name the shared block device by its absolute path, preferably "
+                                  "under /dev/disk/by-id");
+        }
+        if (std::any_of(volumes.begin(), each, [&](const auto& other) {
+                return other == *each || device::is_same_place(other, *each);
+            })) {
+            throw setup_error(exit_usage,
+                              *each + " is named twice; each option needs a volume of its own");
+        }
+    }
+    if ((volumes.size() > 1 || command.remove) && !command.shell.empty()) {
+        throw setup_error(
+            exit_usage,
+            "all nodes make this change together; use --local instead of --" + command.shell);
+    }
+    if (!command.more_volumes.empty() &&
+        (command.remove || command.has_sites() || command.link || !command.network.empty() ||
+         command.interface != setup_wish().interface)) {
+        throw setup_error(
+            exit_usage,
+            "--remove, --receive, --link, --network and --interface take only one --volume");
+    }
+    if (command.copy_to.empty() == command.has_sites()) {
+        throw setup_error(exit_usage, "two sites need both --copy-to and --receive");
+    }
+    if (!command.quorum_volume.empty() && !command.with_quorum) {
+        throw setup_error(exit_usage,
+                          "--quorum-volume needs a quorum disk; add --quorum=tie-breaker");
+    }
+}
+
 void refuse_bad_options(const setup_command& command) {
     if (command.pcs + command.crm + command.check > 1) {
         throw setup_error(exit_usage, "choose at most one of --pcs, --crm and --check");
@@ -79,10 +123,8 @@ void refuse_bad_options(const setup_command& command) {
         throw setup_error(exit_usage,
                           fmt::format("--interface '{}' {}", command.interface, problem));
     }
-    if (!command.remove && !command.check && !command.mends && !command.volume.starts_with('/')) {
-        throw setup_error(exit_usage,
-                          "--volume: name the shared block device by its absolute path, preferably "
-                          "under /dev/disk/by-id");
+    if (!command.check && !command.volumes.empty()) {
+        refuse_bad_layout(command);
     }
 }
 
@@ -130,9 +172,8 @@ control::setup_output output_of(const plan_facts& input, const setup_plan& plan)
     output.needs_all = plan.needs_all;
     output.price = plan.price;
     output.notes = plan.notes;
-    if (plan.format) {
-        output.steps.push_back((input.is_sealed ? "format and seal " : "format ") +
-                               input.wish.volume + ", which must be empty, and measure it");
+    if (!plan.format.empty()) {
+        output.steps.push_back(format_text(input, plan) + ", which must be empty, and measure it");
     }
     for (const auto* part = &plan; part != nullptr; part = part->next.get()) {
         for (const auto& step : part->steps) {
@@ -149,7 +190,7 @@ control::setup_output output_of(const plan_facts& input, const setup_plan& plan)
     if (last.new_conf != input.conf_text) {
         output.corosync_conf = last.new_conf;
     }
-    if (!input.wish.remove && !input.is_in_config(last.new_config)) {
+    if ((!input.wish.remove || input.wish.drops_ring()) && !input.is_in_config(last.new_config)) {
         output.config = last.new_config;
     }
     output.present_conf = input.conf_text;
@@ -265,7 +306,7 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
                     "");
         fmt::print("diskhb {}{} --apply\n", daemon::command_line(arguments_of(next)),
                    command.local ? " --local" : "");
-    } else if (command.remove) {
+    } else if (command.remove && !(command.drops_ring() && output.changed)) {
         print_removed(command, output);
     } else {
         const auto config = read_host_config(command.config);
@@ -401,15 +442,34 @@ void read_quorum_flag(const std::string& value, setup_wish& wish) {
     }
 }
 
+void add_volume_options(CLI::App& command, setup_command& options) {
+    auto* const volume = command
+                             .add_option("--volume", options.volumes,
+                                         "the shared block device, twice for two LUNs; without it, "
+                                         "repair what the cluster has")
+                             ->allow_extra_args(false);
+    command
+        .add_option("--copy-to", options.copy_to,
+                    "two sites: the other site's copy of --volume, or 'storage' if the arrays copy")
+        ->needs(volume);
+    command
+        .add_option("--receive", options.receive,
+                    "two sites: this site's copy of the other site's volume")
+        ->needs(volume);
+    command
+        .add_option("--quorum-volume", options.quorum_volume,
+                    "a volume of its own for the quorum disk")
+        ->needs(volume);
+}
+
 }  // namespace
 
 verb add_setup(CLI::App& app) {
     auto options = std::make_shared<setup_command>();
     options->socket = control_socket_default;
     CLI::App* const command = app.add_subcommand(
-        "setup", "Add a ring and a quorum disk to a cluster, or mend or remove them");
-    command->add_option("--volume", options->volume,
-                        "the shared block device; without it, mend what the cluster has");
+        "setup", "Add a ring and a quorum disk to a cluster, or repair or remove them");
+    add_volume_options(*command, *options);
     command->add_flag("--quorum")
         ->description(
             "add a quorum disk, or change its mode: =tie-breaker, =last-man-standing (the default) "
@@ -420,8 +480,9 @@ verb add_setup(CLI::App& app) {
     command->add_flag("--no-agents", options->without_agents, "do not set up resource agents");
     command->add_flag("--no-peers", options->without_peers,
                       "let the ring carry only Corosync's traffic");
-    auto* const remove = command->add_flag(
-        "--remove", options->remove, "take agents, quorum device and all rings out of the cluster");
+    auto* const remove = command->add_flag("--remove", options->remove,
+                                           "take agents, quorum device and all rings out of the "
+                                           "cluster; with --volume, only that ring");
     auto* const all =
         command->add_flag("--all", options->all, "with --remove: on all nodes, by ssh");
     command
@@ -448,10 +509,15 @@ verb add_setup(CLI::App& app) {
     command->add_flag("--crm", options->crm, "like --local, and let crmsh copy corosync.conf");
     command->add_flag("--check", options->check, "like diskhb check --local");
     command->add_flag("--together", options->together, "")->group("");
-    remove->excludes("--check", "--volume", "--interface", "--link", "--network", "--quorum",
-                     "--no-agents", "--no-peers");
-    return {command, [options, command] {
-                options->mends = !options->remove && command->count("--volume") == 0;
+    remove->excludes("--check", "--copy-to", "--receive", "--quorum-volume", "--interface",
+                     "--link", "--network", "--quorum", "--no-agents", "--no-peers");
+    return {command, [options] {
+                options->mends = !options->remove && options->volumes.empty();
+                if (!options->volumes.empty()) {
+                    options->volume = options->volumes.front();
+                    options->more_volumes.assign(options->volumes.begin() + 1,
+                                                 options->volumes.end());
+                }
                 return run_setup(*options);
             }};
 }

@@ -12,9 +12,8 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import config
 import law
-from installed import DefaultLab
+from installed import DefaultLab, DefaultSites
 from live_view import Screen, Show
 from sandbox import LabError
 from scenario import BACKOFF_S, wait_link
@@ -31,32 +30,6 @@ DAMAGE = ("cpg_duplicated", "cpg_reordered", "cpg_corrupt")
 FAULTS = ("cpg_lost", *DAMAGE)
 
 
-class DefaultSites(Sites):
-    """Two sites with Corosync's defaults. `diskhb setup` needs one shared volume, so set_up() takes
-    the steps of doc/admin/two-sites.md."""
-
-    def __init__(self, name, nodes):
-        super().__init__(name, nodes, ring=False)
-
-    def write_configs(self):
-        for node in self.nodes:
-            node.write_config(config.default_conf([each.id for each in self.nodes]), "")
-
-    def set_up(self, say):
-        self.ring = True
-        say("each site formats its send volume, and the copy at the other site")
-        self._format_volumes()
-        say("each node gets diskhb.toml, a second link and its timers, and starts the daemons")
-        super().write_configs()
-        for node in self.nodes:
-            node.start_diskhbd()
-        say("n1# corosync-cfgtool -R")
-        self.nodes[0].run(["corosync-cfgtool", "-R"])
-        self.wait_whole(60)
-        for node in self.nodes:
-            node.start_process("diskhb-watch", [self.binary("bin/diskhb"), "watch", "--serve"])
-
-
 def corosync_version():
     """Version of the installed Corosync."""
     shown = subprocess.run(["corosync", "-v"], text=True, capture_output=True, check=False).stdout
@@ -67,16 +40,12 @@ def corosync_version():
 def describe_volume(lab):
     size = f"{lab.volume.size_bytes >> 20} MiB"
     if isinstance(lab, Sites):
-        return f"2 files of {size} a site on {file_system(lab.dir)}, copied over TCP"
+        return f"2 files of {size} a site on {file_system(lab.dir)}, copied over TCP with {2 * lab.delay_ms} ms a write"
     return f"file of {size} on {file_system(lab.dir)}"
 
 
 def set_up(lab, screen):
-    if isinstance(lab, Sites):
-        screen.title("2 of 3: the set-up, by hand, as two sites need it")
-        lab.set_up(screen.quote)
-        return
-    screen.title("2 of 3: the README's command, typed on each node. Its steps and its result:")
+    screen.title("2 of 3: the set-up's command, typed on each node. Its steps and its result:")
     said = []
     try:
         lab.set_up(said.append)
@@ -89,12 +58,17 @@ def set_up(lab, screen):
 
 def cut_copies(lab, show):
     """Cuts and heals the link between the arrays; only the ring depends on it."""
+    first = lab.nodes[0]
+    show.screen.say("  n1# diskhb copy now --wait: " + first.run([lab.binary("bin/diskhb"), "copy", "now", "--wait"]).stdout.strip())
     show.tell("the link between the arrays is cut")
     lab.cut_far()
     begin = time.monotonic()
     while not lab.is_far_link(False) and time.monotonic() < begin + 30:
         show.run_for(1)
     show.run_for(2)
+    missed = sum(peer["deadline_breaches"] for peer in first.ring_status()["peers"])
+    show.screen.say(f"  n1 reports {missed} missed read deadlines")
+    show_status(first, show.screen, 1)
     show.tell("it is repaired; diskhb-copyd and the ring find it by themselves")
     lab.heal_far()
     while not lab.is_far_link(True) and time.monotonic() < begin + 120:
@@ -152,11 +126,11 @@ def results_with_stall(lab, stream, stalls):
     return {**results, "machine_stall": stalls.during(gap_at, min(gap_at + results["longest_gap_ms"] / 1000, time.monotonic()))}
 
 
-def show_status(node, screen):
+def show_status(node, screen, lines=None):
     """Prints the status without its table."""
     status = node.run([node.lab.binary("bin/diskhb"), "status"], check=False)
     screen.say(f"  {node.name}# diskhb status")
-    screen.say("  " + "; ".join(re.findall(r"^\S.*", status.stdout + status.stderr, re.MULTILINE)), indent=2)
+    screen.say("  " + "; ".join(re.findall(r"^\S.*", status.stdout + status.stderr, re.MULTILINE)[:lines]), indent=2)
 
 
 def lossy_port(lab, show, stalls):
@@ -179,7 +153,7 @@ def cut_with_diskhb(lab, screen, seconds):
     stalls.start()
     idle = first.ring_ping(last.id, 5)
     show = Show(screen, lab)
-    lossy = {} if isinstance(lab, Sites) else lossy_port(lab, show, stalls)
+    lossy = lossy_port(lab, show, stalls)
     stream = begin_cut(lab, show, max(1, settled_at - time.monotonic()), seconds)
     show.run_for(seconds / 2)
     # The pings run in another thread, so that the live view continues.
@@ -189,16 +163,12 @@ def cut_with_diskhb(lab, screen, seconds):
         busy = answer.result()
     show_status(last, screen)
     heal(lab, show)
-    limit_ms = PAUSE_LIMIT_MS
     if isinstance(lab, Sites):
         cut_copies(lab, show)
-        # That set-up copies no lost packet, so knet must notice the cut, and Corosync send again.
-        timeout = "runtime.config.totem.interface.0.knet_ping_timeout"
-        limit_ms = first.cmap(timeout)[timeout] + config.KNET_TICK_MS + 2000
     return {
         **results_with_stall(lab, stream, stalls),
         **lossy,
-        "longest_gap_limit_ms": limit_ms,
+        "longest_gap_limit_ms": PAUSE_LIMIT_MS,
         "ring_rtt_us_p50": round(busy["p50_us"], 1),
         "ring_rtt_idle_us_p50": round(idle["p50_us"], 1),
     }

@@ -2,12 +2,14 @@
 """The product as users get it: a cluster with Corosync's defaults, and the README's command. Before that
 command, the same cluster is the control."""
 import os
+import re
 
 import config
 from lab import Lab
 from plain_lab import PATH, install_programs
-from procedure import setup_words
+from procedure import page_text, setup_words
 from sandbox import LabError, wait_until
+from sites import Sites
 from volume import Volume
 
 LUN = "/run/lun"  # the set-up needs one path for all nodes
@@ -43,12 +45,17 @@ class DefaultLab(Lab):
             node.write_config(conf, "")
             os.unlink(os.path.join(node.dir, "etc/diskhb/diskhb.toml"))
 
+    def name_volumes(self):
+        """Returns the arguments of the set-up."""
+        for node in self.nodes:
+            node.run(["ln", "-s", self.volume.path(node), LUN])
+        return setup_words(LUN)
+
     def set_up(self, say=print, options=()):
         """Types the README's command. No ssh joins the nodes, so it is typed on each."""
         install_programs(self, self.has_pacemaker)
-        argv = ["diskhb", *setup_words(LUN), *options]
+        argv = ["diskhb", *self.name_volumes(), *options]
         for node in self.nodes:
-            node.run(["ln", "-s", self.volume.path(node), LUN])
             say(f"{node.name}# {' '.join(argv)}")
             done = node.run([*node.daemon_prefix, "env", PATH, *argv], check=False, timeout_s=300)
             say((done.stdout + done.stderr).rstrip())
@@ -84,3 +91,17 @@ class DefaultLab(Lab):
     @staticmethod
     def _adopt_daemons(node):
         node.pids.update({unit: int(pid) for unit in UNITS if (pid := node.log_text(f"/run/{unit}.pid"))})
+
+
+class DefaultSites(DefaultLab, Sites):
+    """Two sites with a round trip of 10 ms between their arrays, and the command of two-sites.md."""
+
+    def __init__(self, name, nodes=4, **options):
+        super().__init__(name, nodes=nodes, delay_ms=5, **options)
+
+    def name_volumes(self):
+        for node in self.nodes:
+            array = self.arrays[self.site(node)]
+            for name, path in (("send", array.send), ("copy", array.copy), ("remote", self.target(node))):
+                node.run(["ln", "-s", path, f"/run/{name}"])
+        return re.search(r"diskhb (setup .*--receive.*)", page_text("two-sites.md"))[1].replace("/dev/mapper/diskhb-", "/run/").split()

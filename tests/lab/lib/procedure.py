@@ -17,6 +17,11 @@ def setup_words(volume):
     return words
 
 
+def page_text(name):
+    with open(os.path.join(os.path.dirname(PAGE), name), encoding="utf-8") as file:
+        return file.read()
+
+
 def move_steps(nodes, volume):
     """The steps of "Move to another volume": (first sentence, nodes, shell commands)."""
     with open(PAGE, encoding="utf-8") as file:

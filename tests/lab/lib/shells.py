@@ -33,7 +33,7 @@ detach() { # UNIT COMMAND...: returns when the end of this script's process grou
 }
 start() {
     case $1 in
-        diskhbd | diskhb-quorumd)
+        diskhbd | diskhb-quorumd | diskhb-copyd)
             systemctl is-active $1 && return
             detach $1 /usr/sbin/$1 --config /etc/diskhb/diskhb.toml
             ;;
@@ -47,7 +47,7 @@ start() {
 }
 stop() {
     case $1 in
-        diskhbd | diskhb-quorumd | diskhb-watch)
+        diskhbd | diskhb-quorumd | diskhb-copyd | diskhb-watch)
             systemctl is-active $1 || return 0
             pid=$(cat /run/$1.pid)
             kill $pid
@@ -62,6 +62,11 @@ case $verb in
             if [ $verb = disable ]; then rm -f /etc/systemd/system/corosync.service.wants/$unit.service; fi
             if [ $verb = stop ] || [ -n "$now" ]; then stop $unit; fi
         done
+        ;;
+    add-wants)
+        set -- $units
+        mkdir -p /etc/systemd/system/$1.wants
+        ln -sf /lib/systemd/system/$2.service /etc/systemd/system/$1.wants/
         ;;
     restart) stop $units && start $units ;;
     reload) kill -HUP $(cat /run/${units# }.pid) ;;
@@ -107,10 +112,10 @@ done
 # An overlay, since a minimal machine has no such programs to mount over.
 mount -t overlay -o lowerdir=/run/bin:/usr/bin overlay /usr/bin
 mkdir -p /run/systemd/system /etc/systemd/system
-for unit in diskhbd diskhb-quorumd diskhb-watch; do
+for unit in diskhbd diskhb-quorumd diskhb-copyd diskhb-watch; do
     install -m 644 {units}/$unit.service /etc/systemd/system/
 done
-ln -sf {build}/bin/diskhbd {build}/bin/diskhb-quorumd /usr/sbin/
+ln -sf {build}/bin/diskhbd {build}/bin/diskhb-quorumd {build}/bin/diskhb-copyd /usr/sbin/
 """
 PCSD_SETUP = """
 mkdir -p /var/log/pcsd

@@ -77,7 +77,7 @@ class Sites(Lab):
 
     def __init__(self, name="sites", nodes=4, delay_ms=0, copy="builtin", far_options="",
                  has_delay_filter=False, **options):
-        super().__init__(name, nodes=nodes, volume_bytes=32 << 20, **options)
+        super().__init__(name, nodes=nodes, **{**options, "volume_bytes": 32 << 20})
         self.delay_ms = delay_ms
         self.copy = copy
         self.far_options = far_options

@@ -18,7 +18,7 @@ KEYS = ZERO | {"nodes", "cuts", "cpg_sent", "longest_gap_ms", "ring_rtt_us_p50",
                "cpg_delivered", "cpg_corrupt", "longest_gap_limit_ms", "latency_us_p50",
                "ring_rtt_idle_us_p50", "control"}
 TWO_SITES = sys.argv[1:] == ["--two-sites"]
-LINES_MOST = 60  # two screens, and some rows for a busy machine
+LINES_MOST = 72 if TWO_SITES else 60  # two screens, and some rows for a busy machine
 NODES = 4 if TWO_SITES else 3
 
 
@@ -48,12 +48,14 @@ def main():
         problems.append("the last screen does not show both results")
     if not re.search(r"# diskhb status\n +degraded", shown):
         problems.append("the status does not show the cut")
-    if not TWO_SITES and not re.search(r"loses\s+\d+\s+%\s+of\s+Corosync", shown):
+    if not re.search(r"loses\s+\d+\s+%\s+of\s+Corosync", shown):
         problems.append("the status does not show the loss")
     if TWO_SITES and not re.search(r" up +1/3 up +4 of 4 ", shown):
         problems.append("no line shows the ring cut between the sites")
     if TWO_SITES and not re.search(r"the ring find.*\n(.*\n)*? .* up +up +4 of 4 ", shown):
         problems.append("no line shows the ring back")
+    if TWO_SITES and not re.search(r"copied in .* reports [1-9]\d* missed .* the copy to the other site", shown, re.S):
+        problems.append("the copy on command, the missed deadline or the late copy is not shown")
     if len(shown.splitlines()) > LINES_MOST or "ssh" in shown:
         problems.append(f"it takes {len(shown.splitlines())} lines, or speaks of ssh")
     if "\033" in shown:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs what the README and the set-up by hand tell an administrator to type, on a running cluster
-without a ring and without a quorum disk. test_readme_sites.py covers two sites.
+without a ring and without a quorum disk.
 
 Commands and file contents are taken from the pages; the test fails if it does not know a command.
 The lab has no systemd: `systemctl enable --now UNIT` runs the unit's ExecStart.

@@ -53,7 +53,9 @@ inline plan_facts after(plan_facts input, const setup_plan& plan) {
     input.running_links = {{0, plan.link}};
     input.cluster.votes = input.cluster.votes.value_or(vote_count());
     input.cluster.votes->has_device = input.conf.has_our_device();
-    input.volume_uuid = "formatted";
+    for (const auto& volume : input.wish.all_volumes()) {
+        input.uuids[volume] = "uuid of " + volume;
+    }
     input.active_units = {"diskhbd", "diskhb-quorumd", "diskhb-watch"};
     if (input.master) {
         input.master->items = input.conf.items;

@@ -14,6 +14,7 @@ class removal_test : public testing::Test {
   protected:
     removal_test() {
         input.wish.remove = true;
+        input.wish.volume.clear();
         input.cluster.votes->needed = 3;
         input.cluster.views[3] = input.cluster.views[1];
     }

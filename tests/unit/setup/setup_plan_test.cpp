@@ -58,14 +58,14 @@ TEST(setup_plan, writes_the_device_only_when_all_nodes_vote) {
 
 TEST(setup_plan, makes_the_key_before_it_seals_the_volume_and_requires_the_seal) {
     auto input = plain_cluster(3);
-    input.volume_uuid.clear();
+    input.uuids.clear();
     EXPECT_THAT(plan_setup(input).new_config, testing::Not(HasSubstr("[seal]")));
     input.is_sealed = true;
     input.authkey = "/etc/corosync/authkey";
     const auto plan = plan_setup(input);
-    ASSERT_TRUE(plan.format);
-    EXPECT_EQ(plan.format->authkey, input.authkey);
-    EXPECT_EQ(plan.format->command.back(), "--key=/etc/diskhb/key");
+    ASSERT_EQ(plan.format.size(), 1U);
+    EXPECT_EQ(plan.format[0].authkey, input.authkey);
+    EXPECT_EQ(plan.format[0].command.back(), "--key=/etc/diskhb/key");
     EXPECT_THAT(actions_of(plan), HasSubstr("write /etc/diskhb/key\n"));
     EXPECT_THAT(plan.new_config, HasSubstr("[seal]\nrequired = true\n"));
 }
@@ -235,8 +235,8 @@ TEST(mending, adds_nothing_unasked_and_never_formats) {
         parse_host_config("[[ring]]\nlink = 1\nvolume = \"/dev/q\"\n[quorum]\n", "d.toml");
     EXPECT_EQ(actions_of(plan_for(input)), "");
     EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("avoid_faulty_network")));
-    input.volume_uuid.clear();
-    EXPECT_FALSE(plan_for(input).format);
+    input.uuids.clear();
+    EXPECT_TRUE(plan_for(input).format.empty());
     EXPECT_THAT(refusal_of(input), HasSubstr("only --volume formats"));
 }
 
@@ -294,6 +294,7 @@ TEST(setup_plan, takes_no_other_product_for_ours) {
     auto done = after(input, plan_setup(input));
     EXPECT_THAT(done.config.text.value_or(""), Not(HasSubstr("[quorum]")));
     done.wish.remove = true;
+    done.wish.volume.clear();
     EXPECT_EQ(plan_removal(done).new_conf, input.conf_text);
 }
 

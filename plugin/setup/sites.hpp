@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Finds two sites by which node sees which volume. Pure functions.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace diskhb::cli {
+
+// The uuids are empty for a volume that is not formatted.
+struct site_view {
+    std::uint32_t node_id = 0;
+    std::string name;
+    std::string send;
+    std::string receive;
+    std::optional<std::string> target;  // unset if the arrays copy
+
+    bool must_format() const { return send.empty() || target == ""; }
+};
+
+// Throws setup_error(exit_volume) if formatting what is empty cannot lead to two sites.
+void refuse_misfit(const std::vector<site_view>& views);
+
+// The nodes that share this send volume. Throws like refuse_misfit(), also for an empty volume.
+std::set<std::uint32_t> site_of(const std::vector<site_view>& views, const std::string& send);
+
+}  // namespace diskhb::cli

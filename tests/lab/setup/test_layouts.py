@@ -1,0 +1,167 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The layouts of two-sites.md, set up by its commands on a cluster with Corosync's defaults.
+
+    test_layouts.py luns      two LUNs: the network and one array fail in either order; replace, drop and add a LUN
+    test_layouts.py sites     wrong volumes; a tie-breaker at a third site; a stopped copy; a lost site beside the control
+"""
+import os
+import signal
+import sys
+import time
+
+import config
+from fault_lab import ECHO_STREAM, wait_for_receipts
+from installed import DefaultLab, DefaultSites
+from meter import Meter
+from plain_lab import CONF, PlainLab, diskhb, install_programs
+from sandbox import wait_until
+from scenario import run, settle
+from service_lab import wait_status
+from volume import Volume
+
+
+def set_up(lab, report, words, expected="protected: ", nodes=None):
+    """Types the command on each node. The last one has the result."""
+    for node in nodes or lab.nodes:
+        done = diskhb(node, "setup", *words, "--apply")
+    said = " ".join((done.stdout + done.stderr).split())
+    report.step(f"setup {' '.join(words)}: {said}")
+    report.check(expected in said and "not protected" not in said, f"the set-up does not say '{expected}'")
+
+
+def interrupt(lab, words, sign):
+    """Kills all set-up processes as soon as diskhb.toml has this text."""
+    last = lab.nodes[-1]
+    for node in lab.nodes[:-1]:
+        diskhb(node, "setup", *words, "--apply")
+    last.start_process("setup", ["diskhb", "setup", *words, "--apply"])
+    wait_until(lambda: sign in last.log_text("/etc/diskhb/diskhb.toml"), 120, "the set-up to write diskhb.toml", 0.01)
+    for node in lab.nodes:
+        for pid in (pid for pid, line in PlainLab.processes(lab, node).items() if "diskhb setup" in line):
+            node.run(["kill", "-KILL", str(pid)], check=False)
+
+
+def pause_ms(meter, fault, seconds):
+    began = time.monotonic()
+    fault()
+    meter.run_until(began + seconds + 1)
+    return meter.longest_s(meter.lab.nodes[0], began, began + seconds) * 1000
+
+
+def expect_pause(report, meter, what, fault, most_ms):
+    began = time.monotonic()
+    report.expect_within(f"{what}: longest pause", pause_ms(meter, fault, 10), most_ms, began)
+
+
+def check_removal(lab, report, before):
+    set_up(lab, report, ["--remove"], "removed from all nodes")
+    report.check([node.log_text(CONF) for node in lab.nodes] == before, "the removal has not restored corosync.conf")
+
+
+def add_volume(lab, name, kind):
+    volume = Volume(lab, kind, 64 << 20, name)
+    volume.create()
+    for node in lab.nodes:
+        volume.attach(node)
+        node.run(["ln", "-s", volume.path(node), f"/run/{name}"])
+    return lambda fault: [volume.fault(node, fault) for node in lab.nodes]
+
+
+def options(names):
+    return [word for name in names for word in ("--volume", f"/run/{name}")]
+
+
+def luns(lab, report):
+    first, second = lab.nodes
+    before = [node.log_text(CONF) for node in lab.nodes]
+    install_programs(lab)
+    array, *_ = (add_volume(lab, name, "nbd" if name == "a" else "file") for name in "abcd")
+    meter = Meter(lab)
+    set_up(lab, report, options("aa"), "named twice")
+    set_up(lab, report, options("ab"))
+    set_up(lab, report, options("ab"), "Nothing was changed")
+    second.start_process("echo", [ECHO_STREAM])
+    wait_for_receipts(lab)
+    settle(lab, meter.stream)
+    first.start_process("echo", [ECHO_STREAM, config.network_address(second.id)])
+    expect_pause(report, meter, "5 % loss", lambda: lab.lose(first.name, 5), 300)
+    lab.stop_dropping()
+    expect_pause(report, meter, "a cut", lambda: lab.cut(first.name), 300)
+    set_up(lab, report, options("cb"), "depend on the ring")
+    meter.check_unshaken(report)
+    # knet gives the first ring up only after the token timeout, so Corosync confirms its membership.
+    meter = Meter(lab)
+    expect_pause(report, meter, "then an array", lambda: array("hang"), 4500)
+    verdict = meter.stream.stop()
+    report.check(verdict["members_left"] + verdict["quorum_losses"] + verdict["lost"] == 0, f"the second ring came too late: {verdict}")
+    meter = Meter(lab)
+    lab.heal()
+    settle(lab, meter.stream)
+    expect_pause(report, meter, "a cut after the array", lambda: lab.cut(first.name), 300)
+    report.check(first.is_up("echo"), "a connection between the nodes has hung")
+    lab.heal()
+    array("heal")
+    array("eio")
+    wait_until(lambda: diskhb(first, "check", "--ring-idle").returncode == 0, 120, "the network", 2)
+    set_up(lab, report, options("cb"))
+    set_up(lab, report, ["--remove", *options("c")])
+    set_up(lab, report, ["--remove", *options("b")], "has the only ring")
+    interrupt(lab, options("bd"), "/run/d")
+    set_up(lab, report, options("bd"))
+    check_removal(lab, report, before)
+    meter.check_unshaken(report)
+
+
+def lose_site_ms(lab):
+    def send(number):
+        for node in lab.nodes_of(1):
+            node.send_signal("corosync", number)
+    meter = Meter(lab, nodes=lab.nodes_of(0))
+    lab.witnesses.remove(meter.watch)  # frozen nodes keep their quorum
+    took_ms = pause_ms(meter, lambda: send(signal.SIGSTOP), 16)
+    meter.stream.stop()
+    send(signal.SIGCONT)
+    lab.wait_whole(60)
+    return took_ms
+
+
+def sites(lab, report):
+    first, last = lab.nodes[0], lab.nodes[-1]
+    before = [node.log_text(CONF) for node in lab.nodes]
+    control_ms = lose_site_ms(lab)
+    install_programs(lab)
+    words = lab.name_volumes()[1:-1]
+    add_volume(lab, "third", "file")
+    set_up(lab, report, [*words[:-1], "/run/none"], "map the volume", [first])
+    set_up(lab, report, [*words, "--quorum"], "--quorum-volume", [first])
+    set_up(lab, report, words, "is ready", lab.nodes[:-1])
+    set_up(lab, report, [*words[:3], words[5], words[4], words[3]], f"of {last.name} are swapped", [last])
+    report.check(not any(os.path.exists(node.holder.path("/etc/diskhb/diskhb.toml")) for node in lab.nodes), "a file was written")
+    interrupt(lab, words, "shared_with")
+    set_up(lab, report, words)
+    set_up(lab, report, words, "Nothing was changed", [first])
+    report.check("token" not in first.log_text(CONF), "the set-up has changed the token")
+    report.measured("a site stops, without diskhb [ms]", round(control_ms))
+    report.expect_within("with diskhb", lose_site_ms(lab), control_ms + 500)
+    meter = Meter(lab)
+    set_up(lab, report, [*words, "--quorum=tie-breaker", "--quorum-volume", "/run/third"])
+    last.run(["systemctl", "disable", "diskhb-copyd"])
+    wait_status(first, f"^degraded: {last.name}: diskhb-copyd is not set to start")
+    last.run(["systemctl", "stop", "diskhb-copyd"])
+    wait_status(first, f"^not protected: {last.name}: the copy to the other site has stopped")
+    diskhb(last, "setup", "--apply")
+    wait_status(first, "^protected")
+    settle(lab, meter.stream)
+    expect_pause(report, meter, "5 % loss", lambda: lab.lose(first.name, 5), 500)
+    lab.stop_dropping()
+    expect_pause(report, meter, "the sites are cut apart", lambda: lab.cut("n1,n2|n3,n4"), 500)
+    lab.heal()
+    wait_until(lambda: diskhb(first, "check", "--ring-idle").returncode == 0, 120, "the network", 2)
+    check_removal(lab, report, before)
+    meter.check_unshaken(report)
+
+
+if sys.argv[1] == "luns":
+    run("layouts_luns", luns, kind=DefaultLab, nodes=2)
+else:
+    run("layouts_sites", sites, kind=DefaultSites, nodes=4)
