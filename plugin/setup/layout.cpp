@@ -221,11 +221,11 @@ std::string config_with(const plan_facts& input, const std::vector<wanted_ring>&
     return text;
 }
 
-std::vector<setup_action> format_actions(const plan_facts& input) {
+std::vector<setup_action> format_actions(const plan_facts& input, const word_list& volumes) {
     const auto& wish = input.wish;
     std::vector<setup_action> actions;
-    for (const auto& volume : wish.own_volumes()) {
-        if (wish.mends || !input.uuid_of(volume).empty()) {
+    for (const auto& volume : volumes) {
+        if (!input.uuid_of(volume).empty()) {
             continue;
         }
         actions.push_back(

@@ -20,7 +20,7 @@ std::vector<wanted_ring> wanted_rings(const plan_facts& input);
 std::string config_with(const plan_facts& input, const std::vector<wanted_ring>& rings);
 
 // For the volumes that are still empty.
-std::vector<setup_action> format_actions(const plan_facts& input);
+std::vector<setup_action> format_actions(const plan_facts& input, const word_list& volumes);
 std::string format_text(const plan_facts& input, const setup_plan& plan);
 
 // Null if no ring writes to it.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "plugin/health/cib.hpp"
+#include "plugin/setup/wanted_state.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -23,12 +24,6 @@ bool do_all_know_the_rule(const plan_facts& input) {
 bool has_declined_agents(const plan_facts& input) {
     return input.wish.mends && !input.wish.without_agents && !input.master &&
            std::ranges::count(agents_in(input.cib).types, "ring") == 0;
-}
-
-bool will_move_services(const plan_facts& input) {
-    const std::string rule =
-        input.config.root["paths"]["services"].value_or(new_service_rule(input));
-    return !rule.empty() && rule != name_of(ringd::service_rule::stay);
 }
 
 // A pattern lets it exist before the clones, which would fail on a Remote node at once.
@@ -84,8 +79,7 @@ std::string price_of_rule(const plan_facts& input, const ringd::path_rules& rule
 
 bool lacks_service_rule(const plan_facts& input) {
     return (input.has_pacemaker || !input.cib.empty() || input.master) &&
-           !input.config.root["paths"]["services"] &&
-           (!input.wish.mends || !input.config.rings.empty());
+           !input.config.root["paths"]["services"] && wants_ring(input);
 }
 
 std::string new_service_rule(const plan_facts& input) {
@@ -96,12 +90,18 @@ std::string new_service_rule(const plan_facts& input) {
     return name_of(stays ? ringd::service_rule::stay : ringd::service_rule::by_host);
 }
 
+bool will_move_services(const plan_facts& input) {
+    const std::string rule =
+        input.config.root["paths"]["services"].value_or(new_service_rule(input));
+    return !rule.empty() && rule != name_of(ringd::service_rule::stay);
+}
+
 bool deletes_former_rules(const plan_facts& input) {
     return input.has_pacemaker && !input.wish.without_agents && will_move_services(input) &&
            input.effect_of_rules.empty() && agents_in(input.cib).has_former_rules;
 }
 
-setup_step agent_step(const plan_facts& input, bool with_quorum, bool has_acted) {
+setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has_acted) {
     const auto present = agents_in(input.cib);
     setup_step step{.what = present.types.empty() ? "create the resource agents"
                                                   : "bring agents and rules up to date",
@@ -110,13 +110,10 @@ setup_step agent_step(const plan_facts& input, bool with_quorum, bool has_acted)
     if (!input.has_pacemaker || input.wish.without_agents) {
         return step;
     }
-    const bool moves = will_move_services(input);
-    if (std::ranges::count(present.types, "ring") == 0 && (!input.wish.mends || moves)) {
-        step.actions.push_back(create_agent("ring"));
-    }
-    if (with_quorum && std::ranges::count(present.types, "quorum") == 0 &&
-        (!input.wish.mends || !present.types.empty())) {
-        step.actions.push_back(create_agent("quorum"));
+    for (const auto& type : wanted) {
+        if (std::ranges::count(present.types, type) == 0) {
+            step.actions.push_back(create_agent(type));
+        }
     }
     if (!present.has_placement && (!step.actions.empty() || !new_service_rule(input).empty())) {
         step.actions.insert(step.actions.begin(), create_placement());
@@ -130,7 +127,7 @@ setup_step agent_step(const plan_facts& input, bool with_quorum, bool has_acted)
             {{"cibadmin", "--delete-all", "--force", "--xpath", former_rules_xpath}});
     }
     // The rule works only once the agents have run.
-    if (!step.actions.empty() && moves) {
+    if (!step.actions.empty() && will_move_services(input)) {
         step.actions.push_back({{"crm_resource", "--wait", "--timeout", "30s"}, true});
     }
     return step;

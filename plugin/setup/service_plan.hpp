@@ -12,11 +12,12 @@ namespace diskhb::cli {
 bool lacks_service_rule(const plan_facts& input);
 // The value that the key `services` gets; empty if it gets none now.
 std::string new_service_rule(const plan_facts& input);
+bool will_move_services(const plan_facts& input);
 // They go only when all nodes have the key, so these must act together.
 bool deletes_former_rules(const plan_facts& input);
 
 // `has_acted`: the steps before it may have mended what made an agent fail.
-setup_step agent_step(const plan_facts& input, bool with_quorum, bool has_acted);
+setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has_acted);
 
 // Adds to the price and the notes. `rules` are as planned.
 void describe_services(const plan_facts& input, const ringd::path_rules& rules, setup_plan& plan);

@@ -438,7 +438,7 @@ class setup_job {
                                        : "Corosync has not confirmed the removal; look for a "
                                          "failed reload in its log";
         }
-        const auto now = input_.wish.remove ? plan_removal(input_) : plan_device_removal(input_);
+        const auto now = plan_removal(input_);
         return now.obstacles.empty() ? "" : now.obstacles.front().what();
     }
 

@@ -15,10 +15,10 @@
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/config_edit.hpp"
 #include "plugin/setup/growth.hpp"
-#include "plugin/setup/layout.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_quorum.hpp"
+#include "plugin/setup/wanted_state.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
@@ -54,25 +54,22 @@ std::string new_quorum_table(const plan_facts& input) {
 
 class planner {
   public:
-    explicit planner(const plan_facts& input)
-        : input_(input),
-          with_quorum_(wants_device(input)),
-          with_ring_(!input.wish.mends || !input.config.rings.empty()) {}
+    explicit planner(const plan_facts& input) : input_(input), wanted_(wanted_for(input)) {}
 
     setup_plan make() {
         if (with_ring_) {
-            rings_ = wanted_rings(input_);
-            plan_.link = rings_.front().link;
-            std::ranges::transform(rings_, std::back_inserter(plan_.links), &wanted_ring::link);
+            plan_.link = wanted_.rings.front().link;
+            std::ranges::transform(wanted_.rings, std::back_inserter(plan_.links),
+                                   &wanted_ring::link);
         }
-        plan_.format = format_actions(input_);
+        plan_.format = format_actions(input_, wanted_.formatted);
         plan_config();
         plan_conf();
         refuse_what_the_daemons_would();
         add_file_steps();
         add_vote_step();
         add_start_steps();
-        add_agent_step();
+        plan_.steps.push_back(agent_step(input_, wanted_.agents, plan_.changes_anything()));
         add_obstacles();
         add_price();
         if (with_ring_) {
@@ -109,8 +106,8 @@ class planner {
     // With one --volume, the owner has edited the file, and restarts node by node.
     bool restarts_rings() const {
         const auto& served = input_.served_volumes;
-        return rings_.size() > 1 && !served.empty() &&
-               std::ranges::any_of(rings_, [&](const wanted_ring& ring) {
+        return wanted_.rings.size() > 1 && !served.empty() &&
+               std::ranges::any_of(wanted_.rings, [&](const wanted_ring& ring) {
                    return !served.contains(ring.link) ||
                           ring_on(config_, served.at(ring.link)) != ring_on(config_, ring.volume);
                });
@@ -128,7 +125,7 @@ class planner {
     // The link may have come from another node already.
     bool is_first_setup() const {
         return !input_.wish.mends && !input_.is_config_borrowed &&
-               input_.config.rings.size() <= 1 && rings_.size() == 1 &&
+               input_.config.rings.size() <= 1 && wanted_.rings.size() == 1 &&
                (adds_link() || (input_.interfaces.empty() && !input_.record &&
                                 !input_.active_units.contains("diskhbd")));
     }
@@ -174,7 +171,7 @@ class planner {
 
     void plan_config() {
         auto& text = plan_.new_config;
-        text = config_with(input_, rings_);
+        text = config_with(input_, wanted_.rings);
         if (input_.config.text && !input_.config.root.contains("paths") && is_first_setup()) {
             text += paths_section;
         }
@@ -310,7 +307,7 @@ class planner {
 
     void start_rings(setup_step& step) {
         std::set<std::string> added;
-        for (const auto& ring : rings_) {
+        for (const auto& ring : wanted_.rings) {
             if (!is_used(input_.conf, ring.link)) {
                 added.insert(ring.interface);
             }
@@ -355,10 +352,13 @@ class planner {
             const auto before = input_.record ? undone(input_.conf_text, input_.conf,
                                                        config_.links(), true, *input_.record)
                                               : input_.conf_text;
-            step.actions = {{{"cp", "-p", path, path + before_suffix}},
-                            {{"cp", "-p", path, path + with_suffix}},
-                            {{}, false, path + before_suffix, before},
-                            {{}, false, path + with_suffix, plan_.new_conf}};
+            // The copies give new files its mode. Over a record, an interruption would lose that.
+            if (!input_.record) {
+                step.actions = {{{"cp", "-p", path, path + before_suffix}},
+                                {{"cp", "-p", path, path + with_suffix}}};
+            }
+            step.actions.push_back({{}, false, path + before_suffix, before});
+            step.actions.push_back({{}, false, path + with_suffix, plan_.new_conf});
         }
         if (writes) {
             step.actions.push_back({.command = {}, .file = path, .content = plan_.new_conf});
@@ -382,14 +382,6 @@ class planner {
         }
     }
 
-    void add_agent_step() {
-        const bool has_acted = plan_.changes_anything();
-        plan_.steps.push_back(agent_step(
-            input_,
-            with_quorum_ && (!input_.wish.mends || (adds_device() && !input_.config.has_quorum)),
-            has_acted));
-    }
-
     void add_obstacles() {
         const auto add = [&](bool applies, int exit_code, const std::string& text) {
             if (applies) {
@@ -400,7 +392,7 @@ class planner {
             input_.conf.path +
                 ": this host is not in the nodelist: neither its name nor its addresses are there");
         add(!input_.volume_problem.empty(), exit_volume, input_.volume_problem);
-        add(input_.wish.mends && input_.uuids.empty(), exit_format,
+        add(wanted_.formatted.empty() && input_.uuids.empty(), exit_format,
             input_.wish.volume +
                 " is not a volume of this cluster, and only --volume formats one; correct " +
                 config_.path);
@@ -409,11 +401,7 @@ class planner {
             exit_failed,
             "the agents are missing: run apt-get install diskhb-resource-agents on every node, or "
             "add --no-agents");
-        // pcs starts corosync-qdevice for any device, and no Pacemaker if that fails.
-        const bool needs_shim = (adds_device() || (with_quorum_ && input_.wish.mends &&
-                                                   !input_.programs.contains("crm"))) &&
-                                input_.programs.contains("pcs") && input_.wish.shell != "crm";
-        add(needs_shim && input_.qdevice != qdevice_unit::shim, exit_failed,
+        add(wanted_.has_shim && input_.qdevice != qdevice_unit::shim, exit_failed,
             fmt::format("pcs needs a substitute for the service corosync-qdevice: {}run apt-get "
                         "install diskhb-qdevice-shim on every node",
                         input_.qdevice == qdevice_unit::real ? "remove the real one, and " : ""));
@@ -458,8 +446,8 @@ class planner {
         }
         const auto daemon = planned_daemon();
         const bool has_peers = !daemon.peers.ring.empty();
-        word_list ports(rings_.size());
-        std::ranges::transform(rings_, ports.begin(), [&](const wanted_ring& ring) {
+        word_list ports(wanted_.rings.size());
+        std::ranges::transform(wanted_.rings, ports.begin(), [&](const wanted_ring& ring) {
             return fmt::format("UDP {} on {}", conf_.links[ring.link].port, ring.interface);
         });
         plan_.price.push_back(
@@ -472,7 +460,7 @@ class planner {
         const auto of_quorum = with_quorum_ ? 2 : 0;
         plan_.price.push_back(
             fmt::format("Each node reads {} volume {} times a second, and writes it {} times.",
-                        rings_.size() > 1 ? "each" : "the",
+                        wanted_.rings.size() > 1 ? "each" : "the",
                         1000 / corosync::spare_poll_ms(nodes) + 2 * of_quorum, beats + of_quorum));
         if (has_peers && !input_.is_sealed) {
             plan_.price.emplace_back(
@@ -505,7 +493,7 @@ class planner {
             plan_.notes.emplace_back(
                 "accept the ports above under [RULES] in /etc/pve/firewall/cluster.fw");
         }
-        if (adds_link() && config_.rings.size() > 1 && rings_.size() == 1) {
+        if (adds_link() && config_.rings.size() > 1 && wanted_.rings.size() == 1) {
             plan_.notes.emplace_back(
                 "to start the new ring, run on each node in turn: diskhb check --ring-idle && "
                 "systemctl restart diskhbd");
@@ -513,9 +501,10 @@ class planner {
     }
 
     const plan_facts& input_;
-    const bool with_quorum_;
-    const bool with_ring_;
-    std::vector<wanted_ring> rings_;
+    const wanted_state wanted_;
+    const bool with_quorum_ = wanted_.has_device;
+    const bool with_ring_ = !wanted_.rings.empty();
+
     setup_plan plan_;
     host_config config_;            // as planned
     corosync::corosync_conf conf_;  // as planned
@@ -532,9 +521,7 @@ bool setup_plan::changes_anything() const {
 setup_plan plan_setup(const plan_facts& input) { return planner(input).make(); }
 
 setup_plan plan_for(const plan_facts& input) {
-    return input.wish.remove     ? plan_removal(input)
-           : drops_device(input) ? plan_device_removal(input)
-                                 : plan_setup(input);
+    return has_surplus(input) ? plan_removal(input) : plan_setup(input);
 }
 
 }  // namespace diskhb::cli

@@ -177,10 +177,9 @@ struct setup_plan {
 };
 
 // These throw setup_error if the wish cannot be fulfilled with these files.
-setup_plan plan_setup(const plan_facts& input);
-setup_plan plan_removal(const plan_facts& input);
-// Votes cannot change safely in place, so a new mode or number begins with this too.
-setup_plan plan_device_removal(const plan_facts& input);
+setup_plan plan_setup(const plan_facts& input);    // adds what is missing
+setup_plan plan_removal(const plan_facts& input);  // takes the surplus out (wanted_state.hpp)
+// First the one that takes out, then the one that adds.
 setup_plan plan_for(const plan_facts& input);
 
 // Throws setup_error(exit_config) for a cluster that cannot have a ring.

@@ -18,11 +18,11 @@
 #include "plugin/host/remote.hpp"
 #include "plugin/host/units.hpp"
 #include "plugin/setup/conf_steps.hpp"
-#include "plugin/setup/layout.hpp"
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_slots.hpp"
+#include "plugin/setup/wanted_state.hpp"
 #include "plugin/volume/device_facts.hpp"
 #include "plugin/volume/volume_access.hpp"
 #include "plugin/volume/volume_meter.hpp"
@@ -273,7 +273,7 @@ void survey_volume(plan_facts& input) {
 
 void measure_for_plan(plan_facts& input) {
     if (input.uuids.size() != input.wish.all_volumes().size() || input.wish.seconds == 0 ||
-        (input.wish.mends && input.config.rings.empty())) {
+        !wants_ring(input)) {
         return;
     }
     for (const auto& ring : wanted_rings(input)) {
@@ -305,7 +305,7 @@ plan_facts survey_for_plan(const setup_wish& wish) {
     survey_files(input);
     if (!wish.remove) {
         find_config(input);
-        if (!wish.mends || !input.config.rings.empty()) {
+        if (wants_ring(input)) {
             refuse_unfit(input.conf);
         }
         if (!wish.mends && input.conf.nodes.size() < 2) {

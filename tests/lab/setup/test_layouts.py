@@ -55,7 +55,8 @@ def expect_pause(report, meter, what, fault, most_ms):
 
 def check_removal(lab, report, before):
     set_up(lab, report, ["--remove"], "removed from all nodes")
-    report.check([node.log_text(CONF) for node in lab.nodes] == before, "the removal has not restored corosync.conf")
+    after = [node.log_text(CONF) for node in lab.nodes]
+    report.check(after == before, f"the removal has not restored corosync.conf: {after}")
 
 
 def add_volume(lab, name, kind):
@@ -89,6 +90,7 @@ def luns(lab, report):
     expect_pause(report, meter, "a cut", lambda: lab.cut(first.name), 300)
     set_up(lab, report, options("cb"), "depend on the ring")
     meter.check_unshaken(report)
+    meter.stream.stop()
     # knet gives the first ring up only after the token timeout, so Corosync confirms its membership.
     meter = Meter(lab)
     expect_pause(report, meter, "then an array", lambda: array("hang"), 4500)
