@@ -45,7 +45,7 @@ foreach(page CHANGELOG admin/ansible admin/by-hand admin/choosing admin/drill ad
         admin/limits admin/messages admin/metrics admin/proxmox
         admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/routes
         admin/security admin/services admin/setup admin/status admin/storage admin/suitable-storage admin/timers
-        admin/troubleshooting admin/two-nodes admin/two-sites
+        admin/troubleshooting admin/two-nodes admin/two-sites admin/without-corosync
         design/architecture design/channel design/path-choice
         design/engine design/format design/glossary design/hacking
         design/library design/quorum design/replication design/timeouts)

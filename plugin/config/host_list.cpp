@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include <boost/algorithm/string/classification.hpp>
+#include <cctype>
 
 #include "plugin/config/ring_config.hpp"
 
@@ -13,11 +13,16 @@ namespace {
 std::string plain_name(toml_section& section) {
     constexpr std::size_t bytes_most = 63;
     auto name = section.required_text("name");
-    if (name.size() > bytes_most ||
-        !std::ranges::all_of(name, boost::is_alnum() || boost::is_any_of(".-_"))) {
+    if (name.size() > bytes_most || !std::ranges::all_of(name, [](unsigned char each) {
+            return std::isalnum(each) != 0 || each == '.' || each == '-' || each == '_';
+        })) {
         section.fail("name", "may have up to 63 letters, digits, dots, hyphens and underscores");
     }
     return name;
+}
+
+bool is_ipv6(toml_section& host) {
+    return host.required_text("address").find(':') != std::string::npos;
 }
 
 std::string host_entry(toml_section& host, const std::set<unsigned>& links,
@@ -73,6 +78,10 @@ corosync::corosync_conf host_list_in(const toml::table& root, const std::string&
     std::set<std::string> taken;
     for (auto& host : hosts) {
         text += host_entry(host, links, taken);
+        if (is_ipv6(host) != is_ipv6(hosts.front())) {
+            host.fail("address",
+                      "is of another family than the first; use IPv4 or IPv6 for all hosts");
+        }
     }
     return corosync::parse_corosync_conf(text + "}\n", path);
 }

@@ -104,8 +104,9 @@ std::string first_config(const plan_facts& input, const std::vector<wanted_ring>
 void refuse_other_layout(const plan_facts& input) {
     const auto& [wish, config] = std::tie(input.wish, input.config);
     const auto* const ring = ring_on(config, wish.volume);
-    const bool has_these_sites = ring != nullptr && names_place(ring->received, wish.receive) &&
-                                 (!wish.has_target() || names_place(ring->written, wish.copy_to));
+    const bool has_these_sites =
+        ring != nullptr && names_place(ring->received, wish.receive) &&
+        (wish.has_target() ? names_place(ring->written, wish.copy_to) : ring->written.size() == 1);
     if (wish.has_sites() && !has_these_sites) {
         throw setup_error(exit_config,
                           config.path +

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The steps that take agents, quorum device and rings out of a running cluster.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -13,6 +14,7 @@
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 #include "plugin/setup/wanted_state.hpp"
+#include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -285,6 +287,13 @@ std::string config_without(const plan_facts& input, const surplus& gone) {
         throw setup_error(
             exit_config,
             config.path + " is missing; run diskhb setup --apply without --quorum first");
+    }
+    // A ring that was removed before is still there as a comment.
+    if (gone.kind == surplus_kind::ring && gone.rings.empty() &&
+        config.text->find("# volume = " + toml_string(input.wish.volume)) == std::string::npos) {
+        throw setup_error(exit_config,
+                          fmt::format("{}: no ring writes to {}; the volumes are {}", config.path,
+                                      input.wish.volume, fmt::join(config.shared_volumes(), ", ")));
     }
     if (gone.rings.empty()) {
         const bool stays = gone.kind == surplus_kind::ring || wants_device(input);

@@ -215,7 +215,11 @@ class setup_job {
             refuse_other_conf(input_, plan_,
                               corosync::parse_corosync_conf(message.conf, input_.conf.path),
                               "that on " + name);
-            if (!plan_.format.empty() && input_.is_sealed && message.volume_uuid.empty() &&
+            // A node that sees a formatted volume has tried its key on that.
+            const bool sees_none =
+                message.volume_uuid.empty() &&
+                std::ranges::count(message.uuids, "") == std::ssize(message.uuids);
+            if (!plan_.format.empty() && input_.is_sealed && input_.uuids.empty() && sees_none &&
                 message.key_id != input_.key_id) {
                 throw setup_error(exit_permission,
                                   fmt::format("{} has another key for the volume than this node; "

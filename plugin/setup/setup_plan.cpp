@@ -352,10 +352,12 @@ class planner {
             const auto before = input_.record ? undone(input_.conf_text, input_.conf,
                                                        config_.links(), true, *input_.record)
                                               : input_.conf_text;
-            // The copies give new files its mode. Over a record, an interruption would lose that.
-            if (!input_.record) {
-                step.actions = {{{"cp", "-p", path, path + before_suffix}},
-                                {{"cp", "-p", path, path + with_suffix}}};
+            // The files get its mode. An interruption here must not lose their content.
+            for (const char* const suffix : {before_suffix, with_suffix}) {
+                step.actions.push_back({{"cp", "-p", path, path + suffix}});
+                if (input_.record) {
+                    step.actions.back().command.emplace_back("--attributes-only");
+                }
             }
             step.actions.push_back({{}, false, path + before_suffix, before});
             step.actions.push_back({{}, false, path + with_suffix, plan_.new_conf});

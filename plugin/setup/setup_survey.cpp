@@ -178,6 +178,12 @@ std::optional<format::superblock> look_at_named(plan_facts& input, const std::st
             fmt::format("{}: read-only ({}), but every node must write to it", volume, read_only);
     } else if (!unreadable.empty()) {
         input.volume_problem = unreadable;
+    } else if (!opened && input.wish.all_volumes().size() > 1) {
+        // `format` would refuse it only after it has written to the others.
+        if (const auto content = known_content(volume, volume); !content.empty()) {
+            input.volume_problem =
+                fmt::format("{}: holds {}; name an empty volume", volume, content);
+        }
     }
     return opened ? std::optional(opened->superblock) : std::nullopt;
 }

@@ -22,6 +22,8 @@ CALLS, CIB, VOLUME = Path("/run/calls"), Path("/run/cib.xml"), "/run/volume"
 FAILING = Path("/run/failing")  # a recorded command fails if it is a line of this file
 SETUP = [DISKHB, "setup", "--seconds", "0"]
 PLAN = [*SETUP, "--volume", VOLUME]
+# This network gets no duplicates, so the set-up has to raise the token.
+SHORT_TOKEN = "version: 2\n    token: 1000\n    interface {\n        linknumber: 0\n        knet_transport: sctp\n    }"
 APPLY = [*PLAN, "--crm", "--no-agents", "--apply"]
 REMOVE = [DISKHB, "setup", "--crm", "--remove"]
 HOST = f"""

@@ -149,9 +149,10 @@ add_lab_test(demo_two_sites 600 ring/test_demo.py --two-sites)
 add_lab_test(readme 300 ring/test_readme.py)
 add_lab_test(readme_sites 900 setup/test_layouts.py sites)
 add_lab_test(setup_luns 900 setup/test_layouts.py luns)
+add_lab_test(setup_arrays 600 setup/test_layouts.py arrays)
 add_lab_test(without_corosync 300 setup/test_without_corosync.py)
 tests_need("root ${DISKHB_CLUSTER} etcd curl" lab.without_corosync)
-side_by_side(STREAMS setup_luns without_corosync)
+side_by_side(STREAMS setup_luns setup_arrays without_corosync)
 
 # Tests with a quorum disk.
 add_lab_test(quorum_verdict 60 quorum/test_verdict.py)

@@ -72,6 +72,9 @@ word_list joined(word_list words, const word_list& more) {
 }
 
 void refuse_bad_layout(const setup_command& command) {
+    if (command.copy_to.empty() == command.has_sites()) {
+        throw setup_error(exit_usage, "two sites need both --copy-to and --receive");
+    }
     const auto volumes = command.all_volumes();
     for (auto each = volumes.begin(); each != volumes.end(); ++each) {
         if (!each->starts_with('/')) {
@@ -99,9 +102,7 @@ void refuse_bad_layout(const setup_command& command) {
             exit_usage,
             "--remove, --receive, --link, --network and --interface take only one --volume");
     }
-    if (command.copy_to.empty() == command.has_sites()) {
-        throw setup_error(exit_usage, "two sites need both --copy-to and --receive");
-    }
+
     if (!command.quorum_volume.empty() && !command.with_quorum) {
         throw setup_error(exit_usage,
                           "--quorum-volume needs a quorum disk; add --quorum=tie-breaker");

@@ -84,7 +84,8 @@ class LivingLab(PlainLab):
     def edit_conf(self, change, nodes=None):
         for node in nodes or self.nodes:
             put(node, CONF, change(node.log_text(CONF)))
-        (nodes or self.nodes)[0].run(["corosync-cfgtool", "-R"])
+        # Corosync refuses a reload during a sync phase.
+        wait_until(lambda: (nodes or self.nodes)[0].run(["corosync-cfgtool", "-R"], check=False).returncode == 0, 30, "the reload", 1)
 
 
 def with_second_network(text):

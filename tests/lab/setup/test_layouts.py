@@ -3,6 +3,7 @@
 
     test_layouts.py luns      two LUNs: the network and one array fail in either order; replace, drop and add a LUN
     test_layouts.py sites     wrong volumes; a tie-breaker at a third site; a stopped copy; a lost site beside the control
+    test_layouts.py arrays    the arrays copy, and a virtual IP leaves a cut node
 """
 import os
 import signal
@@ -16,7 +17,7 @@ from meter import Meter
 from plain_lab import CONF, PlainLab, diskhb, install_programs
 from sandbox import wait_until
 from scenario import run, settle
-from service_lab import wait_status
+from service_lab import ServiceLab, wait_status
 from volume import Volume
 
 
@@ -136,6 +137,9 @@ def sites(lab, report):
     add_volume(lab, "third", "file")
     set_up(lab, report, [*words[:-1], "/run/none"], "map the volume", [first])
     set_up(lab, report, [*words, "--quorum"], "--quorum-volume", [first])
+    first.run(["sh", "-ec", f"truncate -s 32M {lab.dir}/used; mkswap {lab.dir}/used"])
+    set_up(lab, report, [*words[:3], f"{lab.dir}/used", *words[4:]], "name an empty volume", [first])
+    first.run(["diskhb", "format", words[1], "--cluster", config.CLUSTER, "--seal"])  # as a run that ended before the copy
     set_up(lab, report, words, "is ready", lab.nodes[:-1])
     set_up(lab, report, [*words[:3], words[5], words[4], words[3]], f"of {last.name} are swapped", [last])
     report.check(not any(os.path.exists(node.holder.path("/etc/diskhb/diskhb.toml")) for node in lab.nodes), "a file was written")
@@ -163,7 +167,33 @@ def sites(lab, report):
     meter.check_unshaken(report)
 
 
-if sys.argv[1] == "luns":
+class MirroredSites(DefaultSites):
+    """The arrays copy at once: a site's copy is the other site's send volume."""
+    def name_volumes(self):
+        for array, other in zip(self.arrays, reversed(self.arrays)):
+            array.copy = other.send
+        return [word.replace("/run/remote", "storage") for word in super().name_volumes()]
+
+
+class ServiceSites(ServiceLab, MirroredSites):
+    pass
+
+
+def arrays(lab, report):
+    lab.set_up()
+    home, other = lab.active(), lab.passive()
+    wait_status(home, "^protected")
+    settle(lab)
+    began = time.time()
+    lab.cut(home.name)
+    wait_until(lambda: lab.active() is other and lab.is_served(), 30, "the address to leave the cut node")
+    report.measured("without service [s]", f"{lab.unserved_s(began):.1f}")
+    report.check(not lab.fenced, f"fenced: {lab.fenced}")
+
+
+if sys.argv[1] == "arrays":
+    run("layouts_arrays", arrays, kind=ServiceSites, nodes=2)
+elif sys.argv[1] == "luns":
     run("layouts_luns", luns, kind=DefaultLab, nodes=2)
 else:
     run("layouts_sites", sites, kind=DefaultSites, nodes=4)

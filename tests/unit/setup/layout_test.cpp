@@ -51,6 +51,8 @@ TEST(two_luns, keep_that_of_the_quorum_disk) {
     input.wish.remove = true;
     input.wish.volume = "/dev/q";
     EXPECT_THROW(plan_for(input), setup_error);
+    input.wish.volume = "/dev/typo";
+    EXPECT_THROW(plan_for(input), setup_error);
     input.wish.volume = "/dev/r";
     EXPECT_THAT(plan_for(input).new_conf, HasSubstr("model: disk"));
 }
@@ -95,7 +97,8 @@ TEST(host_list, stands_for_a_nodelist) {
               "198.18.1.9");
     for (const char* const wrong :
          {"", "{name = 'b', address = '192.0.2.2'}", "{id = 1, name = 'b', address = '192.0.2.2'}",
-          "{id = 2, name = 'b}', address = '192.0.2.2'}", "{id = 2, name = 'b', address = 'b'}"}) {
+          "{id = 2, name = 'b}', address = '192.0.2.2'}", "{id = 2, name = 'b', address = 'b'}",
+          "{id = 2, name = 'b', address = 'fd00::2'}"}) {
         EXPECT_THROW(read(wrong), setup_error) << wrong;
     }
 }
