@@ -260,8 +260,8 @@ void survey_volume(plan_facts& input) {
             first = found;
         } else if (first->is_sealed() != found->is_sealed()) {
             input.volume_problem =
-                volume +
-                ": only some of the volumes are sealed; empty the new one with blkdiscard -z";
+                "only some of the volumes are sealed; name an empty volume in the place of the one "
+                "that the cluster does not use yet";
         }
     }
     std::set<std::string> seen;
