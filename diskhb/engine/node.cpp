@@ -34,9 +34,10 @@ class node::implementation : public std::enable_shared_from_this<implementation>
     implementation(std::string path, node_options options)
         : options_(checked_options(std::move(options), path)),
           path_(std::move(path)),
-          queue_(options_.queue_bytes, options_.fill_bytes,
-                 {options_.routed_queue_bytes, options_.routed_flush_bytes},
-                 options_.max_iops == 0 ? nullptr : &options_.classify),
+          queue_(
+              options_.queue_bytes, options_.fill_bytes,
+              {options_.routed_queue_bytes, options_.routed_flush_bytes, options_.has_relay_queue},
+              options_.max_iops == 0 ? nullptr : &options_.classify),
           datagrams_(options_.on_datagram ? 0 : options_.receive_bytes),
           engine_({&options_,
                    &clock_,
@@ -416,6 +417,11 @@ void node::stop(std::chrono::nanoseconds timeout) { implementation_->stop(timeou
 boost::system::error_code node::submit(std::uint32_t to, packet_type type,
                                        std::span<const std::byte> payload) noexcept {
     return implementation_->submit(to, type, format::frame_kind::datagram, payload);
+}
+
+boost::system::error_code node::submit_relayed(std::uint32_t to,
+                                               std::span<const std::byte> payload) noexcept {
+    return submit(to, engine::relayed_type, payload);
 }
 
 boost::system::error_code node::submit_daemon_message(std::uint32_t to, packet_type type,

@@ -19,6 +19,9 @@ send_queue::send_queue(std::size_t capacity_bytes, std::size_t fill_bytes,
     : fill_bytes_(fill_bytes), routed_flush_bytes_(routed.flush_bytes), classify_(classify) {
     for (auto& each : lanes_) {
         each.capacity_bytes = is_routed(each) ? routed.queue_bytes : capacity_bytes;
+        if (&each == &lanes_.back() && !routed.has_relay_queue) {
+            each.capacity_bytes = 0;
+        }
         while (each.buffers.size() < 2) {
             each.buffers.emplace_back(format::batch_header_bytes + each.capacity_bytes);
         }

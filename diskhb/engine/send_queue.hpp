@@ -42,7 +42,11 @@ class waker {
 struct routed_share {
     std::size_t queue_bytes = 0;  // size of each of the two buffers; 0: reject routed frames
     std::size_t flush_bytes = 0;  // maximum size taken by one drain(); at least the longest frame
+    bool has_relay_queue = false;
 };
+
+// No enumerator, since programs may switch over all of them.
+inline constexpr packet_type relayed_type{packet_type_count};
 
 class send_queue {
   public:
@@ -89,17 +93,20 @@ class send_queue {
     std::optional<batch> take_batch(std::size_t least_bytes, std::uint64_t oldest_ns) noexcept;
 
     // Moves complete frames to `area`, starting at `offset`, until one does not fit or the queue is
-    // empty: control first, then cluster, bulk, and routed up to its share; oldest first within a
-    // type. Drops frames submitted before `oldest_ns`. Calls on_moved(frame) for each frame moved
-    // and on_expired(frame) for each frame dropped. Returns the number of frames added to `area`,
-    // where a set counts once. Also stops at a gap, and at a frame of at most least_bytes.
+    // empty: control first, then cluster, bulk, and routed and relayed up to their share; oldest
+    // first within a type. Drops frames submitted before `oldest_ns`. Calls on_moved(frame) for
+    // each frame moved and on_expired(frame) for each frame dropped. Returns the number of frames
+    // added to `area`, where a set counts once. Also stops at a gap, and at a frame of at most
+    // least_bytes.
     template <class Moved, class Expired>
     std::uint32_t drain(std::span<std::byte> area, std::size_t& offset, std::uint64_t oldest_ns,
                         Moved&& on_moved, Expired&& on_expired, std::size_t least_bytes = 0) {
         std::uint32_t added = 0;
+        std::size_t room = area.size();
         for (auto& each : lanes_) {
-            const std::size_t room =
-                is_routed(each) ? std::min(area.size(), offset + routed_flush_bytes_) : area.size();
+            if (is_routed(each)) {
+                room = std::min(room, offset + routed_flush_bytes_);
+            }
             while (const auto next = front(each)) {
                 if (next->submitted_ns < oldest_ns) {
                     on_expired(*next);
@@ -156,7 +163,7 @@ class send_queue {
     level level_locked() const noexcept;
 
     bool is_routed(const lane& which) const noexcept {
-        return &which == &lanes_[static_cast<std::size_t>(packet_type::routed)];
+        return &which >= &lanes_[static_cast<std::size_t>(packet_type::routed)];
     }
     // The oldest frame that has not been moved yet.
     std::optional<format::frame> front(lane& from) noexcept;
@@ -175,7 +182,7 @@ class send_queue {
     std::size_t routed_flush_bytes_;
     const datagram_classifier* classify_;
     mutable priority_mutex lock_;  // guards the buffers being filled, and the members below
-    std::array<lane, packet_type_count> lanes_;
+    std::array<lane, packet_type_count + 1> lanes_;
     std::size_t block_bytes_ = 0;  // see shape_batches(); changed only by the flusher
     std::size_t batch_bytes_ = 0;
     bool is_leading_ = false;  // the newest frame is

@@ -74,6 +74,9 @@ class node {
     // closed.
     boost::system::error_code submit(std::uint32_t to, packet_type type,
                                      std::span<const std::byte> payload) noexcept;
+    // Like submit(), in a class below packet_type::routed. Needs node_options::has_relay_queue.
+    boost::system::error_code submit_relayed(std::uint32_t to,
+                                             std::span<const std::byte> payload) noexcept;
     // Like submit(), but sends a message to the daemon of node `to` itself, which receives it
     // through on_daemon_message. If that node or another live node is not known to support daemon
     // messages, the message is sent as a datagram, without its topic.

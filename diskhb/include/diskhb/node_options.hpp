@@ -115,6 +115,10 @@ struct node_options {
     std::chrono::nanoseconds poll_slowest{0};
 
     volume_key key{};  // for sealed volumes
+
+    // Two more buffers of routed_queue_bytes, for node::submit_relayed(). Their frames get what
+    // the routed ones leave of routed_flush_bytes.
+    bool has_relay_queue = false;
 };
 
 // The longest poll_spare that the other options allow.
