@@ -255,6 +255,32 @@ BOOST_DESCRIBE_STRUCT(paths_status, (),
                       (avoid_faulty_network, nodes, problems, failures, port, cut_off, evidence,
                        services))
 
+// One port that is relayed now.
+struct relayed_port_status {
+    std::uint32_t node = 0;  // has lost the port
+    std::string name;
+    std::uint32_t neighbour = 0;  // answers for its addresses
+    std::string neighbour_name;
+    std::string interface;  // on this node, which is one of the two
+    std::vector<std::string> addresses;
+};
+BOOST_DESCRIBE_STRUCT(relayed_port_status, (),
+                      (node, name, neighbour, neighbour_name, interface, addresses))
+
+struct relay_status {
+    std::vector<relayed_port_status> ports;
+    std::vector<std::string> problems;  // why the relay stays off; usually empty
+    // Over the ring, in either role.
+    std::uint64_t packets_sent = 0;
+    std::uint64_t bytes_sent = 0;
+    std::uint64_t packets_received = 0;
+    std::uint64_t bytes_received = 0;
+    std::uint64_t packets_dropped = 0;  // the ring had no room
+};
+BOOST_DESCRIBE_STRUCT(relay_status, (),
+                      (ports, problems, packets_sent, bytes_sent, packets_received, bytes_received,
+                       packets_dropped))
+
 struct ping_reply {
     bool ok = true;
     std::optional<double> rtt_us;
@@ -268,7 +294,9 @@ struct ring_daemon_status : daemon_status {
     std::vector<route_status> routes;
     std::optional<peers_status> peers;  // missing unless a ring has peers = true
     std::optional<paths_status> paths;  // missing in version 0.1.0
+    std::optional<relay_status> relay;  // missing unless relay = true
 };
-BOOST_DESCRIBE_STRUCT(ring_daemon_status, (daemon_status), (node_list, rings, routes, peers, paths))
+BOOST_DESCRIBE_STRUCT(ring_daemon_status, (daemon_status),
+                      (node_list, rings, routes, peers, paths, relay))
 
 }  // namespace diskhb::control

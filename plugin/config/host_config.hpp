@@ -3,6 +3,7 @@
 // it. A command reads it once, and passes it on. Thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,6 +21,8 @@ struct configured_ring {
     std::vector<std::string> received;  // the receive volumes, which this node only reads
     bool has_peers = false;
     bool is_shared = false;  // all nodes write to the first of `written`
+
+    bool has_copy_target() const { return written.size() > 1; }
 };
 
 // The volumes of the rings, and nothing else. Skips what has the wrong type, since a mistake in a
@@ -40,6 +43,10 @@ struct host_config {
     std::string quorum_socket() const;
     bool avoids_faulty_network() const {
         return root["paths"]["avoid_faulty_network"].value_or(false);
+    }
+    bool has_relay() const { return root["paths"]["relay"].value_or(false); }
+    bool has_copy_target() const {
+        return std::ranges::any_of(rings, &configured_ring::has_copy_target);
     }
     // Of rings and the quorum device, without copy targets.
     std::vector<std::string> shared_volumes() const;

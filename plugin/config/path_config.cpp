@@ -47,6 +47,9 @@ void find_arbiter(const corosync::corosync_conf& conf, path_config& paths) {
         rules.tie_winner =
             chosen_node(conf.find("quorum.device.net.tie_breaker").value_or("lowest"), rules);
         paths.qnetd = net::parse_ip_address(conf.find("quorum.device.net.host").value_or(""));
+        if (const auto port = conf.find("quorum.device.net.port")) {
+            paths.qnetd_port = static_cast<std::uint16_t>(std::strtoul(port->c_str(), nullptr, 10));
+        }
     } else if (conf.find("quorum.auto_tie_breaker") == "1") {
         rules.tie_winner =
             chosen_node(conf.find("quorum.auto_tie_breaker_node").value_or("lowest"), rules);

@@ -192,7 +192,8 @@ std::string describe(const peer_config& peers) {
         text += fmt::format("  node {} at {}, from {}\n", each.node_id,
                             net::to_string(each.address), net::to_string(each.source));
     }
-    return text;
+    return text +
+           (peers.relays ? "relay: a neighbour answers for a node that has lost its port\n" : "");
 }
 
 }  // namespace diskhb::ringd

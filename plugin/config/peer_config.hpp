@@ -38,6 +38,7 @@ struct peer_config {
     std::set<std::uint16_t> network_ports;
     // The longest time that knet needs to notice the loss or the return of a link.
     std::chrono::milliseconds knet_delay{0};
+    bool relays = false;  // the key `relay` of [paths], which needs a restart like `peers`
 };
 
 struct nodelist_facts {

@@ -247,6 +247,7 @@ void read_routes(daemon::toml_section& top, const corosync::corosync_conf& conf,
             });
         if (has_route || !config.peers.ring.empty()) {
             ring.engine.routed_queue_bytes = routed_queue_bytes_default;
+            ring.engine.has_relay_queue = config.peers.relays;
         }
     }
 }
@@ -327,7 +328,9 @@ daemon_config build(const toml::table& root, const std::string& path,
     for (const auto& ring : config.rings) {
         facts.ring_links.insert(ring.link);
     }
-    config.paths = read_paths(top.section("paths"), facts);
+    auto paths = top.section("paths");
+    config.peers.relays = paths.boolean("relay", false);
+    config.paths = read_paths(paths, facts);
     const bool probes_without_peers =
         config.paths.avoids_faulty_network &&
         std::ranges::none_of(rings, [](auto& ring) { return ring.boolean("peers", false); });
@@ -337,6 +340,12 @@ daemon_config build(const toml::table& root, const std::string& path,
     }
     if (config.paths.avoids_faulty_network) {
         add_nodelist_paths(facts, config.peers);
+    }
+    if (config.peers.relays && config.peers.ring.empty()) {
+        paths.fail("relay", "needs peers = true in a [[ring]]; add that on all nodes");
+    }
+    if (config.peers.relays && conf.path == path) {
+        paths.fail("relay", "needs the membership of Corosync; use a [[route]] instead");
     }
     read_routes(top, conf, host, config);
     refuse_interface_twins(path, config.rings);

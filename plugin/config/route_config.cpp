@@ -182,8 +182,7 @@ void read_users(daemon::toml_section& section, const corosync::corosync_conf& co
         if (route.carriers.size() == 1 && route.carriers.front() == id) {
             section.fail(
                 "nodes",
-                fmt::format("node {} has no relay node: 'carriers' lists only the node itself",
-                            id));
+                fmt::format("node {} has no carrier: 'carriers' lists only the node itself", id));
         }
         const auto source = source_of(section, sources, conf, *conf.find_node(id), route, host);
         if (std::ranges::count(route.users, source, &route_user::source) != 0) {
@@ -194,7 +193,7 @@ void read_users(daemon::toml_section& section, const corosync::corosync_conf& co
     }
     if (route.users.empty()) {
         section.fail("",
-                     "no node uses this route: all nodes are relay nodes; list the nodes that use "
+                     "no node uses this route: all nodes are carriers; list the nodes that use "
                      "it in 'nodes'");
     }
     sources.refuse_unknown_keys();
@@ -322,7 +321,7 @@ std::string describe(const route_config& route, std::uint32_t node_id) {
         for (const auto& user : route.users) {
             if (user.node_id != node_id) {
                 text += fmt::format(
-                    "route {}: this node relays packets for node {}: to {} from {}\n", route.name,
+                    "route {}: this node carries packets for node {}: to {} from {}\n", route.name,
                     user.node_id, destinations, net::to_string(user.source));
             }
         }

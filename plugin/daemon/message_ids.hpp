@@ -42,6 +42,10 @@ inline constexpr const char* peer_by_ring = "8b1f6d0c5a7e4c3fa2d94e61b7c08f35";
 inline constexpr const char* peer_by_network = "f35c29a4d8e14b07915a6c7e0d3b42e8";
 inline constexpr const char* peer_unanswered = "5d07e8b3c6294f1aab84d2f19c6e7a50";
 
+// The relay.
+inline constexpr const char* relay_begins = "f5aa4b4c1ae54b92999a5f7086e5e89a";
+inline constexpr const char* relay_ends = "4e22707243a5442bbee4c9779849d0b9";
+
 // Which path Corosync uses.
 inline constexpr const char* ring_stands_back = "96981a3f0cc74dbb9f2a73839e6c3cd9";
 inline constexpr const char* ring_is_back = "e13609c265fc424a87632f043ffe894d";

@@ -185,9 +185,9 @@ std::vector<firewall_table> parse_nft(const std::string& ruleset) {
         }
         parser.add_line(firewall_words(line));
     }
-    // diskhbd's tap takes only its own receipts.
+    // diskhbd's tables take only what diskhbd itself handles.
     std::erase_if(parser.tables, [](const auto& table) {
-        return table.name == "inet diskhb_tap" ||
+        return table.name == "inet diskhb_tap" || table.name == "inet diskhb_peers" ||
                (!table.name.starts_with("inet ") && !table.name.starts_with("ip"));
     });
     return std::move(parser.tables);

@@ -20,6 +20,7 @@
 #include "base/clock.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/net/endpoint.hpp"
+#include "plugin/net/netlink.hpp"
 #include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::net {
@@ -60,6 +61,7 @@ int open_socket(bool v4, bool& is_raw) {
                 "a net.ipv4.ping_group_range that includes this process's group",
                 std::strerror(error)));
     }
+    (void)setsockopt(fd, SOL_SOCKET, SO_MARK, &peer_expired_mark, sizeof peer_expired_mark);
     if (is_raw && !v4) {
         icmp6_filter filter;
         ICMP6_FILTER_SETBLOCKALL(&filter);

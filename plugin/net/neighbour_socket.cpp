@@ -50,10 +50,8 @@ bool neighbour_socket::ask(const witness& whom) {
         send_question(arp_, whom, all);
         return static_cast<bool>(arp_);
     }
-    constexpr std::array<std::uint8_t, 13> solicited{0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff};
     sockaddr_in6 group{AF_INET6, 0, 0, {}, static_cast<std::uint32_t>(whom.interface_index)};
-    std::memcpy(&group.sin6_addr, whom.address.bytes.data(), whom.address.bytes.size());
-    std::memcpy(&group.sin6_addr, solicited.data(), solicited.size());
+    std::memcpy(&group.sin6_addr, solicited_group(whom.address).bytes.data(), sizeof(in6_addr));
     send_question(discovery_, whom, group);
     return static_cast<bool>(discovery_);
 }

@@ -5,8 +5,10 @@
 #include <libmnl/libmnl.h>
 #include <linux/fib_rules.h>
 #include <linux/if_addr.h>
+#include <linux/if_ether.h>
 #include <linux/if_link.h>
 #include <linux/netconf.h>
+#include <linux/pkt_cls.h>
 #include <linux/pkt_sched.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -149,6 +151,12 @@ link_info link_of(const nlmsghdr& answer) {
         mnl_attr_parse_nested(nested, &attribute_table::collect, &inner);
         link.kind = inner.text(IFLA_INFO_KIND);
     }
+    if (const auto* nested = attributes.by_type[IFLA_XDP]; nested != nullptr) {
+        attribute_table inner;
+        mnl_attr_parse_nested(nested, &attribute_table::collect, &inner);
+        const auto* const mode = inner.by_type[IFLA_XDP_ATTACHED];
+        link.has_xdp = mode != nullptr && mnl_attr_get_u8(mode) != XDP_ATTACHED_NONE;
+    }
     link.name = attributes.text(IFLA_IFNAME);
     if (const auto* mac = attributes.by_type[IFLA_ADDRESS];
         mac != nullptr && mnl_attr_get_payload_len(mac) == sizeof(mac_address) &&
@@ -211,6 +219,10 @@ void fill_route(request& message, const prefix_route& route) {
     message.put(RTA_OIF, static_cast<std::uint32_t>(route.interface_index));
     if (route.gateway) {
         message.put(RTA_GATEWAY, *route.gateway);
+        // The route to the gateway itself may have gone with the carrier.
+        if (route.table_id == spare_port_table_id && !route.gateway->is_link_local()) {
+            fixed.rtm_flags = RTNH_F_ONLINK;
+        }
     }
     if (route.metric != 0) {
         message.put(RTA_PRIORITY, route.metric);
@@ -565,6 +577,36 @@ qdisc_info netlink::root_qdisc(int index) {
     return found;
 }
 
+std::vector<int> netlink::with_ingress_qdisc() {
+    request message(RTM_GETQDISC, NLM_F_DUMP);
+    message.fixed<tcmsg>();
+    std::vector<int> found;
+    dump(message.header(), [&](const nlmsghdr& answer) {
+        if (const auto& fixed = fixed_part<tcmsg>(answer); fixed.tcm_parent == TC_H_INGRESS) {
+            found.push_back(fixed.tcm_ifindex);
+        }
+    });
+    return found;
+}
+
+int netlink::add_ingress_program(int index, int program_fd) {
+    constexpr std::uint32_t handle = TC_H_MAJ(TC_H_INGRESS);
+    request qdisc(RTM_NEWQDISC, NLM_F_CREATE | NLM_F_EXCL);
+    qdisc.fixed<tcmsg>() = {AF_UNSPEC, 0, 0, index, handle, TC_H_INGRESS, 0};
+    qdisc.put(TCA_KIND, std::string("ingress"));
+    if (const int error = talk(qdisc.header()); error != 0) {
+        return error;
+    }
+    request filter(RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL);
+    filter.fixed<tcmsg>() = {AF_UNSPEC, 0, 0, index, 0, handle, htons(ETH_P_ALL)};
+    filter.put(TCA_KIND, std::string("bpf"));
+    auto* const options = mnl_attr_nest_start(&filter.header(), TCA_OPTIONS);
+    filter.put(TCA_BPF_FD, static_cast<std::uint32_t>(program_fd));
+    filter.put(TCA_BPF_FLAGS, std::uint32_t{TCA_BPF_FLAG_ACT_DIRECT});
+    mnl_attr_nest_end(&filter.header(), options);
+    return talk(filter.header());
+}
+
 int netlink::set_pfifo(int index, std::uint32_t limit_packets) {
     request message(RTM_NEWQDISC, NLM_F_CREATE | NLM_F_REPLACE);
     auto& fixed = message.fixed<tcmsg>();
@@ -667,6 +709,29 @@ std::vector<neighbour_entry> netlink::neighbours(ip_family family) {
     return found;
 }
 
+std::vector<ip_address> netlink::unresolved_neighbours(int index) {
+    std::vector<ip_address> found;
+    request message(RTM_GETNEIGH, NLM_F_DUMP);
+    message.fixed<ndmsg>();
+    dump(message.header(), [&](const nlmsghdr& answer) {
+        const auto& fixed = fixed_part<ndmsg>(answer);
+        const auto address = attribute_table::of<ndmsg>(answer).address(NDA_DST);
+        if (address && fixed.ndm_ifindex == index && fixed.ndm_state == NUD_INCOMPLETE) {
+            found.push_back(*address);
+        }
+    });
+    return found;
+}
+
+int netlink::remove_neighbour(int index, const ip_address& address) {
+    request message(RTM_DELNEIGH, 0);
+    auto& fixed = message.fixed<ndmsg>();
+    fixed.ndm_family = family_of(address);
+    fixed.ndm_ifindex = index;
+    message.put(NDA_DST, address);
+    return talk(message.header());
+}
+
 int netlink::add_carry_rules(const ip_address& destination) {
     int result = EEXIST;
     for (const bool is_carry : {false, true}) {
@@ -731,8 +796,8 @@ int netlink::add_peer_rule(const peer_rule& rule) {
         fixed.src_len = rule.source->bits;
         message.put(FRA_SRC, rule.source->address);
     }
-    if (rule.is_for_expired) {
-        message.put(FRA_FWMARK, peer_expired_mark);
+    if (rule.mark) {
+        message.put(FRA_FWMARK, *rule.mark);
         message.put(FRA_FWMASK, peer_mark_mask);
     }
     if (rule.protocol != 0) {

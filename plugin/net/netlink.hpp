@@ -40,7 +40,13 @@ inline constexpr std::uint32_t peer_priority_last = 25;
 // The same for the route that knet's packets take if the host has none.
 inline constexpr std::uint32_t last_resort_table_id = 217002;
 inline constexpr std::uint32_t last_resort_priority = 217002;
-// Packets with this mark skip the rules of `peers`. It is set only after diskhbd has frozen.
+// Two more tables that count only if the host has no route. Their rules have the same numbers.
+inline constexpr std::uint32_t spare_ring_table_id = 217003;
+inline constexpr std::uint32_t spare_port_table_id = 217004;
+// For packets that are taken from a port that has failed. The ring's link is added to the table.
+inline constexpr std::uint32_t diverted_table_id = 217010;
+inline constexpr std::uint32_t diverted_priority = 26;
+// Packets with this mark never take the ring: probes, and all after diskhbd has frozen.
 inline constexpr std::uint32_t peer_mark_mask = 0xff000000;
 inline constexpr std::uint32_t peer_expired_mark = std::uint32_t{carried_protocol} << 24;
 
@@ -61,6 +67,7 @@ struct link_info {
     int master = 0;                    // the index of its bridge or bond
     int parent = 0;                    // of a VLAN, if that is in this namespace
     std::optional<mac_address> mac{};  // only of Ethernet with ARP
+    bool has_xdp = false;
 };
 
 // An entry of the table of ARP or neighbour discovery, or of `bridge fdb`, which has no `address`.
@@ -124,7 +131,7 @@ struct peer_rule {
     // The first and the last port, at most 65534; zeros: any, and also a lookup without ports.
     std::pair<std::uint16_t, std::uint16_t> destination_ports{};
     std::pair<std::uint16_t, std::uint16_t> source_ports{};
-    bool is_for_expired = false;  // matches only packets with peer_expired_mark
+    std::optional<std::uint32_t> mark{};  // within peer_mark_mask
     std::uint32_t table_id = peer_table_id;
     bool operator==(const peer_rule&) const = default;
 };
@@ -219,6 +226,14 @@ class netlink {
     // Each next hop of the unicast routes in all tables, except those set up by diskhbd.
     std::vector<prefix_route> gateway_routes();
 
+    // The hosts for whose MAC addresses packets wait on this interface.
+    std::vector<ip_address> unresolved_neighbours(int index);
+    int remove_neighbour(int index, const ip_address& address);
+
+    // The interfaces whose incoming packets tc(8) can filter.
+    std::vector<int> with_ingress_qdisc();
+    // Lets a BPF program decide on all incoming packets of an interface without such a qdisc.
+    int add_ingress_program(int index, int program_fd);
     qdisc_info root_qdisc(int index);
     int set_pfifo(int index, std::uint32_t limit_packets);
 

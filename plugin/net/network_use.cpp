@@ -55,6 +55,15 @@ class use_judge {
         return use;
     }
 
+    port_witnesses only_on(int index) {
+        shared_ = {index};
+        port_witnesses found{gateways(true), recent_neighbours()};
+        for (const witness& each : found.gateways) {
+            std::erase(found.hosts, each);
+        }
+        return found;
+    }
+
   private:
     std::string sign_of_clients() const {
         for (const prefix_route& each : host_.gateways) {
@@ -206,6 +215,11 @@ std::optional<host_network> read_host_network(netlink& kernel,
     std::erase_if(host.addresses,
                   [&](const auto& each) { return ignored.contains(each.interface); });
     return host;
+}
+
+port_witnesses witnesses_on(const host_network& host, int index,
+                            const std::set<ip_address>& of_nodes) {
+    return use_judge(host, {}, of_nodes).only_on(index);
 }
 
 network_use judge_network_use(const host_network& host, const std::set<ip_address>& own,

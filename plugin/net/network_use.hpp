@@ -36,4 +36,11 @@ struct network_use {
 network_use judge_network_use(const host_network& host, const std::set<ip_address>& own,
                               const std::set<ip_address>& of_nodes);
 
+struct port_witnesses {
+    std::vector<witness> gateways;
+    std::vector<witness> hosts;  // the most recent first
+};
+port_witnesses witnesses_on(const host_network& host, int index,
+                            const std::set<ip_address>& of_nodes);
+
 }  // namespace diskhb::net

@@ -173,6 +173,9 @@ std::optional<transport_header> parse_transport(std::span<const std::byte> bytes
         is_first = big_endian_at(payload, 2) >> 3 == 0;
         payload = payload.subspan(ipv6_fragment_header_bytes);
     }
+    if (is_first) {
+        header.bytes = payload;
+    }
     if (header.protocol == protocol_udp && is_first) {
         if (payload.size() < udp_header_bytes) {
             return std::nullopt;

@@ -59,6 +59,7 @@ struct transport_header {
     std::uint8_t protocol = 0;
     // Unset unless the packet begins a UDP datagram.
     std::optional<std::uint16_t> udp_destination_port;
+    std::span<const std::byte> bytes{};  // from that header on; empty in a later fragment
 };
 // `packet` was parsed from `bytes`. Returns nullopt if a header is incomplete.
 std::optional<transport_header> parse_transport(std::span<const std::byte> bytes,

@@ -6,23 +6,24 @@
 #include <netinet/udp.h>
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
 #include "base/assert.hpp"
 
 namespace diskhb::net {
 
-namespace {
-
-void put_word(std::span<std::byte> bytes, std::size_t offset, std::size_t word) {
+void put_word(std::span<std::byte> bytes, std::size_t offset, std::size_t word) noexcept {
     bytes[offset] = static_cast<std::byte>(word >> 8);
     bytes[offset + 1] = static_cast<std::byte>(word);
 }
 
-std::uint16_t word_at(std::span<const std::byte> bytes, std::size_t offset) {
+std::uint16_t word_at(std::span<const std::byte> bytes, std::size_t offset) noexcept {
     return static_cast<std::uint16_t>(std::to_integer<unsigned>(bytes[offset]) << 8 |
                                       std::to_integer<unsigned>(bytes[offset + 1]));
 }
+
+namespace {
 
 void put_words(std::span<std::byte> bytes, std::initializer_list<std::size_t> words) {
     for (std::size_t index = 0; index < words.size(); ++index) {
@@ -37,13 +38,30 @@ constexpr std::size_t header_bytes_of(ip_family family) {
 
 }  // namespace
 
+// The sum does not depend on the byte order, or on the size of its words (RFC 1071, section 2).
 std::uint16_t internet_checksum(std::span<const std::byte> bytes) noexcept {
-    std::uint32_t sum = bytes.size() % 2 == 0 ? 0 : std::to_integer<unsigned>(bytes.back()) << 8;
-    for (std::size_t index = 0; index + 1 < bytes.size(); index += 2) {
-        sum += word_at(bytes, index);
+    std::uint64_t sum = 0;
+    std::uint32_t word = 0;
+    for (; bytes.size() >= sizeof word; bytes = bytes.subspan(sizeof word)) {
+        std::memcpy(&word, bytes.data(), sizeof word);
+        sum += word;
     }
-    sum = (sum & 0xffff) + (sum >> 16);
-    return static_cast<std::uint16_t>(~(sum + (sum >> 16)));
+    std::array<std::byte, sizeof word> rest{};
+    std::ranges::copy(bytes, rest.begin());
+    sum += std::bit_cast<std::uint32_t>(rest);
+    while (sum >> 16 != 0) {
+        sum = (sum & 0xffff) + (sum >> 16);
+    }
+    return ntohs(static_cast<std::uint16_t>(~sum));
+}
+
+std::uint16_t transport_checksum(std::span<const std::byte> addresses, std::uint8_t protocol,
+                                 std::span<const std::byte> bytes) noexcept {
+    std::array<std::byte, 8> parts{};
+    put_words(parts, {0xffffU - internet_checksum(addresses), 0xffffU - internet_checksum(bytes),
+                      protocol, bytes.size()});
+    const std::uint16_t sum = internet_checksum(parts);
+    return sum == 0 && protocol == IPPROTO_UDP ? 0xffff : sum;  // 0 means "none"
 }
 
 std::span<const std::byte> write_udp_packet(std::span<std::byte> buffer, const udp_head& head,
@@ -61,12 +79,8 @@ std::span<const std::byte> write_udp_packet(std::span<std::byte> buffer, const u
     std::memcpy(&packet[udp_at - size], head.destination.bytes.data(), size);
     put_words(udp, {head.source_port, head.destination_port, udp_bytes, 0});
     std::ranges::copy(payload, udp.begin() + sizeof(udphdr));
-    // The order of the words does not matter to the checksum, so this pseudo-header suits both
-    // families. The real header then overwrites it.
-    const auto summed = packet.subspan(udp_at - 2 * size - 4);
-    put_words(summed, {IPPROTO_UDP, udp_bytes});
-    const auto checksum = internet_checksum(summed);
-    put_word(udp, offsetof(udphdr, check), checksum == 0 ? 0xffff : checksum);  // 0 means "none"
+    put_word(udp, offsetof(udphdr, check),
+             transport_checksum(packet.subspan(udp_at - 2 * size, 2 * size), IPPROTO_UDP, udp));
 
     const std::size_t hops = head.hop_limit;
     if (head.source.family == ip_family::v6) {

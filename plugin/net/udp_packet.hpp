@@ -20,6 +20,14 @@ inline constexpr std::uint16_t injected_source_port = 65535;
 // The Internet checksum (RFC 1071), in host byte order. `bytes` has at most 128 KiB.
 std::uint16_t internet_checksum(std::span<const std::byte> bytes) noexcept;
 
+// The same with the pseudo-header of TCP, UDP and ICMPv6. `addresses`: source and destination.
+std::uint16_t transport_checksum(std::span<const std::byte> addresses, std::uint8_t protocol,
+                                 std::span<const std::byte> bytes) noexcept;
+
+// 16 bits in network byte order. The caller has checked the size.
+std::uint16_t word_at(std::span<const std::byte> bytes, std::size_t offset) noexcept;
+void put_word(std::span<std::byte> bytes, std::size_t offset, std::size_t word) noexcept;
+
 struct udp_head {
     ip_address source;
     ip_address destination;  // of the same family

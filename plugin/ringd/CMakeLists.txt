@@ -14,7 +14,7 @@ target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 
 # diskhbd. Everything but main() is in a library, so that tests can link it. The library has these
 # layers, each of which uses only the layers before it: choice; config; tunnel and copy; link; tap; path;
-# route and peer; the files in this directory.
+# route and peer; relay; the files in this directory.
 add_library(diskhb_ringd STATIC
     config/node_list.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp
@@ -22,10 +22,13 @@ add_library(diskhb_ringd STATIC
     link/change_log.cpp link/last_resort.cpp link/ring_interface.cpp link/running_ring.cpp
     route/route_message.cpp route/route_service.cpp
     tap/netfilter_socket.cpp tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp
+    path/detour_table.cpp path/detours.cpp path/port_evidence.cpp
     path/expiring_set.cpp path/flow_watch.cpp path/link_monitor.cpp path/manager_watch.cpp path/network_watch.cpp
     path/path_report.cpp path/path_service.cpp path/peer_probe.cpp path/port_watch.cpp path/probe_socket.cpp
-    peer/floating_claims.cpp peer/peer_expiry.cpp
+    peer/floating_claims.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp
+    relay/address_claims.cpp relay/cut_ports.cpp relay/lent_port.cpp relay/lower_filters.cpp relay/next_hops.cpp
+    relay/port_inlet.cpp relay/relay_message.cpp relay/relay_policy.cpp relay/relay_service.cpp
     control_protocol.cpp daemon.cpp)
 target_link_libraries(diskhb_ringd PUBLIC diskhb_ringd_tunnel)
 

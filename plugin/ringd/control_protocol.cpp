@@ -139,7 +139,8 @@ std::string status_reply(const daemon_config& config, const control::node_list_s
                          const std::vector<control::route_status>& routes,
                          const std::optional<control::peers_status>& peers,
                          std::chrono::seconds uptime,
-                         const std::optional<control::paths_status>& paths) {
+                         const std::optional<control::paths_status>& paths,
+                         const std::optional<control::relay_status>& relay) {
     control::ring_daemon_status status;
     daemon::identify(status, config, uptime);
     status.node_list = nodes;
@@ -149,6 +150,7 @@ std::string status_reply(const daemon_config& config, const control::node_list_s
     status.routes = routes;
     status.peers = peers;
     status.paths = paths;
+    status.relay = relay;
     return daemon::to_line(control::as_json(status));
 }
 

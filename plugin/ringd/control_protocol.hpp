@@ -20,7 +20,8 @@ std::string status_reply(const daemon_config& config, const control::node_list_s
                          const std::vector<control::route_status>& routes,
                          const std::optional<control::peers_status>& peers,
                          std::chrono::seconds uptime,
-                         const std::optional<control::paths_status>& paths = {});
+                         const std::optional<control::paths_status>& paths = {},
+                         const std::optional<control::relay_status>& relay = {});
 std::string ping_reply(std::chrono::nanoseconds round_trip);
 std::string ping_error_reply(const boost::system::error_code& error, std::uint32_t node_id,
                              std::chrono::milliseconds timeout);

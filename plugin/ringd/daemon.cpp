@@ -47,6 +47,7 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
       config_path_(std::move(config_path)),
       log_(log),
       started_(std::chrono::steady_clock::now()),
+      inlet_(config_.peers.relays ? std::make_unique<port_inlet>(config_.peers.ring) : nullptr),
       signals_(loop_, SIGTERM, SIGINT, SIGHUP),
       ping_threads_(ping_thread_count),
       nodes_(config_.corosync_conf_path) {
@@ -77,7 +78,8 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
     });
     for (const auto& ring : rings_) {
         if (ring->config().interface == config_.peers.ring) {
-            peers_ = std::make_unique<peer_service>(loop_, config_, *ring, *paths_, kernel_, log_);
+            peers_ = std::make_unique<peer_service>(loop_, config_, *ring, *paths_, detours_,
+                                                    kernel_, log_);
         }
     }
     for (const auto& ring : rings_) {
@@ -86,12 +88,15 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
         }
     }
     copies_ = std::make_unique<copy_service>(loop_, config_, ring_accesses(), log_);
-    routes_ = std::make_unique<route_service>(loop_, config_, rings_, kernel_, log_);
+    routes_ = std::make_unique<route_service>(loop_, config_, rings_, detours_, kernel_, log_);
 }
 
 ring_daemon::~ring_daemon() {
     // The threads of the rings call into the services, so the rings must be destroyed first.
     paths_->stop();
+    if (relay_) {
+        relay_->stop();
+    }
     // They also call each other. After an exception, they still run.
     for (const auto& ring : rings_) {
         if (std::uncaught_exceptions() != 0) {
@@ -115,21 +120,45 @@ std::vector<ring_access> ring_daemon::ring_accesses() {
     return all;
 }
 
+void ring_daemon::make_port_services(bool served_nodes_alone) {
+    ports_ = std::make_unique<port_watch>(config_, kernel_, served_nodes_alone);
+    evidence_ = std::make_unique<port_evidence>(*ports_, *paths_);
+    for (const auto& ring : rings_) {
+        if (inlet_ && ring->config().interface == config_.peers.ring) {
+            relay_ = std::make_unique<relay_service>(
+                loop_, *ring,
+                relay_service::parts{config_, *paths_, *ports_, *evidence_, *peers_, detours_,
+                                     *inlet_, kernel_, log_});
+        }
+    }
+}
+
+void ring_daemon::follow_ports() {
+    paths_->set_port(ports_->step(paths_->own_addresses(), paths_->is_in_doubt()));
+    if (relay_ || !config_.routes.empty()) {
+        evidence_->step();
+    }
+    if (relay_) {
+        relay_->step();
+    }
+    detours_.step();
+}
+
 void ring_daemon::run() {
     // The setup had to wait for the kernel. But the rings need no netlink request to carry packets,
     // so from now on, systemd's watchdog must not end the daemon while the kernel does not answer.
     kernel_.limit_waiting(netlink_request_wait, netlink_total_wait);
+    const auto former = daemon::read_network_record(config_.control_socket);
+    make_port_services(former.serves_nodes_alone);
     for (auto& ring : rings_) {
         ring->start();
         const auto& config = ring->config();
         log_.info("ring {}: link {} at {}, {} peers, volume {}", config.interface, config.link,
                   net::to_string(config.address), config.peers.size(), config.volume);
     }
-    const auto former = daemon::read_network_record(config_.control_socket);
     paths_->start(config_, former);
-    ports_ = std::make_unique<port_watch>(config_, kernel_, former.serves_nodes_alone);
     copies_->start();
-    routes_->start();
+    routes_->start(*evidence_);
     if (peers_) {
         peers_->start();
     }
@@ -137,7 +166,7 @@ void ring_daemon::run() {
         signals_, log_, [this] { reload(true); }, [this] { loop_.stop(); });
     daemon::repeat(loop_, change_interval, [this] {
         follow_stall();
-        paths_->set_port(ports_->step(paths_->own_addresses(), paths_->is_in_doubt()));
+        follow_ports();
         if (auto text = log_changes(); text != status_text_) {
             status_text_ = std::move(text);
             daemon::notify_status(status_text_);
@@ -373,7 +402,8 @@ void ring_daemon::handle_request(const std::string& line,
                                 peers_ ? std::optional(peers_->report()) : std::nullopt,
                                 std::chrono::duration_cast<std::chrono::seconds>(
                                     std::chrono::steady_clock::now() - started_),
-                                paths_->report()));
+                                paths_->report(),
+                                relay_ ? std::optional(relay_->report()) : std::nullopt));
             return;
         case control::request_verb::version:
             answer(daemon::version_reply());
@@ -419,6 +449,9 @@ void ring_daemon::stop() {
     daemon::end_at_the_latest(stop_at_most);
     daemon::notify_stopping();
     paths_->stop();
+    if (relay_) {
+        relay_->stop();
+    }
     routes_->stop();
     // Stop the rings in parallel, because multiple volumes may be hung at the same time.
     std::vector<std::jthread> stoppers;

@@ -27,6 +27,7 @@
 #include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/path/port_watch.hpp"
 #include "plugin/ringd/peer/peer_service.hpp"
+#include "plugin/ringd/relay/relay_service.hpp"
 #include "plugin/ringd/route/route_service.hpp"
 
 namespace diskhb::ringd {
@@ -43,6 +44,8 @@ class ring_daemon {
     void run();
 
   private:
+    void make_port_services(bool served_nodes_alone);
+    void follow_ports();
     void reload(bool was_asked);
     void on_reload(const daemon_config& fresh, bool was_asked);
     void take_nodes(node_list_change change);
@@ -67,6 +70,7 @@ class ring_daemon {
     const std::string config_path_;
     spdlog::logger& log_;
     const std::chrono::steady_clock::time_point started_;
+    const std::unique_ptr<port_inlet> inlet_;  // null without the relay; made before any thread
     boost::asio::io_context loop_;
     boost::asio::signal_set signals_;
     // Also used by reload(), which may wait for name resolution.
@@ -80,6 +84,7 @@ class ring_daemon {
     bool is_reloading_ = false;
     bool is_reload_waiting_ = false;  // the administrator asked for one meanwhile
     net::netlink kernel_;
+    detours detours_{config_, kernel_};
     bool has_stalled_ = false;
     bool is_stall_logged_ = false;
     std::unique_ptr<daemon::control_server> control_;
@@ -89,6 +94,8 @@ class ring_daemon {
     std::unique_ptr<path_service> paths_;
     std::unique_ptr<port_watch> ports_;
     std::unique_ptr<peer_service> peers_;  // null unless a ring has peers = true
+    std::unique_ptr<port_evidence> evidence_;
+    std::unique_ptr<relay_service> relay_;
     std::string status_text_;
 };
 

@@ -190,6 +190,7 @@ node_list_change take_nodes(const daemon_config& running, const daemon_config& r
         next.paths = fresh.paths;
         if (next.peers.ring == fresh.peers.ring && next.peers.port == fresh.peers.port) {
             next.peers = fresh.peers;
+            next.peers.relays = running.peers.relays;
         }
         for (std::size_t index = 0; index < next.rings.size(); ++index) {
             set_nodes(next.rings[index], fresh.rings[index]);

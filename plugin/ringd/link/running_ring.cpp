@@ -87,6 +87,10 @@ running_ring::running_ring(const ring_config& config, const daemon_config& whole
             on_message(from, *topic, packet);
             return true;
         }
+        if (const auto& relay = (home_ != nullptr ? home_ : this)->relay_;
+            relay && relay(from, packet)) {
+            return true;
+        }
         if (home_ != nullptr && (!routed_ || home_->peers_.decide_inbound(from, packet))) {
             home_->routed_->deliver(from, packet);
             return true;

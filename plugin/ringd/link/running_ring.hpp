@@ -75,6 +75,12 @@ class running_ring {
     // The ring with `peers` lends its route interface to the others. Call before start(), and stop
     // all rings before one is destroyed.
     void deliver_peers_to(running_ring& home) noexcept { home_ = &home; }
+    // Each returns whether it took the packet. Call before start(), on the ring with `peers`.
+    using datagram_function = std::function<bool(std::uint32_t from, std::span<const std::byte>)>;
+    void set_relay(route_tunnel::relay_function from_host, datagram_function from_ring) {
+        routed_->set_relay(std::move(from_host));
+        relay_ = std::move(from_ring);
+    }
     // Which ring carries the packets of this ring's route interface to a node. Thread-safe.
     void set_way(std::uint32_t node_id, running_ring& ring);
     node& way_to(std::uint32_t node_id);
@@ -96,6 +102,7 @@ class running_ring {
     route_table table_;
     peer_table peers_;
     running_ring* home_ = nullptr;
+    datagram_function relay_;
     std::mutex ways_lock_;
     std::map<std::uint32_t, node*> ways_;
     std::unique_ptr<route_tunnel> routed_;  // null if neither a route nor `peers` uses the ring

@@ -51,7 +51,7 @@ class corosync_client {
             disconnect();
             return answer();
         }
-        return answer{*report, ports_, false, count_votes(), nodes_};
+        return answer{*report, ports_, false, count_votes(), nodes_, members_};
     }
 
   private:
@@ -89,6 +89,7 @@ class corosync_client {
         if (!has_votes_) {
             return {};
         }
+        has_members_ = has_members_ || !votes_.track();
         const auto info = votes_.info();
         if (!info) {
             return {};
@@ -112,6 +113,8 @@ class corosync_client {
         is_connected_ = false;
         is_tracking_ = false;
         has_votes_ = false;
+        has_members_ = false;
+        members_.clear();
         loop_.restart();
         loop_.poll();  // frees the handlers that close() has cancelled
     }
@@ -121,7 +124,13 @@ class corosync_client {
                         {[this](const std::string&) { is_current_ = false; },
                          [this](const corosync::error_code&) { is_tracking_ = false; }}};
     corosync::cfg links_{loop_, {}};
-    corosync::votequorum votes_{loop_, {}};
+    corosync::votequorum votes_{
+        loop_,
+        {[this](const auto&, auto node_ids) { members_.assign(node_ids.begin(), node_ids.end()); },
+         {},
+         {}}};
+    std::vector<std::uint32_t> members_;
+    bool has_members_ = false;
     bool is_connected_ = false;
     bool is_tracking_ = false;
     bool is_current_ = false;  // of nodes_ and ports_

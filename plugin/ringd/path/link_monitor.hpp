@@ -24,6 +24,7 @@ class link_monitor {
         bool is_refused = false;        // for lack of permission, or of space in /dev/shm
         vote_count votes{};
         std::vector<corosync::listed_node> nodes{};  // may differ from ours until both are reloaded
+        std::vector<std::uint32_t> members{};
     };
 
     link_monitor();

@@ -174,6 +174,36 @@ network_findings path_service::findings() const {
     return findings_;
 }
 
+std::optional<unsigned> path_service::missed_from(const std::set<net::ip_address>& own) const {
+    std::optional<unsigned> missed;
+    for (const auto& [address, found] : findings()) {
+        if (found.verdict.is_proven && own.contains(found.path.source)) {
+            missed = std::min(missed.value_or(UINT_MAX), found.verdict.missed);
+        }
+    }
+    if (missed) {
+        return missed;
+    }
+    const auto report = links();
+    for (unsigned link = 0; link < corosync::link_count_max; ++link) {
+        if (std::ranges::none_of(report.local_addresses(static_cast<link_set>(~bit_of(link))),
+                                 [&](const auto& each) { return own.contains(each); })) {
+            continue;
+        }
+        if (std::ranges::any_of(report.others,
+                                [&](const auto& node) { return node.links[link].connected; })) {
+            return 0;
+        }
+        missed = UINT_MAX;
+    }
+    return missed;
+}
+
+std::set<std::uint32_t> path_service::partners() const {
+    const std::lock_guard lock(mutex_);
+    return partners_;
+}
+
 void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     const auto answer = corosync_.latest();
@@ -187,6 +217,7 @@ void path_service::step() {
     watch_.probe([&](const peer_path& path) { return surroundings_of(path, answer); });
     auto findings = watch_.findings();
     const bool is_drill = cli::drilled_node().has_value();
+    is_drill_ = is_drill;
     for (auto& [address, found] : findings) {
         found.is_drilled = is_drill;
     }
@@ -401,6 +432,12 @@ void path_service::tell(const path_input& input, const link_monitor::answer& ans
     const std::lock_guard lock(mutex_);
     status_ = std::move(status);
     findings_ = std::move(findings);
+    partners_.clear();
+    for (const std::uint32_t node_id : answer.members) {
+        if (decision_.peers.contains(node_id) && !decision_.closes_ring_to(node_id)) {
+            partners_.insert(node_id);
+        }
+    }
 }
 
 std::vector<std::string> path_service::problems(const path_input& input,

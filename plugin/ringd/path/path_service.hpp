@@ -40,6 +40,11 @@ class path_service {
     control::paths_status report() const;
     network_findings findings() const;
     bool is_in_doubt() const noexcept { return is_in_doubt_; }  // see port_watch::step()
+    bool is_drill() const noexcept { return is_drill_; }
+    // See port_signs::nodes_missed. Where no probe has ever passed, knet's links tell.
+    std::optional<unsigned> missed_from(const std::set<net::ip_address>& own) const;
+    // The other members to which the ring is open.
+    std::set<std::uint32_t> partners() const;
     corosync::link_report links() const { return corosync_.latest().links; }
     link_monitor::answer corosync() const { return corosync_.latest(); }
     std::set<net::ip_address> own_addresses() const {
@@ -81,6 +86,7 @@ class path_service {
     link_set ring_links_ = 0;
     manager_watch manager_;
     std::atomic<bool> is_in_doubt_ = true;
+    std::atomic<bool> is_drill_ = false;
 
     // Used only by the thread.
     std::vector<ring_state> rings_;
@@ -99,7 +105,8 @@ class path_service {
     std::optional<rules::node_roles> roles_;
     nanoseconds renew_roles_at_{0};
 
-    mutable std::mutex mutex_;  // guards the next three
+    mutable std::mutex mutex_;  // guards the next four
+    std::set<std::uint32_t> partners_;
     port_report port_;
     control::paths_status status_;
     network_findings findings_;

@@ -32,17 +32,19 @@ port_watch::port_watch(const daemon_config& config, net::netlink& kernel, bool s
 }
 
 port_report port_watch::step(const std::set<net::ip_address>& own, bool is_in_doubt) {
+    ++steps_;
     const bool is_new_doubt = !std::exchange(was_in_doubt_, is_in_doubt) && is_in_doubt;
-    if (has_news() || own != own_ || !is_current_ || is_new_doubt ||
+    if (has_news() || own != own_ || !is_current_ || is_new_doubt || is_reading_due_ ||
         steps_ % steps_per_port_reading == 0) {
         own_ = own;
         read_host(is_in_doubt);
     }
-    const auto answers = socket_.answers();
+    answers_ = socket_.answers();
+    std::erase_if(asked_at_,
+                  [&](const auto& each) { return steps_ - each.second >= steps_per_question; });
     for (inquiry* const each : {&gateway_, &other_network_, &qnetd_}) {
-        inquire(*each, answers, is_in_doubt);
+        inquire(*each, is_in_doubt);
     }
-    ++steps_;
 
     own_network& found = report_.network;
     if (!has_carrier_) {
@@ -75,20 +77,21 @@ void port_watch::read_host(bool is_in_doubt) {
     for (const ring_config& ring : config_.rings) {
         ours.insert({ring.interface, ring.route_interface});
     }
-    auto host = own_.empty() ? std::nullopt : net::read_host_network(kernel_, ours);
+    const bool is_needed = !own_.empty() || config_.peers.relays || !config_.routes.empty();
+    auto host = is_needed ? net::read_host_network(kernel_, ours) : std::nullopt;
     is_current_ = host.has_value();
-    if (!host) {
+    is_reading_due_ = false;
+    if (host) {
+        host_ = std::move(*host);
+        ++readings_;
+    }
+    if (!is_current_ || own_.empty()) {
         has_carrier_ = true;
         return;
     }
-    host_ = std::move(*host);
     has_carrier_ = std::ranges::any_of(
         own_, [&](const auto& each) { return host_.has_carrier(host_.with_address(each)); });
-    std::set of_nodes(config_.cluster_addresses.begin(), config_.cluster_addresses.end());
-    for (const peer_path& path : config_.peers.paths) {
-        of_nodes.insert({path.source, path.address});
-    }
-    net::network_use use = net::judge_network_use(host_, own_, of_nodes);
+    net::network_use use = net::judge_network_use(host_, own_, addresses_of_nodes());
     // A fault takes routes, addresses and neighbours away, so what was known before it stands.
     const bool is_faulty = is_in_doubt || !has_carrier_;
     if (!is_faulty || use.users == net::port_users::clients ||
@@ -123,14 +126,38 @@ void port_watch::inquiry::take(std::vector<net::witness> fresh, bool is_faulty) 
     }
 }
 
-void port_watch::inquire(inquiry& whom, const std::vector<net::station>& answers,
-                         bool is_in_doubt) {
-    for (const net::station& each : answers) {
-        const auto asked = std::ranges::find(whom.witnesses, each.address, &net::witness::address);
-        if (asked != whom.witnesses.end() && !host_.is_local(asked->interface_index, each.mac)) {
-            whom.unanswered = 0;
-            whom.has_answered = true;
-        }
+std::set<net::ip_address> port_watch::addresses_of_nodes() const {
+    std::set all(config_.cluster_addresses.begin(), config_.cluster_addresses.end());
+    for (const peer_path& path : config_.peers.paths) {
+        all.insert({path.source, path.address});
+    }
+    return all;
+}
+
+bool port_watch::ask(const net::witness& whom) {
+    const std::pair key(whom.interface_index, whom.address);
+    if (!asked_at_.contains(key) && socket_.ask(whom)) {
+        asked_at_[key] = steps_;
+    }
+    return asked_at_.contains(key);
+}
+
+unsigned port_watch::hosts_asked_by_arp() const {
+    return static_cast<unsigned>(std::ranges::count(
+        asked_at_, net::ip_family::v4, [](const auto& each) { return each.first.second.family; }));
+}
+
+bool port_watch::has_answer_from(const std::vector<net::witness>& any) const {
+    return std::ranges::any_of(answers_, [&](const net::station& each) {
+        const auto asked = std::ranges::find(any, each.address, &net::witness::address);
+        return asked != any.end() && !host_.is_local(asked->interface_index, each.mac);
+    });
+}
+
+void port_watch::inquire(inquiry& whom, bool is_in_doubt) {
+    if (has_answer_from(whom.witnesses)) {
+        whom.unanswered = 0;
+        whom.has_answered = true;
     }
     const bool is_open = !whom.is_lost() && (whom.unanswered != 0 || !whom.has_answered);
     if (whom.witnesses.empty() ||
@@ -140,7 +167,7 @@ void port_watch::inquire(inquiry& whom, const std::vector<net::station>& answers
     if (whom.unanswered != 0) {
         ++whom.turn;
     }
-    if (socket_.ask(whom.witnesses[whom.turn % whom.witnesses.size()]) && !whom.is_lost()) {
+    if (ask(whom.witnesses[whom.turn % whom.witnesses.size()]) && !whom.is_lost()) {
         ++whom.unanswered;
     }
 }

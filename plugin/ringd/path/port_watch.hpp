@@ -24,6 +24,16 @@ class port_watch {
     // network to a living node is silent. Otherwise questions are rare.
     port_report step(const std::set<net::ip_address>& own, bool is_in_doubt);
 
+    // For port_evidence, which shares the readings and the questions.
+    const net::host_network* host() const noexcept { return is_current_ ? &host_ : nullptr; }
+    unsigned readings() const noexcept { return readings_; }
+    void read_soon() noexcept { is_reading_due_ = true; }
+    std::set<net::ip_address> addresses_of_nodes() const;
+    // Does nothing if that host has just been asked. Returns false if this process may not ask.
+    bool ask(const net::witness& whom);
+    bool has_answer_from(const std::vector<net::witness>& any) const;  // in this step
+    unsigned hosts_asked_by_arp() const;                               // at present
+
   private:
     // Hosts of which one must answer. One is asked at a time, and the next if it is silent.
     struct inquiry {
@@ -40,7 +50,7 @@ class port_watch {
     bool has_news();
     void read_host(bool is_in_doubt);
     std::vector<net::witness> way_to_qnetd();
-    void inquire(inquiry& whom, const std::vector<net::station>& answers, bool is_in_doubt);
+    void inquire(inquiry& whom, bool is_in_doubt);
 
     const daemon_config& config_;
     net::netlink& kernel_;
@@ -52,7 +62,11 @@ class port_watch {
     inquiry gateway_;
     inquiry other_network_;
     inquiry qnetd_;  // or the gateway to it
+    std::vector<net::station> answers_;
+    std::map<std::pair<int, net::ip_address>, unsigned> asked_at_;
     unsigned steps_ = 0;
+    unsigned readings_ = 0;
+    bool is_reading_due_ = false;
     bool is_current_ = false;
     bool was_in_doubt_ = false;
     bool has_carrier_ = true;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "plugin/net/floating.hpp"
+#include "plugin/ringd/path/detours.hpp"
 
 namespace diskhb::ringd {
 
@@ -43,8 +44,10 @@ void add_family_rules(net::ip_family family, const std::set<net::ip_address>& so
                       std::vector<net::peer_rule>& rules) {
     constexpr auto first = net::peer_priority_first;
     rules.push_back({family, net::peer_priority_last, rule_action::none});
-    rules.push_back(
-        {.family = family, .priority = first, .what = rule_action::skip, .is_for_expired = true});
+    rules.push_back({.family = family,
+                     .priority = first,
+                     .what = rule_action::skip,
+                     .mark = net::peer_expired_mark});
     for (const auto port : network_ports) {
         rules.push_back({family, first, rule_action::skip, {}, IPPROTO_UDP, {port, port}});
         // A strict rp_filter looks up the way back of a receipt, which comes from any port.
@@ -83,13 +86,13 @@ std::vector<net::peer_rule> rules_for(const std::vector<peer_path>& paths,
 }
 
 peer_routes::outcome peer_routes::keep(wish wanted) {
-    accept_packets(wanted);
+    accept_packets(kernel_, wanted.interface_index);  // the other node may switch first
     const auto present = kernel_.addresses();
     if (present.empty()) {  // every host has an address
         return as_before(wanted);
     }
     add_own_floating(wanted, present);
-    hold_addresses(wanted, present);
+    hold_addresses(wanted);
     auto routes = routes_for(wanted);
     for (const auto& old : routes_) {
         if (std::ranges::count(routes, old) == 0) {
@@ -112,7 +115,7 @@ peer_routes::outcome peer_routes::keep(wish wanted) {
         has_ipv6 = has_ipv6 || address.family == net::ip_family::v6;
     }
     if (has_changed && has_ipv6) {
-        drop_cached_routes(wanted.interface_index);
+        drop_cached_routes(kernel_, wanted.interface_index);
     }
     if (std::ranges::any_of(errors, [](const auto& each) { return each.second == ETIMEDOUT; })) {
         return as_before(wanted);
@@ -152,23 +155,21 @@ void peer_routes::add_own_floating(wish& wanted, const address_list& present) {
 // then neither sends nor accepts their packets. And a rule that masquerades takes the address of
 // the outgoing interface. An entry of peer_addresses that this host has never had may be a mistake,
 // and another host's. Floating addresses are left to the cluster manager.
-void peer_routes::hold_addresses(const wish& wanted, const address_list& present) {
-    for (const auto& address : std::exchange(held_, {})) {
-        if (std::ranges::count(wanted.on_ring, address, &peer_path::source) != 0) {
-            held_.insert(address);
-        } else {
+void peer_routes::hold_addresses(const wish& wanted) {
+    std::set<net::ip_address> needed = wanted.relayed;
+    for (const auto& path : wanted.on_ring) {
+        if (path.link || homes_.contains(path.source)) {
+            needed.insert(path.source);
+        }
+    }
+    for (const auto& address : std::exchange(held_, needed)) {
+        if (!needed.contains(address)) {
             (void)kernel_.remove_address(wanted.interface_index, address,
                                          address.host_prefix_bits());
         }
     }
-    for (const auto& path : wanted.on_ring) {
-        const auto is_held = [&](const net::interface_address& each) {
-            return each.address == path.source && each.interface_index == wanted.interface_index;
-        };
-        if (std::ranges::none_of(present, is_held) && (path.link || homes_.contains(path.source))) {
-            (void)kernel_.add_address(wanted.interface_index, path.source);
-            held_.insert(path.source);
-        }
+    for (const auto& address : needed) {
+        (void)kernel_.add_address(wanted.interface_index, address);
     }
 }
 
@@ -179,15 +180,6 @@ bool peer_routes::is_bypassed(const net::prefix_route& route) {
                way.interface_index != route.interface_index;
     };
     return leads_elsewhere(*route.source) || leads_elsewhere({route.source->family});
-}
-
-// The other node may switch before this one. Even a loose rp_filter drops such packets if their
-// interface has no IPv4 address (__fib_validate_source in net/ipv4/fib_frontend.c). A loopback
-// address satisfies it, and changes nothing else.
-void peer_routes::accept_packets(const wish& wanted) {
-    (void)kernel_.set_link(wanted.interface_index, {true, {}, {}});
-    (void)kernel_.add_address(wanted.interface_index, *net::parse_ip_address("127.0.0.217"));
-    (void)kernel_.loosen_reverse_path_filter(wanted.interface_index);
 }
 
 int peer_routes::keep_rules(const wish& wanted, bool& has_changed) {
@@ -239,15 +231,6 @@ std::vector<net::prefix_route> peer_routes::routes_for(const wish& wanted) {
         }
     }
     return routes;
-}
-
-// An IPv6 socket keeps its route until the table of that route changes; before Linux 6.10, a new
-// rule does not count. The removal of any address makes all sockets look again (rt_genid_bump_ipv6
-// in net/ipv6/addrconf.c).
-void peer_routes::drop_cached_routes(int interface_index) {
-    const auto address = *net::parse_ip_address("fe80::217");
-    (void)kernel_.add_address(interface_index, address);
-    (void)kernel_.remove_address(interface_index, address, address.host_prefix_bits());
 }
 
 }  // namespace diskhb::ringd

@@ -29,7 +29,8 @@ class peer_routes {
         std::set<std::uint16_t> network_ports;
         int interface_index = 0;  // of the ring's route interface
         std::uint32_t mtu_bytes = 0;
-        floating_map floating{};  // of the other nodes
+        floating_map floating{};              // of the other nodes
+        std::set<net::ip_address> relayed{};  // further addresses of this node to hold
     };
     struct outcome {
         // An errno value for each address of `on_ring`: 0 if its packets use the ring now.
@@ -49,13 +50,11 @@ class peer_routes {
   private:
     using address_list = std::vector<net::interface_address>;
     outcome as_before(const wish& wanted) const;
-    void accept_packets(const wish& wanted);
     void add_own_floating(wish& wanted, const address_list& present);
-    void hold_addresses(const wish& wanted, const address_list& present);
+    void hold_addresses(const wish& wanted);
     int keep_rules(const wish& wanted, bool& has_changed);
     std::vector<net::prefix_route> routes_for(const wish& wanted);
     bool is_bypassed(const net::prefix_route& route);
-    void drop_cached_routes(int interface_index);
 
     net::netlink& kernel_;
     std::vector<net::peer_rule> rules_;

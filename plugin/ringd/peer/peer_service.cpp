@@ -81,13 +81,14 @@ peer_service::path_state::path_state(const peer_path& chosen)
     : path(chosen), first_token(random_incarnation() % (firewall_test_bit / 2)) {}
 
 peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& config,
-                           running_ring& ring, const path_service& watch, net::netlink& kernel,
-                           spdlog::logger& log)
+                           running_ring& ring, const path_service& watch, detours& shared,
+                           net::netlink& kernel, spdlog::logger& log)
     : loop_(loop),
       config_(config),
       ring_(ring),
       log_(log),
       routes_(kernel),
+      detours_(shared),
       watch_(watch),
       inbox_(loop, peer_messages_most,
              [this](std::uint32_t from, auto bytes) { on_ring_probe(from, bytes); }) {}
@@ -273,6 +274,7 @@ void peer_service::keep_routes() {
                              config_.peers.network_ports,
                              ring_.route_interface_index(),
                              ring_.config().mtu_bytes};
+    wanted.relayed = relayed_;
     wanted.network_ports.merge(watch_.corosync().ports);
     wanted.floating =
         claims_.granted(wanted.all, config_.cluster_addresses, nanoseconds(steady_ns()));
@@ -301,10 +303,18 @@ void peer_service::keep_routes() {
 
 // Routes that are no longer wanted, but that the kernel has not removed yet, expire.
 void peer_service::renew_routes() {
-    if (std::ranges::any_of(paths_, [](const auto& each) { return each.second.wants_ring; })) {
-        expiry_.renew(ring_.config().route_interface);
-    } else if (routes_.is_empty()) {
-        expiry_.renew("");
+    const bool wants_ring =
+        std::ranges::any_of(paths_, [](const auto& each) { return each.second.wants_ring; });
+    detour wanted;
+    if (wants_ring || !routes_.is_empty()) {
+        wanted.routed[ring_.config().route_interface] = wants_ring;
+    }
+    detours_.set(detours::user::peers, std::move(wanted));
+}
+
+void peer_service::hold(const std::set<net::ip_address>& addresses) {
+    if (std::exchange(relayed_, addresses) != addresses) {
+        keep_routes();
     }
 }
 
@@ -352,7 +362,7 @@ std::string peer_service::error_of(const path_state& state) const {
         return fmt::format("{} {}{}", peer_text(state.path), misleading_text,
                            state.is_on_ring ? "" : "; " + why_off_ring(state));
     }
-    return state.found.error.empty() ? expiry_.error() : state.found.error;
+    return state.found.error.empty() ? detours_.error() : state.found.error;
 }
 
 control::peers_status peer_service::report() const {

@@ -14,9 +14,9 @@
 #include "control/ring_status.hpp"
 #include "plugin/net/datagram_inbox.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/path/detours.hpp"
 #include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
-#include "plugin/ringd/peer/peer_expiry.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
 
@@ -26,13 +26,16 @@ class peer_service {
   public:
     // `ring` is the one that config.peers names. All arguments must outlive the use of the service.
     peer_service(boost::asio::io_context& loop, const daemon_config& config, running_ring& ring,
-                 const path_service& watch, net::netlink& kernel, spdlog::logger& log);
+                 const path_service& watch, detours& shared, net::netlink& kernel,
+                 spdlog::logger& log);
 
     // A further ring, for when the first does not reach a node. Call before either starts.
     void add_spare(running_ring& ring);
     void start();
     // Applies a changed config.peers. Addresses that remain keep their state.
     void take_paths();
+    // Keeps these addresses of this node on the host, also if their port loses them.
+    void hold(const std::set<net::ip_address>& addresses);
 
     // Handles a daemon message with the topic `peers`. Called on the engine's threads.
     void on_ring_message(std::uint32_t from, std::span<const std::byte> bytes) noexcept {
@@ -83,7 +86,8 @@ class peer_service {
     std::vector<running_ring*> rings_{&ring_};
     spdlog::logger& log_;
     peer_routes routes_;
-    peer_expiry expiry_;
+    detours& detours_;
+    std::set<net::ip_address> relayed_;
     floating_claims claims_;
     floating_map floating_;  // of all nodes, as the kernel has them
     const path_service& watch_;

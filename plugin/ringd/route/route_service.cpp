@@ -65,13 +65,12 @@ std::string prefixes_text(const route_config& route) {
     return fmt::format("{}", fmt::join(texts, ", "));
 }
 
-// Metrics of the routes over the ring and via the gateway. IPv6 has no metric 0. The values 1 and 2
-// are below the default of 1024 (linux/ipv6_route.h), so the kernel prefers these routes to others.
-std::uint32_t ring_metric(const net::ip_prefix& prefix) {
+// Any route of the host with the same prefix comes first.
+constexpr std::uint32_t gateway_metric = net::guard_metric - 1;
+
+// IPv6 has no metric 0.
+std::uint32_t best_metric(const net::ip_prefix& prefix) {
     return prefix.address.family == net::ip_family::v6 ? 1 : 0;
-}
-std::uint32_t gateway_metric(const net::ip_prefix& prefix) {
-    return prefix.address.family == net::ip_family::v6 ? 2 : 0;
 }
 
 // The length of the longest prefix that contains the address; nullopt if none does.
@@ -109,16 +108,16 @@ route_service::used_route::used_route(asio::io_context& loop, const route_config
       index(position),
       source(user.source),
       ring(&over),
-      ring_index(over.route_interface_index()),
       policy(policy_options(route, user.node_id)),
       probe(loop, route.probe, route.probe != route.gateway),
       interface(route.gateway_interface) {}
 
 route_service::route_service(asio::io_context& loop, const daemon_config& config,
                              const std::vector<std::unique_ptr<running_ring>>& rings,
-                             net::netlink& kernel, spdlog::logger& log)
+                             detours& shared, net::netlink& kernel, spdlog::logger& log)
     : config_(config),
       rings_(rings),
+      detours_(shared),
       kernel_(kernel),
       log_(log),
       timer_(loop),
@@ -139,7 +138,8 @@ route_service::route_service(asio::io_context& loop, const daemon_config& config
     }
 }
 
-void route_service::start() {
+void route_service::start(port_evidence& evidence) {
+    evidence_ = &evidence;
     check_forwarding();
     for (auto& route : used_) {
         find_gateway_interface(*route);
@@ -171,9 +171,12 @@ void route_service::wait_for_tick() {
 
 void route_service::tick() {
     const auto now = clock_now();
+    detour wanted;
     for (auto& route : used_) {
         step(*route, now);
+        add_detour(*route, wanted);
     }
+    detours_.set(detours::user::routes, std::move(wanted));
     check_carried(now);
     if (now >= next_upkeep_) {
         next_upkeep_ = now + upkeep_interval;
@@ -193,6 +196,16 @@ void route_service::step(used_route& route, nanoseconds now) {
     if (now >= route.next_probe) {
         route.next_probe = now + route.config->probe_interval;
         seen.probe = route.probe.ask(route.interface);
+        route.has_lost_probe = seen.probe == false;
+    }
+    route.by_arp = {};
+    if (route.has_lost_probe) {
+        evidence_->doubt(route.interface);
+        route.by_arp = evidence_->ask(route.interface, route.config->gateway);
+    }
+    // A router may ignore pings, and forward all the same.
+    if (seen.probe && route.by_arp.answers() && route.config->probe == route.config->gateway) {
+        seen.probe = true;
     }
     const auto before = route.policy.current();
     // The carriers matter only while the gateway is not responding.
@@ -205,20 +218,18 @@ void route_service::step(used_route& route, nanoseconds now) {
     }
 }
 
-// Sets the new path first, then removes a ring route that is no longer used, then notifies the
-// carriers. Packets lost during the change have to be retransmitted by their senders.
+// Packets lost during the change have to be retransmitted by their senders.
 void route_service::apply(used_route& route, const route_policy::action& before) {
     const auto& now = route.policy.current();
+    if (now.gateway_answers) {
+        keep_gateway_route(route);
+    } else {
+        next_upkeep_ = {};  // it removes that route, after the spare ones are set
+    }
     if (now.carrier == before.carrier) {
         return;
     }
     route.ring->set_carrier(route.index, now.carrier);
-    if (now.carrier != 0) {
-        keep_ring_route(route);
-    } else {
-        keep_gateway_route(route);
-        remove_ring_route(route);
-    }
     for (const auto node_id : {before.carrier, now.carrier}) {
         if (node_id != 0) {
             send_to(*route.ring, node_id);
@@ -246,9 +257,8 @@ void route_service::log_change(const used_route& route, const route_policy::acti
     } else {
         daemon::log_event(
             log_, spdlog::level::err,
-            fmt::format(
-                "route {}: {} is not responding and no relay node is ready: cannot reach {}",
-                config.name, net::to_string(config.probe), prefixes_text(config)),
+            fmt::format("route {}: {} is not responding and no carrier is ready: cannot reach {}",
+                        config.name, net::to_string(config.probe), prefixes_text(config)),
             daemon::message_id::route_lost);
     }
 }
@@ -286,7 +296,7 @@ void route_service::check_carried(nanoseconds now) {
         daemon::log_event(
             log_, spdlog::level::info,
             fmt::format("route {}: {} for node {} ({}) to {}", each.config->name,
-                        wanted ? "relaying packets" : "no longer relaying packets",
+                        wanted ? "carrying packets" : "no longer carrying packets",
                         each.user.node_id, name_of(each.user.node_id), prefixes_text(*each.config)),
             wanted ? daemon::message_id::route_carrying : daemon::message_id::route_not_carrying);
     }
@@ -300,10 +310,8 @@ void route_service::check_interfaces() {
         ring->check_route_interface();
     }
     for (auto& route : used_) {
-        const int index = route->ring->route_interface_index();
-        if (std::exchange(route->ring_index, index) != index &&
-            route->policy.current().carrier != 0) {
-            keep_ring_route(*route);
+        if (route->policy.current().carrier != 0) {
+            accept_packets(kernel_, route->ring->route_interface_index());
         }
     }
 }
@@ -319,10 +327,10 @@ void route_service::check_forwarding() {
         if (known->second != forwards) {
             known->second = forwards;
             if (forwards) {
-                log_.info("{} is now 1: this host can relay packets for routes", paths.at(family));
+                log_.info("{} is now 1: this host can carry packets for routes", paths.at(family));
             } else {
                 log_.warn(
-                    "{} is not 1: this host does not forward packets and cannot relay route {} for "
+                    "{} is not 1: this host does not forward packets and cannot carry route {} for "
                     "node {}",
                     paths.at(family), each.config->name, each.user.node_id);
             }
@@ -463,17 +471,6 @@ void route_service::add_use(control::route_status& report, const used_route& use
 
 // --- Routes and rules in the kernel.
 
-void remove_all_carried(net::netlink& kernel) {
-    kernel.remove_peer_rules();
-    kernel.remove_peer_rules(net::last_resort_priority, net::last_resort_priority);
-    for (const auto& destination : kernel.carry_rules()) {
-        (void)kernel.remove_carry_rules(destination);
-    }
-    for (const auto& route : kernel.prefix_routes()) {
-        (void)kernel.remove_prefix_route(route);
-    }
-}
-
 void route_service::find_gateway_interface(used_route& route) {
     if (!route.config->gateway_interface.empty()) {
         return;
@@ -495,60 +492,53 @@ void route_service::keep_gateway_route(used_route& route) {
     if (route.interface.empty() || kernel_.find_link(route.interface, link) != 0 || !link.up) {
         return;
     }
-    bool was_added = false;
     for (const auto& prefix : route.config->prefixes) {
-        net::prefix_route wanted;
-        wanted.destination = prefix;
-        wanted.gateway = route.config->gateway;
-        wanted.interface_index = link.index;
-        wanted.source = route.source;
-        wanted.metric = gateway_metric(prefix);
-        const int error = kernel_.add_prefix_route(wanted);
-        was_added = was_added || error == 0;
-        note(route,
-             fmt::format("{} via gateway {}", net::to_string(prefix),
-                         net::to_string(route.config->gateway)),
-             error);
-    }
-    // Among IPv4 routes with the same metric, the kernel prefers the one that was added last, so
-    // add the route over the ring again.
-    if (was_added && route.policy.current().carrier != 0) {
-        remove_ring_route(route);
-        keep_ring_route(route);
+        const net::prefix_route wanted{prefix, route.config->gateway, link.index, route.source,
+                                       0,      gateway_metric};
+        if (route.policy.current().gateway_answers) {
+            note(route,
+                 fmt::format("{} via gateway {}", net::to_string(prefix),
+                             net::to_string(route.config->gateway)),
+                 kernel_.add_prefix_route(wanted));
+        } else {
+            (void)kernel_.remove_prefix_route(wanted);
+        }
     }
 }
 
-net::prefix_route route_service::ring_route(const used_route& route,
-                                            const net::ip_prefix& prefix) const {
-    net::prefix_route wanted;
-    wanted.destination = prefix;
-    wanted.interface_index = route.ring->route_interface_index();
-    wanted.source = route.source;
-    wanted.metric = ring_metric(prefix);
-    return wanted;
-}
-
-void route_service::keep_ring_route(used_route& route) {
-    keep_cluster_ways(route);
-    // Use the MTU of the network, so that connections do not notice the change of path.
-    net::link_info network;
-    if (route.interface.empty() || kernel_.find_link(route.interface, network) != 0) {
-        network.mtu_bytes = 0;
+// The ring gets the packets for which the host has no route of its own, and those whose route is
+// proven dead. Lost pings are no such proof.
+void route_service::add_detour(const used_route& route, detour& all) const {
+    const auto& current = route.policy.current();
+    if (current.gateway_answers) {
+        return;
     }
+    const auto found = evidence_->ports().find(route.interface);
+    const port_facts port = found == evidence_->ports().end() ? port_facts() : found->second;
+    const ring_config& ring = route.ring->config();
+    const int ring_index = route.ring->route_interface_index();
+    // With the MTU of the network, connections do not notice the change of path.
+    const std::uint32_t mtu_bytes = std::min(port.link.mtu_bytes, ring.mtu_bytes);
     for (const auto& prefix : route.config->prefixes) {
-        auto wanted = ring_route(route, prefix);
-        wanted.mtu_bytes = std::min(network.mtu_bytes, route.ring->config().mtu_bytes);
-        note(route, fmt::format("{} over {}", net::to_string(prefix), route.config->ring),
-             kernel_.add_prefix_route(wanted));
+        if (port.link.up) {
+            all.spare.push_back({prefix, route.config->gateway, port.link.index, route.source, 0,
+                                 gateway_metric, net::spare_port_table_id});
+        }
+        if (current.carrier != 0) {
+            all.spare.push_back(
+                {prefix, {}, ring_index, route.source, mtu_bytes, 1, net::spare_ring_table_id});
+            all.routed[ring.route_interface] = true;
+        }
     }
-    if (kernel_.stall()) {
-        route.ring_index = 0;  // check_interfaces() tries again
+    if (current.carrier == 0 || (!is_lost(port.verdict) && !route.by_arp.is_silent())) {
+        return;
     }
-}
-
-void route_service::remove_ring_route(const used_route& route) {
+    const auto hop =
+        is_lost(port.verdict) ? "" : "rt " + address_match("nexthop", route.config->gateway);
     for (const auto& prefix : route.config->prefixes) {
-        (void)kernel_.remove_prefix_route(ring_route(route, prefix));
+        const auto match = fmt::format("{} {}/{} {}", address_match("saddr", route.source),
+                                       address_match("daddr", prefix.address), prefix.bits, hop);
+        all.diverted.push_back({route.interface, match, ring.link, ring_index, mtu_bytes});
     }
 }
 
@@ -594,7 +584,7 @@ std::vector<net::prefix_route> route_service::cluster_ways(const used_route& rou
             way.destination = {address, address.host_prefix_bits()};
             way.gateway = best->gateway;
             way.interface_index = best->interface_index;
-            way.metric = gateway_metric(way.destination);
+            way.metric = best_metric(way.destination);
             ways.push_back(way);
         }
     }
@@ -624,7 +614,7 @@ void route_service::keep_carried() {
         net::prefix_route way;
         way.destination = {source, source.host_prefix_bits()};
         way.interface_index = each.ring->route_interface_index();
-        way.metric = ring_metric(way.destination);
+        way.metric = best_metric(way.destination);
         way.table_id = net::carried_table;
         if (is_source_carried(source)) {
             const int error = kernel_.add_prefix_route(way);

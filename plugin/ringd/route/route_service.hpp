@@ -22,22 +22,22 @@
 #include "plugin/net/gateway_probe.hpp"
 #include "plugin/net/netlink.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/path/detours.hpp"
+#include "plugin/ringd/path/port_evidence.hpp"
 #include "plugin/ringd/route/route_message.hpp"
 #include "plugin/ringd/route/route_policy.hpp"
 
 namespace diskhb::ringd {
 
-// Removes all routes and rules that [[route]] and `peers` have set in this network namespace.
-void remove_all_carried(net::netlink& kernel);
-
 class route_service {
   public:
     // All arguments must outlive the service, except the elements of `rings`. Throws setup_error.
     route_service(boost::asio::io_context& loop, const daemon_config& config,
-                  const std::vector<std::unique_ptr<running_ring>>& rings, net::netlink& kernel,
-                  spdlog::logger& log);
+                  const std::vector<std::unique_ptr<running_ring>>& rings, detours& shared,
+                  net::netlink& kernel, spdlog::logger& log);
 
-    void start();
+    // `evidence` must outlive the service too.
+    void start(port_evidence& evidence);
     // Removes all routes and rules from the kernel and notifies the carriers.
     void stop();
 
@@ -61,11 +61,12 @@ class route_service {
         const std::size_t index;  // index of the route in daemon_config::routes
         const net::ip_address source;
         running_ring* const ring;
-        int ring_index;  // of the ring's route interface, at the last check
         route_policy policy;
         net::gateway_probe probe;
         std::map<std::uint32_t, route_word> ready;  // last message from each carrier
         nanoseconds next_probe{0};
+        bool has_lost_probe = false;
+        answer_record by_arp;   // the gateway, while the probes are lost
         std::string interface;  // the interface that leads to the gateway; empty if not known yet
         std::vector<net::prefix_route> cluster_ways;  // routes set for Corosync's addresses
         std::set<std::string> errors;
@@ -89,9 +90,7 @@ class route_service {
 
     void find_gateway_interface(used_route& route);
     void keep_gateway_route(used_route& route);
-    void keep_ring_route(used_route& route);
-    void remove_ring_route(const used_route& route);
-    net::prefix_route ring_route(const used_route& route, const net::ip_prefix& prefix) const;
+    void add_detour(const used_route& route, detour& all) const;
     void keep_cluster_ways(used_route& route);
     std::vector<net::prefix_route> cluster_ways(const used_route& route);
     void note(used_route& route, const std::string& what, int error);
@@ -110,6 +109,8 @@ class route_service {
 
     const daemon_config& config_;
     const std::vector<std::unique_ptr<running_ring>>& rings_;
+    detours& detours_;
+    port_evidence* evidence_ = nullptr;
     net::netlink& kernel_;
     spdlog::logger& log_;
     boost::asio::steady_timer timer_;

@@ -29,19 +29,23 @@ int netfilter_socket::send(const request& asked) {
     return mnl_socket_sendto(socket_.get(), message, message->nlmsg_len) < 0 ? errno : 0;
 }
 
-int netfilter_socket::count_replies() {
+int netfilter_socket::count_replies(const std::function<void(const nlmsghdr&)>& on_entry) {
     alignas(nlmsghdr) std::array<char, 32768> buffer{};
-    const mnl_cb_t add_one = [](const nlmsghdr*, void* sum) {
-        ++*static_cast<int*>(sum);
+    int count = 0;
+    auto take = [&](const nlmsghdr& entry) {
+        ++count;
+        on_entry(entry);
+    };
+    const mnl_cb_t add_one = [](const nlmsghdr* entry, void* handler) {
+        (*static_cast<decltype(take)*>(handler))(*entry);
         return MNL_CB_OK;
     };
-    int count = 0;
     int state = MNL_CB_OK;
     while (state == MNL_CB_OK) {
         const ssize_t size = mnl_socket_recvfrom(socket_.get(), buffer.data(), buffer.size());
         state = size < 0 ? MNL_CB_ERROR
                          : mnl_cb_run(buffer.data(), static_cast<std::size_t>(size), 0, 0, add_one,
-                                      &count);
+                                      &take);
     }
     if (state == MNL_CB_ERROR) {
         count = -errno;

@@ -27,7 +27,8 @@ class netfilter_socket {
     int send(const request& asked);
     // Reads the reply to a request with NLM_F_ACK or NLM_F_DUMP. Returns the number of its entries,
     // or a negative errno.
-    int count_replies();
+    int count_replies(const std::function<void(const nlmsghdr&)>& on_entry = [](const nlmsghdr&) {
+    });
     int fd() const noexcept;  // -1 before the first request
 
   private:

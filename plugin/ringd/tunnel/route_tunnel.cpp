@@ -105,17 +105,15 @@ void route_tunnel::start(tunnel::submit_function submit, unread_function unread)
 
 void route_tunnel::stop() { reader_.stop(); }
 
-void route_tunnel::release() noexcept {
-    const owned_fd nowhere(open("/dev/null", O_RDWR | O_CLOEXEC));
-    if (nowhere) {
-        (void)dup3(nowhere.get(), fd_.get(), O_CLOEXEC);
-    }
-}
+void route_tunnel::release() noexcept { release_tun(fd_); }
 
 void route_tunnel::handle(std::span<const std::byte> packet) noexcept {
     count(route_counter::packets_read);
     count(route_counter::bytes_read, packet.size());
     const auto of_peers = peers_.decide_outbound(packet);
+    if (!of_peers && relay_ && relay_(packet)) {
+        return;
+    }
     const auto decision = of_peers ? route_decision(*of_peers) : table_.decide_outbound(packet);
     if (decision.fault != route_fault::none) {
         count(counters_of(decision.fault).dropped);

@@ -60,6 +60,10 @@ class route_tunnel {
     // Starts reading. Both functions are called on the reader's thread. Call once.
     void start(tunnel::submit_function submit, unread_function unread);
     void stop();
+    // Is offered each packet that is not for `peers`; returns whether it took it. Set before
+    // start().
+    using relay_function = std::function<bool(std::span<const std::byte>)>;
+    void set_relay(relay_function take) { relay_ = std::move(take); }
     // Detaches from the TUN, so that the interface disappears even if a hanging thread keeps our
     // descriptors open.
     void release() noexcept;
@@ -90,6 +94,7 @@ class route_tunnel {
     int index_ = 0;
     tunnel::submit_function submit_;
     unread_function unread_;
+    relay_function relay_;
     route_window window_;  // used on the reader's thread only
     std::array<std::atomic<std::uint64_t>, route_counter_count> counters_{};
     tun_reader reader_;

@@ -64,14 +64,21 @@ bool set_owner(int fd) {
 
 }  // namespace
 
-owned_fd open_tun(const std::string& interface, bool persistent) {
+void release_tun(const owned_fd& fd) noexcept {
+    const owned_fd nowhere(open("/dev/null", O_RDWR | O_CLOEXEC));
+    if (nowhere) {
+        (void)dup3(nowhere.get(), fd.get(), O_CLOEXEC);
+    }
+}
+
+owned_fd open_tun(const std::string& interface, bool persistent, tun_layer layer) {
     owned_fd fd(open(tun_path, O_RDWR | O_NONBLOCK | O_CLOEXEC));
     if (!fd) {
         throw_open_error(errno);
     }
     ifreq wanted{};
     std::strncpy(wanted.ifr_name, interface.c_str(), IFNAMSIZ - 1);
-    wanted.ifr_flags = IFF_TUN | IFF_NO_PI;
+    wanted.ifr_flags = layer == tun_layer::ip ? IFF_TUN | IFF_NO_PI : IFF_TAP | IFF_NO_PI;
     if (ioctl(fd.get(), TUNSETIFF, &wanted) != 0) {
         throw_attach_error(interface, errno);
     }

@@ -19,7 +19,7 @@ namespace diskhb::ringd {
 
 namespace {
 
-constexpr std::size_t buffer_bytes = 65536;  // larger than any IP packet
+constexpr std::size_t buffer_bytes = 65600;  // for any IP packet, also in a frame
 // Poll again after this time, because dup3() may have put another TUN behind the descriptor.
 constexpr int poll_ms = 1000;
 constexpr int poll_failing_ms = 50;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A thread that reads packets from a TUN until it is stopped. It blocks only while waiting for
-// packets.
+// A thread that reads packets from a TUN or a socket until it is stopped. It blocks only while
+// waiting for packets.
 #pragma once
 
 #include <atomic>

@@ -36,7 +36,7 @@ def towards(node, address):
 
 def ours(node):
     """The routes that diskhbd has created."""
-    return node.run(["ip", "route", "show", "proto", "217"]).stdout
+    return node.run(["ip", "route", "show", "table", "all", "proto", "217"]).stdout
 
 
 def routes_cluster(lab, report):
@@ -53,7 +53,8 @@ def routes_cluster(lab, report):
     for node in users:
         wait_until(lambda each=node: way(lab, each) == "ring", 15,
                    f"the route of {node.name} to go over the ring")
-        report.check("dhb0r" in towards(node, "10.77.0.77"), f"{node.name}: the prefix goes "
+        report.check("dhb0r" in towards(node, ADDRESS), f"{node.name}: the prefix goes {towards(node, ADDRESS)!r}")
+        report.check("eth0" in towards(node, "10.77.0.77"), f"{node.name}: the working subnet goes "
                      f"{towards(node, '10.77.0.77')!r}")
         for peer in lab.nodes:
             if peer is not node:

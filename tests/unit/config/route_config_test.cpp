@@ -129,7 +129,7 @@ TEST(route_config, is_described_to_users_and_carriers) {
     EXPECT_THAT(
         describe(parse(smallest, "n2")),
         HasSubstr(
-            "route route-1: this node relays packets for node 3: to 0.0.0.0/0 from 192.0.2.3"));
+            "route route-1: this node carries packets for node 3: to 0.0.0.0/0 from 192.0.2.3"));
 }
 
 // The interface for routes is named after the ring's: "dhb0r" for "dhb0".
@@ -175,7 +175,7 @@ TEST(route_config, refuses_unknown_or_unsuitable_nodes) {
     EXPECT_THAT(error_with("carriers = [1, 2, 3]", "carriers"),
                 HasSubstr("no node uses this route"));
     EXPECT_THAT(error_with("nodes = [2]"),
-                HasSubstr("node 2 has no relay node: 'carriers' lists only the node itself"));
+                HasSubstr("node 2 has no carrier: 'carriers' lists only the node itself"));
     EXPECT_THAT(error_with("ring = \"dhb7\""), HasSubstr("no [[ring]] has that interface"));
 }
 

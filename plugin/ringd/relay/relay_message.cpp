@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/relay/relay_message.hpp"
+
+#include <netinet/icmp6.h>
+#include <netinet/in.h>
+
+#include "base/bytes.hpp"
+#include "plugin/net/neighbour_packet.hpp"
+#include "plugin/net/udp_packet.hpp"
+#include "plugin/ringd/tunnel/peer_table.hpp"
+
+namespace diskhb::ringd {
+namespace {
+
+constexpr std::size_t relay_count_at = 8;
+constexpr std::size_t relay_port_at = 9;
+constexpr std::size_t relay_address_bytes = 17;
+
+}  // namespace
+
+std::optional<relay_kind> relay_kind_of(std::span<const std::byte> bytes) noexcept {
+    // No datagram of the relay is as short as the head of a packet.
+    if (bytes.size() <= outbound_head_bytes) {
+        return std::nullopt;
+    }
+    const auto kind = static_cast<relay_kind>(bytes.front());
+    return kind >= relay_kind::inbound && kind <= relay_kind::offer ? std::optional(kind)
+                                                                    : std::nullopt;
+}
+
+std::vector<std::byte> encode(const relay_message& message) {
+    std::vector bytes{static_cast<std::byte>(message.kind), static_cast<std::byte>(message.offer)};
+    std::ranges::copy(std::as_bytes(std::span(message.mac)), std::back_inserter(bytes));
+    bytes.push_back(static_cast<std::byte>(message.addresses.size()));
+    const auto add = [&](const net::ip_address& each) {
+        bytes.push_back(static_cast<std::byte>(each.family));
+        std::ranges::copy(std::as_bytes(std::span(each.bytes)), std::back_inserter(bytes));
+    };
+    add(message.port);
+    std::ranges::for_each(message.addresses, add);
+    return bytes;
+}
+
+std::optional<relay_message> parse_relay_message(std::span<const std::byte> bytes) {
+    const auto kind = relay_kind_of(bytes);
+    if (!kind || *kind < relay_kind::request) {
+        return std::nullopt;
+    }
+    const std::size_t count = load<std::uint8_t>(bytes, relay_count_at);
+    const std::size_t end = relay_port_at + (count + 1) * relay_address_bytes;
+    relay_message message{*kind, {}, static_cast<relay_offer>(bytes[1]), net::mac_at(bytes, 2)};
+    if (count > relay_message::addresses_most || bytes.size() < end ||
+        message.offer > relay_offer::gateway || message.mac[0] % 2 != 0) {
+        return std::nullopt;
+    }
+    for (std::size_t at = relay_port_at; at < end; at += relay_address_bytes) {
+        const auto family = static_cast<net::ip_family>(bytes[at]);
+        if (family != net::ip_family::v4 && family != net::ip_family::v6) {
+            return std::nullopt;
+        }
+        message.addresses.push_back(net::address_at(bytes, at + 1, family));
+    }
+    message.port = message.addresses.front();
+    message.addresses.erase(message.addresses.begin());
+    return message;
+}
+
+std::optional<net::ip_packet> relay_filter::pass(relay_kind way,
+                                                 std::span<const std::byte> bytes) const noexcept {
+    const auto packet = net::parse_ip_packet(bytes);
+    if (!packet) {
+        return std::nullopt;
+    }
+    const bool is_inbound = way == relay_kind::inbound;
+    const net::ip_address& remote = is_inbound ? packet->source : packet->destination;
+    const auto header = net::parse_transport(bytes, *packet);
+    if (!header || !remote.is_routable_unicast() || nodes.contains(remote) ||
+        std::ranges::count(peer_protocols(remote.family), header->protocol) == 0) {
+        return std::nullopt;
+    }
+    // Without the first fragment, the receiver discards the later ones.
+    if (header->bytes.size() < 4 || header->protocol == IPPROTO_ICMP) {
+        return packet;
+    }
+    if (header->protocol == IPPROTO_ICMPV6) {
+        const auto type = load<std::uint8_t>(header->bytes, 0);
+        return type <= ICMP6_ECHO_REPLY ? packet : std::nullopt;  // the others concern one link
+    }
+    return remote_ports.contains(net::word_at(header->bytes, is_inbound ? 0 : 2)) ? std::nullopt
+                                                                                  : packet;
+}
+
+}  // namespace diskhb::ringd
