@@ -50,10 +50,11 @@ struct node_note {
     bool knows_services = false;                // its diskhbd accepts that key
     std::vector<std::uint32_t> faulty{};        // nodes to which a network works, but badly
     std::string copy_fault{};  // why its writes do not reach the other site in time
+    std::string relay{};       // who relays for whom, if it is one of the two
 };
 BOOST_DESCRIBE_STRUCT(node_note, (),
                       (ring_use, choice, ring_stands_back, problems, check, late, knows_services,
-                       faulty, copy_fault))
+                       faulty, copy_fault, relay))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"

@@ -149,9 +149,7 @@ void survey_start(const host_config& config, bool is_watch, setup_check_facts& i
     if (!config.rings.empty()) {
         attempt("diskhbd", [&] { start_rings(config, host, input); });
     }
-    if (std::ranges::any_of(config.rings,
-                            [](const auto& ring) { return ring.written.size() > 1; }) &&
-        !daemon::is_wanted_by("diskhb-copyd", "multi-user.target") &&
+    if (config.has_copy_target() && !daemon::is_wanted_by("diskhb-copyd", "multi-user.target") &&
         !daemon::is_wanted_by("diskhb-copyd", "corosync.service") && !has_copy_agent()) {
         input.disabled_units.emplace_back("diskhb-copyd");
     }

@@ -20,6 +20,9 @@ bool is_in_use(const control::route_status& route) {
 }
 
 std::string ring_use_of(const control::ring_daemon_status& status) {
+    if (status.relay && !status.relay->ports.empty()) {
+        return relay_text(status.relay->ports.front()) + "; repair that port";
+    }
     if (const auto route = std::ranges::find_if(status.routes, is_in_use);
         route != status.routes.end()) {
         return fmt::format("route {} uses the ring now; repair its gateway", route->name);
@@ -163,6 +166,10 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
                             "Corosync links: run tc qdisc replace dev {0} root pfifo",
                             ring.interface));
         }
+    }
+    if (status.relay) {
+        std::ranges::copy(status.relay->problems, std::back_inserter(note.problems));
+        note.relay = status.relay->ports.empty() ? "" : relay_text(status.relay->ports.front());
     }
     if (status.paths) {
         note.knows_services = status.paths->services.has_value();

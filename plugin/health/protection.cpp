@@ -57,7 +57,9 @@ class cluster_judge {
         }
         judge_choices(false);  // a lost network is worse than a faulty one
         for (const auto& [node_id, note] : picture_.notes) {
-            if (!note.ring_use.empty() && concerns_.empty()) {
+            if (!note.relay.empty()) {
+                add(protection::degraded, {advice, note.relay, "", "network"});
+            } else if (!note.ring_use.empty() && concerns_.empty()) {
                 add(protection::degraded, {advice, of(node_id, note.ring_use), "", "network"});
             }
         }

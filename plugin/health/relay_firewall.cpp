@@ -27,11 +27,11 @@ std::string relay_firewall_warning(const control::route_status& route,
     if (chains.empty()) {
         return firewall.problems.empty()
                    ? ""
-                   : "cannot check whether the firewall forwards relayed packets: " +
+                   : "cannot check whether the firewall forwards routed packets: " +
                          firewall.problems.front();
     }
     return printable(
-        fmt::format("the firewall probably drops relayed packets: the chain {0} has the policy "
+        fmt::format("the firewall probably drops routed packets: the chain {0} has the policy "
                     "drop, and no rule for {1}; accept packets from and to {1} there",
                     fmt::join(chains, ", "), interface));
 }

@@ -8,8 +8,16 @@
 
 namespace diskhb::daemon {
 
-inline constexpr std::array cluster_units = {"diskhbd", "diskhb-quorumd", "diskhb-copyd",
+inline constexpr std::array cluster_units = {"diskhb-quorumd", "diskhbd", "diskhb-copyd",
                                              "diskhb-watch"};
+
+inline constexpr const char* relay_drop_in = "/etc/systemd/system/diskhbd.service.d/relay.conf";
+inline constexpr const char* relay_rights = R"(# For relay = true in diskhb.toml(5).
+[Service]
+CapabilityBoundingSet=CAP_BPF
+AmbientCapabilities=CAP_BPF
+SystemCallFilter=bpf
+)";
 
 // Without systemd, something else starts the daemons.
 inline bool is_wanted_by(const std::string& unit, const std::string& other) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "plugin/host/units.hpp"
 #include "plugin/setup/conf_agreement.hpp"
 
 namespace diskhb::cli {
@@ -50,7 +51,7 @@ void refuse_other_conf(const plan_facts& input, const setup_plan& plan,
 corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& wanted,
                                     setup_plan& plan) {
     const auto& path = input.conf.path;
-    for (const auto& [name, text] : input.overwritten) {
+    for (const auto& [name, text] : input.others.overwritten) {
         refuse_other_conf(input, plan, corosync::parse_corosync_conf(text, path),
                           "that on " + name);
     }
@@ -67,8 +68,8 @@ corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& 
     if (must_raise) {
         plan.new_conf = with_version(wanted, path, version + 1);
     }
-    if (input.agreed) {
-        plan.new_conf = with_values_of(corosync::parse_corosync_conf(*input.agreed, path),
+    if (input.others.agreed) {
+        plan.new_conf = with_values_of(corosync::parse_corosync_conf(*input.others.agreed, path),
                                        plan.new_conf, rings_in(input, plan));
     }
     return corosync::parse_corosync_conf(plan.new_conf, path, corosync::is_encryption_enforced());
@@ -76,7 +77,7 @@ corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& 
 
 std::vector<setup_action> push_actions(const plan_facts& input) {
     const auto& shell = input.wish.shell;
-    if (!input.has_pacemaker || input.master || !input.programs.contains(shell)) {
+    if (!input.pacemaker.runs || input.master || !input.host.programs.contains(shell)) {
         return {};
     }
     return {{shell == "pcs" ? word_list{"pcs", "cluster", "sync", "corosync"}
@@ -118,7 +119,7 @@ std::vector<setup_action> network_cleanup(const plan_facts& input,
             {{"ip", version, "route", "flush", "proto", std::to_string(net::route_protocol)},
              true});
     }
-    if (input.programs.contains("nft")) {
+    if (input.host.programs.contains("nft")) {
         // Adding a table first makes the command succeed if there is none.
         actions.push_back({{"nft",
                             "add table inet diskhb_avoid; delete table inet diskhb_avoid; "
@@ -129,9 +130,22 @@ std::vector<setup_action> network_cleanup(const plan_facts& input,
     return actions;
 }
 
+std::vector<setup_action> relay_drop_in_actions(const plan_facts& input, bool is_wanted) {
+    const setup_action reload{{"systemctl", "daemon-reload"}};
+    // Also after a run that was interrupted before the reload.
+    if (is_wanted && !(input.host.has_relay_drop_in && input.running.has_relay)) {
+        return {{.command = {}, .file = daemon::relay_drop_in, .content = daemon::relay_rights},
+                reload};
+    }
+    if (!is_wanted && input.host.has_relay_drop_in) {
+        return {{{"rm", "-f", daemon::relay_drop_in}}, reload};
+    }
+    return {};
+}
+
 void require_programs(const plan_facts& input, const word_list& programs, setup_plan& plan) {
     for (const auto& name : programs) {
-        if (!input.programs.contains(name)) {
+        if (!input.host.programs.contains(name)) {
             plan.obstacles.emplace_back(
                 exit_failed,
                 fmt::format("the program {} is missing; install it, or add its folder to $PATH",

@@ -40,6 +40,26 @@ std::string proven(const std::string& text, const toml::table& wanted, const std
     return text;
 }
 
+// An empty `setting` removes the key.
+std::string with_key_line(const std::string& text, const std::string& path,
+                          const std::string& table, const std::string& key,
+                          const std::string& setting) {
+    auto wanted = daemon::parse_toml(text, path);
+    const auto head = "[" + table + "]";
+    const bool is_new = wanted.insert(table, toml::table()).second;
+    if (auto* const keys = wanted[table].as_table()) {
+        keys->erase(key);
+        keys->insert(key, daemon::parse_toml(head + "\n" + setting, path)[table][key]);
+    }
+    const auto edit = [&](const std::string& line, const auto& its_table, const auto& bare) {
+        if (bare == head) {
+            return line + setting;
+        }
+        return its_table == head && bare.starts_with(key + "=") ? "" : line;
+    };
+    return proven(with_lines(is_new ? text + "\n" + head : text, edit), wanted, path, head);
+}
+
 }  // namespace
 
 std::string quorum_tables(const std::string& text) {
@@ -59,19 +79,12 @@ std::string without_quorum_tables(const std::string& text, const std::string& pa
 
 std::string with_key(const std::string& text, const std::string& path, const std::string& table,
                      const std::string& key, const std::string& word) {
-    auto wanted = daemon::parse_toml(text, path);
-    const auto head = "[" + table + "]";
-    const bool is_new = wanted.insert(table, toml::table()).second;
-    if (auto* const keys = wanted[table].as_table()) {
-        keys->insert_or_assign(key, word);
-    }
-    const auto edit = [&](const std::string& line, const auto& its_table, const auto& bare) {
-        if (bare == head) {
-            return line + key + " = \"" + word + "\"\n";
-        }
-        return its_table == head && bare.starts_with(key + "=") ? "" : line;
-    };
-    return proven(with_lines(is_new ? text + "\n" + head : text, edit), wanted, path, head);
+    return with_key_line(text, path, table, key, key + " = " + toml_string(word) + "\n");
+}
+
+std::string with_flag(const std::string& text, const std::string& path, const std::string& table,
+                      const std::string& key, bool is_set) {
+    return with_key_line(text, path, table, key, is_set ? key + " = true\n" : "");
 }
 
 std::string with_ring_volume(const std::string& text, const std::string& path, std::ptrdiff_t index,

@@ -100,7 +100,7 @@ word_list how_to_add_node(const plan_facts& input) {
     }
     for_pvecm.push_back(pvecm);
     auto lines = input.master ? for_pvecm
-                 : input.programs.contains("pcs")
+                 : input.host.programs.contains("pcs")
                      ? word_list{"To add a node, install the packages there, and run here:", pcs}
                      : by_hand;
     lines.emplace_back("When it is a member, run diskhb setup --apply there.");

@@ -63,7 +63,7 @@ std::string peer_keys(const plan_facts& input) {
 
 // Until the nodes have met, this one counts as a site of its own.
 std::string site_keys(const plan_facts& input) {
-    auto here = input.site;
+    auto here = input.others.site;
     here.insert(input.node.value_or(input.conf.nodes.front()).node_id);
     std::set<std::uint32_t> there;
     for (const auto& node : input.conf.nodes) {
@@ -74,7 +74,8 @@ std::string site_keys(const plan_facts& input) {
     // Twice the way there and back, in steps that make the nodes agree. The arrays' lag is unknown.
     const auto& wish = input.wish;
     constexpr std::chrono::milliseconds step{500};
-    const auto deadline = wish.has_target() ? (4 * input.usual_lag / step + 1) * step : 2 * step;
+    const auto deadline =
+        wish.has_target() ? (4 * input.volumes.usual_lag / step + 1) * step : 2 * step;
     return fmt::format(
         "shared_with = [{}]\n{}\nread_deadline_ms = {}\n[[ring.receive]]\nnodes = [{}]\nvolume = "
         "{}\n",
@@ -93,7 +94,7 @@ std::string first_config(const plan_facts& input, const std::vector<wanted_ring>
     for (const auto& ring : std::span(rings).subspan(1)) {
         text += "\n" + ring_head(ring);
     }
-    text += input.is_sealed ? "\n[seal]\nrequired = true\n" : "";
+    text += input.seal.is_used ? "\n[seal]\nrequired = true\n" : "";
     text += paths_section;
     if (input.conf.path != corosync_path_default) {
         text += fmt::format("\n[corosync]\nconf = {}\n", toml_string(input.conf.path));
@@ -226,21 +227,21 @@ std::vector<setup_action> format_actions(const plan_facts& input, const word_lis
     const auto& wish = input.wish;
     std::vector<setup_action> actions;
     for (const auto& volume : volumes) {
-        if (!input.uuid_of(volume).empty()) {
+        if (!input.volumes.uuid_of(volume).empty()) {
             continue;
         }
         actions.push_back(
             {{daemon::own_program(), "format", volume, "--cluster", input.conf.totem.cluster_name,
-              "--slots", std::to_string(input.slots)}});
-        if (input.is_sealed) {
+              "--slots", std::to_string(input.volumes.slots)}});
+        if (input.seal.is_used) {
             actions.back().command.push_back("--key=" + input.config.key.file);
         }
     }
-    if (!actions.empty() && !input.authkey.empty()) {
+    if (!actions.empty() && !input.seal.authkey.empty()) {
         actions.front().file = input.config.key.file;
-        actions.front().authkey = input.authkey;
+        actions.front().authkey = input.seal.authkey;
     }
-    if (wish.has_target() && input.uuid_of(wish.copy_to).empty()) {
+    if (wish.has_target() && input.volumes.uuid_of(wish.copy_to).empty()) {
         actions.push_back(
             {{daemon::own_program(), "format", wish.copy_to, "--copy-of", wish.volume}});
     }
@@ -252,7 +253,7 @@ std::string format_text(const plan_facts& input, const setup_plan& plan) {
     std::ranges::transform(plan.format, volumes.begin(),
                            [](const auto& each) { return each.command.at(2); });
     return fmt::format(
-        "format {}{}", input.is_sealed ? "and seal " : "",
+        "format {}{}", input.seal.is_used ? "and seal " : "",
         fmt::join(volumes.empty() ? word_list{input.wish.volume} : volumes, " and "));
 }
 

@@ -64,7 +64,7 @@ std::string keys_from_elsewhere(const plan_facts& input, format::superblock& vol
 // A node that was away may have missed a change. Its file must not decide for the cluster.
 void refuse_outdated(const plan_facts& input) {
     const auto& own = input.config;
-    const auto theirs = parse_host_config(input.their_config, own.path);
+    const auto theirs = parse_host_config(input.others.config, own.path);
     const bool has_other_mode = own.has_quorum && theirs.has_quorum &&
                                 mode_in(own) != mode_in(theirs) && input.wish.quorum_mode.empty() &&
                                 !input.wish.without_quorum;
@@ -84,18 +84,18 @@ void find_config(plan_facts& input) {
     auto& config = input.config;
     const bool may_have_ring =
         std::ranges::count(input.conf.links, true, &corosync::knet_link::configured) > 1;
-    if ((input.conf.has_our_device() && (!config.has_quorum || wish.mends)) ||
+    if ((input.conf.has_our_device() && (!config.has_quorum || wish.volume.empty())) ||
         (!config.text && may_have_ring)) {
-        input.their_config = config_of_others(input);
+        input.others.config = config_of_others(input);
     }
-    if (!config.text && !input.their_config.empty()) {
-        auto theirs = parse_host_config(input.their_config, config.path);
-        if (wish.mends || std::ranges::count(theirs.shared_volumes(), wish.volume) != 0) {
+    if (!config.text && !input.others.config.empty()) {
+        auto theirs = parse_host_config(input.others.config, config.path);
+        if (wish.volume.empty() || std::ranges::count(theirs.shared_volumes(), wish.volume) != 0) {
             config = std::move(theirs);
             input.is_config_borrowed = true;
         }
     }
-    if (!wish.mends) {
+    if (!wish.volume.empty()) {
         // The first ring may have been removed.
         if (const auto* const ring = ring_on(config, wish.volume);
             ring != nullptr && wish.interface == setup_wish().interface &&
@@ -113,6 +113,7 @@ void find_config(plan_facts& input) {
                 config.path));
     }
     refuse_outdated(input);
+    input.typed = wish;
     auto ring = std::ranges::find(config.rings, wish.interface, &configured_ring::interface);
     ring = ring == config.rings.end() ? config.rings.begin() : ring;
     const bool has_ring = ring != config.rings.end() && !ring->written.empty();
@@ -127,25 +128,26 @@ void find_key(plan_facts& input, std::optional<format::superblock> volume) {
         key_source(key.file, authkey.empty() ? key_source(key.file + removed_suffix, "") : authkey);
     // With a shell, one node adds a further ring for all, and could not give the others a key.
     const bool is_alone = !input.wish.shell.empty() && input.config.rings.size() > 1;
-    input.is_sealed =
+    input.seal.is_used =
         volume ? volume->is_sealed() : source == key.file || (!source.empty() && !is_alone);
-    input.authkey = input.is_sealed && source != key.file ? source : "";
+    input.seal.authkey = input.seal.is_used && source != key.file ? source : "";
     if (!volume) {
         // A user who may not read the key can still see the plan.
-        const bool can_read = input.is_sealed && access(source.c_str(), R_OK) == 0;
-        input.key_id = can_read ? key_to_seal_with(source, authkey)->id() : 0;
+        const bool can_read = input.seal.is_used && access(source.c_str(), R_OK) == 0;
+        input.seal.key_id = can_read ? key_to_seal_with(source, authkey)->id() : 0;
         return;
     }
     const auto locked = try_key(input.wish.volume, *volume,
                                 {source.empty() ? key.file : source, "", key.allows_unsealed});
-    input.found_keys =
-        locked && input.is_sealed && source != key.file ? keys_from_elsewhere(input, *volume) : "";
-    if (!input.found_keys.empty()) {
-        input.authkey.clear();
+    input.seal.found_keys = locked && input.seal.is_used && source != key.file
+                                ? keys_from_elsewhere(input, *volume)
+                                : "";
+    if (!input.seal.found_keys.empty()) {
+        input.seal.authkey.clear();
     } else if (locked) {
-        input.volume_problem = locked->what();
-        if (input.is_sealed && source != key.file) {
-            input.volume_problem +=
+        input.volumes.problem = locked->what();
+        if (input.seal.is_used && source != key.file) {
+            input.volumes.problem +=
                 " If no node has the key, restart nothing, and see "
                 "/usr/share/doc/diskhb/troubleshooting.md.";
         }
@@ -159,30 +161,31 @@ void find_repairs(plan_facts& input) {
         };
         // For the group only: corosync.conf may hold a key.
         for (const std::string path : {file.parent_path(), file}) {
-            if (input.wish.mends && is_closed(file) && is_closed(path) &&
+            if (input.config.text && is_closed(file) && is_closed(path) &&
                 std::filesystem::exists(path)) {
-                input.repairs.insert(input.repairs.end(), {{"chgrp", daemon::service_account, path},
-                                                           {"chmod", "g+rX", path}});
+                input.host.repairs.insert(
+                    input.host.repairs.end(),
+                    {{"chgrp", daemon::service_account, path}, {"chmod", "g+rX", path}});
             }
         }
     }
     if (const auto& key = input.config.key.file;
-        input.has_key && !daemon::why_key_is_closed(key).empty()) {
-        input.repairs.insert(input.repairs.end(),
-                             {{"chgrp", daemon::service_account, key}, {"chmod", "640", key}});
+        input.seal.has_key && !daemon::why_key_is_closed(key).empty()) {
+        input.host.repairs.insert(input.host.repairs.end(),
+                                  {{"chgrp", daemon::service_account, key}, {"chmod", "640", key}});
     }
     // See how_to_add_node().
     const auto own = input.node.value_or(corosync::conf_node());
     for (const unsigned link : input.master ? input.config.links() : std::vector<unsigned>()) {
-        const auto lent =
-            std::ranges::find(input.addresses, net::parse_ip_address(own.ring_address.at(link)),
-                              &net::interface_address::address);
-        if (lent != input.addresses.end() && lent->interface == "lo" &&
-            !input.active_units.contains("diskhbd")) {
-            input.repairs.push_back(
+        const auto lent = std::ranges::find(input.host.addresses,
+                                            net::parse_ip_address(own.ring_address.at(link)),
+                                            &net::interface_address::address);
+        if (lent != input.host.addresses.end() && lent->interface == "lo" &&
+            !input.host.active_units.contains("diskhbd")) {
+            input.host.repairs.push_back(
                 {"ip", "address", "delete",
                  fmt::format("{}/{}", own.ring_address.at(link), lent->prefix_bits), "dev", "lo"});
-            input.addresses.erase(lent);
+            input.host.addresses.erase(lent);
         }
     }
 }

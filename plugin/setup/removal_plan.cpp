@@ -9,6 +9,7 @@
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/health/cib.hpp"
 #include "plugin/host/network_record.hpp"
+#include "plugin/host/units.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/config_edit.hpp"
 #include "plugin/setup/ring_place.hpp"
@@ -20,15 +21,15 @@ namespace diskhb::cli {
 namespace {
 
 bool runs_any(const plan_facts& input, const surplus& gone) {
-    return input.running_links && std::ranges::any_of(gone.links(), [&](unsigned link) {
-               return input.running_links->contains(link);
+    return input.running.links && std::ranges::any_of(gone.links(), [&](unsigned link) {
+               return input.running.links->contains(link);
            });
 }
 
 std::vector<setup_action> delete_agents(const plan_facts& input, const surplus& gone) {
-    const auto agents = agents_in(input.cib, !gone.is_all());
+    const auto agents = agents_in(input.pacemaker.cib, !gone.is_all());
     if (!agents.dependant.empty()) {
-        const bool has_pcs = input.programs.contains("pcs") && input.wish.shell != "crm";
+        const bool has_pcs = input.host.programs.contains("pcs") && input.wish.shell != "crm";
         throw setup_error(
             exit_unsafe,
             fmt::format("Pacemaker could stop or move resources, because {0} depends on an agent "
@@ -90,24 +91,26 @@ std::string conf_without(const plan_facts& input, const surplus& gone) {
                     : without_device(input.conf_text, conf, record);
     // Without the device, pcs would have set this when the third node left.
     const bool is_pair = gone.has_device && conf.nodes.size() == 2 &&
-                         input.programs.contains("pcs") &&
+                         input.host.programs.contains("pcs") &&
                          corosync::parse_corosync_conf(record.before, conf.path).nodes.size() > 2;
     return is_pair ? with_value(text, conf.path, "quorum.two_node", "1") : text;
 }
 
 std::vector<setup_action> clean_node(const plan_facts& input) {
-    word_list disable = {"systemctl", "disable", "--now", "diskhb-quorumd.service",
-                         "diskhbd.service"};
-    if (input.qdevice == qdevice_unit::shim) {
+    word_list disable = {"systemctl", "disable", "--now"};
+    for (const std::string unit : daemon::cluster_units) {
+        disable.push_back(unit + ".service");
+    }
+    if (input.host.qdevice == qdevice_unit::shim) {
         disable.emplace_back("corosync-qdevice.service");
     }
     // diskhb-quorumd has failed, since it exits when its device is removed.
     std::vector<setup_action> actions{
         {disable},
-        {{"systemctl", "disable", "--now", "diskhb-watch.service", "diskhb-copyd.service",
-          "diskhb-metrics.service", "diskhb-drill.timer"}},
+        {{"systemctl", "disable", "--now", "diskhb-metrics.service", "diskhb-drill.timer"}},
         {{"systemctl", "--quiet", "reset-failed", "diskhb*.service"}, true}};
-    std::ranges::move(network_cleanup(input, input.interfaces), std::back_inserter(actions));
+    std::ranges::move(relay_drop_in_actions(input, false), std::back_inserter(actions));
+    std::ranges::move(network_cleanup(input, input.host.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
     if (input.config.root["paths"]["services"]) {
@@ -115,7 +118,7 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
     }
     actions.push_back(retire_plan(input));
     // Otherwise a later set-up would seal with it, although the authkey may have been revoked.
-    if (const auto& key = input.config.key.file; input.has_key) {
+    if (const auto& key = input.config.key.file; input.seal.has_key) {
         actions.push_back({{"chmod", "600", key}});
         actions.push_back({{"mv", "--backup=numbered", key, key + removed_suffix}});
     }
@@ -128,7 +131,7 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
 void add_notes(const plan_facts& input, const surplus& gone, const std::string& wanted,
                const corosync::corosync_conf& planned, setup_plan& plan) {
     if (gone.is_all() && wanted != input.conf_text && !input.record && !input.wish.keep_timers &&
-        !input.agreed) {
+        !input.others.agreed) {
         const auto text = input.conf.path + ": this node has no record of the former values";
         if (!plan.needs_all) {
             throw setup_error(exit_config, text +
@@ -152,16 +155,16 @@ void add_obstacles(const plan_facts& input, const surplus& gone,
         !why.empty()) {
         plan.obstacles.emplace_back(exit_unsafe, why);
     }
-    if (gone.is_all() && !input.effect_of_rules.empty()) {
+    if (gone.is_all() && !input.pacemaker.effect_of_rules.empty()) {
         plan.obstacles.emplace_back(
             exit_unsafe,
             fmt::format(
                 "without the rules diskhb-follow-*, Pacemaker would act ({}); wait until no "
                 "node has diskhb-cut-off=1 and set a resource-stickiness, or delete "
                 "them yourself",
-                input.effect_of_rules));
+                input.pacemaker.effect_of_rules));
     }
-    if (!plan.steps.front().actions.empty() && !input.has_pacemaker) {
+    if (!plan.steps.front().actions.empty() && !input.pacemaker.runs) {
         plan.obstacles.emplace_back(
             exit_unsafe, "Pacemaker has agents of diskhb, but does not run here; start it first");
     }
@@ -190,7 +193,7 @@ void add_conf_steps(const plan_facts& input, const surplus& gone, bool reloads, 
     if (reloads) {
         // A shell would copy the file without that guard.
         const bool is_joint =
-            input.agreed || !input.planned_text.empty() || gone.has_device || !gone.is_all();
+            input.others.agreed || !input.planned_text.empty() || gone.has_device || !gone.is_all();
         write.actions = plan.undo = is_joint ? std::vector<setup_action>() : push_actions(input);
         plan.needs_all = write.actions.empty();
         if (plan.new_conf != input.conf_text) {
@@ -222,8 +225,8 @@ plan_facts after_device_removal(plan_facts input, const setup_plan& plan,
     input.conf_text = plan.new_conf;
     input.conf = planned;
     input.config = parse_host_config(plan.new_config, input.config.path);
-    input.agreed.reset();
-    input.active_units.erase("diskhb-quorumd");
+    input.others.agreed.reset();
+    input.host.active_units.erase("diskhb-quorumd");
     if (input.master) {
         input.master->items = planned.items;
     }
@@ -270,8 +273,8 @@ setup_step last_step(const plan_facts& input, const surplus& gone, setup_plan& p
                                                : release_step(input, plan);
     }
     setup_step clean{"stop the daemons, and put " + input.config.path +
-                     (input.has_key ? " and the key aside" : " aside")};
-    if (input.config.text || !input.active_units.empty() || !input.planned_text.empty()) {
+                     (input.seal.has_key ? " and the key aside" : " aside")};
+    if (input.config.text || !input.host.active_units.empty() || !input.planned_text.empty()) {
         clean.actions = clean_node(input);
         clean.needs = input.has_cluster ? precondition::released : precondition::none;
     }
@@ -330,9 +333,9 @@ void plan_rest(const plan_facts& input, const surplus& gone, const corosync::cor
 bool must_reload(const plan_facts& input, const surplus& gone,
                  const corosync::corosync_conf& planned, const setup_plan& plan) {
     if (gone.kind == surplus_kind::ring) {
-        return input.agreed || !gone.rings.empty();
+        return input.others.agreed || !gone.rings.empty();
     }
-    return input.agreed || !input.planned_text.empty() ||
+    return input.others.agreed || !input.planned_text.empty() ||
            (input.config.text && (plan.new_conf != input.conf_text || !is_released(input) ||
                                   is_master_behind(input, planned)));
 }
@@ -385,7 +388,7 @@ setup_plan plan_removal(const plan_facts& input) {
 bool is_released(const plan_facts& input) {
     const auto gone = surplus_of(input);
     const bool has_other_device = input.conf.find("quorum.device.model") && !gone.has_device;
-    return input.running_links && input.cluster.votes &&
+    return input.running.links && input.cluster.votes &&
            (!input.cluster.votes->has_device || has_other_device) && !runs_any(input, gone);
 }
 

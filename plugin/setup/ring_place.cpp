@@ -43,9 +43,9 @@ bool is_taken(const plan_facts& input, const std::string& stem, bool or_wider) {
         }
     }
     const auto candidate = *net::parse_ip_prefix(stem + ".0/24");
-    auto networks = input.host_networks;
+    auto networks = input.host.networks;
     if (input.wish.network.empty()) {
-        std::ranges::copy(input.other_networks, std::back_inserter(networks));
+        std::ranges::copy(input.others.networks, std::back_inserter(networks));
     }
     return std::ranges::any_of(networks, [&](const net::ip_prefix& network) {
         const bool is_default_route = network.bits == 0;
@@ -126,8 +126,8 @@ std::optional<std::string> interface_of(const plan_facts& input, const corosync:
                                         unsigned link) {
     const auto address = net::resolve(node.ring_address[link], input.conf.totem.ip_version);
     const auto found =
-        std::ranges::find(input.addresses, address, &net::interface_address::address);
-    return found == input.addresses.end() ? std::nullopt : std::optional(found->interface);
+        std::ranges::find(input.host.addresses, address, &net::interface_address::address);
+    return found == input.host.addresses.end() ? std::nullopt : std::optional(found->interface);
 }
 
 // A link whose address this host does not have is the ring that another node has added, or a
@@ -222,8 +222,8 @@ std::map<std::uint32_t, std::string> ring_addresses(const plan_facts& input, uns
         }
     }
     // corosync.conf has lost a ring that diskhbd still serves.
-    if (const auto served = input.served.find(link);
-        served != input.served.end() && input.wish.mends &&
+    if (const auto served = input.running.addresses.find(link);
+        served != input.running.addresses.end() && input.wish.network.empty() &&
         std::ranges::all_of(input.conf.nodes, [&](const auto& node) {
             return served->second.contains(node.node_id);
         })) {

@@ -9,23 +9,6 @@
 namespace diskhb::cli {
 namespace {
 
-// An earlier version refuses the key, and does not do its part for the others.
-bool do_all_know_the_rule(const plan_facts& input) {
-    if (!input.active_units.contains("diskhbd")) {
-        return !input.wish.mends;
-    }
-    return std::ranges::all_of(input.conf.nodes, [&](const auto& node) {
-        const auto note = input.cluster.notes.find(node.node_id);
-        return note != input.cluster.notes.end() && note->second.knows_services;
-    });
-}
-
-// Mending adds no agent to a cluster that may have been set up with --no-agents.
-bool has_declined_agents(const plan_facts& input) {
-    return input.wish.mends && !input.wish.without_agents && !input.master &&
-           std::ranges::count(agents_in(input.cib).types, "ring") == 0;
-}
-
 // A pattern lets it exist before the clones, which would fail on a Remote node at once.
 setup_action create_placement() {
     const auto xml = fmt::format(
@@ -55,7 +38,7 @@ setup_action create_agent(const std::string& type) {
 
 std::string price_of_rule(const plan_facts& input, const ringd::path_rules& rules) {
     const auto seconds = [](auto time) { return std::chrono::duration<double>(time).count(); };
-    const net::network_use& use = input.network_use;
+    const net::network_use& use = input.host.network_use;
     if (!rules.moves_services()) {
         return "Services stay on a node that has lost its network.";
     }
@@ -77,37 +60,19 @@ std::string price_of_rule(const plan_facts& input, const ringd::path_rules& rule
 
 }  // namespace
 
-bool lacks_service_rule(const plan_facts& input) {
-    return (input.has_pacemaker || !input.cib.empty() || input.master) &&
-           !input.config.root["paths"]["services"] && wants_ring(input);
-}
-
-std::string new_service_rule(const plan_facts& input) {
-    if (!lacks_service_rule(input) || !do_all_know_the_rule(input) || has_declined_agents(input)) {
-        return {};
-    }
-    const bool stays = input.wish.without_agents || agents_in(input.cib).lets_services_stay;
-    return name_of(stays ? ringd::service_rule::stay : ringd::service_rule::by_host);
-}
-
-bool will_move_services(const plan_facts& input) {
-    const std::string rule =
-        input.config.root["paths"]["services"].value_or(new_service_rule(input));
-    return !rule.empty() && rule != name_of(ringd::service_rule::stay);
-}
-
 bool deletes_former_rules(const plan_facts& input) {
-    return input.has_pacemaker && !input.wish.without_agents && will_move_services(input) &&
-           input.effect_of_rules.empty() && agents_in(input.cib).has_former_rules;
+    return input.pacemaker.runs && !input.wish.without_agents && will_move_services(input) &&
+           input.pacemaker.effect_of_rules.empty() &&
+           agents_in(input.pacemaker.cib).has_former_rules;
 }
 
 setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has_acted) {
-    const auto present = agents_in(input.cib);
+    const auto present = agents_in(input.pacemaker.cib);
     setup_step step{.what = present.types.empty() ? "create the resource agents"
                                                   : "bring agents and rules up to date",
                     .needs = precondition::protecting,
                     .is_for_one = true};
-    if (!input.has_pacemaker || input.wish.without_agents) {
+    if (!input.pacemaker.runs || input.wish.without_agents) {
         return step;
     }
     for (const auto& type : wanted) {
@@ -146,15 +111,15 @@ void describe_services(const plan_facts& input, const ringd::path_rules& rules, 
             "services do not follow the network yet; run this again when diskhbd and diskhb-watch "
             "of version 0.4.0 or later run on all nodes");
     } else if (rules.services == ringd::service_rule::unset && !rules.on_ring_most &&
-               plan.new_conf != input.conf_text && !input.wish.mends) {
+               plan.new_conf != input.conf_text && is_first_setup(input)) {
         plan.notes.emplace_back(
             "a node without network keeps its services; see max_on_ring_s in diskhb.toml(5)");
     }
-    if (rules.moves_services() && !input.effect_of_rules.empty()) {
+    if (rules.moves_services() && !input.pacemaker.effect_of_rules.empty()) {
         plan.notes.push_back(fmt::format(
             "the rules diskhb-follow-* are not needed, but without them Pacemaker would act ({}); "
             "set a resource-stickiness, and run this again",
-            input.effect_of_rules));
+            input.pacemaker.effect_of_rules));
     }
 }
 

@@ -8,11 +8,6 @@
 
 namespace diskhb::cli {
 
-// Whether the cluster has a manager, and diskhb.toml does not say yet what its services do.
-bool lacks_service_rule(const plan_facts& input);
-// The value that the key `services` gets; empty if it gets none now.
-std::string new_service_rule(const plan_facts& input);
-bool will_move_services(const plan_facts& input);
 // They go only when all nodes have the key, so these must act together.
 bool deletes_former_rules(const plan_facts& input);
 

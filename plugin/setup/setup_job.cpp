@@ -67,7 +67,7 @@ class setup_job {
 
     void run(bool together) {
         try {
-            output_.needs_all = input_.running_links && meet(together || plan_.needs_all);
+            output_.needs_all = input_.running.links && meet(together || plan_.needs_all);
             output_.waiting_for.clear();
             tell("running");
             agree(output_.needs_all);
@@ -161,15 +161,15 @@ class setup_job {
     // Checks on all nodes before the first change, then chooses the values for all.
     void agree(bool is_outdated) {
         const auto checked = step([&](team_message& own) {
-            input_ = is_outdated ? survey_for_plan(input_.wish) : input_;
+            input_ = is_outdated ? survey_for_plan(input_.typed.value_or(input_.wish)) : input_;
             plan_again();
             test_conf();
-            own.has_pacemaker = input_.has_pacemaker;
+            own.has_pacemaker = input_.pacemaker.runs;
             own.conf = input_.conf_text;
             own.drops_device = plan_.next != nullptr;
             tell_volumes(own);
-            own.key_id = input_.key_id;
-            std::ranges::transform(input_.host_networks, std::back_inserter(own.networks),
+            own.key_id = input_.seal.key_id;
+            std::ranges::transform(input_.host.networks, std::back_inserter(own.networks),
                                    [](const auto& each) { return net::to_string(each); });
             own.networks.resize(std::min(own.networks.size(), networks_max));
         });
@@ -177,9 +177,9 @@ class setup_job {
                       return each.second.has_pacemaker;
                   })->first;
         for (const auto& [node_id, message] : checked) {
-            input_.must_drop_device |= message.drops_device;
+            input_.others.drop_device |= message.drops_device;
             for (const auto& text : message.networks) {
-                input_.other_networks.push_back(
+                input_.others.networks.push_back(
                     net::parse_ip_prefix(text).value_or(net::ip_prefix()));
             }
         }
@@ -193,7 +193,7 @@ class setup_job {
             std::ranges::all_of(offers, [](const auto& each) { return each.second.has_acted; });
         step([&](team_message&) {
             compare_volumes(offers, best);
-            input_.agreed = output_.needs_all ? std::optional(best.conf) : std::nullopt;
+            input_.others.agreed = output_.needs_all ? std::optional(best.conf) : std::nullopt;
             plan_again();
             test_conf();
         });
@@ -219,8 +219,8 @@ class setup_job {
             const bool sees_none =
                 message.volume_uuid.empty() &&
                 std::ranges::count(message.uuids, "") == std::ssize(message.uuids);
-            if (!plan_.format.empty() && input_.is_sealed && input_.uuids.empty() && sees_none &&
-                message.key_id != input_.key_id) {
+            if (!plan_.format.empty() && input_.seal.is_used && input_.volumes.uuids.empty() &&
+                sees_none && message.key_id != input_.seal.key_id) {
                 throw setup_error(exit_permission,
                                   fmt::format("{} has another key for the volume than this node; "
                                               "copy {} to all nodes, or delete it on all",
@@ -230,9 +230,9 @@ class setup_job {
     }
 
     void tell_volumes(team_message& own) const {
-        own.volume_uuid = input_.uuid_of(input_.wish.volume);
+        own.volume_uuid = input_.volumes.uuid_of(input_.wish.volume);
         for (const auto& volume : input_.wish.all_volumes()) {
-            own.uuids.push_back(input_.uuid_of(volume));
+            own.uuids.push_back(input_.volumes.uuid_of(volume));
         }
     }
 
@@ -285,8 +285,8 @@ class setup_job {
         const auto& wish = input_.wish;
         wait_while(wish.has_target() ? 0s : state_timeout, false, [&] {
             survey_volume(input_);
-            const bool has_come = input_.uuids.contains(wish.receive) ||
-                                  (is_first_site && input_.uuids.contains(wish.volume));
+            const bool has_come = input_.volumes.uuids.contains(wish.receive) ||
+                                  (is_first_site && input_.volumes.uuids.contains(wish.volume));
             return std::string(has_come || interrupted ? "" : "the arrays have not copied yet");
         });
         plan_again();
@@ -295,9 +295,9 @@ class setup_job {
 
     void compare_volumes(const messages& offers, const team_message& best) {
         const auto& wish = input_.wish;
-        const auto send = input_.uuid_of(wish.volume);
+        const auto send = input_.volumes.uuid_of(wish.volume);
         if (finds_sites()) {
-            input_.site = site_of(site_views(offers), send);
+            input_.others.site = site_of(site_views(offers), send);
         }
         site_leader_ = std::ranges::find(offers, send, [](const auto& each) {
                            return each.second.volume_uuid;
@@ -306,7 +306,7 @@ class setup_job {
             const auto* const ring = ring_on(input_.config, volume);
             const bool is_of_site = (wish.has_sites() && volume == wish.volume) ||
                                     (ring != nullptr && !ring->received.empty());
-            if (!is_of_site && uuid_in(best, volume) != input_.uuid_of(volume)) {
+            if (!is_of_site && uuid_in(best, volume) != input_.volumes.uuid_of(volume)) {
                 throw setup_error(exit_volume, volume +
                                                    " is not the volume that the other nodes see; "
                                                    "map the same LUN to every node");
@@ -315,7 +315,7 @@ class setup_job {
     }
 
     void refuse_unusable(const std::string& volume) const {
-        if (!input_.uuids.contains(volume)) {
+        if (!input_.volumes.uuids.contains(volume)) {
             throw setup_error(exit_volume,
                               volume + " is not the volume that was formatted; " +
                                   (input_.wish.has_sites() ? "check the mapping at both sites"
@@ -415,8 +415,7 @@ class setup_job {
             const bool has_not_begun =
                 faults.has(absent, node_id) ||
                 (faults.has(unheard, own_id_, node_id) && !faults.has(blind, own_id_)) ||
-                (input_.wish.mends && faults.has(no_vote, node_id) &&
-                 !faults.has(no_vote, own_id_));
+                (faults.has(no_vote, node_id) && !faults.has(no_vote, own_id_));
             if (has_not_begun && !output_.needs_all) {
                 output_.waiting_for.push_back(name);
             }

@@ -72,6 +72,7 @@ class planner {
         plan_.steps.push_back(agent_step(input_, wanted_.agents, plan_.changes_anything()));
         add_obstacles();
         add_price();
+        add_relay_price();
         if (with_ring_) {
             add_notes();
             describe_services(input_, planned_daemon().paths.rules, plan_);
@@ -83,6 +84,7 @@ class planner {
                                                                         : " --quorum",
                                     wish.without_peers ? " --no-peers" : "",
                                     wish.without_agents ? " --no-agents" : "");
+        plan_.request += wanted_.has_relay ? " --relay" : "";
         if (const auto count = wish.all_volumes().size(); count > 1) {
             plan_.request +=
                 fmt::format(", {} volumes{}", count, wish.has_sites() ? ", two sites" : "");
@@ -99,13 +101,14 @@ class planner {
                                     [&](unsigned link) { return is_used(input_.conf, link); });
     }
     bool runs_links() const {
-        return input_.running_links && std::ranges::all_of(plan_.links, [&](unsigned link) {
-                   return input_.running_links->contains(link);
+        return input_.running.links && std::ranges::all_of(plan_.links, [&](unsigned link) {
+                   return input_.running.links->contains(link);
                });
     }
+    bool restarts_rings() const { return changes_volumes() || changes_relay(input_); }
     // With one --volume, the owner has edited the file, and restarts node by node.
-    bool restarts_rings() const {
-        const auto& served = input_.served_volumes;
+    bool changes_volumes() const {
+        const auto& served = input_.running.volumes;
         return wanted_.rings.size() > 1 && !served.empty() &&
                std::ranges::any_of(wanted_.rings, [&](const wanted_ring& ring) {
                    return !served.contains(ring.link) ||
@@ -122,17 +125,9 @@ class planner {
         return ringd::config_in(config_.root, config_.path, host_with(input_, conf_));
     }
 
-    // The link may have come from another node already.
-    bool is_first_setup() const {
-        return !input_.wish.mends && !input_.is_config_borrowed &&
-               input_.config.rings.size() <= 1 && wanted_.rings.size() == 1 &&
-               (adds_link() || (input_.interfaces.empty() && !input_.record &&
-                                !input_.active_units.contains("diskhbd")));
-    }
-
     // Empty if the owner's timers stay.
     std::string why_timers_change() const {
-        if (input_.is_volume_slow) {
+        if (input_.volumes.is_slow) {
             return "the volume was slow in each of three measurements";
         }
         if (!limits_of(input_.conf, config_.links(), config_.avoids_faulty_network()).has_copies) {
@@ -150,7 +145,7 @@ class planner {
         if (is_used(conf, link)) {
             return text;
         }
-        const auto times = input_.measured.value_or(unmeasured);
+        const auto times = input_.volumes.measured.value_or(unmeasured);
         conf_change change{link,
                            ring_addresses(so_far, link),
                            config_.links(),
@@ -172,15 +167,18 @@ class planner {
     void plan_config() {
         auto& text = plan_.new_config;
         text = config_with(input_, wanted_.rings);
-        if (input_.config.text && !input_.config.root.contains("paths") && is_first_setup()) {
+        if (input_.config.text && !input_.config.root.contains("paths") && is_first_setup(input_)) {
             text += paths_section;
         }
-        if (const auto rule = new_service_rule(input_); !rule.empty()) {
-            text = with_key(text, input_.config.path, "paths", "services", rule);
+        if (!wanted_.service_rule.empty()) {
+            text = with_key(text, input_.config.path, "paths", "services", wanted_.service_rule);
+        }
+        if (wanted_.has_relay != input_.config.has_relay()) {
+            text = with_flag(text, input_.config.path, "paths", "relay", wanted_.has_relay);
         }
         if (changes_mode(input_)) {
             text = with_key(text, input_.config.path, "quorum", "mode", input_.wish.quorum_mode);
-        } else if (const auto theirs = quorum_tables(input_.their_config);
+        } else if (const auto theirs = quorum_tables(input_.others.config);
                    with_quorum_ && !input_.config.has_quorum && !theirs.empty()) {
             text += "\n" + theirs;
         } else if (with_quorum_ && !input_.config.has_quorum) {
@@ -193,7 +191,7 @@ class planner {
     void plan_conf() {
         auto wanted = input_.conf_text;
         if (adds_link()) {
-            if (input_.has_dlm_on_tcp) {
+            if (input_.host.has_dlm_on_tcp) {
                 throw setup_error(
                     exit_config,
                     "no link was added: DLM uses TCP, and some kernels do not start it over TCP if "
@@ -209,13 +207,14 @@ class planner {
         conf_ = settle_conf(input_, adds_device() ? with_device(input_, wanted, config_) : wanted,
                             plan_);
         must_reload_ = plan_.new_conf != input_.conf_text || is_master_behind(input_, conf_) ||
-                       lacks_device() || is_unfinished() || (input_.running_links && !runs_links());
+                       lacks_device() || is_unfinished() || (input_.running.links && !runs_links());
         // A link does no harm on a node that is not ready for it. The device does, and so does a
         // second link in the place of one that this node's file has lost.
         const bool is_known = adds_link() && runs_links();
         plan_.needs_all = must_reload_ && (push_actions(input_).empty() || adds_device() ||
                                            lacks_device() || is_known || is_unfinished());
-        plan_.needs_all |= deletes_former_rules(input_) || restarts_rings() ||
+        plan_.needs_all |= deletes_former_rules(input_) || changes_volumes() ||
+                           wanted_.has_relay != input_.config.has_relay() ||
                            (input_.wish.all_volumes().size() > 1 &&
                             (!plan_.format.empty() || !input_.is_in_config(plan_.new_config)));
     }
@@ -242,25 +241,29 @@ class planner {
         const auto& path = config_.path;
         const auto& key_file = input_.config.key.file;
         auto& config =
-            add_step("write " + path + (input_.is_sealed ? ", and the key beside it" : ""));
+            add_step("write " + path + (input_.seal.is_used ? ", and the key beside it" : ""));
         if (!input_.is_in_config(plan_.new_config)) {
             config.actions = {{{}, false, path, plan_.new_config}};
             plan_.undo = {input_.config.text && !input_.is_config_borrowed
                               ? setup_action{{}, false, path, *input_.config.text}
                               : setup_action{{"rm", "-f", path}}};
         }
-        if (!input_.authkey.empty()) {
-            config.actions.push_back({{}, false, key_file, "", input_.authkey});
+        if (!input_.seal.authkey.empty()) {
+            config.actions.push_back({{}, false, key_file, "", input_.seal.authkey});
         }
-        if (!input_.found_keys.empty()) {
-            config.actions.push_back(
-                {.command = {}, .file = key_file, .content = input_.found_keys, .is_key = true});
+        if (!input_.seal.found_keys.empty()) {
+            config.actions.push_back({.command = {},
+                                      .file = key_file,
+                                      .content = input_.seal.found_keys,
+                                      .is_key = true});
         }
         config.what = config.actions.empty() ? "let the daemons read their files" : config.what;
-        for (const word_list& command : input_.repairs) {
+        for (const word_list& command : input_.host.repairs) {
             config.actions.push_back({command});
         }
-        if (!new_service_rule(input_).empty() && input_.active_units.contains("diskhbd")) {
+        std::ranges::move(relay_drop_in_actions(input_, wanted_.has_relay),
+                          std::back_inserter(config.actions));
+        if (!wanted_.service_rule.empty() && input_.host.active_units.contains("diskhbd")) {
             config.actions.push_back({{"systemctl", "reload", "diskhbd.service"}});
         }
         // No daemon starts while one with the former mode lives.
@@ -269,18 +272,18 @@ class planner {
         }
         auto& slots = add_step("give each node a slot on the volume");
         slots.is_for_one = slots.is_for_site = true;
-        for (const std::uint32_t node_id : input_.departed) {
+        for (const std::uint32_t node_id : input_.volumes.departed) {
             slots.actions.push_back({{daemon::own_program(), "slot", "remove",
                                       std::to_string(node_id), "--config", path}});
         }
-        if (input_.lacks_slots) {
+        if (input_.volumes.lacks_slots) {
             slots.actions.push_back({{daemon::own_program(), "slot", "add", "--config", path}});
         }
     }
 
     // `is_new`: the cluster has never needed this daemon, so it may be stopped after a failure.
     void start(setup_step& step, const std::string& unit, bool is_new) {
-        if (!input_.active_units.contains(unit)) {
+        if (!input_.host.active_units.contains(unit)) {
             step.actions.push_back({{"systemctl", "enable", "--now", unit + ".service"}});
         }
         if (is_new) {
@@ -296,7 +299,7 @@ class planner {
         }
         if (adds_device() && (input_.planned_text != plan_.new_conf || changes_mode(input_))) {
             step.actions = announce_plan(input_, plan_.new_conf);
-            if (input_.active_units.contains("diskhb-quorumd")) {
+            if (input_.host.active_units.contains("diskhb-quorumd")) {
                 step.actions.push_back({{"systemctl", "restart", "diskhb-quorumd.service"}});
             }
         }
@@ -313,9 +316,8 @@ class planner {
             }
         }
         const bool are_first = adds_link() && added.size() == config_.rings.size();
-        const bool copies = std::ranges::any_of(
-            config_.rings, [](const auto& ring) { return ring.written.size() > 1; });
-        if (copies && std::ranges::count(agents_in(input_.cib).types, "copy") == 0) {
+        const bool copies = config_.has_copy_target();
+        if (copies && std::ranges::count(agents_in(input_.pacemaker.cib).types, "copy") == 0) {
             start(step, "diskhb-copyd", are_first);
             step.what += step.what.ends_with("diskhbd") ? " and diskhb-copyd" : "";
         }
@@ -325,6 +327,7 @@ class planner {
         const setup_action restart{{"systemctl", "restart", "diskhbd.service"}};
         if (restarts_rings()) {
             step.actions.push_back(restart);
+            step.what = step.what.starts_with("start") ? "re" + step.what : step.what;
         }
         if (are_first) {
             std::ranges::move(network_cleanup(input_, added), std::back_inserter(plan_.undo));
@@ -339,15 +342,15 @@ class planner {
     void add_start_steps() {
         const auto& path = input_.conf.path;
         const bool writes = plan_.new_conf != input_.conf_text;
-        const auto push = must_reload_ && !plan_.needs_all && !input_.agreed
+        const auto push = must_reload_ && !plan_.needs_all && !input_.others.agreed
                               ? push_actions(input_)
                               : std::vector<setup_action>();
-        const bool is_joint = plan_.needs_all || input_.agreed;
+        const bool is_joint = plan_.needs_all || input_.others.agreed;
         auto& step =
             add_step(!writes ? "start diskhbd"
                              : "write " + path + (adds_link() ? ", and start diskhbd" : ""),
                      is_joint && with_quorum_ ? precondition::voting : precondition::none);
-        if (writes && (input_.record || adds_link() || (adds_device() && !input_.wish.mends))) {
+        if (writes && (wanted_.has_record || adds_link())) {
             // The record leads back to the file before the first run.
             const auto before = input_.record ? undone(input_.conf_text, input_.conf,
                                                        config_.links(), true, *input_.record)
@@ -371,11 +374,12 @@ class planner {
         start_rings(step);
         auto& reload = plan_.steps.emplace_back(
             reload_step(input_, is_joint ? precondition::ready : precondition::none));
-        if (!must_reload_ && !input_.agreed) {
+        if (!must_reload_ && !input_.others.agreed) {
             reload.actions.clear();
         }
         auto& watch = add_step("start diskhb-watch");
-        if (!input_.active_units.contains("diskhb-watch") || must_reload_ || restarts_rings()) {
+        if (!input_.host.active_units.contains("diskhb-watch") || must_reload_ ||
+            restarts_rings()) {
             watch.actions = {{{"systemctl", "enable", "diskhb-watch.service"}},
                              {{"systemctl", "restart", "diskhb-watch.service"}}};
         }
@@ -393,21 +397,23 @@ class planner {
         add(!input_.node, exit_config,
             input_.conf.path +
                 ": this host is not in the nodelist: neither its name nor its addresses are there");
-        add(!input_.volume_problem.empty(), exit_volume, input_.volume_problem);
-        add(wanted_.formatted.empty() && input_.uuids.empty(), exit_format,
+        add(wanted_.has_relay && !with_ring_, exit_config, "the relay needs a ring; add --volume");
+        add(!input_.volumes.problem.empty(), exit_volume, input_.volumes.problem);
+        add(wanted_.formatted.empty() && input_.volumes.uuids.empty(), exit_format,
             input_.wish.volume +
                 " is not a volume of this cluster, and only --volume formats one; correct " +
                 config_.path);
         require_programs(input_, {"systemctl", "corosync", "corosync-cfgtool"}, plan_);
-        add(!plan_.steps.back().actions.empty() && !input_.programs.contains("ocf:diskhb"),
+        add(!plan_.steps.back().actions.empty() && !input_.host.programs.contains("ocf:diskhb"),
             exit_failed,
             "the agents are missing: run apt-get install diskhb-resource-agents on every node, or "
             "add --no-agents");
-        add(wanted_.has_shim && input_.qdevice != qdevice_unit::shim, exit_failed,
-            fmt::format("pcs needs a substitute for the service corosync-qdevice: {}run apt-get "
-                        "install diskhb-qdevice-shim on every node",
-                        input_.qdevice == qdevice_unit::real ? "remove the real one, and " : ""));
-        add(input_.is_in_maintenance || !input_.cluster.in_maintenance.empty(), exit_unsafe,
+        add(wanted_.has_shim && input_.host.qdevice != qdevice_unit::shim, exit_failed,
+            fmt::format(
+                "pcs needs a substitute for the service corosync-qdevice: {}run apt-get "
+                "install diskhb-qdevice-shim on every node",
+                input_.host.qdevice == qdevice_unit::real ? "remove the real one, and " : ""));
+        add(input_.host.is_in_maintenance || !input_.cluster.in_maintenance.empty(), exit_unsafe,
             "a node is in maintenance; run diskhb maintenance off --all first");
         const auto missing =
             must_reload_ || restarts_rings() ? missing_members(input_.cluster) : "";
@@ -423,10 +429,10 @@ class planner {
         const auto death_s = [](const corosync::corosync_conf& conf) {
             return (conf.totem.token_ms + conf.totem.consensus_ms) / 1000.0;
         };
-        plan_.price.push_back(
-            fmt::format("A dead node is noticed after {:.1f} s (before: {:.1f} s){}.",
-                        death_s(conf_), death_s(input_.conf),
-                        adds_link() && !input_.measured ? ", unless the volume is slow" : ""));
+        plan_.price.push_back(fmt::format(
+            "A dead node is noticed after {:.1f} s (before: {:.1f} s){}.", death_s(conf_),
+            death_s(input_.conf),
+            adds_link() && !input_.volumes.measured ? ", unless the volume is slow" : ""));
         if (const auto why = why_timers_change(); adds_link() && !why.empty()) {
             plan_.price.push_back("Corosync's timers change, because " + why + ".");
         }
@@ -464,34 +470,48 @@ class planner {
             fmt::format("Each node reads {} volume {} times a second, and writes it {} times.",
                         wanted_.rings.size() > 1 ? "each" : "the",
                         1000 / corosync::spare_poll_ms(nodes) + 2 * of_quorum, beats + of_quorum));
-        if (has_peers && !input_.is_sealed) {
+        if (has_peers && !input_.seal.is_used) {
             plan_.price.emplace_back(
                 "If the network fails, all traffic between the nodes crosses it unencrypted.");
         }
     }
 
+    void add_relay_price() {
+        if (wanted_.has_relay && !input_.config.has_relay()) {
+            plan_.price.push_back(fmt::format(
+                "If a node loses its port, a neighbour answers for its addresses on your network, "
+                "by "
+                "ARP and neighbour discovery, and its clients' traffic crosses the SAN{}. diskhbd "
+                "gets CAP_BPF for that.",
+                input_.seal.is_used ? "" : " unencrypted"));
+        }
+    }
+
     void add_notes() {
-        const auto ring = std::ranges::find(config_.rings, plan_.link, &configured_ring::link);
-        auto found = obstacles_for(
-            "Corosync",
-            packet_on(*ring, conf_, input_.node.value_or(corosync::conf_node()).node_id),
-            input_.firewall);
+        std::vector<finding> found;
+        const auto own = input_.node.value_or(corosync::conf_node()).node_id;
+        for (const unsigned link : plan_.links) {
+            const auto ring = std::ranges::find(config_.rings, link, &configured_ring::link);
+            std::ranges::move(
+                obstacles_for("Corosync", packet_on(*ring, conf_, own), input_.host.firewall),
+                std::back_inserter(found));
+        }
         std::ranges::move(slow_links(conf_, config_.links(), config_.avoids_faulty_network()),
                           std::back_inserter(found));
         std::ranges::transform(found, std::back_inserter(plan_.notes), &finding::line);
-        if (input_.wish.has_sites() && !input_.config.text && input_.site.empty()) {
+        if (input_.wish.has_sites() && !input_.config.text && input_.others.site.empty()) {
             plan_.notes.emplace_back(
                 "--apply finds the nodes of each site, and the read deadline; those below are "
                 "placeholders");
         }
-        if (input_.wish.mends && !config_.root["paths"]["avoid_faulty_network"]) {
+        if (!config_.root["paths"]["avoid_faulty_network"]) {
             plan_.notes.emplace_back(
                 "the ring can also make up for a network that loses packets; to ask for that, set "
                 "avoid_faulty_network = true under [paths] in diskhb.toml on all nodes, and reload "
                 "diskhbd");
         }
-        if (adds_link() &&
-            std::ranges::any_of(input_.firewall.tables, &daemon::firewall_table::is_of_proxmox)) {
+        if (adds_link() && std::ranges::any_of(input_.host.firewall.tables,
+                                               &daemon::firewall_table::is_of_proxmox)) {
             plan_.notes.emplace_back(
                 "accept the ports above under [RULES] in /etc/pve/firewall/cluster.fw");
         }

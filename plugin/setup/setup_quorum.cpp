@@ -81,9 +81,8 @@ bool changes_mode(const plan_facts& input) {
 
 bool drops_device(const plan_facts& input) {
     const auto& conf = input.conf;
-    if (input.must_drop_device || !wants_device(input)) {
-        return input.must_drop_device || conf.has_our_device() ||
-               (input.config.has_quorum && (input.wish.mends || input.wish.without_quorum));
+    if (input.others.drop_device || !wants_device(input)) {
+        return input.others.drop_device || conf.has_our_device();
     }
     if (!conf.has_our_device()) {
         return !input.planned_text.empty() && input.cluster.votes &&
@@ -161,7 +160,8 @@ quorum_check_facts planned_quorum(const plan_facts& input, const corosync::coros
                                   const host_config& config) {
     const quorumd::quorum_host host{host_with(input, conf),
                                     quorumd::real_quorum_host().sbd_watchdog};
-    return {quorumd::config_in(config.root, config.path, host), conf, {}, {}, input.sbd_devices};
+    return {
+        quorumd::config_in(config.root, config.path, host), conf, {}, {}, input.host.sbd_devices};
 }
 
 std::string with_device(const plan_facts& input, const std::string& text,
@@ -202,7 +202,7 @@ std::string with_device(const plan_facts& input, const std::string& text,
         device.timeout_ms =
             std::min(device.timeout_ms, static_cast<std::uint32_t>(longest.count() / 100 * 100));
     }
-    const auto sync_timeout = best_sync_timeout(draft(), input.sbd_devices);
+    const auto sync_timeout = best_sync_timeout(draft(), input.host.sbd_devices);
     // Within SBD's limit: this shortens the waits that sync_timeout must cover.
     while (device.timeout_ms > 4000 && sync_timeout < quorumd::sync_timeout_min(draft().times)) {
         device.timeout_ms = std::max(device.timeout_ms - 1000, 4000U);

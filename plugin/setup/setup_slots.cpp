@@ -15,41 +15,43 @@ void look_at_slots(plan_facts& input) {
     auto paths = input.config.shared_volumes();
     const auto named = input.wish.own_volumes();
     std::ranges::copy(named, std::back_inserter(paths));
-    input.slots = slots_for(nodes);
+    input.volumes.slots = slots_for(nodes);
     std::vector<volume_slots> volumes;
     for (const auto& path : paths) {
         try {
             const auto opened = open_for_reading(path, input.conf.totem.cluster_name);
             volumes.push_back(read_volume_slots(path, *opened.device, opened.superblock));
-            input.slots = std::max(input.slots, opened.superblock.geometry.slots);
+            input.volumes.slots = std::max(input.volumes.slots, opened.superblock.geometry.slots);
         } catch (const setup_error&) {
             // The volume is not formatted yet, or it has failed and is being replaced.
         }
     }
-    if (std::ranges::any_of(named, [&](const auto& path) { return !input.uuids.contains(path); }) ||
+    if (std::ranges::any_of(
+            named, [&](const auto& path) { return !input.volumes.uuids.contains(path); }) ||
         volumes.empty()) {
-        volumes.push_back(
-            {input.wish.volume, format::slot_map(input.slots), format::slot_map(input.slots)});
+        volumes.push_back({input.wish.volume, format::slot_map(input.volumes.slots),
+                           format::slot_map(input.volumes.slots)});
     }
     // A node that has left keeps its slot until another one needs it.
     const auto owners = volumes.front().both();
     std::size_t taken = nodes.size();
-    input.departed.clear();
+    input.volumes.departed.clear();
     for (format::slot_index slot = 0; slot < owners.slots(); ++slot) {
         const auto& owner = owners.owner(slot);
         if (owner.is_proven() && !nodes.contains(owner.node_id) && ++taken > owners.slots() &&
             nodes.size() <= owners.slots()) {
-            input.departed.push_back(owner.node_id);
-            input.lacks_slots = true;
+            input.volumes.departed.push_back(owner.node_id);
+            input.volumes.lacks_slots = true;
         }
     }
-    if (input.lacks_slots) {
+    if (input.volumes.lacks_slots) {
         return;
     }
     for (const auto& [id, slot] : assign_slots(volumes, nodes, nodes)) {
         for (const auto& volume : volumes) {
-            input.lacks_slots = input.lacks_slots || volume.ring.slot_of(id) != slot ||
-                                volume.quorum.slot_of(id) != slot;
+            input.volumes.lacks_slots = input.volumes.lacks_slots ||
+                                        volume.ring.slot_of(id) != slot ||
+                                        volume.quorum.slot_of(id) != slot;
         }
     }
 }

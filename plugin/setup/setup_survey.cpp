@@ -47,7 +47,7 @@ void survey_files(plan_facts& input) {
                                   : std::filesystem::absolute(wish.conf).string();
     // The daemons may not read the master, which the plan writes anyway.
     path = path == corosync::proxmox_master_path ? corosync_path_default : path;
-    input.has_key = is_there(input.config.key.file);
+    input.seal.has_key = is_there(input.config.key.file);
     // As after pcs cluster destroy. Another --corosync is rather a mistake.
     if (wish.remove && path == input.config.corosync_conf && !is_there(path) &&
         !ask_here({}, {}, wish.socket).links && !is_corosync_running()) {
@@ -75,31 +75,31 @@ void survey_files(plan_facts& input) {
 
 void survey_network(plan_facts& input) {
     net::netlink kernel;
-    input.addresses = kernel.addresses();
+    input.host.addresses = kernel.addresses();
     for (const auto& route : kernel.foreign_routes(net::ip_family::v4)) {
-        input.host_networks.push_back(route.destination);
+        input.host.networks.push_back(route.destination);
     }
-    for (const auto& each : input.addresses) {
-        input.host_networks.push_back(net::network_of(each.address, each.prefix_bits));
+    for (const auto& each : input.host.addresses) {
+        input.host.networks.push_back(net::network_of(each.address, each.prefix_bits));
     }
     for (const auto& ring : input.config.rings) {
         if (net::link_info link;
             kernel.find_link(ring.interface, link) == 0 && link.kind == "tun") {
-            input.interfaces.insert(ring.interface);
+            input.host.interfaces.insert(ring.interface);
         }
     }
-    input.firewall = daemon::read_firewall();
+    input.host.firewall = daemon::read_firewall();
 }
 
 void survey_services(plan_facts& input) {
     for (const char* const name :
          {"systemctl", "corosync", "corosync-cfgtool", "ip", "nft", "pcs", "crm"}) {
         if (daemon::has_program(name)) {
-            input.programs.insert(name);
+            input.host.programs.insert(name);
         }
     }
     if (is_there("/usr/lib/ocf/resource.d/diskhb/ring")) {
-        input.programs.insert("ocf:diskhb");
+        input.host.programs.insert("ocf:diskhb");
     }
     const word_list units(daemon::cluster_units.begin(), daemon::cluster_units.end());
     std::vector<daemon::program_call> calls;
@@ -111,13 +111,14 @@ void survey_services(plan_facts& input) {
     const auto results = daemon::run_programs(calls, std::chrono::seconds(30));
     for (std::size_t index = 0; index < units.size(); ++index) {
         if (results[2 * index].exit_code == 0 && results[2 * index + 1].exit_code == 0) {
-            input.active_units.insert(units[index]);
+            input.host.active_units.insert(units[index]);
         }
     }
-    input.has_pacemaker = results.back().exit_code == 0;
-    input.cib = input.has_pacemaker ? results.back().output : stored_cib();
-    input.qdevice = find_qdevice_unit();
-    input.is_in_maintenance = daemon::is_in_maintenance();
+    input.pacemaker.runs = results.back().exit_code == 0;
+    input.pacemaker.cib = input.pacemaker.runs ? results.back().output : stored_cib();
+    input.host.has_relay_drop_in = is_there(daemon::relay_drop_in);
+    input.host.qdevice = find_qdevice_unit();
+    input.host.is_in_maintenance = daemon::is_in_maintenance();
 }
 
 // A shell copies the whole file, so the others are read first, on the way that it takes.
@@ -138,7 +139,7 @@ void survey_overwritten(plan_facts& input) {
     }
     for (const auto& node : nodes) {
         if (node.result.exit_code == 0) {
-            input.overwritten[node.name] = node.result.output;
+            input.others.overwritten[node.name] = node.result.output;
         }
     }
 }
@@ -155,8 +156,8 @@ std::optional<format::superblock> look_at_named(plan_facts& input, const std::st
         if (problem.exit_code() == exit_permission || opened.error() == errc::format_1) {
             throw setup_error(problem);
         }
-        // Mending runs no `format` that would name the error.
-        if (input.wish.mends && problem.exit_code() == exit_volume) {
+        // Otherwise `format` names the error.
+        if (volumes_to_format(input).empty() && problem.exit_code() == exit_volume) {
             unreadable =
                 fmt::format("{}; repair the storage, or see /usr/share/doc/diskhb/emergency.md",
                             problem.what());
@@ -171,17 +172,17 @@ std::optional<format::superblock> look_at_named(plan_facts& input, const std::st
     const auto read_only =
         unseen.empty() && volume != input.wish.receive ? why_read_only(volume) : "";
     if (!unseen.empty()) {
-        input.volume_problem =
+        input.volumes.problem =
             fmt::format("{}: {}; map the volume to every node first", volume, unseen);
     } else if (!read_only.empty()) {
-        input.volume_problem =
+        input.volumes.problem =
             fmt::format("{}: read-only ({}), but every node must write to it", volume, read_only);
     } else if (!unreadable.empty()) {
-        input.volume_problem = unreadable;
+        input.volumes.problem = unreadable;
     } else if (!opened && input.wish.all_volumes().size() > 1) {
         // `format` would refuse it only after it has written to the others.
         if (const auto content = known_content(volume, volume); !content.empty()) {
-            input.volume_problem =
+            input.volumes.problem =
                 fmt::format("{}: holds {}; name an empty volume", volume, content);
         }
     }
@@ -219,17 +220,18 @@ void survey_running(plan_facts& input) {
     const auto answers = ask_here(input.config, input.conf, input.wish.socket);
     input.cluster = answers.cluster;
     const auto ours = answers.daemon.status.value_or(control::ring_daemon_status());
+    input.running.has_relay = ours.relay.has_value();
     for (const auto& ring : ours.rings) {
-        input.served_volumes[ring.link] = ring.volume;
-        auto& addresses = input.served[ring.link] = {{ours.node, ring.address}};
+        input.running.volumes[ring.link] = ring.volume;
+        auto& addresses = input.running.addresses[ring.link] = {{ours.node, ring.address}};
         for (const auto& peer : ring.peers) {
             addresses[peer.node] = peer.address;
         }
     }
-    input.network_use =
+    input.host.network_use =
         survey_network_use(input.config, answers.links.value_or(corosync::link_report()));
     if (!answers.links) {
-        input.running_links.reset();
+        input.running.links.reset();
         return;
     }
     std::set<unsigned> running;
@@ -240,45 +242,47 @@ void survey_running(plan_facts& input) {
             }
         }
     }
-    input.running_links = std::move(running);
+    input.running.links = std::move(running);
     if (input.wish.remove && input.config.text) {
         ask_others(input.cluster, input.config, input.wish.socket);
     }
 }
 
 void survey_volume(plan_facts& input) {
-    input.uuids.clear();
-    input.volume_problem.clear();
+    input.volumes.uuids.clear();
+    input.volumes.problem.clear();
     std::optional<format::superblock> first;
     for (const auto& volume : input.wish.all_volumes()) {
         const auto found = look_at_named(input, volume);
         if (!found) {
             continue;
         }
-        input.uuids[volume] = format::to_string(found->volume_uuid);
+        input.volumes.uuids[volume] = format::to_string(found->volume_uuid);
         if (!first) {
             first = found;
         } else if (first->is_sealed() != found->is_sealed()) {
-            input.volume_problem =
+            input.volumes.problem =
                 "only some of the volumes are sealed; name an empty volume in the place of the one "
                 "that the cluster does not use yet";
         }
     }
     std::set<std::string> seen;
     for (const auto& volume : input.wish.own_volumes()) {
-        if (input.uuids.contains(volume) && !seen.insert(input.uuids[volume]).second) {
-            input.volume_problem = volume +
-                                   ": is another path to a volume that is named already, or a copy "
-                                   "of it; name each LUN once";
+        if (input.volumes.uuids.contains(volume) &&
+            !seen.insert(input.volumes.uuids[volume]).second) {
+            input.volumes.problem =
+                volume +
+                ": is another path to a volume that is named already, or a copy "
+                "of it; name each LUN once";
         }
     }
     find_key(input, first);
-    input.lacks_slots = false;
+    input.volumes.lacks_slots = false;
     look_at_slots(input);
 }
 
 void measure_for_plan(plan_facts& input) {
-    if (input.uuids.size() != input.wish.all_volumes().size() || input.wish.seconds == 0 ||
+    if (input.volumes.uuids.size() != input.wish.all_volumes().size() || input.wish.seconds == 0 ||
         !wants_ring(input)) {
         return;
     }
@@ -293,11 +297,12 @@ void measure_for_plan(plan_facts& input) {
             found = measure_way(input.wish, ring.volume);
         }
         const std::chrono::microseconds lag(found.usual_us);
-        if (!input.measured ||
-            std::pair(found.is_slow(), lag) > std::pair(input.is_volume_slow, input.usual_lag)) {
-            input.measured = found.times;
-            input.usual_lag = lag;
-            input.is_volume_slow = found.is_slow();
+        if (!input.volumes.measured ||
+            std::pair(found.is_slow(), lag) >
+                std::pair(input.volumes.is_slow, input.volumes.usual_lag)) {
+            input.volumes.measured = found.times;
+            input.volumes.usual_lag = lag;
+            input.volumes.is_slow = found.is_slow();
         }
     }
 }
@@ -305,7 +310,8 @@ void measure_for_plan(plan_facts& input) {
 plan_facts survey_for_plan(const setup_wish& wish) {
     plan_facts input;
     input.wish = wish;
-    if (wish.mends && !is_there(wish.config) && !is_there(corosync_path_default)) {
+    if (!wish.remove && wish.volume.empty() && !is_there(wish.config) &&
+        !is_there(corosync_path_default)) {
         find_config(input);  // asks for --volume
     }
     survey_files(input);
@@ -314,16 +320,16 @@ plan_facts survey_for_plan(const setup_wish& wish) {
         if (wants_ring(input)) {
             refuse_unfit(input.conf);
         }
-        if (!wish.mends && input.conf.nodes.size() < 2) {
+        if (!wish.volume.empty() && input.conf.nodes.size() < 2) {
             throw setup_error(
                 exit_config,
                 input.conf.path + ": lists fewer than two nodes; create the cluster first");
         }
         survey_volume(input);
         const auto users = find_network_users(input.conf, {}, {});
-        input.has_dlm_on_tcp =
+        input.host.has_dlm_on_tcp =
             (users.has_dlm_resource || !users.dlm_lockspaces.empty()) && !users.dlm_uses_sctp;
-        input.sbd_devices = read_sbd_devices();
+        input.host.sbd_devices = read_sbd_devices();
     }
     survey_network(input);
     survey_services(input);
@@ -335,11 +341,11 @@ plan_facts survey_for_plan(const setup_wish& wish) {
         find_repairs(input);
     }
     if (!wish.remove && input.config.text &&
-        (lacks_service_rule(input) || !wish.more_volumes.empty())) {
+        (lacks_service_rule(input) || !wish.more_volumes.empty() || changes_relay(input))) {
         ask_others(input.cluster, input.config, wish.socket);
     }
-    if (input.has_pacemaker) {
-        input.effect_of_rules = effect_of_deleting_rules(input.cib);
+    if (input.pacemaker.runs) {
+        input.pacemaker.effect_of_rules = effect_of_deleting_rules(input.pacemaker.cib);
     }
     return input;
 }

@@ -12,13 +12,28 @@ struct wanted_state {
     word_list formatted;             // volumes that are formatted if they are empty
     bool has_device = false;
     bool has_shim = false;
-    word_list agents;  // their types
+    bool has_relay = false;
+    bool has_record = false;   // of corosync.conf before; a new link always gets one
+    std::string service_rule;  // to add; see new_service_rule()
+    word_list agents;          // their types
 };
 
 wanted_state wanted_for(const plan_facts& input);
 
 // A cluster with only a quorum disk gets no ring unasked.
 bool wants_ring(const plan_facts& input);
+
+word_list volumes_to_format(const plan_facts& input);
+bool is_first_setup(const plan_facts& input);
+// Whether the running diskhbd needs a restart for that.
+bool changes_relay(const plan_facts& input);
+
+// Whether the cluster has a manager, and diskhb.toml does not say yet what its services do.
+bool lacks_service_rule(const plan_facts& input);
+bool has_declined_agents(const plan_facts& input);
+// The value for the key `services`; empty if that is not written now.
+std::string new_service_rule(const plan_facts& input);
+bool will_move_services(const plan_facts& input);
 
 enum class surplus_kind { device, ring, all };
 

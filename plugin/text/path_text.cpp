@@ -81,4 +81,23 @@ std::string path_lines(const control::paths_status& paths) {
     return text;
 }
 
+std::string relay_text(const control::relayed_port_status& port) {
+    return fmt::format("{} relays for {}", port.neighbour_name, port.name);
+}
+
+std::string relay_lines(const control::relay_status& relay) {
+    auto text =
+        fmt::format("\n{}: {:.1f} MB sent, {:.1f} MB received, {} packets dropped\n",
+                    in_colour(colour::bold, "relay"), static_cast<double>(relay.bytes_sent) / 1e6,
+                    static_cast<double>(relay.bytes_received) / 1e6, relay.packets_dropped);
+    for (const auto& port : relay.ports) {
+        text += fmt::format("  {} on {}: {}\n", relay_text(port), port.interface,
+                            fmt::join(port.addresses, ", "));
+    }
+    for (const auto& problem : relay.problems) {
+        text += "  " + in_colour(colour::bad, problem) + "\n";
+    }
+    return text;
+}
+
 }  // namespace diskhb::cli

@@ -58,6 +58,7 @@ word_list arguments_of(const setup_wish& wish) {
     add(wish.without_quorum, {"--quorum=none"});
     add(wish.without_agents, {"--no-agents"});
     add(wish.without_peers, {"--no-peers"});
+    add(wish.relay.has_value(), {wish.relay.value_or(false) ? "--relay" : "--no-relay"});
     add(wish.keep_timers, {"--keep-timers"});
     add(wish.seconds != usual.seconds, {"--seconds", std::to_string(wish.seconds)});
     add(!wish.conf.empty(), {"--corosync", wish.conf});
@@ -206,7 +207,10 @@ void print_plan(const setup_command& command, const plan_facts& input,
                 "# ");
     print_lines(output.changed ? output.price : word_list{"There is nothing to change."}, "# ");
     print_lines(output.notes, "# ! ");
-    print_lines(command.mends && !output.changed ? how_to_add_node(input) : word_list(), "# ");
+    print_lines(command.volumes.empty() && !command.remove && !output.changed
+                    ? how_to_add_node(input)
+                    : word_list(),
+                "# ");
     for (std::size_t index = 0; index < output.steps.size(); ++index) {
         print_lines({fmt::format("{}. {}", index + 1, output.steps[index])}, "# ");
     }
@@ -313,7 +317,7 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
         const auto config = read_host_config(command.config);
         cluster_state state;
         // The watches and agents have only just started.
-        wait_while(std::chrono::seconds(output.changed && input.running_links ? 10 : 0), false,
+        wait_while(std::chrono::seconds(output.changed && input.running.links ? 10 : 0), false,
                    [&] {
                        state = survey_protection(config, command.socket);
                        return state.level == protection::full ? "" : state.reason;
@@ -443,6 +447,21 @@ void read_quorum_flag(const std::string& value, setup_wish& wish) {
     }
 }
 
+void add_traffic_options(CLI::App& command, setup_wish& wish) {
+    command.add_flag("--no-peers", wish.without_peers,
+                     "let the ring carry only Corosync's traffic");
+    command
+        .add_flag_callback(
+            "--no-relay", [&wish] { wish.relay = false; }, "turn the relay off again")
+        ->disable_flag_override();
+    command
+        .add_flag_callback(
+            "--relay", [&wish] { wish.relay = true; },
+            "keep a node that loses its port on the network, through a neighbour")
+        ->disable_flag_override()
+        ->excludes("--no-relay", "--no-peers");
+}
+
 void add_volume_options(CLI::App& command, setup_command& options) {
     auto* const volume = command
                              .add_option("--volume", options.volumes,
@@ -479,8 +498,7 @@ verb add_setup(CLI::App& app) {
             [wish = options.get()](const std::string& value) { read_quorum_flag(value, *wish); });
     command->add_flag("--apply", options->apply, "take the steps; without it, only print the plan");
     command->add_flag("--no-agents", options->without_agents, "do not set up resource agents");
-    command->add_flag("--no-peers", options->without_peers,
-                      "let the ring carry only Corosync's traffic");
+    add_traffic_options(*command, *options);
     auto* const remove = command->add_flag("--remove", options->remove,
                                            "take agents, quorum device and all rings out of the "
                                            "cluster; with --volume, only that ring");
@@ -511,9 +529,9 @@ verb add_setup(CLI::App& app) {
     command->add_flag("--check", options->check, "like diskhb check --local");
     command->add_flag("--together", options->together, "")->group("");
     remove->excludes("--check", "--copy-to", "--receive", "--quorum-volume", "--interface",
-                     "--link", "--network", "--quorum", "--no-agents", "--no-peers");
+                     "--link", "--network", "--quorum", "--no-agents", "--no-peers", "--relay",
+                     "--no-relay");
     return {command, [options] {
-                options->mends = !options->remove && options->volumes.empty();
                 if (!options->volumes.empty()) {
                     options->volume = options->volumes.front();
                     options->more_volumes.assign(options->volumes.begin() + 1,

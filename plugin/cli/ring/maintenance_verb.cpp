@@ -98,8 +98,8 @@ maintenance_facts gather_maintenance(const maintenance_command& command) {
     for (std::size_t index = 0; facts.ring && index < facts.ring->rings.size(); ++index) {
         facts.ring_links.push_back(facts.ring->rings[index].link);
     }
-    const auto has_copy_target = [](const auto& ring) { return ring.written.size() > 1; };
-    if (std::ranges::any_of(rings, has_copy_target) || is_there(command.copy_socket)) {
+    if (std::ranges::any_of(rings, &configured_ring::has_copy_target) ||
+        is_there(command.copy_socket)) {
         add_daemon<control::copy_daemon_status>(command.copy_socket, facts);
     }
     try {

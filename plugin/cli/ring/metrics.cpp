@@ -143,16 +143,16 @@ void add_route(const sampler& out, const control::route_status& route) {
                    {"gateway", "ring", "none"}, *route.way);
         out.gauge("gateway_answers", "Whether the route's gateway is responding.",
                   route.gateway_answers.value_or(false));
-        out.gauge("carriers_ready", "Number of nodes that are ready to relay the route's traffic.",
+        out.gauge("carriers_ready", "Number of nodes that are ready to carry the route's traffic.",
                   route.carriers_ready ? route.carriers_ready->size() : 0);
         out.total("changes", "Number of times the route has changed its path.",
                   route.changes.value_or(0));
     }
     if (route.can_carry) {
         const auto users = route.carried_for.value_or(std::vector<control::carried_node>());
-        out.gauge("can_carry", "Whether this node can relay the route's traffic for other nodes.",
+        out.gauge("can_carry", "Whether this node can carry the route's traffic for other nodes.",
                   *route.can_carry);
-        out.gauge("carried_nodes", "Number of nodes whose traffic this node is relaying.",
+        out.gauge("carried_nodes", "Number of nodes whose traffic this node is carrying.",
                   std::ranges::count(users, true, &control::carried_node::now));
     }
 }
@@ -185,7 +185,7 @@ void add_node_path(const sampler& out, const control::node_path_status& path) {
               path.packets_acknowledged);
     out.total("packets_lost", "Corosync's packets to the node that a network has lost.",
               path.packets_lost);
-    out.total("packets_copied", "Corosync's packets to the node that were copied to a ring.",
+    out.total("packets_copied", "Corosync's packets to the node that were duplicated to a ring.",
               path.packets_copied);
     out.gauge("loss_ratio", "Share of Corosync's packets to the node that a faulty network loses.",
               path.loss_ratio);
@@ -320,7 +320,28 @@ void add_ring(const sampler& out, const control::ring_status& ring) {
     add_copy(out.about("copy"), ring.copy);
 }
 
+void add_relay(const sampler& out, const control::relay_status& relay) {
+    out.gauge("ready", "Whether nothing keeps the relay off on this node.", relay.problems.empty());
+    for (const auto& port : relay.ports) {
+        out.with_node(port)
+            .with("neighbour", port.neighbour_name)
+            .with("interface", port.interface)
+            .gauge("addresses", "Addresses of the node for which the neighbour answers now.",
+                   port.addresses.size());
+    }
+    out.total("packets_sent", "Relayed packets sent over the ring.", relay.packets_sent);
+    out.total("bytes_sent", "Relayed bytes sent over the ring.", relay.bytes_sent);
+    out.total("packets_received", "Relayed packets received over the ring.",
+              relay.packets_received);
+    out.total("bytes_received", "Relayed bytes received over the ring.", relay.bytes_received);
+    out.total("packets_dropped", "Packets of the relay for which the ring had no room.",
+              relay.packets_dropped);
+}
+
 void add_ring_daemon(const sampler& out, const control::ring_daemon_status& status) {
+    if (status.relay) {
+        add_relay(out.about("relay"), *status.relay);
+    }
     if (status.node_list) {
         out.gauge("node_list_current",
                   "Whether diskhbd is using the current node list from corosync.conf; 0 until "

@@ -24,7 +24,7 @@ std::string way_text(const control::route_status& route) {
                          fmt::format("over ring {} via node {}", route.ring, carrier));
     }
     return in_colour(colour::bad,
-                     "not possible: the gateway is not responding and no relay node is ready");
+                     "not possible: the gateway is not responding and no carrier is ready");
 }
 
 std::string route_use_lines(const control::route_status& route) {
@@ -36,19 +36,19 @@ std::string route_use_lines(const control::route_status& route) {
                                    duration_text(route.since_ms.value_or(0) / 1000), changes));
     const auto interface = route.gateway_interface.value_or("");
     const auto ready = route.carriers_ready.value_or(std::vector<std::uint32_t>());
-    text += fmt::format(
-        "  gateway {} on {} {}; relay nodes ready: {}\n", route.gateway.value_or(""),
-        interface.empty() ? "an unknown interface" : interface,
-        route.gateway_answers.value_or(false) ? "is responding"
-                                              : in_colour(colour::bad, "is not responding"),
-        ready.empty() ? "none" : fmt::format("{}", fmt::join(ready, ", ")));
+    text += fmt::format("  gateway {} on {} {}; carriers ready: {}\n", route.gateway.value_or(""),
+                        interface.empty() ? "an unknown interface" : interface,
+                        route.gateway_answers.value_or(false)
+                            ? "is responding"
+                            : in_colour(colour::bad, "is not responding"),
+                        ready.empty() ? "none" : fmt::format("{}", fmt::join(ready, ", ")));
     return text;
 }
 
 std::string carried_lines(const control::route_status& route) {
     std::string text;
     for (const auto& each : route.carried_for.value_or(std::vector<control::carried_node>())) {
-        text += fmt::format("  relayed for node {} from {}: {}\n", each.node, each.source,
+        text += fmt::format("  carried for node {} from {}: {}\n", each.node, each.source,
                             each.now ? "now" : "not now");
     }
     const auto firewall = route.carried_for ? daemon::read_firewall() : daemon::firewall{};
@@ -58,7 +58,7 @@ std::string carried_lines(const control::route_status& route) {
     if (!route.can_carry.value_or(true)) {
         text += fmt::format("  {}\n",
                             in_colour(colour::bad,
-                                      "this node cannot relay now: IP forwarding is off, or its "
+                                      "this node cannot carry it now: IP forwarding is off, or its "
                                       "own gateway is not responding"));
     }
     return text;

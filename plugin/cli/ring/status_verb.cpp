@@ -184,6 +184,7 @@ std::string status_lines(const control::ring_daemon_status& status) {
         text += ring_lines(ring);
     }
     text += status.paths ? path_lines(*status.paths) : "";
+    text += status.relay ? relay_lines(*status.relay) : "";
     return text + (status.peers ? peer_path_lines(*status.peers) : "") + route_lines(status.routes);
 }
 

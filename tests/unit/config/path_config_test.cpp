@@ -153,7 +153,7 @@ TEST_F(path_config_test, is_in_effect_after_setup_with_any_volume_and_number_of_
             for (const corosync::ring_times volume :
                  {corosync::ring_times{}, {50'000, 500'000}, {400'000, 3'000'000}}) {
                 auto input = before_setup();
-                input.measured = volume;
+                input.volumes.measured = volume;
                 const auto paths = after_setup(input).paths;
                 EXPECT_EQ(paths.tapped, 1) << nodes << " nodes, " << given;
                 EXPECT_THAT(paths.problems, IsEmpty());

@@ -18,8 +18,8 @@ plan_facts with_two_luns(bool with_quorum = false) {
     input.wish.with_quorum = with_quorum;
     input.wish.more_volumes = {"/dev/r"};
     input = after(input, plan_setup(input));
-    input.running_links = {{0, 1, 2}};
-    input.served_volumes = {{1, "/dev/q"}, {2, "/dev/r"}};
+    input.running.links = {{0, 1, 2}};
+    input.running.volumes = {{1, "/dev/q"}, {2, "/dev/r"}};
     return input;
 }
 

@@ -34,14 +34,14 @@ inline plan_facts plain_cluster(unsigned nodes, const std::string& totem = "") {
     }
     votes.needed = nodes / 2 + 1;
     set_conf(input, text + "}\nquorum {\n    provider: corosync_votequorum\n}\n");
-    input.addresses.emplace_back().address =
+    input.host.addresses.emplace_back().address =
         net::parse_ip_address("192.0.2.1").value_or(net::ip_address());
-    input.addresses.back().interface = "eth0";
-    input.running_links = {{0}};
-    input.programs = {"systemctl", "corosync", "corosync-cfgtool", "ip", "ocf:diskhb"};
+    input.host.addresses.back().interface = "eth0";
+    input.running.links = {{0}};
+    input.host.programs = {"systemctl", "corosync", "corosync-cfgtool", "ip", "ocf:diskhb"};
     input.wish.volume = "/dev/q";
     input.wish.with_quorum = true;
-    input.slots = 16;
+    input.volumes.slots = 16;
     return input;
 }
 
@@ -50,13 +50,13 @@ inline plan_facts after(plan_facts input, const setup_plan& plan) {
     input.record = {input.conf_text, plan.new_conf};
     set_conf(input, plan.new_conf);
     input.config = parse_host_config(plan.new_config, input.config.path);
-    input.running_links = {{0, plan.link}};
+    input.running.links = {{0, plan.link}};
     input.cluster.votes = input.cluster.votes.value_or(vote_count());
     input.cluster.votes->has_device = input.conf.has_our_device();
     for (const auto& volume : input.wish.all_volumes()) {
-        input.uuids[volume] = "uuid of " + volume;
+        input.volumes.uuids[volume] = "uuid of " + volume;
     }
-    input.active_units = {"diskhbd", "diskhb-quorumd", "diskhb-watch"};
+    input.host.active_units = {"diskhbd", "diskhb-quorumd", "diskhb-watch"};
     if (input.master) {
         input.master->items = input.conf.items;
     }

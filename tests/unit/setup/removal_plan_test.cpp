@@ -67,28 +67,28 @@ TEST_F(removal_test, restores_the_file_with_a_higher_version) {
 
 TEST_F(removal_test, deletes_the_table_of_avoided_links_where_nft_is_installed) {
     EXPECT_THAT(actions_of(plan_removal(input)), testing::Not(HasSubstr("diskhb_avoid")));
-    input.programs.insert("nft");
+    input.host.programs.insert("nft");
     EXPECT_THAT(actions_of(plan_removal(input)), HasSubstr("delete table inet diskhb_avoid"));
 }
 
 TEST_F(removal_test, stops_the_daemons_of_a_node_that_has_lost_its_file) {
     input.config = {};
     EXPECT_THAT(actions_of(plan_removal(input)), HasSubstr("disable --now diskhb-quorumd"));
-    input.active_units.clear();
+    input.host.active_units.clear();
     EXPECT_FALSE(plan_removal(input).changes_anything());
 }
 
 TEST_F(removal_test, bars_minorities_before_any_file_loses_the_device) {
     input.wish.shell = "pcs";
-    input.programs.insert("pcs");
-    input.has_pacemaker = true;
+    input.host.programs.insert("pcs");
+    input.pacemaker.runs = true;
     EXPECT_THAT(actions_of(plan_removal(input)),
                 testing::ContainsRegex("write [^\n]*conf.next-diskhb\nwrite [^\n]*corosync.conf\n"
                                        "corosync-cfgtool -R\n.*rm -f [^\n]*conf.next-diskhb\n"));
 }
 
 TEST_F(removal_test, names_the_constraint_to_delete) {
-    input.cib =
+    input.pacemaker.cib =
         R"(<configuration><resources><clone id="c"><primitive id="r" provider="diskhb"/></clone></resources><constraints>
         <rsc_location id="location-web-ip" rsc="web-ip"><rule id="rule">
         <expression id="location-web-ip-rule-expr" attribute="diskhb-network"/></rule></rsc_location></constraints></configuration>)";
@@ -98,15 +98,15 @@ TEST_F(removal_test, names_the_constraint_to_delete) {
 
 TEST_F(removal_test, stops_daemons_only_after_corosync_has_released_them) {
     EXPECT_EQ(plan_removal(input).steps.back().needs, precondition::released);
-    input.running_links = {{0}};
+    input.running.links = {{0}};
     EXPECT_FALSE(is_released(input));
     input.cluster.votes->has_device = false;
     EXPECT_TRUE(is_released(input));
-    input.running_links = {{0, 1}};
+    input.running.links = {{0, 1}};
     EXPECT_FALSE(is_released(input));
-    input.running_links.reset();
+    input.running.links.reset();
     EXPECT_FALSE(is_released(input));
-    input.running_links = {{0}};
+    input.running.links = {{0}};
     input.cluster.votes->has_device = true;
     input.conf.items.push_back({"quorum.device.model", "net", 0});
     EXPECT_TRUE(is_released(input));

@@ -30,7 +30,7 @@ std::string refusal_of(const plan_facts& input) {
 
 TEST(setup_plan, reloads_only_when_all_nodes_vote_and_creates_the_agents_last) {
     auto input = plain_cluster(3);
-    input.has_pacemaker = true;
+    input.pacemaker.runs = true;
     const auto plan = plan_setup(input);
     EXPECT_TRUE(plan.needs_all);
     EXPECT_THAT(
@@ -58,13 +58,13 @@ TEST(setup_plan, writes_the_device_only_when_all_nodes_vote) {
 
 TEST(setup_plan, makes_the_key_before_it_seals_the_volume_and_requires_the_seal) {
     auto input = plain_cluster(3);
-    input.uuids.clear();
+    input.volumes.uuids.clear();
     EXPECT_THAT(plan_setup(input).new_config, testing::Not(HasSubstr("[seal]")));
-    input.is_sealed = true;
-    input.authkey = "/etc/corosync/authkey";
+    input.seal.is_used = true;
+    input.seal.authkey = "/etc/corosync/authkey";
     const auto plan = plan_setup(input);
     ASSERT_EQ(plan.format.size(), 1U);
-    EXPECT_EQ(plan.format[0].authkey, input.authkey);
+    EXPECT_EQ(plan.format[0].authkey, input.seal.authkey);
     EXPECT_EQ(plan.format[0].command.back(), "--key=/etc/diskhb/key");
     EXPECT_THAT(actions_of(plan), HasSubstr("write /etc/diskhb/key\n"));
     EXPECT_THAT(plan.new_config, HasSubstr("[seal]\nrequired = true\n"));
@@ -87,14 +87,14 @@ TEST(setup_plan, is_refused_at_once_while_any_node_is_in_maintenance) {
 
 TEST(setup_plan, lets_a_shell_copy_a_link_but_never_the_device) {
     auto input = plain_cluster(3);
-    input.has_pacemaker = true;
+    input.pacemaker.runs = true;
     input.wish.shell = "crm";
-    input.programs.insert("crm");
+    input.host.programs.insert("crm");
     EXPECT_TRUE(plan_setup(input).needs_all);
     input.wish.with_quorum = false;
     EXPECT_FALSE(plan_setup(input).needs_all);
     EXPECT_THAT(actions_of(plan_setup(input)), HasSubstr("crm corosync push"));
-    input.has_pacemaker = false;  // crmsh then fails to find the nodes
+    input.pacemaker.runs = false;  // crmsh then fails to find the nodes
     EXPECT_TRUE(plan_setup(input).needs_all);
 }
 
@@ -122,9 +122,9 @@ TEST(setup_plan, finds_link_and_device_on_a_node_that_has_only_corosync_conf) {
 TEST(setup_plan, writes_no_timer_of_totem_or_of_a_network_for_a_fast_volume) {
     auto input = plain_cluster(3, "    token: 1000\n    consensus: 1700\n");
     const auto unmeasured = plan_setup(input).new_conf;
-    input.measured = {60'000, 700'000};
-    EXPECT_FALSE(corosync::is_slow_volume(13'000, *input.measured));
-    EXPECT_TRUE(corosync::is_slow_volume(30'000, *input.measured));
+    input.volumes.measured = {60'000, 700'000};
+    EXPECT_FALSE(corosync::is_slow_volume(13'000, *input.volumes.measured));
+    EXPECT_TRUE(corosync::is_slow_volume(30'000, *input.volumes.measured));
     EXPECT_EQ(plan_setup(input).new_conf, unmeasured);
     for (const auto& item : planned_conf(input).items) {
         if (input.conf.find(item.path) != item.value) {
@@ -137,7 +137,7 @@ TEST(setup_plan, writes_no_timer_of_totem_or_of_a_network_for_a_fast_volume) {
 TEST(setup_plan, keeps_a_token_with_which_a_drill_is_safe) {
     for (const unsigned nodes : {2U, 3U, 5U, 16U}) {
         auto input = plain_cluster(nodes);
-        input.measured = {3'000, 30'000};
+        input.volumes.measured = {3'000, 30'000};
         const auto conf = planned_conf(input);
         EXPECT_EQ(conf.totem.token_ms, input.conf.totem.token_ms) << nodes;
         EXPECT_TRUE(limits_of(conf, {1}, true).leave_room()) << nodes;
@@ -146,8 +146,8 @@ TEST(setup_plan, keeps_a_token_with_which_a_drill_is_safe) {
 
 TEST(setup_plan, raises_a_token_that_is_too_short_for_the_volume) {
     auto slow = plain_cluster(3);
-    slow.measured = {100'000, 900'000};
-    slow.is_volume_slow = true;
+    slow.volumes.measured = {100'000, 900'000};
+    slow.volumes.is_slow = true;
     EXPECT_THAT(plan_setup(slow).price, testing::Contains(HasSubstr("timers change")));
     EXPECT_GT(planned_conf(slow).totem.token_ms, 1000U + 4 * 900);
     EXPECT_TRUE(
@@ -186,15 +186,15 @@ TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
 TEST(setup_plan, takes_no_text_of_another_node_that_changes_other_keys) {
     auto input = plain_cluster(3);
     const auto offered = plan_setup(plain_cluster(3, "    token: 9000\n")).new_conf;
-    input.agreed = "# Theirs.\n" + offered;
+    input.others.agreed = "# Theirs.\n" + offered;
     EXPECT_EQ(planned_conf(input).values(), corosync::parse_corosync_conf(offered, "").values());
     EXPECT_THAT(plan_setup(input).new_conf, Not(HasSubstr("Theirs")));
     for (const char* const stray : {"expected_votes: 1", "two_node: 1", "last_man_standing: 1",
                                     "device {\nheuristics {\nexec_x: 1\n}\n}"}) {
-        input.agreed = fmt::format("{}quorum {{\n{}\n}}\n", offered, stray);
+        input.others.agreed = fmt::format("{}quorum {{\n{}\n}}\n", offered, stray);
         EXPECT_THAT(refusal_of(input), HasSubstr("another node in quorum.")) << stray;
     }
-    input.agreed = offered + "logging {\n    logfile: /etc/passwd\n}\n";
+    input.others.agreed = offered + "logging {\n    logfile: /etc/passwd\n}\n";
     EXPECT_THAT(refusal_of(input),
                 HasSubstr("differs from that of another node in logging.logfile"));
 }
@@ -223,9 +223,9 @@ TEST(setup_plan, explains_only_the_differences_of_an_unfinished_run) {
 
 plan_facts mending(unsigned nodes) {
     auto input = after(plain_cluster(nodes), plan_setup(plain_cluster(nodes)));
-    input.wish.mends = true;
+    input.typed.emplace();
     input.wish.with_quorum = false;
-    input.has_pacemaker = true;
+    input.pacemaker.runs = true;
     return input;
 }
 
@@ -235,14 +235,14 @@ TEST(mending, adds_nothing_unasked_and_never_formats) {
         parse_host_config("[[ring]]\nlink = 1\nvolume = \"/dev/q\"\n[quorum]\n", "d.toml");
     EXPECT_EQ(actions_of(plan_for(input)), "");
     EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("avoid_faulty_network")));
-    input.uuids.clear();
+    input.volumes.uuids.clear();
     EXPECT_TRUE(plan_for(input).format.empty());
     EXPECT_THAT(refusal_of(input), HasSubstr("only --volume formats"));
 }
 
 TEST(mending, replaces_former_rules_once_all_nodes_can_and_if_nothing_moves) {
     auto input = mending(2);
-    input.cib =
+    input.pacemaker.cib =
         R"(<configuration><resources><primitive id="r" provider="diskhb" type="ring"/></resources>
         <constraints><rsc_location id="diskhb-follow-web" rsc="web">
         <rule><expression attribute="diskhb-cut-off"/></rule></rsc_location></constraints></configuration>)";
@@ -251,7 +251,7 @@ TEST(mending, replaces_former_rules_once_all_nodes_can_and_if_nothing_moves) {
     input.cluster.notes[2].knows_services = true;
     EXPECT_TRUE(plan_for(input).needs_all);
     EXPECT_THAT(actions_of(plan_for(input)), ContainsRegex("reload diskhbd.*--delete-all"));
-    input.effect_of_rules = "Move web";
+    input.pacemaker.effect_of_rules = "Move web";
     EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"auto\""));
     EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("--delete")));
     EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("Move web")));
@@ -279,10 +279,10 @@ TEST(mending, changes_votes_only_by_removing_the_device_under_its_guard) {
 
 TEST(setup_plan, takes_no_other_product_for_ours) {
     auto input = plain_cluster(2);
-    input.programs.insert("pcs");
-    input.qdevice = qdevice_unit::real;
+    input.host.programs.insert("pcs");
+    input.host.qdevice = qdevice_unit::real;
     EXPECT_THAT(refusal_of(input), HasSubstr("remove the real one"));
-    input.qdevice = qdevice_unit::shim;
+    input.host.qdevice = qdevice_unit::shim;
     EXPECT_EQ(refusal_of(input), "");
 
     set_conf(
@@ -307,14 +307,14 @@ TEST(setup_plan, refuses_a_volume_that_diskhb_toml_does_not_name) {
 
 TEST(setup_plan, avoids_the_networks_of_the_other_nodes) {
     auto input = plain_cluster(2);
-    input.other_networks = {net::parse_ip_prefix("10.255.77.0/24").value_or(net::ip_prefix())};
+    input.others.networks = {net::parse_ip_prefix("10.255.77.0/24").value_or(net::ip_prefix())};
     EXPECT_EQ(planned_conf(input).nodes[0].ring_address[1], "10.254.77.1");
 }
 
 TEST(setup_plan, lets_services_move_only_with_a_manager_and_agents) {
     auto input = plain_cluster(3);
     EXPECT_THAT(plan_setup(input).new_config, Not(HasSubstr("services")));
-    input.has_pacemaker = true;
+    input.pacemaker.runs = true;
     EXPECT_THAT(plan_setup(input).new_config, HasSubstr("services = \"auto\""));
     EXPECT_THAT(plan_setup(input).price, testing::Contains(HasSubstr("up to 20 s later")));
     EXPECT_THAT(actions_of(plan_setup(input)), ContainsRegex("#kind.*<clone"));
