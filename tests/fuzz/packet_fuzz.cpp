@@ -10,9 +10,12 @@
 #include "base/bytes.hpp"
 #include "plugin/net/floating.hpp"
 #include "plugin/net/gateway_probe.hpp"
+#include "plugin/net/neighbour_packet.hpp"
+#include "plugin/net/offload.hpp"
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/ringd/path/peer_probe.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
+#include "plugin/ringd/relay/relay_message.hpp"
 #include "plugin/rules/path_view.hpp"
 #include "target.hpp"
 
@@ -128,6 +131,62 @@ std::vector<buffer> seeds() {
 }
 
 }  // namespace ip_packet
+
+// What the relay reads from a port, behind the kernel's offload_header, and from the ring.
+namespace relay {
+
+void test(input bytes) {
+    if (const auto message = ringd::parse_relay_message(bytes)) {
+        require(ringd::parse_relay_message(encode(*message)) == message, "a message survives");
+    }
+    net::offload_header offloads;
+    if (bytes.size() < sizeof offloads) {
+        return;
+    }
+    std::memcpy(&offloads, bytes.data(), sizeof offloads);
+    const auto frame = bytes.subspan(sizeof offloads);
+    if (const auto said = net::parse_neighbour_frame(frame)) {
+        require(net::parse_neighbour_frame(frame_of(*said, said->speaker.mac)) == said,
+                "a frame survives");
+    }
+    const auto packet = net::packet_in(frame);
+    (void)ringd::relay_filter().pass(ringd::relay_kind::inbound, packet);
+    buffer room(packet.size());
+    net::undo_offloads(offloads, packet, room, [&](std::size_t size) {
+        const auto part = std::span(room).first(size);
+        require(offloads.merge_type == 0 ||
+                    (net::parse_ip_packet(part) && !net::has_bad_checksum(part)),
+                "each part is a packet");
+    });
+}
+
+std::vector<buffer> seeds() {
+    std::vector<buffer> all;
+    const auto add = [&](const net::offload_header& offloads, buffer frame) {
+        const auto head = std::as_bytes(std::span(&offloads, 1));
+        frame.insert(frame.begin(), head.begin(), head.end());
+        all.push_back(frame);
+    };
+    for (const auto family : families) {
+        const auto own = address(family, of_cluster, 1);
+        const auto other = address(family, outside, 2);
+        all.push_back(encode(ringd::relay_message{.port = own, .addresses = {own, other}}));
+        add({}, net::frame_of({{own}}, {}));
+        add({}, net::frame_of({{own}, other}, {}));
+        std::vector<buffer> packets;
+        add_packets(packets, other, own, 100);
+        for (buffer& each : packets) {
+            const auto header = net::ethernet_header({}, {}, family);
+            each.insert(each.begin(), header.begin(), header.end());
+            for (const int type : {0, 1, 5}) {
+                add({1, static_cast<std::uint8_t>(type), 0, 40, 54, 6}, each);
+            }
+        }
+    }
+    return all;
+}
+
+}  // namespace relay
 
 // The tunnel for `peers` and routes. Node 2 carries the route of node 1 to the outside.
 namespace routed_packet {

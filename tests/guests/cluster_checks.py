@@ -160,3 +160,40 @@ def power(lab):
     began = pace.now()
     holder.power_off()
     return expect_takeover(other, began)
+
+
+BOND = """systemctl stop systemd-networkd.socket systemd-networkd && ip address flush eth0 && ip link set eth0 down &&
+ip link add bond0 type bond mode active-backup miimon 100 && ip link set eth0 master bond0 && ip link set bond0 up &&
+ip link add vlan7 link bond0 up type vlan id 7 && ip address add 10.77.0.{}/24 dev vlan7"""
+SHUT = "nft 'table inet shut { chain in { type filter hook input priority 0; iifname vlan7 icmp type echo-request drop; }; }'"
+
+
+def bond(lab):
+    """n1 loses its cable below a bond and a VLAN: it finds itself cut off, and n2 relays a client through its firewall"""
+    def is_served():
+        return lab.array.call("ping -c 1 -W 3 -s 3000 10.77.0.1")[0] == 0
+
+    began = pace.now()
+    for guest in lab.guests:
+        guest.run(BOND.format(guest.number))
+    whole(lab)
+    # A claim lasts 0.7 s, which the slow polling of these checks would use up.
+    lab.on_nodes("sed -i '/^link = /a peers = true\n/^beat_interval_ms/d' /etc/diskhb/diskhb.toml && systemctl enable --now diskhb-watch")
+    for node in lab.nodes:
+        node.run("diskhb setup --relay --no-agents --local --apply", timeout=600)
+    whole(lab)
+    lab.n1.monitor.ask("set_link", {"name": "card0", "up": False})
+    took = expect(60, "the client reaches n1", is_served)
+    expect(120, "n1 is cut off", lambda: answer(lab.n1, "diskhb status --json").get("paths", {}).get("cut_off"))
+    if (port := answer(lab.n1, "diskhb status --json")["paths"]["port"]) != "no_carrier":
+        raise Failed(f"n1 says {port} of its port")
+    lab.n1.run(SHUT)
+    if is_served():
+        raise Failed("a relayed packet has evaded the firewall")
+    lab.n1.run("nft delete table inet shut")
+    expect(60, "the client reaches n1 again", is_served)
+    lab.n1.monitor.ask("set_link", {"name": "card0", "up": True})
+    whole(lab)
+    expect(20, "the client reaches n1 by its port", is_served)
+    steady(lab, began)
+    return f"the client is served after {took:.1f} s"

@@ -50,7 +50,7 @@ set(single_threaded
     config/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
     ringd/link/change_log_test.cpp ringd/path/path_report_test.cpp
-    ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
+    ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
     ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
     watch/interconnect_test.cpp watch/stream_record_test.cpp

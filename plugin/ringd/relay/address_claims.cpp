@@ -103,7 +103,12 @@ void address_claims::hear(const net::neighbour_message& message, time now) {
                          port_.node_macs.contains(asker.mac) || asker.mac == port_.mac;
     if (found != claims_.end() && found->second.is_relayed(now) &&
         found->second.state == phase::claimed && !is_node && asker.mac != found->second.owner) {
-        budget_.say({{found->first, port_.mac}, {}, asker}, speech_budget::urgency::at_once, now);
+        // An announcement reaches all hosts, so a flood of questions must not starve it.
+        const bool is_any_waiting = std::ranges::any_of(claims_, [&](const auto& each) {
+            return each.second.is_relayed(now) && each.second.announced == 0;
+        });
+        using enum speech_budget::urgency;
+        budget_.say({{found->first, port_.mac}, {}, asker}, is_any_waiting ? later : at_once, now);
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the relay sends over the ring (doc/design/relay.md). Each is a datagram whose first byte is
-// that of no IP packet, so a node without the relay rejects it. Pure functions; thread-safe.
+// What the relay sends over the ring (doc/design/path-choice.md). Each is a datagram whose first
+// byte is that of no IP packet, so a node without the relay rejects it. Pure functions;
+// thread-safe.
 #pragma once
 
 #include <set>

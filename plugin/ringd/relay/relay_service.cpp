@@ -21,6 +21,7 @@ constexpr unsigned steps_kept_open = 20;
 // With one of the kernel for the lost node, the port stays below ten.
 constexpr int arp_of_all = 8;
 constexpr int arp_per_witness = 3;
+constexpr int arp_on_return = 3;
 
 std::vector<net::ip_address> addresses_to_relay(const port_facts& port) {
     std::vector all(port.fixed.begin(), port.fixed.end());
@@ -340,12 +341,12 @@ void relay_service::update(lent_port& lent, const port_facts& port) {
     for (const auto& [address, mac] : node_macs_) {
         around.node_macs.insert(mac);
     }
+    const int witnesses = std::max(1, static_cast<int>(the_.watch.hosts_asked_by_arp()));
+    // A port that only takes its own addresses back has had its answer, so the questions end.
+    const int least = lent.taken().empty() ? arp_on_return : 1;
     // VLANs may share one port of the switch.
-    const int left =
-        arp_of_all -
-        arp_per_witness * std::max(1, static_cast<int>(the_.watch.hosts_asked_by_arp()));
-    lent.update(std::move(around),
-                static_cast<std::size_t>(std::max(1, left / static_cast<int>(lent_.size()))));
+    const int left = (arp_of_all - arp_per_witness * witnesses) / static_cast<int>(lent_.size());
+    lent.update(std::move(around), static_cast<std::size_t>(std::max(least, left)));
 }
 
 // --- Status and journal.

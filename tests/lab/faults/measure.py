@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Plays one row of tests/faults in one cluster, and prints the result as a line of JSON after RESULT.
 
-    measure.py ROW SECONDS [control | passive | active | NODE...]
+    measure.py ROW SECONDS [control | passive | active | Nms | NODE...]
 
 control: without diskhb. passive, active: without diskhb, but with a second network card in this mode of knet.
+Nms: each request to the volume takes this much longer, unless the volume is slow anyway.
 NODE: in a tuned row, these nodes run the diskhbd of version 0.2.0. If all do, avoid_faulty_network is off.
 """
 import json
@@ -80,8 +81,11 @@ def main():
     row, seconds, variant = ROWS[sys.argv[1]], int(sys.argv[2]), sys.argv[3:]
     name = "-".join(["faults", row.name, *variant])
     rival = next((word for word in variant if word in (CONTROL, *CARD_MODES)), None)
+    delay_ms = next((int(word[:-2]) for word in variant if word.endswith("ms") and row.volume != "slow"), 0)
 
     def body(lab, report):
+        for node in lab.nodes if delay_ms else ():
+            lab.volume.set_delay(node, delay_ms)
         if not rival and not row.is_tuned:
             lab.set_up()
         result = measure(lab, report, row, seconds)
@@ -91,7 +95,7 @@ def main():
             lab.witnesses.clear()
         print(RESULT + json.dumps({**result, "logs": copy_logs(lab, name)}), flush=True)
 
-    run(name, body, **lab_options(row, rival, variant))
+    run(name, body, **lab_options(row, rival, variant), **({"has_faults": True} if delay_ms else {}))
 
 
 if __name__ == "__main__":

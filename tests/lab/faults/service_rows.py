@@ -30,6 +30,7 @@ class ServiceRow:
     after_fault: bool = False
     prepare: Callable = lambda lab: None  # before the set-up
     more_s: int = 0  # than the run was asked to take
+    options: tuple = ()  # of the set-up
 
     def misses(self, result):
         """What a result with diskhb lacks."""
@@ -85,6 +86,7 @@ def hang_on_dc(lab):
 SERVICE_ROWS = {row.name: row for nodes in (2, 3) for row in (
     ServiceRow(f"client-cable-{nodes}", nodes, "the active node's cable is pulled", pull, "control + 2"),
     ServiceRow(f"client-drop-{nodes}", nodes, "its port drops all, and keeps its carrier", lambda lab, node: lab.drop(node.name, ""), "control + 2"),
+    ServiceRow(f"client-relay-{nodes}", nodes, "a pulled cable, with --relay", pull, "3", options=("--relay",)),
     ServiceRow(f"client-apart-{nodes}", nodes, "a pulled cable, with a leftover move and a group that must run apart", pull,
                "control + 2", prepare=entangle),
     ServiceRow(f"client-hang-{nodes}", nodes, "a pulled cable, and a stop hangs on the DC", pull, f"control + {15 + 2 * nodes}",
@@ -107,7 +109,7 @@ def main():
         row.prepare(lab)
         del lab.places[:-1]
         if not variant:
-            lab.set_up()
+            lab.set_up(options=row.options)
         time.sleep(BACKOFF_S)
         began = time.time()
         row.fault(lab, lab.active())

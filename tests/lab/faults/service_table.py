@@ -14,15 +14,15 @@ def describe(row):
 
 def run_rows(rows, options):
     """Returns the verdict on each row."""
-    clusters = [[Cluster(row, options.seconds, variant, SCRIPT) for variant in ([CONTROL], *[[]] * options.runs)] for row in rows]
+    clusters = [[Cluster(row, options.seconds, variant, SCRIPT) for variant in [[CONTROL], []] * options.runs] for row in rows]
     # Pacemaker needs about twice the processor time.
     run_all([cluster for turn in zip(*clusters) for cluster in turn], 1 if options.alone else max(1, options.jobs // 2))
     verdicts = []
     for row, each in zip(rows, clusters):
-        control, *runs = [cluster.result for cluster in each]
+        controls, runs = ([cluster.result for cluster in each[first::2]] for first in (0, 1))
         misses = [f"{text}; logs: {run['logs']}" for run in filter(None, runs) for text in row.misses(run)]
-        verdicts.append({**describe(row), CONTROL: control, "runs": runs, "breach": None,
-                         "misses": misses + ["a cluster failed; see above"] * (not all([control, *runs]))})
+        verdicts.append({**describe(row), CONTROL: controls[0], "controls": controls, "runs": runs, "breach": None,
+                         "misses": misses + ["a cluster failed; see above"] * (not all(controls + runs))})
     return verdicts
 
 
@@ -36,4 +36,4 @@ def cell(results):
 
 def lines(verdicts):
     return [["row", CONTROL, "diskhb", "aim", "right place, right fencing"]] + [
-        [each["row"], cell([each[CONTROL]]), cell(each["runs"]), each["goal"], "; ".join(each["misses"]) or "yes"] for each in verdicts]
+        [each["row"], cell(each["controls"]), cell(each["runs"]), each["goal"], "; ".join(each["misses"]) or "yes"] for each in verdicts]

@@ -44,8 +44,9 @@ def parse_arguments():
     parser.add_argument("--list", action="store_true", help="show the rows and their goals, and run nothing")
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     parser.add_argument("--seconds", type=int, default=60, metavar="S", help="how long each fault lasts (default: 60)")
-    parser.add_argument("--runs", type=int, default=1, metavar="N", help="run diskhb N times in each row, and print the medians")
-    parser.add_argument("--alone", action="store_true", help="run each cluster with diskhb by itself, after the others")
+    parser.add_argument("--runs", type=int, default=1, metavar="N", help="run each cluster N times, and print the medians")
+    parser.add_argument("--alone", action="store_true", help="run each cluster by itself")
+    parser.add_argument("--delay-ms", type=int, default=0, choices=range(1001), metavar="MS", help="make each request to the README's volume take this much longer")
     parser.add_argument("--jobs", type=int, metavar="N", help="clusters that run side by side (default: 3 for each processor; stories: 2, and a heavy one counts twice)")
     campaign.add_arguments(parser)
     arguments = parser.parse_args()
@@ -94,29 +95,32 @@ def judge(row, results, listed):
 
 
 def median_of(verdicts):
-    """The worst of the verdicts on one row, with the medians of diskhb's figures."""
+    """The worst of the verdicts on one row, with the medians of each column."""
     worst = max(verdicts, key=lambda each: (bool(each["breach"]), len(each["misses"]), len(each["known"])))
     runs = [each["diskhb"] for each in verdicts]
-    if not all(runs):
-        return worst
-    medians = {key: statistics.median(run[key] for run in runs) for key in ("longest_pause_s", "standstill_s", "median_ms")}
-    return {**worst, "diskhb": {**worst["diskhb"], **medians}, "runs": runs}
+    for name in COLUMNS:
+        if all(results := [each.get(name) for each in verdicts]):
+            medians = {key: statistics.median(each[key] for each in results) for key in ("longest_pause_s", "standstill_s", "median_ms")}
+            worst = {**worst, name: {**worst[name], **medians}}
+    return {**worst, "runs": runs} if all(runs) else worst
 
 
 def run_rows(rows, options):
     """Returns the verdict on each row. Rows that differ only in what happens to diskhb share a control."""
-    rivals, columns = {}, []
-    for row in rows:
+    clusters = {}
+
+    def columns_of(row, run):
         names = [CONTROL, *CARD_MODES] if row.has_cards() else [CONTROL]
-        columns.append({name: rivals.setdefault((row.control_key(), name), Cluster(row, options.seconds, [name])) for name in names})
-    runs = [[Cluster(row, options.seconds) for row in rows] for _ in range(options.runs)]
-    ours = [cluster for run in runs for cluster in run]
-    print(f"{len(rivals) + len(ours)} clusters, up to {options.jobs} at a time; each takes about {options.seconds + 25} s", file=sys.stderr)
-    run_all([*rivals.values(), *([] if options.alone else ours)], options.jobs)
-    if options.alone:
-        run_all(ours, 1)
-    return [median_of([judge(row, {name: cluster.result for name, cluster in {**each, "diskhb": run}.items()}, options.known) for run in own])
-            for row, each, own in zip(rows, columns, zip(*runs))]
+        rivals = {name: clusters.setdefault((row.control_key(), name, run), Cluster(row, options.seconds, [name])) for name in names}
+        variant = [f"{options.delay_ms}ms"] if options.delay_ms and not row.is_tuned else []
+        return {**rivals, "diskhb": clusters.setdefault((row.name, run), Cluster(row, options.seconds, variant))}
+
+    runs = [[columns_of(row, run) for row in rows] for run in range(options.runs)]
+    jobs = 1 if options.alone else options.jobs
+    print(f"{len(clusters)} clusters, up to {jobs} at a time; each takes about {options.seconds + 25} s", file=sys.stderr)
+    run_all(list(clusters.values()), jobs)
+    return [median_of([judge(row, {name: cluster.result for name, cluster in each.items()}, options.known) for each in own])
+            for row, own in zip(rows, zip(*runs))]
 
 
 def figures(result):

@@ -12,6 +12,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import demo_browse
 import law
 from installed import DefaultLab, DefaultSites
 from live_view import Screen, Show
@@ -44,11 +45,11 @@ def describe_volume(lab):
     return f"file of {size} on {file_system(lab.dir)}"
 
 
-def set_up(lab, screen):
+def set_up(lab, screen, options=()):
     screen.title("2 of 3: the set-up's command, typed on each node. Its steps and its result:")
     said = []
     try:
-        lab.set_up(said.append)
+        lab.set_up(said.append, options)
     except LabError:
         screen.quote("\n".join(said))
         raise
@@ -240,8 +241,9 @@ def summary(result, screen):
 def main():
     parser = argparse.ArgumentParser(prog="tests/demo", description=__doc__)
     parser.add_argument("--json", metavar="FILE", help="write what was measured to FILE")
-    parser.add_argument("--two-sites", action="store_true",
-                        help="half of the nodes at a site with an array of its own")
+    kinds = parser.add_mutually_exclusive_group()
+    kinds.add_argument("--browse", action="store_true", help="downloads to and from a node that loses its cable")
+    kinds.add_argument("--two-sites", action="store_true", help="half of the nodes at a site with an array of its own")
     parser.add_argument("--nodes", type=int, choices=range(2, 9), metavar="2..8",
                         help="3 if not given, 4 with --two-sites")
     parser.add_argument("--seconds", type=int, default=15, help="how long the port is cut")
@@ -256,17 +258,17 @@ def main():
     options.nodes = options.nodes or (4 if options.two_sites else 3)
     screen = Screen()
     try:
-        result = demonstrate(options, screen)
+        result = demo_browse.demonstrate(options, screen, set_up) if options.browse else demonstrate(options, screen)
     except LabError as error:
         sys.exit(f"tests/demo: {error}")
     except KeyboardInterrupt:
         sys.exit("tests/demo: interrupted; all of it was removed")
-    good = summary(result, screen)
+    good = (demo_browse.summary if options.browse else summary)(result, screen)
     if options.json:
         with open(options.json, "w", encoding="utf-8") as file:
             json.dump(result, file, indent=2)
             file.write("\n")
-    for part in (result, result.get("lossy", result)):
+    for part in () if options.browse else (result, result.get("lossy", result)):
         forbidden = DAMAGE if part["membership_changes"] else (*FAULTS, "quorum_losses")
         if faults := {key: part[key] for key in forbidden if part[key]}:
             sys.exit(law.announce(f"with diskhb: {faults}"))

@@ -20,9 +20,9 @@ def harden(lab):
         node.run(["nft", FIREWALL])
 
 
-def start_networkd(node):
+def start_networkd(node, gateway=None):
     """It takes the address away with the carrier, and deletes routing rules that are not its own."""
     address = config.network_address(node.id)
-    node.run(["sh", "-ec", NETWORKD.format(address + ("/64" if ":" in address else "/24"))])
+    node.run(["sh", "-ec", NETWORKD.format(address + ("/64" if ":" in address else "/24") + (f"\\nGateway={gateway}" if gateway else ""))])
     node.start_process("networkd", ["env", "SYSTEMD_LOG_TARGET=console", "/lib/systemd/systemd-networkd"])
     wait_until(lambda: address in node.run(["ip", "address", "show", "eth0", "-tentative"]).stdout, 30, "systemd-networkd", 0.3)

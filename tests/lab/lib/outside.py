@@ -18,6 +18,7 @@ from sandbox import Holder, LabError, spawn, wait_until
 
 ADDRESS = "192.0.2.80"
 ADDRESS6 = "fd02::80"
+NAME = "web.test"
 NFT = os.path.join(SOURCE, "ha-configs/examples/diskhb-routes.nft")
 HERE = os.path.dirname(os.path.abspath(__file__))
 
@@ -27,35 +28,23 @@ def network_address6(node_id):
     return f"fd77::{config.number_of(node_id)}"
 
 
-class Outside:
-    """The host, its link to the node `carrier`, and the setup that routes the nodes to it."""
+class Host:
+    """A network namespace without a card."""
 
-    def __init__(self, lab, carrier):
+    def __init__(self, lab, name="web"):
         self.lab = lab
-        self.carrier = carrier
-        self.folder = os.path.join(lab.dir, "web")
+        self.name = name
+        self.folder = os.path.join(lab.dir, name)
         os.makedirs(self.folder)
         self.holder = Holder.start(lab.dir, lab.detached, "ip link set lo up", "n")
         self.processes = []
-        carrier.run(["ip", "link", "add", "eth1", "type", "veth", "peer", "name", "eth0", "netns",
-                     self.holder.pid])
-        carrier.run(["sh", "-ec", "ip address add 192.0.2.1/24 dev eth1; "
-                     "ip address add fd02::1/64 dev eth1 nodad; ip link set eth1 up; "
-                     "echo 1 >/proc/sys/net/ipv4/ip_forward; "
-                     "echo 1 >/proc/sys/net/ipv6/conf/all/forwarding"])
-        self.run(["sh", "-ec", f"ip address add {ADDRESS}/24 dev eth0; "
-                  f"ip address add {ADDRESS6}/64 dev eth0 nodad; ip link set eth0 up"])
-        for node in lab.nodes:
-            node.run(["ip", "address", "add", f"{network_address6(node.id)}/64", "dev", "eth0",
-                      "nodad"])
-        carrier.run(["nft", "-f", NFT])
 
-    def run(self, argv):
+    def run(self, argv, check=True):
         """Runs a command on the host; returns its output."""
         done = subprocess.run(self.holder.enter() + [str(word) for word in argv], text=True,
                               env={**os.environ, **self.lab.environment()}, capture_output=True,
                               timeout=60, stdin=subprocess.DEVNULL, check=False)
-        if done.returncode != 0:
+        if check and done.returncode != 0:
             raise LabError(f"'{' '.join(map(str, argv))}' failed: {done.stderr.strip()}")
         return done.stdout
 
@@ -68,7 +57,7 @@ class Outside:
 
     def serve(self):
         """Serves HTTP on port 80 and HTTPS on port 443, with the certificate web.pem."""
-        names = f"subjectAltName=IP:{ADDRESS},IP:{ADDRESS6}"
+        names = f"subjectAltName=IP:{ADDRESS},IP:{ADDRESS6},DNS:{NAME}"
         self.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2",
                   "-subj", "/CN=web", "-addext", names, "-keyout", f"{self.lab.dir}/web.key",
                   "-out", f"{self.lab.dir}/web.pem"])
@@ -79,15 +68,33 @@ class Outside:
         wait_until(lambda: self._answers() or server.poll() is not None, 20, "the web server")
 
     def _answers(self):
-        done = self.carrier.run(["curl", "-s", "-o", "/dev/null", f"http://{ADDRESS}/"],
-                                check=False)
-        return done.returncode == 0
+        return ":443 " in self.run(["ss", "-Hltn"])
 
     @property
     def certificate(self):
         """Path of the certificate with which clients verify the host; it is the same in every
         node."""
         return os.path.join(self.lab.dir, "web.pem")
+
+
+class Outside(Host):
+    """The host, its link to the node `carrier`, and the setup that routes the nodes to it."""
+
+    def __init__(self, lab, carrier):
+        super().__init__(lab)
+        self.carrier = carrier
+        carrier.run(["ip", "link", "add", "eth1", "type", "veth", "peer", "name", "eth0", "netns",
+                     self.holder.pid])
+        carrier.run(["sh", "-ec", "ip address add 192.0.2.1/24 dev eth1; "
+                     "ip address add fd02::1/64 dev eth1 nodad; ip link set eth1 up; "
+                     "echo 1 >/proc/sys/net/ipv4/ip_forward; "
+                     "echo 1 >/proc/sys/net/ipv6/conf/all/forwarding"])
+        self.run(["sh", "-ec", f"ip address add {ADDRESS}/24 dev eth0; "
+                  f"ip address add {ADDRESS6}/64 dev eth0 nodad; ip link set eth0 up"])
+        for node in lab.nodes:
+            node.run(["ip", "address", "add", f"{network_address6(node.id)}/64", "dev", "eth0",
+                      "nodad"])
+        carrier.run(["nft", "-f", NFT])
 
 
 def route_toml(carriers=(2,), extra=""):

@@ -7,6 +7,7 @@ import socketserver
 import ssl
 import sys
 import threading
+import time
 
 
 class Server(http.server.ThreadingHTTPServer):
@@ -21,9 +22,20 @@ class Server(http.server.ThreadingHTTPServer):
         self.server_name, self.server_port = "web", self.server_address[1]
 
 
+class Handler(http.server.SimpleHTTPRequestHandler):
+    """FILE?N comes with N bytes a second. If the client limited the rate, its buffers would hide a pause."""
+
+    def copyfile(self, source, outputfile):
+        rate = self.path.partition("?")[2]
+        while rate and (part := source.read(int(rate) // 20)):
+            outputfile.write(part)
+            time.sleep(0.05)
+        super().copyfile(source, outputfile)
+
+
 def main(folder, certificate, key):
     """Serves until the process is killed."""
-    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=folder)
+    handler = functools.partial(Handler, directory=folder)
     handler.func.protocol_version = "HTTP/1.1"
     plain = Server(("::", 80), handler)
     secure = Server(("::", 443), handler)

@@ -4,6 +4,7 @@
     test_layouts.py luns      two LUNs: the network and one array fail in either order; replace, drop and add a LUN
     test_layouts.py sites     wrong volumes; a tie-breaker at a third site; a stopped copy; a lost site beside the control
     test_layouts.py arrays    the arrays copy, and a virtual IP leaves a cut node
+    test_layouts.py rooms     the same with two LUNs; then a node and an array stop together
 """
 import os
 import signal
@@ -191,7 +192,28 @@ def arrays(lab, report):
     report.check(not lab.fenced, f"fenced: {lab.fenced}")
 
 
-if sys.argv[1] == "arrays":
+class ServiceRooms(ServiceLab):
+    array = None
+
+    def name_volumes(self):
+        self.array = add_volume(self, "a", "nbd")
+        add_volume(self, "b", "file")
+        return ["setup", *options("ab"), "--apply"]
+
+
+def rooms(lab, report):
+    arrays(lab, report)
+    lab.heal()
+    settle(lab)
+    timers = lab.nodes[0].cmap("runtime.config.totem.")
+    meter = Meter(lab, nodes=lab.nodes[:1])
+    took_ms = pause_ms(meter, lambda: (lab.switch_off(lab.nodes[1]), lab.array("hang")), 14)
+    report.expect_within("a room is lost", took_ms, sum(timers[f"runtime.config.totem.{key}"] for key in ("token", "consensus")) + 500)
+
+
+if sys.argv[1] == "rooms":
+    run("layouts_rooms", rooms, kind=ServiceRooms, nodes=2)
+elif sys.argv[1] == "arrays":
     run("layouts_arrays", arrays, kind=ServiceSites, nodes=2)
 elif sys.argv[1] == "luns":
     run("layouts_luns", luns, kind=DefaultLab, nodes=2)

@@ -69,6 +69,21 @@ TEST_F(send_queue_test, drains_routed_frames_last_and_only_up_to_their_share) {
     EXPECT_EQ(queue_.filled().bytes, 0U);
 }
 
+TEST_F(send_queue_test, gives_relayed_frames_what_the_routed_ones_leave) {
+    send_queue queue(capacity, 1, {capacity, routed_share, true});
+    const std::array<std::byte, 8> payload{};
+    while (!queue.submit(relayed_type, {2, format::frame_kind::datagram, 1, payload})) {
+    }
+    EXPECT_FALSE(queue.submit(packet_type::routed, {1, format::frame_kind::datagram, 1, payload}));
+    std::vector<std::byte> area(capacity);
+    std::size_t offset = 0;
+    std::vector<unsigned> order;
+    queue.drain(
+        area, offset, 0, [&](const format::frame& one) { order.push_back(one.destination); },
+        [](const auto&) {});
+    EXPECT_THAT(order, ElementsAre(1, 2, 2));
+}
+
 TEST_F(send_queue_test, refuses_only_routed_frames_when_their_queue_is_full) {
     const std::string half(capacity / 4, 'r');
     EXPECT_FALSE(submit(half, packet_type::routed));

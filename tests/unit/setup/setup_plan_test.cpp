@@ -240,6 +240,21 @@ TEST(mending, adds_nothing_unasked_and_never_formats) {
     EXPECT_THAT(refusal_of(input), HasSubstr("only --volume formats"));
 }
 
+TEST(mending, keeps_the_relay_until_it_is_turned_off) {
+    auto input = mending(3);
+    const auto before = input.config.text;
+    input.running.volumes[1] = input.wish.volume;
+    input.wish.relay = true;
+    EXPECT_THAT(plan_for(input).price, testing::Contains(HasSubstr("crosses the SAN")));
+    input.config = parse_host_config(plan_for(input).new_config, input.config.path);
+    input.wish.relay.reset();
+    EXPECT_THAT(actions_of(plan_for(input)), HasSubstr("restart diskhbd")) << "it was interrupted";
+    input.running.has_relay = input.host.has_relay_drop_in = true;
+    EXPECT_EQ(actions_of(plan_for(input)), "");
+    input.wish.relay = false;
+    EXPECT_EQ(plan_for(input).new_config, before);
+}
+
 TEST(mending, replaces_former_rules_once_all_nodes_can_and_if_nothing_moves) {
     auto input = mending(2);
     input.pacemaker.cib =
