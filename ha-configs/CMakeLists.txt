@@ -43,7 +43,7 @@ endfunction()
 install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
 foreach(page CHANGELOG admin/ansible admin/by-hand admin/choosing admin/drill admin/emergency admin/faulty-network
         admin/limits admin/messages admin/metrics admin/proxmox
-        admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/routes
+        admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/relay admin/routes
         admin/security admin/services admin/setup admin/status admin/storage admin/suitable-storage admin/timers
         admin/troubleshooting admin/two-nodes admin/two-sites admin/without-corosync
         design/architecture design/channel design/path-choice

@@ -34,7 +34,7 @@ Run these as root, on any one node.
 
 # SYNOPSIS
 
-*diskhb setup* [--volume _VOLUME_]... [--copy-to _TARGET_ --receive _COPY_] [--quorum[=_MODE_]] [--quorum-volume _VOLUME_] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--network _NETWORK_] [--link _N_] [--json]
+*diskhb setup* [--volume _VOLUME_]... [--copy-to _TARGET_ --receive _COPY_] [--quorum[=_MODE_]] [--quorum-volume _VOLUME_] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--relay | --no-relay] [--network _NETWORK_] [--link _N_] [--json]
 
 *diskhb setup* --remove [--volume _VOLUME_] [--all | --local] [--pcs | --crm] [--apply] [--keep-timers] [--json]
 
@@ -262,6 +262,10 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 	*--no-peers*
 		Leaves *peers* = true out of a new diskhb.toml, so that the ring carries only Corosync's traffic.
+
+	*--relay*, *--no-relay*
+		Turns the relay on or off, also in an existing cluster, and restarts diskhbd; see *relay* in diskhb.toml(5). Without either,
+		it stays as it is.
 
 *setup* *--remove*
 	Prints the plan that takes the resource agents, the quorum device and all rings of diskhb.toml out of the running cluster;

@@ -246,6 +246,10 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 *stop_deadline_s* = _1..86400_
 	How long a node that is cut off may take to stop its resources, before this node has it fenced. Default: 10.
 
+*relay* = true | false
+	While a node has lost its port, a neighbour answers for its addresses, and passes its packets through the volume; see _relay.md_
+	of the documentation. Needs *peers*, CAP_BPF and a restart of diskhbd, on all nodes. *diskhb setup --relay* sees to the last two. Default: false.
+
 *max_on_ring_s* = _10..86400_
 	A node that alone has lost its network leaves the ring after this time if the others are quorate without it, so that
 	they take over its resources. It returns with its network, and stays out if it boots without one.
@@ -263,7 +267,8 @@ of the documentation describes the additional setup, and which connections survi
 	Up to 64 prefixes of one IP version, like "10.1.0.0/16", "0.0.0.0/0" or "::/0". Required.
 
 *gateway* = "_ADDRESS_"
-	The router on the network, for all users. It may be an address of a carrier. Required.
+	The router on the network, for all users. It may be an address of a carrier. The host's own route to the same
+	prefix comes first. Required.
 
 *carriers* = [_ID_, ...]
 	The nodes that forward packets of the others, in order of preference. A carrier must be

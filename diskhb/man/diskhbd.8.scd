@@ -32,7 +32,7 @@ A failure of the ring alone does not affect a cluster whose network works. _choo
 - On a sealed volume, forged blocks are counted (_rejected_forged_) and ignored, and replays deliver nothing. A daemon that starts
   waits for *peer_timeout_ms*, also after a clean stop.
 - A packet is accepted only from the ring address of the node that wrote it, and only for this node's
-  ring address. diskhbd forwards other packets only for a *[[route]]* or for *peers*, see "ROUTES" and "PEERS".
+  ring address. diskhbd forwards other packets only for a *[[route]]*, *peers* or the relay, see "ROUTES", "PEERS" and "RELAY".
 
 # OPTIONS
 
@@ -93,7 +93,7 @@ If corosync.conf is gone and Corosync does not run for about ten seconds, as on 
 _operating.md_ of the documentation has the steps to add and remove a node.
 
 The rings continue to work during a reload: interfaces stay up, incarnations do not change, no packet is dropped. A
-reload changes only the nodes, *peer_addresses* and *[paths]*. Interfaces, links, volumes, times, *peers*, *peer_port* and *[[route]]*
+reload changes only the nodes, *peer_addresses* and *[paths]*. Interfaces, links, volumes, times, *peers*, *peer_port*, *relay* and *[[route]]*
 (including the users that a carrier serves) need _systemctl restart diskhbd_. Corosync can keep running: it resends
 the packets that are lost on the ring meanwhile.
 
@@ -118,9 +118,10 @@ The kernel settings of a *[[route]]* of diskhb.toml(5) have the protocol number 
 table all proto 217_, _ip -details rule_). diskhbd removes all of them when it stops and before it
 starts, so after a crash they remain only until the next start.
 
-- On a node that uses a route: routes for the prefixes by the gateway, and, while the gateway does
-  not answer, preferred routes by the interface *dhb0r*, with the MTU of the network. IPv4 routes have metric 0 and
-  precede others, IPv6 routes have metrics 1 and 2. Corosync addresses without a route of their own
+- On a node that uses a route, while the gateway answers: routes for the prefixes by the gateway, with the metric 3999999999.
+  While it does not: routes by *dhb0r* in table 217003, and by the gateway in table 217004, whose rules come after the main table.
+  The nftables table _inet diskhb_peers_ marks packets whose port or gateway is dead, and rule 26 leads them to table 217010 + link,
+  and so to *dhb0r*. Corosync addresses without a route of their own
   get one each, by the path that they use without the *[[route]]*, and never use these routes.
 - On a node that carries the route, while it does: table 217 with a route to the user's address by *dhb0r*, a
   rule (21700) that sends forwarded packets for that address to this table, and a rule before it (21600) that keeps
@@ -136,8 +137,15 @@ multicast addresses; packets that a carrier would have to forward to its own car
 Routed packets have the lowest priority on the ring; _routes.md_ of the documentation has the limits.
 
 Gateways are checked by ICMP echo, which needs CAP_NET_RAW, or the group of diskhbd in
-_net.ipv4.ping_group_range_. Users and carriers report to each other over the ring, each second and at
+_net.ipv4.ping_group_range_. Without *probe*, an answer by ARP or neighbour discovery counts too. Users and carriers report to each other over the ring, each second and at
 each change, which routes are carried and which nodes are ready. A report is valid for 3.5 seconds.
+
+# RELAY
+
+With *relay*, diskhbd has the TAP interface *dhb0n*, whose BPF program hands each packet to the port that was lost. It needs no
+address and no firewall rule, and disappears with diskhbd. Outgoing packets take rule 26 and *dhb0r*, as for a route, and table 217004
+has the port's routes in case a network manager deletes them. On the neighbour, _inet diskhb_peers_ keeps the kernel from forwarding
+the packets that diskhbd takes. All of this expires as for *peers*.
 
 # PEERS
 
