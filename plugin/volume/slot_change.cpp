@@ -147,8 +147,10 @@ void remove_slot(const std::vector<slot_volume>& volumes, std::uint32_t node_id)
         }
         return traces;
     };
-    if (std::ranges::all_of(
-            volumes, [&](const auto& each) { return clearing(slots_on(each), node_id).empty(); })) {
+    const auto is_cleared = [&](const slot_volume& each) {
+        return clearing(slots_on(each), node_id).empty();
+    };
+    if (std::ranges::all_of(volumes, is_cleared)) {
         fmt::print(stderr, "diskhb: node {} has no block on the volumes; nothing to remove\n",
                    node_id);
         return;
@@ -162,6 +164,11 @@ void remove_slot(const std::vector<slot_volume>& volumes, std::uint32_t node_id)
     do {
         std::this_thread::sleep_for(std::chrono::milliseconds(250));
         if (look() != first) {
+            // The set-up runs this on several nodes at once, and one of them is the first.
+            std::this_thread::sleep_for(read_back_after);
+            if (std::ranges::all_of(volumes, is_cleared)) {
+                return;
+            }
             throw setup_error(exit_in_use, fmt::format("node {} is still writing to its slot; stop "
                                                        "diskhbd and diskhb-quorumd there first",
                                                        node_id));
