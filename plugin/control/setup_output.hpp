@@ -49,8 +49,8 @@ struct node_note {
     std::vector<std::uint32_t> late{};          // nodes that miss read_deadline_ms
     bool knows_services = false;                // its diskhbd accepts that key
     std::vector<std::uint32_t> faulty{};        // nodes to which a network works, but badly
-    std::string copy_fault{};  // why its writes do not reach the other site in time
-    std::string relay{};       // who relays for whom, if it is one of the two
+    std::string copy_fault{};          // why its writes do not reach the other site in time
+    std::vector<std::string> relay{};  // who relays for whom, or why the relay stays off
 };
 BOOST_DESCRIBE_STRUCT(node_note, (),
                       (ring_use, choice, ring_stands_back, problems, check, late, knows_services,

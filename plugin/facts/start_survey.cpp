@@ -71,8 +71,9 @@ void compare_rings(const host_config& config, setup_check_facts& input) {
 void start_rings(const host_config& config, const daemon::host_questions& host,
                  setup_check_facts& input) {
     const auto settings = ringd::config_in(config.root, config.path, host);
-    input.shared_keys = fmt::format("peers = {}, peer_port = {}", !settings.peers.ring.empty(),
-                                    settings.peers.port);
+    input.shared_keys =
+        fmt::format("peers = {}, peer_port = {}{}", !settings.peers.ring.empty(),
+                    settings.peers.port, settings.peers.relays ? ", relay = true" : "");
     net::netlink kernel;
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     const auto present = ringd::host_addresses(kernel);

@@ -57,6 +57,21 @@ node_facts facts_in(const ring_answer& daemon, const corosync::link_report& link
     return facts_without_daemon(rings, links, daemon.problem);
 }
 
+std::vector<std::string> relay_findings(const control::ring_daemon_status& status) {
+    const auto relay = status.relay.value_or(control::relay_status());
+    std::vector<std::string> found;
+    for (const auto& port : relay.ports) {
+        if (!port.addresses.empty()) {
+            found.push_back(fmt::format("{}, which has lost the port of {}; repair it",
+                                        relay_text(port), port.addresses.front()));
+        }
+    }
+    for (const auto& problem : relay.problems) {
+        found.push_back(status.name + ": " + problem);
+    }
+    return found;
+}
+
 std::string copy_fault_of(const control::ring_status& ring) {
     if (ring.state != "running") {
         return {};
@@ -167,10 +182,7 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
                             ring.interface));
         }
     }
-    if (status.relay) {
-        std::ranges::copy(status.relay->problems, std::back_inserter(note.problems));
-        note.relay = status.relay->ports.empty() ? "" : relay_text(status.relay->ports.front());
-    }
+    note.relay = relay_findings(status);
     if (status.paths) {
         note.knows_services = status.paths->services.has_value();
         std::ranges::copy(status.paths->failures, std::back_inserter(note.problems));

@@ -57,9 +57,10 @@ class cluster_judge {
         }
         judge_choices(false);  // a lost network is worse than a faulty one
         for (const auto& [node_id, note] : picture_.notes) {
-            if (!note.relay.empty()) {
-                add(protection::degraded, {advice, note.relay, "", "network"});
-            } else if (!note.ring_use.empty() && concerns_.empty()) {
+            for (const auto& text : note.relay) {
+                add(protection::degraded, {advice, text, "", "network"});
+            }
+            if (!note.ring_use.empty() && concerns_.empty()) {
                 add(protection::degraded, {advice, of(node_id, note.ring_use), "", "network"});
             }
         }

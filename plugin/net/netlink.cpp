@@ -577,13 +577,13 @@ qdisc_info netlink::root_qdisc(int index) {
     return found;
 }
 
-std::vector<int> netlink::with_ingress_qdisc() {
+std::map<int, std::string> netlink::ingress_qdiscs() {
     request message(RTM_GETQDISC, NLM_F_DUMP);
     message.fixed<tcmsg>();
-    std::vector<int> found;
+    std::map<int, std::string> found;
     dump(message.header(), [&](const nlmsghdr& answer) {
         if (const auto& fixed = fixed_part<tcmsg>(answer); fixed.tcm_parent == TC_H_INGRESS) {
-            found.push_back(fixed.tcm_ifindex);
+            found[fixed.tcm_ifindex] = attribute_table::of<tcmsg>(answer).text(TCA_KIND);
         }
     });
     return found;

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -230,8 +231,8 @@ class netlink {
     std::vector<ip_address> unresolved_neighbours(int index);
     int remove_neighbour(int index, const ip_address& address);
 
-    // The interfaces whose incoming packets tc(8) can filter.
-    std::vector<int> with_ingress_qdisc();
+    // By interface: "ingress", or "clsact", with which tc(8) can filter both directions.
+    std::map<int, std::string> ingress_qdiscs();
     // Lets a BPF program decide on all incoming packets of an interface without such a qdisc.
     int add_ingress_program(int index, int program_fd);
     qdisc_info root_qdisc(int index);

@@ -138,7 +138,8 @@ std::vector<setup_action> relay_drop_in_actions(const plan_facts& input, bool is
                 reload};
     }
     if (!is_wanted && input.host.has_relay_drop_in) {
-        return {{{"rm", "-f", daemon::relay_drop_in}}, reload};
+        const std::string folder = std::filesystem::path(daemon::relay_drop_in).parent_path();
+        return {{{"rm", "-f", daemon::relay_drop_in}}, {{"rmdir", folder}, true}, reload};
     }
     return {};
 }

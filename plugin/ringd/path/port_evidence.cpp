@@ -56,6 +56,9 @@ void port_evidence::step() {
         if (const auto found = doubts_.find(name); found != doubts_.end()) {
             examine(port, found->second);
         }
+        if (port.verdict == port_verdict::silent && steps_ % steps_per_witness == 0) {
+            watch_.read_soon();  // for new hosts
+        }
     }
     for (auto& [whom, state] : hosts_) {
         const auto port = ports_.find(whom.first);
@@ -107,6 +110,14 @@ void port_evidence::read_ports(const net::host_network& host) {
             add_missing(port.routes, old.routes);
             add_missing(port.witnesses.gateways, old.witnesses.gateways);
             add_missing(port.witnesses.hosts, old.witnesses.hosts);
+            // A host that has just shown itself is the most likely to answer.
+            const auto is_new = [&](const auto& each) {
+                return std::ranges::count(old.witnesses.hosts, each) == 0;
+            };
+            if (std::ranges::any_of(port.witnesses.hosts, is_new) && doubts_.contains(link.name)) {
+                std::partition(port.witnesses.hosts.begin(), port.witnesses.hosts.end(), is_new);
+                doubts_.at(link.name).hosts.turn = 0;
+            }
         }
     }
 }

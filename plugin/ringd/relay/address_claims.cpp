@@ -8,6 +8,7 @@ using namespace std::chrono_literals;
 
 constexpr unsigned announcements = 3;
 constexpr auto announcement_interval = 1s;
+constexpr auto answer_interval = 800ms;
 constexpr auto first_check_time = 40ms;
 // A holder that has spoken is asked again and again, and must miss several questions.
 constexpr auto check_interval = 1s;
@@ -103,12 +104,28 @@ void address_claims::hear(const net::neighbour_message& message, time now) {
                          port_.node_macs.contains(asker.mac) || asker.mac == port_.mac;
     if (found != claims_.end() && found->second.is_relayed(now) &&
         found->second.state == phase::claimed && !is_node && asker.mac != found->second.owner) {
-        // An announcement reaches all hosts, so a flood of questions must not starve it.
-        const bool is_any_waiting = std::ranges::any_of(claims_, [&](const auto& each) {
-            return each.second.is_relayed(now) && each.second.announced == 0;
-        });
-        using enum speech_budget::urgency;
-        budget_.say({{found->first, port_.mac}, {}, asker}, is_any_waiting ? later : at_once, now);
+        answer(asker, found->first, now);
+    }
+}
+
+// No host may use up the budget. An announcement, or an answer to a gateway, serves many.
+void address_claims::answer(const net::station& asker, const net::ip_address& address, time now) {
+    std::erase_if(answered_at_,
+                  [&](const auto& each) { return now - each.second >= answer_interval; });
+    const bool can_wait = !port_.reserved.contains(asker.address) &&
+                          std::ranges::any_of(claims_, [&](const auto& each) {
+                              return each.second.is_relayed(now) && each.second.announced == 0;
+                          });
+    using enum speech_budget::urgency;
+    if (!answered_at_.contains({asker.mac, address}) &&
+        budget_.say({{address, port_.mac}, {}, asker}, can_wait ? later : at_once, now)) {
+        answered_at_[{asker.mac, address}] = now;
+    }
+}
+
+void address_claims::expire(time now) {
+    for (auto& [address, each] : claims_) {
+        each.until = std::min(each.until, now);
     }
 }
 

@@ -36,6 +36,8 @@ class address_claims {
     void announce_own(const std::vector<net::ip_address>& addresses, time now);
     void hear(const net::neighbour_message& message, time now);
     void step(time now);
+    // The next step hands all addresses back.
+    void expire(time now);
 
     // Where a packet for this address goes; neither is set if it is dropped.
     struct way {
@@ -69,12 +71,14 @@ class address_claims {
 
     void begin(const net::ip_address& address, claim fresh);
     void follow_speaker(const net::station& speaker, time now);
+    void answer(const net::station& asker, const net::ip_address& address, time now);
     void advance(const net::ip_address& address, claim& each, time now);
     bool is_over(const net::ip_address& address, const claim& each, time now) const;
 
     const port_surroundings& port_;
     speech_budget& budget_;
     std::map<net::ip_address, claim> claims_;
+    std::map<std::pair<net::mac_address, net::ip_address>, time> answered_at_;
 };
 
 }  // namespace diskhb::ringd

@@ -48,7 +48,7 @@ void next_hops::guess(const net::station& sender, time now) {
     if (host* const found = entry_of(sender.address, guesses_most, now);
         found != nullptr && !found->mac) {
         found->mac = sender.mac;
-        found->ask_at = now + hop_retry;
+        found->ask_at = now + hop_lifetime;
     }
 }
 

@@ -13,7 +13,7 @@
 
 #include "plugin/config/route_config.hpp"
 #include "plugin/net/neighbour_packet.hpp"
-#include "plugin/ringd/relay/lower_filters.hpp"
+#include "plugin/ringd/relay/evaded_filters.hpp"
 #include "plugin/ringd/tunnel/tun_device.hpp"
 
 namespace diskhb::ringd {
@@ -114,12 +114,10 @@ std::string port_inlet::obstacle(net::netlink& kernel, const net::host_ports& ho
     if (!port.mac) {
         return "it is no Ethernet with ARP; run diskhb setup --no-relay --apply";
     }
-    const auto filter = filter_below(kernel, host, port_index);
-    return filter.empty() ? ""
-                          : fmt::format(
-                                "relayed packets would evade {}; filter on {} itself, or run "
-                                "diskhb setup --no-relay --apply",
-                                filter, port.name);
+    const auto filter = evaded_filter(kernel, host, port_index);
+    return filter.empty()
+               ? ""
+               : "relayed packets would evade " + filter + "; see /usr/share/doc/diskhb/relay.md";
 }
 
 void port_inlet::release() const noexcept { release_tun(tap_); }

@@ -44,6 +44,9 @@ relay_service::relay_service(boost::asio::io_context& loop, running_ring& ring, 
 }
 
 void relay_service::stop() {
+    for (const auto& [name, port] : lent_) {
+        port->with_claims([](address_claims& claims) { claims.expire(relay_now()); });
+    }
     decltype(lent_) closing;
     const std::lock_guard guard(lock_);
     closing.swap(lent_);

@@ -20,6 +20,13 @@ def kill(lab, node):
     return lambda: lab.start_diskhbd(node)
 
 
+def stop_both(lab, node):
+    time.sleep(3)  # the announcements have used the budget for ARP
+    for each in (node, lab.first):
+        each.run(["systemctl", "stop", "diskhbd"])
+    return lambda: [lab.start_diskhbd(each) for each in lab.nodes]
+
+
 def freeze(_lab, node):
     node.send_signal("diskhbd", signal.SIGSTOP)
     return lambda: node.send_signal("diskhbd", signal.SIGCONT)
@@ -61,7 +68,8 @@ def fence(lab, node):
 
 
 BLOWS = {f"{blow.__name__}-{name}": (blow, name) for blow, names in (
-    (kill, "n1 n2"), (freeze, "n1 n2"), (hang, "n1 n2"), (die, "n2"), (leave, "n1"), (move, "n2"), (fence, "n2")) for name in names.split()}
+    (kill, "n1 n2"), (freeze, "n1 n2"), (hang, "n1 n2"), (stop_both, "n2"),
+    (die, "n2"), (leave, "n1"), (move, "n2"), (fence, "n2")) for name in names.split()}
 
 
 def time_until_served(lab, targets):

@@ -17,6 +17,9 @@ from service_lab import wait_status
 CLOSED = ("table inet shut { chain in { type filter hook input priority 0; iifname eth0 tcp dport 7007 drop; }; }",
           "table netdev shut { chain in { type filter hook ingress device eth0 priority 0; tcp dport 7007 drop; }; }",
           "table inet shut { chain out { type filter hook output priority 0; oifname eth0 tcp sport 7007 drop; }; }")
+EVADED = ("table inet shut { chain out { type filter hook postrouting priority 0; oifname eth0 tcp sport 7007 drop; }; }",
+          "table netdev shut { chain out { type filter hook egress device eth0 priority 0; tcp sport 7007 drop; }; }",
+          "table arp shut { chain in { type filter hook input priority 0; policy drop; }; }")
 REJECTS = "table inet own { chain on { type filter hook forward priority 0; counter reject; }; }"
 MANY = [f"10.77.0.{number}" for number in range(110, 122)]
 
@@ -35,12 +38,14 @@ def firewall(lab, report):
     second.run(["nft", REJECTS])
     lab.cut("n1")
     wait_link(lab, 0, False, 20)
-    for rules in CLOSED:
+    for rules in CLOSED + EVADED:
         report.check(all(connect(far, address) == "open" for address in FLOATING), "an open port is not reached")
         first.run(["nft", rules])
+        if rules in EVADED:
+            wait_status(first, "^degraded: the cluster has lost its network.* stays off .* table shut")
         report.check_law(all(connect(far, address) == "silent" for address in FLOATING), f"a packet has evaded {rules}")
         first.run(["nft", "flush ruleset"])  # diskhbd must restore its own
-        time.sleep(1)
+        wait_until(lambda: all(answers(far, address) for address in FLOATING), 15, "the relay")
     report.check("counter packets 0 " in output(second, "nft", "list table inet own"), "the neighbour's kernel has forwarded a packet")
     for port, wanted in ((5403, "silent"), (3260, "silent"), (3261, "refused")):
         report.check(connect(first, FAR[0], port) == wanted, f"port {port} of another host is not {wanted}")
@@ -104,6 +109,8 @@ def restraint(lab, report):
     check("a port that still has clients", 6)
     lab.stop_dropping()
     lab.heal()
+    lab.first.run(["sed", "-i", "/^relay/d", "/etc/diskhb/diskhb.toml"])
+    report.check("relay = true" in " ".join(diskhb(lab.first, "check").stdout.split()), "the check misses a node without the relay")
     lab.delay("n1")
     check("a delay", 12)
 

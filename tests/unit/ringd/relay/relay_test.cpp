@@ -71,6 +71,14 @@ TEST_F(relay_claims, answer_no_probe_for_duplicates) {
     EXPECT_FALSE(answers({{net::ip_family::v4}, client.mac}));
 }
 
+TEST_F(relay_claims, answer_others_beside_a_host_that_keeps_asking) {
+    run(5s);
+    for (int question = 0; question < 50; ++question) {
+        EXPECT_EQ(answers(), question == 0);
+    }
+    EXPECT_TRUE(answers(host(254)));
+}
+
 TEST_F(relay_claims, serve_no_other_node) {
     run(1s);
     EXPECT_FALSE(answers(third));
