@@ -157,6 +157,12 @@ link_info link_of(const nlmsghdr& answer) {
         const auto* const mode = inner.by_type[IFLA_XDP_ATTACHED];
         link.has_xdp = mode != nullptr && mnl_attr_get_u8(mode) != XDP_ATTACHED_NONE;
     }
+    if (const auto* counts = attributes.by_type[IFLA_STATS]; counts != nullptr) {
+        rtnl_link_stats all{};
+        std::memcpy(&all, mnl_attr_get_payload(counts),
+                    std::min<std::size_t>(sizeof all, mnl_attr_get_payload_len(counts)));
+        link.moved_bytes = all.rx_bytes + all.tx_bytes;
+    }
     link.name = attributes.text(IFLA_IFNAME);
     if (const auto* mac = attributes.by_type[IFLA_ADDRESS];
         mac != nullptr && mnl_attr_get_payload_len(mac) == sizeof(mac_address) &&

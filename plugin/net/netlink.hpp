@@ -69,6 +69,7 @@ struct link_info {
     int parent = 0;                    // of a VLAN, if that is in this namespace
     std::optional<mac_address> mac{};  // only of Ethernet with ARP
     bool has_xdp = false;
+    std::uint32_t moved_bytes = 0;  // sent and received; it wraps
 };
 
 // An entry of the table of ARP or neighbour discovery, or of `bridge fdb`, which has no `address`.

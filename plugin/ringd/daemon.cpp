@@ -122,7 +122,7 @@ std::vector<ring_access> ring_daemon::ring_accesses() {
 
 void ring_daemon::make_port_services(bool served_nodes_alone) {
     ports_ = std::make_unique<port_watch>(config_, kernel_, served_nodes_alone);
-    evidence_ = std::make_unique<port_evidence>(*ports_, *paths_);
+    evidence_ = std::make_unique<port_evidence>(*ports_, *paths_, kernel_);
     for (const auto& ring : rings_) {
         if (inlet_ && ring->config().interface == config_.peers.ring) {
             relay_ = std::make_unique<relay_service>(

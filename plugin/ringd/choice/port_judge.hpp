@@ -3,6 +3,8 @@
 // that a node that stalls does not blame its port. Pure state machines; not thread-safe.
 #pragma once
 
+#include <bitset>
+#include <cstdint>
 #include <optional>
 
 namespace diskhb::ringd {
@@ -35,12 +37,21 @@ constexpr bool is_lost(port_verdict verdict) noexcept {
 struct port_signs {
     static constexpr unsigned doubt_after = 3;
     static constexpr unsigned silent_after = 9;
+    // Answers may be waiting behind other traffic.
+    static constexpr unsigned busy_silent_after = 30;
 
     bool has_carrier = true;
     // Steps since any node has answered by this port; unset if none is on its network.
     std::optional<unsigned> nodes_missed;
     answer_record outside{};  // gateways and other hosts
     bool is_drill = false;
+    std::bitset<6> busy{};  // of the last steps
+
+    void take_traffic(std::uint32_t bytes) noexcept {
+        constexpr std::uint32_t at_one_megabit = 12000;
+        busy <<= 1;
+        busy[0] = bytes >= at_one_megabit;
+    }
 
     port_verdict verdict() const noexcept {
         if (!has_carrier) {
@@ -49,7 +60,9 @@ struct port_signs {
         if (outside.answers() || nodes_missed.value_or(doubt_after) < doubt_after) {
             return port_verdict::works;
         }
-        if (nodes_missed >= silent_after && outside.is_silent() && !is_drill) {
+        const unsigned patience =
+            busy.count() + 1 >= busy.size() ? busy_silent_after : silent_after;
+        if (nodes_missed >= patience && outside.is_silent() && !is_drill) {
             return port_verdict::silent;
         }
         return port_verdict::unknown;

@@ -137,6 +137,9 @@ void port_evidence::examine(port_facts& port, examination& state) {
     if (!port.has_carrier) {
         signs.outside.forget_answers();
     }
+    if (net::link_info now; kernel_.find_link(port.link.name, now) == 0) {
+        signs.take_traffic(now.moved_bytes - std::exchange(state.moved_bytes, now.moved_bytes));
+    }
     signs.has_carrier = port.has_carrier;
     signs.nodes_missed = paths_.missed_from(port.fixed);
     signs.is_drill = paths_.is_drill();

@@ -25,7 +25,8 @@ struct port_facts {
 class port_evidence {
   public:
     // The arguments must outlive this object.
-    port_evidence(port_watch& watch, const path_service& paths) : watch_(watch), paths_(paths) {}
+    port_evidence(port_watch& watch, const path_service& paths, net::netlink& kernel)
+        : watch_(watch), paths_(paths), kernel_(kernel) {}
 
     // Call after each step of the watch.
     void step();
@@ -44,6 +45,7 @@ class port_evidence {
         port_signs signs{};
         questioning gateways{};
         questioning hosts{};
+        std::uint32_t moved_bytes = 0;
         unsigned wanted_at = 0;
     };
 
@@ -53,6 +55,7 @@ class port_evidence {
 
     port_watch& watch_;
     const path_service& paths_;
+    net::netlink& kernel_;
     std::map<std::string, port_facts> ports_;
     std::map<std::string, examination> doubts_;
     std::map<std::pair<std::string, net::ip_address>, questioning> hosts_;

@@ -18,8 +18,8 @@ namespace {
 constexpr unsigned relay_messages_most = 256;
 constexpr unsigned steps_per_filter_check = 20;
 constexpr unsigned steps_kept_open = 20;
-// With one of the kernel for the lost node, the port stays below ten.
-constexpr int arp_of_all = 8;
+// The kernel asks for the lost node once a second, and has other business too.
+constexpr int arp_of_all = 7;
 constexpr int arp_per_witness = 3;
 constexpr int arp_on_return = 3;
 

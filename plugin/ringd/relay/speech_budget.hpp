@@ -13,7 +13,7 @@ namespace diskhb::ringd {
 
 class speech_budget {
   public:
-    static constexpr std::size_t arp_most = 5;  // in any second
+    static constexpr std::size_t arp_most = 4;  // in any second
     static constexpr std::size_t discovery_most = 40;
     // What can wait leaves half of the budget to the rest.
     enum class urgency { at_once, later };

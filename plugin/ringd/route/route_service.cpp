@@ -24,8 +24,8 @@ namespace diskhb::ringd {
 // Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
 // - route_by_ring (warning): a route's gateway does not answer: its prefixes go over the ring
 // - route_by_gateway (info): a route's gateway answers: its prefixes use the gateway again
-// - route_lost (err): a route's gateway does not answer and no carrier is ready: its prefixes are
-//   unreachable
+// - route_lost (err): a route's gateway does not answer and no carrier is ready: its prefixes have
+//   only the host's own routes
 // - route_carrying (info): this node forwards packets that another node sends over the ring
 // - route_not_carrying (info): this node no longer forwards packets that another node sends over
 //   the ring
@@ -243,8 +243,9 @@ void route_service::log_change(const used_route& route, const route_policy::acti
     if (now.carrier != 0) {
         daemon::log_event(
             log_, spdlog::level::warn,
-            fmt::format("route {}: {} {}; packets to {} go over {} via node {} ({})", config.name,
-                        net::to_string(config.probe),
+            fmt::format("route {}: {} {}; packets to {} go over {} via node {} ({}), unless "
+                        "another route works",
+                        config.name, net::to_string(config.probe),
                         before.carrier == 0 ? "is not responding" : "is still not responding",
                         prefixes_text(config), config.ring, now.carrier, name_of(now.carrier)),
             daemon::message_id::route_by_ring);
@@ -257,7 +258,8 @@ void route_service::log_change(const used_route& route, const route_policy::acti
     } else {
         daemon::log_event(
             log_, spdlog::level::err,
-            fmt::format("route {}: {} is not responding and no carrier is ready: cannot reach {}",
+            fmt::format("route {}: {} is not responding and no carrier is ready: only other routes "
+                        "of this host can reach {}",
                         config.name, net::to_string(config.probe), prefixes_text(config)),
             daemon::message_id::route_lost);
     }

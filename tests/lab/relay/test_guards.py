@@ -111,6 +111,7 @@ def restraint(lab, report):
     lab.heal()
     lab.first.run(["sed", "-i", "/^relay/d", "/etc/diskhb/diskhb.toml"])
     report.check("relay = true" in " ".join(diskhb(lab.first, "check").stdout.split()), "the check misses a node without the relay")
+    time.sleep(3)  # the delay shall come suddenly
     lab.delay("n1")
     check("a delay", 12)
 

@@ -148,7 +148,7 @@ TEST_F(relay_claims, keep_the_budget_and_announce_all_in_a_flood_of_questions) {
                 announced.insert(each.speaker.address);
             }
         }
-        EXPECT_LE(count, 5U);
+        EXPECT_LE(count, 4U);
     }
     EXPECT_THAT(announced, testing::IsSupersetOf(many));
 }
@@ -192,7 +192,8 @@ TEST(relay_choice, tells_the_former_neighbour_and_announces_when_the_port_works)
 }
 
 // Steps of 100 ms until the port counts as silent; 0: not within an hour.
-unsigned steps_until_silent(double nodes_loss, double gateway_loss, bool is_drill = false) {
+unsigned steps_until_silent(double nodes_loss, double gateway_loss, bool is_drill = false,
+                            std::uint32_t bytes = 0) {
     std::seed_seq seed{1};
     std::mt19937 random(seed);
     const auto passes = [&](double loss) {
@@ -202,6 +203,7 @@ unsigned steps_until_silent(double nodes_loss, double gateway_loss, bool is_dril
     for (unsigned step = 1, missed = 0; step < 36000; ++step) {
         missed = passes(nodes_loss) ? 1 : missed + 1;
         signs.nodes_missed = missed;
+        signs.take_traffic(bytes);
         signs.outside.step(missed % 4 == 0 && passes(gateway_loss));
         if (missed < port_signs::doubt_after) {
             signs.outside = {};
@@ -219,6 +221,7 @@ TEST(relay_choice, takes_only_total_silence_for_a_lost_port) {
     EXPECT_EQ(steps_until_silent(1, 0), 0U);
     EXPECT_EQ(steps_until_silent(0, 1), 0U);
     EXPECT_EQ(steps_until_silent(1, 1, true), 0U);
+    EXPECT_EQ(steps_until_silent(1, 1, false, 50000), 30U) << "it may only be full";
 }
 
 TEST(relay_packets, are_never_those_of_the_cluster_or_its_storage) {
