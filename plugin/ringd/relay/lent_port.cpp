@@ -10,6 +10,7 @@
 
 #include <boost/asio/post.hpp>
 #include <cstring>
+#include <system_error>
 
 #include "base/bytes.hpp"
 #include "plugin/net/offload.hpp"
@@ -83,7 +84,7 @@ owned_fd open_port(const net::link_info& link, socket_filter code,
         throw setup_error(
             exit_failed,
             fmt::format("cannot relay on {}: no packet socket: {}; diskhbd needs CAP_NET_RAW",
-                        link.name, std::strerror(errno)));
+                        link.name, std::generic_category().message(errno)));
     }
     constexpr int buffer_bytes = 1 << 20;
     for (const int option : {SO_RCVBUFFORCE, SO_SNDBUFFORCE}) {
@@ -122,7 +123,7 @@ lent_port::lent_port(const net::link_info& link, relay_link& ring, boost::asio::
     data_reader_.start({[this](auto bytes) { on_frame(bytes); }, [] {}}, {.niceness = 10});
 }
 
-lent_port::~lent_port() {
+void lent_port::close() {
     speech_reader_.stop();
     data_reader_.stop();
     // Closing these waits for the kernel too.

@@ -17,10 +17,11 @@ class lent_port {
     // `slow` runs, in order, what may wait for a driver. The references must outlive the port.
     // Throws setup_error.
     lent_port(const net::link_info& link, relay_link& ring, boost::asio::thread_pool& slow);
-    ~lent_port();
     lent_port(const lent_port&) = delete;
     lent_port& operator=(const lent_port&) = delete;
 
+    // Call last, so that the destructor does not wait for the kernel.
+    void close();
     int index() const noexcept { return index_; }
     const std::set<net::ip_address>& taken() const noexcept { return taken_; }
     void update(port_surroundings surroundings, std::size_t arp_limit);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <cstring>
+#include <system_error>
 
 #include "plugin/config/route_config.hpp"
 #include "plugin/net/neighbour_packet.hpp"
@@ -70,7 +71,7 @@ void port_inlet::set_up() {
             exit_permission,
             fmt::format("diskhbd cannot load a BPF program ({}); diskhb setup --apply gives it "
                         "CAP_BPF, which a container must allow too",
-                        std::strerror(errno)));
+                        std::generic_category().message(errno)));
     }
     tap_ = open_tun(name_, false, tun_layer::ethernet);
     net::netlink kernel;
@@ -83,7 +84,7 @@ void port_inlet::set_up() {
             exit_failed,
             fmt::format("{} cannot get its filter ({}); run modprobe -a sch_ingress cls_bpf, "
                         "and restart diskhbd",
-                        name_, std::strerror(error)));
+                        name_, std::generic_category().message(error)));
     }
     (void)kernel.set_link(index_, {true, {}, {}});
 }

@@ -47,9 +47,10 @@ void relay_service::stop() {
     for (const auto& [name, port] : lent_) {
         port->with_claims([](address_claims& claims) { claims.expire(relay_now()); });
     }
-    decltype(lent_) closing;
     const std::lock_guard guard(lock_);
-    closing.swap(lent_);
+    for (const auto& [name, port] : std::exchange(lent_, {})) {
+        port->close();
+    }
     the_.inlet.release();
 }
 
@@ -321,6 +322,7 @@ void relay_service::follow_lent_ports() {
         std::unique_lock guard(lock_);
         const auto closing = lent_.extract(each++);
         guard.unlock();
+        closing.mapped()->close();
     }
 }
 
