@@ -8,6 +8,8 @@ namespace {
 
 // When a switch fails, all nodes ask.
 constexpr std::size_t asked_at_once = 3;
+// Blind announcements would use the budget that those after the first answer need.
+constexpr std::chrono::milliseconds first_answer_time{600};
 
 }  // namespace
 
@@ -52,9 +54,10 @@ relay_policy::action relay_policy::step(port_verdict verdict,
     }
     if (neighbour_ != 0 || (is_lost(verdict) && owes_announcement())) {
         debt_ = debt::open;
+        lost_at_ = now;
     } else if (verdict == port_verdict::works) {
         next.announces = std::exchange(debt_, debt::none) != debt::none;
-    } else if (debt_ == debt::open) {
+    } else if (debt_ == debt::open && now - lost_at_ >= first_answer_time) {
         next.announces = true;  // nobody may be left to answer
         debt_ = debt::paid_blindly;
     }

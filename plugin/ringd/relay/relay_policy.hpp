@@ -39,6 +39,7 @@ class relay_policy {
     std::map<std::uint32_t, std::pair<relay_offer, time>> offers_;
     std::uint32_t neighbour_ = 0;
     time chosen_at_{0};
+    time lost_at_{0};
     std::size_t turn_ = 0;
     debt debt_ = debt::open;  // an earlier diskhbd may have crashed
 };

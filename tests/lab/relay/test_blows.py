@@ -10,7 +10,7 @@ import time
 
 from campus import FLOATING, addresses
 from relay_lab import OWN, RelayLab, answers, mac_of, output
-from sandbox import wait_until
+from sandbox import LabError
 from scenario import run
 
 
@@ -74,7 +74,10 @@ BLOWS = {f"{blow.__name__}-{name}": (blow, name) for blow, names in (
 
 def time_until_served(lab, targets):
     began = time.monotonic()
-    wait_until(lambda: all(answers(host, each) for host in (lab.campus.far, lab.campus.near) for each in targets), 30, f"answers of {targets}")
+    # wait_until would rest for a second after each lost ping.
+    while not all(answers(host, each) for host in (lab.campus.far, lab.campus.near) for each in targets):
+        if time.monotonic() - began > 30:
+            raise LabError(f"waited 30 s in vain for: answers of {targets}")
     return time.monotonic() - began
 
 

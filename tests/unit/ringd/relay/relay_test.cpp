@@ -186,6 +186,7 @@ TEST(relay_choice, tells_the_former_neighbour_and_announces_when_the_port_works)
     policy.step(port_verdict::silent, {2}, 0s);
     EXPECT_THAT(policy.step(port_verdict::silent, {}, 0s).to_ask, ElementsAre(2U));
     EXPECT_EQ(policy.neighbour(), 0U);
+    EXPECT_FALSE(policy.step(port_verdict::unknown, {}, 100ms).announces) << "an answer may come";
     EXPECT_TRUE(policy.step(port_verdict::unknown, {}, 1s).announces);
     EXPECT_FALSE(policy.step(port_verdict::unknown, {}, 1s).announces);
     EXPECT_TRUE(policy.step(port_verdict::works, {}, 2s).announces);
