@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The life of diskhb in a running Pacemaker cluster: set up, drilled, moved to another volume by the
-commands of doc/admin/storage.md, in maintenance without its storage, and removed. A CPG stream runs
+commands of lib/move-of-0.3.0.txt, in maintenance without its storage, and removed. A CPG stream runs
 all the time, and must see no loss and no change of the membership.
 """
 import contextlib
@@ -110,8 +110,9 @@ def body(lab, report):
     move(lab, report, new)
     maintain(lab, report, pacemaker, new)
     report.step("remove")
-    for node in lab.nodes:
+    for node in lab.nodes:  # with a quorum disk, the removal waits for all nodes
         shell(node, "diskhb setup --remove --crm --apply")
+    for node in lab.nodes:
         report.check(node.log_text(CONF) == conf, f"{node.name} has this corosync.conf: {node.log_text(CONF)}")
         report.check("dhb" not in shell(node, "ip link"), f"{node.name} still has a ring interface")
     verdict = stream.stop()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An unsealed cluster becomes sealed, and then gets another key, both by the move to another volume
-in doc/admin/storage.md. A CPG stream runs all the time, and must see no loss and no change of the membership.
+in lib/move-of-0.3.0.txt. A CPG stream runs all the time, and must see no loss and no change of the membership.
 """
 import json
 import re
