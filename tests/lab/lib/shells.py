@@ -115,7 +115,8 @@ mkdir -p /run/systemd/system /etc/systemd/system
 for unit in diskhbd diskhb-quorumd diskhb-copyd diskhb-watch; do
     install -m 644 {units}/$unit.service /etc/systemd/system/
 done
-ln -sf {build}/bin/diskhbd {build}/bin/diskhb-quorumd {build}/bin/diskhb-copyd /usr/sbin/
+ln -sf {diskhbd} /usr/sbin/diskhbd
+ln -sf {build}/bin/diskhb-quorumd {build}/bin/diskhb-copyd /usr/sbin/
 """
 PCSD_SETUP = """
 mkdir -p /var/log/pcsd
@@ -144,7 +145,7 @@ def prepare(lab, stand_ins=("systemctl", "scp", "sftp", "ssh")):
         _write(node, "/run/ssh", SSH, 0o755)
         _write(node, "/etc/hosts", "127.0.0.1 localhost\n" + hosts)
         node.run(["sh", "-ec", SETUP.format(units=os.path.join(lab.source(), "ha-configs/units"),
-                                            build=lab.build(), stand_ins=" ".join(stand_ins))])
+                                            build=lab.build(), diskhbd=lab.binary("bin/diskhbd"), stand_ins=" ".join(stand_ins))])
 
 
 def start_pcsd(lab):
