@@ -44,6 +44,9 @@ def body(lab, report):
         lab.start_diskhbd(node)
     time.sleep(4)
     wait_reach(first)
+    for address, router in zip(FAR, ROUTER):
+        way = first.run(["ip", "route", "get", address]).stdout
+        report.check(f" via {router} " in way, f"the host's own route is not in use: {way}")
     lab.hub_run(["nft", "table inet deaf { chain in { type filter hook input priority 0; icmp type echo-request drop; icmpv6 type echo-request drop; }; }"])
     check_served(lab, report, campus, "the router ignores pings")
     lab.cut("n2")
