@@ -58,11 +58,12 @@ def set_up(lab, screen, options=()):
 
 
 def cut_copies(lab, show):
-    """Cuts and heals the link between the arrays; only the ring depends on it."""
+    """Cuts and heals the link between the arrays; only the ring depends on it. The cut is one-way,
+    because a node that is no longer heard counts as silent, and has no read deadline."""
     first = lab.nodes[0]
     show.screen.say("  n1# diskhb copy now --wait: " + first.run([lab.binary("bin/diskhb"), "copy", "now", "--wait"]).stdout.strip())
-    show.tell("the link between the arrays is cut")
-    lab.cut_far()
+    show.tell("the link between the arrays is cut, from n1's site to the other")
+    lab.arrays[1].set_reachable(False)
     begin = time.monotonic()
     while not lab.is_far_link(False) and time.monotonic() < begin + 30:
         show.run_for(1)
@@ -71,7 +72,7 @@ def cut_copies(lab, show):
     show.screen.say(f"  n1 reports {missed} missed read deadlines")
     show_status(first, show.screen, 1)
     show.tell("it is repaired; diskhb-copyd and the ring find it by themselves")
-    lab.heal_far()
+    lab.arrays[1].set_reachable(True)
     while not lab.is_far_link(True) and time.monotonic() < begin + 120:
         show.run_for(1)
     show.run_for(2)

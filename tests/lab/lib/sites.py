@@ -66,6 +66,10 @@ class Array:
         """Sets the delay of the delay filter, if there is one, in each direction from now on."""
         write_delay(self.delay_file, delay_ms)
 
+    def set_reachable(self, is_reachable: bool) -> None:
+        """Whether the other site's writes arrive. The opposite direction is not affected."""
+        self.lab.hub_run(["ip", "rule", "del" if is_reachable else "add", "from", self.address, "blackhole"])
+
     def end(self):
         """Takes the array down; its stored data remains."""
         self.process.kill()
