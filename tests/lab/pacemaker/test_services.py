@@ -3,6 +3,7 @@
 
     test_services.py 2|3
     test_services.py 2 odd        an interface is taken down; a preferred node boots without its network
+    test_services.py 2 bounce     an interface is down only briefly, without a monitor of the address and with one
     test_services.py 2 standby    who may begin and end a standby, and what may crash during it
     test_services.py 3 owner      what an administrator may do during a standby
 """
@@ -59,6 +60,32 @@ def odd(lab, report):
     expect(lab, report, 1, "a boot behind a dead port")
     lab.stop_dropping()
     lab.wait_whole(60)
+
+
+def set_monitor(node, interval):
+    node.run(["cibadmin", "--modify", "--xml-text", f'<op id="{RESOURCE}-m" interval="{interval}"/>'])
+    node.run(["crm_resource", "--wait"])
+
+
+def bounce(lab, report):
+    def take_down(wait):
+        home.run(["ip", "link", "set", "eth0", "down"])
+        wait()
+        home.run(["sh", "-ec", f"ip link set eth0 up; ip route add default via {lab.gateway}"])
+
+    def has_address(node):
+        return lab.address in node.run(["ip", "-brief", "address"]).stdout
+
+    home, other = prefer_active(lab)
+    set_monitor(home, "1h")
+    take_down(lambda: time.sleep(2))
+    time.sleep(WAIT_S)
+    report.check_law(has_address(home), "an outage that Pacemaker has not noticed has cost the address")
+    expect(lab, report, 0, "an outage between two monitors")
+    set_monitor(home, "1s")
+    take_down(lambda: wait_until(lambda: has_address(other), 30, "the failed monitor to move the address"))
+    wait_until(lambda: not has_address(other) and lab.is_served(), 90, "the failed start to be forgotten", 1)
+    expect(lab, report, 2, "an outage with a monitor")
 
 
 def crash_all(lab, nodes):
@@ -189,5 +216,5 @@ def body(lab, report):
     expect(lab, report, 2, "the removal")
 
 
-run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "standby": standby, "owner": owner}.get(sys.argv[-1], body),
+run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "bounce": bounce, "standby": standby, "owner": owner}.get(sys.argv[-1], body),
     kind=ServiceLab, nodes=int(sys.argv[1]))
