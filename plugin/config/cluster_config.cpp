@@ -168,7 +168,7 @@ const corosync::conf_node& local_node(const corosync::corosync_conf& conf,
     if (node == nullptr) {
         throw not_yet(
             fmt::format("{}: this host is not in the nodelist: neither its name '{}' nor any of "
-                        "its IP addresses matches a name or ring0_addr there",
+                        "its IP addresses matches the name or the first address of a node there",
                         conf.path, identity.node_name));
     }
     return *node;

@@ -25,6 +25,9 @@ bool is_ipv6(toml_section& host) {
     return host.required_text("address").find(':') != std::string::npos;
 }
 
+// These addresses are never routed (RFC 2544).
+std::string ring_prefix(unsigned link) { return fmt::format("198.18.{}.", link); }
+
 std::string host_entry(toml_section& host, const std::set<unsigned>& links,
                        std::set<std::string>& taken) {
     const auto id = host.integer("id", 1, 254);
@@ -37,6 +40,13 @@ std::string host_entry(toml_section& host, const std::set<unsigned>& links,
     if (!address || !address->is_routable_unicast()) {
         host.fail("address", "must be the host's numeric address on the network");
     }
+    for (const unsigned link : links) {
+        if (net::to_string(*address).starts_with(ring_prefix(link))) {
+            host.fail("address", fmt::format("lies in {}0/24, which the ring with link = {} takes; "
+                                             "give that ring another link",
+                                             ring_prefix(link), link));
+        }
+    }
     for (const auto& [key, value] : {std::pair("id", std::to_string(*id)),
                                      {"name", name},
                                      {"address", net::to_string(*address)}}) {
@@ -47,7 +57,7 @@ std::string host_entry(toml_section& host, const std::set<unsigned>& links,
     auto text = fmt::format("node {{\nnodeid: {}\nname: {}\nring0_addr: {}\n", *id, name,
                             net::to_string(*address));
     for (const unsigned link : links) {
-        text += fmt::format("ring{0}_addr: 198.18.{0}.{1}\n", link, *id);  // never routed: RFC 2544
+        text += fmt::format("ring{}_addr: {}{}\n", link, ring_prefix(link), *id);
     }
     return text + "}\n";
 }
@@ -63,6 +73,9 @@ corosync::corosync_conf host_list_in(const toml::table& root, const std::string&
     }
     std::set<unsigned> links;
     for (auto& ring : top.sections("ring", "[[ring]]")) {
+        if (!ring.has("link")) {
+            ring.fail("link", "each ring needs a link; number the rings from 1");
+        }
         if (*links.insert(ringd::read_link(ring)).first == 0) {
             ring.fail("link", "is the network; number the rings from 1");
         }

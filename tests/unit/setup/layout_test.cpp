@@ -98,7 +98,8 @@ TEST(host_list, stands_for_a_nodelist) {
     for (const char* const wrong :
          {"", "{name = 'b', address = '192.0.2.2'}", "{id = 1, name = 'b', address = '192.0.2.2'}",
           "{id = 2, name = 'b}', address = '192.0.2.2'}", "{id = 2, name = 'b', address = 'b'}",
-          "{id = 2, name = 'b', address = 'fd00::2'}"}) {
+          "{id = 2, name = 'b', address = 'fd00::2'}",
+          "{id = 2, name = 'b', address = '198.18.1.7'}"}) {
         EXPECT_THROW(read(wrong), setup_error) << wrong;
     }
 }
