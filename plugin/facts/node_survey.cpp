@@ -70,7 +70,7 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
 }
 
 void look_at_peers(const control::peers_status& peers, const daemon::firewall& firewall,
-                   std::vector<finding>& found, bool& has_peers) {
+                   protection if_closed, std::vector<finding>& found, bool& has_peers) {
     const auto advise = [&](const std::string& text) {
         found.push_back({finding::severity::advice, "peers: " + text, "", "firewall"});
     };
@@ -93,18 +93,21 @@ void look_at_peers(const control::peers_status& peers, const daemon::firewall& f
                             path.node, path.address, peers.port, peers.interface));
         }
     }
-    for (const finding& each : daemon::peer_obstacles(sources, peers.interface, firewall)) {
+    for (const finding& each :
+         daemon::peer_obstacles(sources, peers.interface, firewall, if_closed)) {
         found.push_back(each);
         has_peers &= each.level() == protection::full;
     }
 }
 
-void look_at_firewall(const daemon::firewall& firewall, setup_check_facts& input) {
+void look_at_firewall(const daemon::firewall& firewall, protection if_closed,
+                      setup_check_facts& input) {
     if (!input.status) {
         return;
     }
     if (input.status->peers) {
-        look_at_peers(*input.status->peers, firewall, input.of_host, input.users.has_peers);
+        look_at_peers(*input.status->peers, firewall, if_closed, input.of_host,
+                      input.users.has_peers);
     }
     for (const auto& route : input.status->routes) {
         if (const auto warning = relay_firewall_warning(route, firewall); !warning.empty()) {
@@ -258,7 +261,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     }
     const auto firewall = daemon::read_firewall();
     if (daemon::has_host_list(config.root)) {
-        look_at_firewall(firewall, input);
+        look_at_firewall(firewall, protection::degraded, input);  // `peers` is all that they have
         return input;
     }
     if (!config.rings.empty()) {
@@ -269,7 +272,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
         input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
     }
     look_at_services(input);
-    look_at_firewall(firewall, input);
+    look_at_firewall(firewall, protection::full, input);
     auto dlm = find_dlm_facts(input.conf, firewall);
     for (const auto& ring : config.rings) {
         const auto& packet =

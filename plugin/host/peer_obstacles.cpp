@@ -182,13 +182,14 @@ words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_n
 }
 
 std::vector<finding> peer_obstacles(const address_pairs& sources, const std::string& ring_interface,
-                                    const firewall& of_host) {
+                                    const firewall& of_host, protection if_closed) {
     if (sources.empty()) {
         return {};
     }
     words found;
     std::set<std::string> lines;         // several addresses may give the same one
     std::set<net::ip_address> followed;  // through the firewall
+    std::set<std::string> closed;
     std::set<std::string> strict;
     std::vector<finding> all;
     const auto advice = [](const std::string& text) {
@@ -229,7 +230,7 @@ std::vector<finding> peer_obstacles(const address_pairs& sources, const std::str
                 std::ranges::move(
                     firewall_obstacles(of_host.tables, {own->interface, local, remote},
                                        ring_interface),
-                    std::inserter(lines, lines.end()));
+                    std::inserter(closed, closed.end()));
             }
         }
         if (source.family == net::ip_family::v4 && has_strict_rp_filter(own->interface)) {
@@ -249,6 +250,9 @@ std::vector<finding> peer_obstacles(const address_pairs& sources, const std::str
     }
     std::ranges::copy(lines, std::back_inserter(found));
     std::ranges::transform(found, std::back_inserter(all), advice);
+    for (const auto& line : closed) {
+        all.push_back(advice(line).leaving(if_closed));
+    }
     return all;
 }
 

@@ -135,6 +135,10 @@ void ring_daemon::make_port_services(bool served_nodes_alone) {
 
 void ring_daemon::follow_ports() {
     paths_->set_port(ports_->step(paths_->own_addresses(), paths_->is_in_doubt()));
+    const bool has_host_list = config_.corosync_conf_path == config_path_;
+    if (peers_ && has_host_list) {
+        peers_->call_hosts(*ports_);
+    }
     if (relay_ || !config_.routes.empty()) {
         evidence_->step();
     }

@@ -77,7 +77,7 @@ void port_watch::read_host(bool is_in_doubt) {
     for (const ring_config& ring : config_.rings) {
         ours.insert({ring.interface, ring.route_interface});
     }
-    const bool is_needed = !own_.empty() || config_.peers.relays || !config_.routes.empty();
+    const bool is_needed = !own_.empty() || !config_.peers.ring.empty() || !config_.routes.empty();
     auto host = is_needed ? net::read_host_network(kernel_, ours) : std::nullopt;
     is_current_ = host.has_value();
     is_reading_due_ = false;

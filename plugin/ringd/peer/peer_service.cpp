@@ -113,6 +113,16 @@ void peer_service::take_paths() {
     keep_routes();
 }
 
+void peer_service::call_hosts(port_watch& ports) {
+    std::vector<peer_path> unproven;
+    for (const auto& [address, state] : paths_) {
+        if (!state.found.verdict.is_proven) {
+            unproven.push_back(state.path);
+        }
+    }
+    roll_call_.step(ports, unproven);
+}
+
 void peer_service::tick() {
     auto findings = watch_.findings();
     std::set<std::uint32_t> blocked;
@@ -131,6 +141,9 @@ void peer_service::tick() {
         peer_facts facts{state.found.verdict, state.found.is_avoided, on_ring[path.node_id],
                          view_of(path.node_id, path.link, links)};
         if (state.found.is_drilled && facts.link == link_view::up && facts.network.is_lost()) {
+            facts.link = link_view::down;
+        }
+        if (roll_call_.is_absent(address)) {
             facts.link = link_view::down;
         }
         if (path.link) {

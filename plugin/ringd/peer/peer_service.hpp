@@ -19,6 +19,7 @@
 #include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
+#include "plugin/ringd/peer/roll_call.hpp"
 
 namespace diskhb::ringd {
 
@@ -34,6 +35,8 @@ class peer_service {
     void start();
     // Applies a changed config.peers. Addresses that remain keep their state.
     void take_paths();
+    // For hosts without Corosync; see roll_call::step().
+    void call_hosts(port_watch& ports);
     // Keeps these addresses of this node on the host, also if their port loses them.
     void hold(const std::set<net::ip_address>& addresses);
 
@@ -89,6 +92,7 @@ class peer_service {
     detours& detours_;
     std::set<net::ip_address> relayed_;
     floating_claims claims_;
+    roll_call roll_call_;
     floating_map floating_;  // of all nodes, as the kernel has them
     const path_service& watch_;
     std::map<net::ip_address, path_state> paths_;  // by the peer's address

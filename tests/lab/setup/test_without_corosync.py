@@ -44,6 +44,31 @@ def start_etcd(lab):
     wait_until(lambda: write_for(lab, 1), 60, "etcd")
 
 
+def restart_in_cut(lab):
+    lab.cut("n1")
+    for node in lab.nodes[:2]:
+        node.run(["systemctl", "restart", "diskhbd"])
+        wait_status(node, "^degraded: .* only on the ring")
+        wait_until(lambda: lab.nodes[0].run(["ping", "-c1", "-W1", config.network_address(2)], check=False).returncode == 0,
+                   20, f"the ring to carry after a restart on {node.name}")
+    lab.heal()
+
+
+def firewalls(lab, report):
+    first = lab.nodes[0]
+    lab.drop("n1", "udp dport 5404")
+    first.run(["systemctl", "restart", "diskhbd"])
+    time.sleep(8)
+    paths = json.loads(first.run(["diskhb", "status", "--json"], check=False).stdout)["peers"]["paths"]
+    report.check([each["way"] for each in paths] == ["network"] * 2, "blocked probes count as a lost network")
+    lab.stop_dropping()
+    wait_status(first, "^protected")
+    first.run(["nft", "table inet own { chain in { type filter hook input priority 0; policy drop; "
+                      "iifname { lo, eth0 } accept; udp dport 5404 accept; }; }"])
+    wait_status(first, "^degraded: .* drops on dhb0r")
+    first.run(["nft", "delete table inet own"])
+
+
 def body(lab, report):
     first = lab.nodes[0]
     install_programs(lab)
@@ -73,6 +98,10 @@ def body(lab, report):
     for node in lab.nodes:
         stored = wait_until(lambda node=node: ask(node, "range", key="0", range_end="a"), 20, "the keys")
         report.check_law(set(confirmed) <= {float(base64.b64decode(each["key"])) for each in stored["kvs"]}, "a write is lost")
+    restart_in_cut(lab)
+    firewalls(lab, report)
+    first.run(["sed", "-i", "/peers/d", "/etc/diskhb/diskhb.toml"])
+    wait_status(first, "^degraded: after a restart of diskhbd")
     lab.nodes[1].run(["systemctl", "stop", "diskhbd"])
     wait_status(first, "^not protected: n2")
 
