@@ -35,9 +35,9 @@ def nvme(address):
 
 
 def fence(address):
-    return {CIB: '<primitive id="sbd" class="stonith" type="fence_sbd"/>'
+    return {CIB: '<resources><primitive id="sbd" class="stonith" type="fence_sbd"/>'
                  f'<primitive id="bmc" class="stonith" type="fence_ipmilan"><nvpair name="ip" value="{address}"/></primitive>'
-                 f'<primitive id="web" class="ocf" type="IPaddr2"><nvpair name="ip" value="{SHARED}"/></primitive>'}
+                 f'<primitive id="web" class="ocf" type="IPaddr2"><nvpair name="ip" value="{SHARED}"/></primitive></resources>'}
 
 
 DLM = {PROTOCOL: "0", "/sys/kernel/dlm/web/id": "1", "/sys/kernel/dlm/lvm_global/id": "2", MOUNTS: "/dev/x /srv gfs2 rw 0 0"}
@@ -81,7 +81,7 @@ WITH_PEERS = [
     (DRBD_IPV6, "note    DRBD (drbd0) replicates over the ring"),
     (drbd("ipv6 [fd00::1]", "ipv6 [fd00::2]"), "add fd00::1, fd00::2 to peer_addresses"),  # in the file, but not in diskhbd
     ({**DLM, "/run/other.toml": PEERS["/run/other.toml"] + "\n[[ring]]\ninterface = 'dhb1'\nlink = 2\nvolume = '/run/w'"},
-     "DLM hangs if that ring and the network fail"),
+     "DLM uses TCP; with peers = true, the ring carries it"),  # whichever works
     (drbd("10.8.0.1", "10.8.0.2"), "add 10.8.0.1, 10.8.0.2 to peer_addresses"),
     ({PROTOCOL: "0", "/etc/dlm/dlm.conf": "protocol=sctp"}, "has protocol=sctp, but the running DLM uses TCP"),
 ]
@@ -89,7 +89,7 @@ WITH_PEERS = [
 
 def on_host_with(lab, volume, files, *words, output="stdout"):
     """The output of a command of diskhb that sees these files."""
-    script = ["mount -t tmpfs none /sys", "mount -t tmpfs none /proc", "mkdir -p /sys/dev/block"]
+    script = ["mount -t tmpfs none /sys", "mount -t tmpfs none /proc", "mkdir -p /sys/dev/block /proc/self", 'ln -s "$1" /proc/self/exe']
     for path, text in {CIB: "", "/run/other.toml": f"[[ring]]\nlink = 1\nvolume = '{volume}'", **files}.items():
         folder, name = path.rsplit("/", 1)
         script.append(f"mkdir -p {folder}; printf '%s\\n' {shlex.quote(text)} >{path}")
