@@ -16,7 +16,6 @@ pcs resource meta diskhb-ring-clone allow-unhealthy-nodes=true
 # A service that needs the network, and one that needs the storage. pcs 0.12 prints a harmless deprecation
 # warning for a rule in several arguments; pcs 0.11 requires that form.
 pcs resource create web-ip ocf:heartbeat:IPaddr2 ip=192.0.2.101 cidr_netmask=24
-pcs constraint location web-ip rule score=100000 diskhb-network eq 1
 pcs resource create database-ip ocf:heartbeat:IPaddr2 ip=192.0.2.102 cidr_netmask=24
 pcs constraint location database-ip rule score=100000 diskhb-storage eq 1
 
