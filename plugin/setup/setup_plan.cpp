@@ -327,7 +327,9 @@ class planner {
         const setup_action restart{{"systemctl", "restart", "diskhbd.service"}};
         if (restarts_rings()) {
             step.actions.push_back(restart);
-            step.what = step.what.starts_with("start") ? "re" + step.what : step.what;
+            if (const auto at = step.what.rfind("start diskhbd"); at != std::string::npos) {
+                step.what.insert(at, "re");
+            }
         }
         if (are_first) {
             std::ranges::move(network_cleanup(input_, added), std::back_inserter(plan_.undo));
@@ -503,6 +505,12 @@ class planner {
             plan_.notes.emplace_back(
                 "--apply finds the nodes of each site, and the read deadline; those below are "
                 "placeholders");
+        }
+        if (input_.wish.without_peers &&
+            std::ranges::any_of(config_.rings, &configured_ring::has_peers)) {
+            plan_.notes.emplace_back(
+                "--no-peers applies only to a first set-up; delete peers = true from diskhb.toml "
+                "on all nodes, and restart diskhbd");
         }
         if (!config_.root["paths"]["avoid_faulty_network"]) {
             plan_.notes.emplace_back(

@@ -487,8 +487,8 @@ void add_volume_options(CLI::App& command, setup_command& options) {
 verb add_setup(CLI::App& app) {
     auto options = std::make_shared<setup_command>();
     options->socket = control_socket_default;
-    CLI::App* const command = app.add_subcommand(
-        "setup", "Add a ring and a quorum disk to a cluster, or repair or remove them");
+    CLI::App* const command =
+        app.add_subcommand("setup", "Add, repair or remove a ring, and optionally a quorum disk");
     add_volume_options(*command, *options);
     command->add_flag("--quorum")
         ->description(

@@ -203,12 +203,14 @@ class checker {
         if (totem.join_ms < least_join_ms(times_)) {
             // If `join` is shorter than one round trip, no reply can arrive in time.
             const bool too_short = totem.join_ms * join_round_trips < least_join_ms(times_);
-            found_.push_back({too_short ? severity::error : severity::advice,
-                              fmt::format("shorter than {} round trips over this volume: on the "
-                                          "ring alone, nodes retransmit before a reply can arrive",
-                                          join_round_trips),
-                              fmt::format("join: {}", advised_.join_ms), "totem.join",
-                              fmt::format("{} ms", totem.join_ms)});
+            found_.push_back(
+                {too_short ? severity::error : severity::advice,
+                 fmt::format("shorter than {} over the volume: on the "
+                             "ring alone, nodes retransmit before a reply can arrive",
+                             too_short ? "one round trip"
+                                       : fmt::format("{} round trips", join_round_trips)),
+                 fmt::format("join: {}", advised_.join_ms), "totem.join",
+                 fmt::format("{} ms", totem.join_ms)});
         }
         // Round 1.2 x token down, as Corosync does for its default, so that the default passes.
         if (totem.consensus_ms < std::uint64_t{totem.token_ms} * 12 / 10) {
