@@ -733,7 +733,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	_diskhb_up_ 0; this is not an error. All metrics are listed in _metrics.md_ of the documentation.
 
 	_diskhb_protection_ has the state of *status*. It comes from diskhb-watch.service, and is _unknown_ without it. It may be 30 s
-	old, and lacks the findings on Pacemaker's rules and SBD.
+	old, and lacks the findings on Pacemaker's configuration and SBD.
 
 	*--output* _FILE_
 		Replaces the file atomically, for the textfile collector of node_exporter. Run it from a timer.

@@ -99,7 +99,7 @@ Names the hosts if they have no Corosync, and so excludes *[corosync]*, *[paths]
 *required* = true | false
 	Whether the daemons refuse volumes that are not sealed. Set it when all volumes are sealed: otherwise a daemon that starts
 	accepts an unsealed volume, which any writer can put in place of a sealed one. Default: false; *diskhb setup* writes true
-	into a new file if the volume is sealed. Version 0.1.0 refuses this table.
+	into a new file if the volume is sealed.
 
 The keys of sealed volumes are in the file _key_ beside diskhb.toml, usually _/etc/diskhb/key_, with owner root, group diskhb and
 mode 0640. A daemon reads it whenever it opens a sealed volume. It has 32 to 65536 bytes. Each line is a key of 64 hexadecimal digits, as

@@ -23,7 +23,7 @@ It runs on every node and starts before Corosync. Nodes, node ids and ring addre
 corosync.conf(5), all other settings from diskhb.toml(5). Format the volume once with
 *diskhb format*, see diskhb(8).
 
-A failure of the ring alone does not affect a cluster whose network works. _choosing.md_ of the documentation lists the limits.
+A failure of the ring alone does not affect a cluster whose network works. _limits.md_ of the documentation lists the limits.
 
 - Packets are dropped rather than delivered late, and a sender never waits: the interface is always drained,
   full queues drop packets, and both sides drop packets that are older than *ttl_ms*.

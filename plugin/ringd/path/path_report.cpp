@@ -13,7 +13,7 @@ namespace diskhb::ringd {
 //   the text says why
 // - ring_is_back (info): the ring no longer stands back from that node
 // - network_avoided (warning): a network link to another node is faulty, and Corosync's packets
-//   are copied to the ring; the text names the fault
+//   are duplicated to the ring; the text names the fault
 // - network_is_back (info): that link is sound again, or the ring no longer makes up for it
 // - node_cut_off (warning): this node has lost its network, and a better side has not; services
 //   leave it if clients use that network

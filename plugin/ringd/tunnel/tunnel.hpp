@@ -45,10 +45,10 @@ namespace diskhb::ringd {
     X(write_errors, "failed writes to the interface")                                              \
     X(dropped_standing_back, "packets dropped: the ring stands back from that node")               \
     X(refused_standing_back, "packets rejected: the ring stands back from the sending node")       \
-    X(copies_sent, "copies of Corosync's packets on the network, accepted by the ring")            \
-    X(copies_dropped, "copies dropped: too large, the ring stands back, or its queue is full")     \
-    X(copies_received, "copies that came from peers")                                              \
-    X(copies_needless, "copies rejected: the original has arrived over the network")
+    X(copies_sent, "duplicates of Corosync's packets on the network, accepted by the ring")        \
+    X(copies_dropped, "duplicates dropped: too large, the ring stands back, or its queue is full") \
+    X(copies_received, "duplicates that came from peers")                                          \
+    X(copies_needless, "duplicates rejected: the original has arrived over the network")
 
 DISKHB_DEFINE_COUNTERS(tunnel_counter, DISKHB_TUNNEL_COUNTERS)
 
