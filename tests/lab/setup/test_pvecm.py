@@ -27,6 +27,9 @@ class ProxmoxLab(LivingLab):
         node.start_process("pmxcfs", ["sh", "-c", PMXCFS])
 
     def edit_master(self, change, members):
+        # pmxcfs writes by CPG, so never in the sync phase, in which Corosync refuses a reload.
+        wait_until(lambda: all("Completed service" in node.log_text().rpartition("Sync members")[2]
+                               for node in members), 30, "the end of the sync phase")
         text = re.sub(r"(?<=config_version: )\d+", lambda found: str(int(found[0]) + 1), change(members[0].log_text(MASTER)))
         put(members[0], MASTER, text)
         wait_until(lambda: all(node.log_text(CONF) == text for node in members), 30, "the new file")
