@@ -188,6 +188,8 @@ def volume_of_one(cluster):
     lab.volume_fault("heal", [n2])
     cluster.wait_for("volume of n2 back", {name: dict(WELL) for name in ALL}, cluster.limit_s + 10)
     cluster.wait_where("store", "n2")
+    wait_until(lambda: not pacemaker.failures(), SLACK_S, "the failed actions to be cleared", 0.5)
+    pacemaker.wait_idle()
     cluster.check_calm("volume of n2 back", expected)
     cluster.wait_alerts(told, ("spare-back", "n1"), ("spare-back", "n2"), ("spare-back", "n3"))
 
