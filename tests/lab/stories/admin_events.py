@@ -12,7 +12,7 @@ from story_lab import REFERENCE
 from units import DISKHB, until
 from volume_sets import write_volumes
 
-KERNEL = "nft list tables; ip -o link | grep -o 'dhb[0-9a-z]*'; for v in -4 -6; do ip $v rule | grep -v 'lookup \\(local\\|main\\|default\\)$'; ip $v route show table all proto 216; done"
+KERNEL = "nft list tables | grep -vx 'table inet hardened'; ip -o link | grep -o 'dhb[0-9a-z]*'; for v in -4 -6; do ip $v rule | grep -v 'lookup \\(local\\|main\\|default\\)$'; ip $v route show table all proto 216; done"
 
 
 class Refused(Exception):
