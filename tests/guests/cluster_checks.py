@@ -162,9 +162,10 @@ def power(lab):
     return expect_takeover(other, began)
 
 
+# udev would derive one MAC address for all bonds, since the guests have the same machine id.
 BOND = """systemctl stop systemd-networkd.socket systemd-networkd && ip address flush eth0 && ip link set eth0 down &&
-ip link add bond0 type bond mode active-backup miimon 100 && ip link set eth0 master bond0 && ip link set bond0 up &&
-ip link add vlan7 link bond0 up type vlan id 7 && ip address add 10.77.0.{}/24 dev vlan7"""
+ip link add bond0 address 52:54:00:00:00:{0:02x} type bond mode active-backup miimon 100 && ip link set eth0 master bond0 && ip link set bond0 up &&
+ip link add vlan7 link bond0 up type vlan id 7 && ip address add 10.77.0.{0}/24 dev vlan7"""
 SHUT = "nft 'table inet shut { chain in { type filter hook input priority 0; iifname vlan7 icmp type echo-request drop; }; }'"
 
 
