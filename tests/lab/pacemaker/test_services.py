@@ -19,6 +19,8 @@ from scenario import run, settle
 from service_lab import RESOURCE, ServiceLab, wait_status
 
 WAIT_S = 11  # longer than token + consensus
+NEEDS_FOLDER = ('<primitive id="late" class="ocf" provider="heartbeat" type="Dummy"><instance_attributes id="late-p">'
+                '<nvpair id="late-s" name="state" value="/run/late/state"/></instance_attributes></primitive>')
 
 
 def restart_daemons(node):
@@ -86,6 +88,13 @@ def bounce(lab, report):
     take_down(lambda: wait_until(lambda: has_address(other), 30, "the failed monitor to move the address"))
     wait_until(lambda: not has_address(other) and lab.is_served(), 90, "the failed start to be forgotten", 1)
     expect(lab, report, 2, "an outage with a monitor")
+    lab.create("resources", NEEDS_FOLDER)
+    wait_until(lambda: sum(name.startswith("late_start") for name, _ in lab.pacemaker.failures()) == 2, 30, "two failed starts", 1)
+    home.run(["mkdir", "/run/late"])
+    lab.cut(home.name)
+    wait_until(lambda: lab.active() is other, 60, "the standby")
+    lab.heal()
+    wait_until(lambda: lab.pacemaker.where("late") == [home.name], 180, "any failed start to be forgotten after a cut", 1)
 
 
 def crash_all(lab, nodes):
