@@ -86,7 +86,7 @@ def bounce(lab, report):
     expect(lab, report, 0, "an outage between two monitors")
     set_monitor(home, "1s")
     take_down(lambda: wait_until(lambda: has_address(other), 30, "the failed monitor to move the address"))
-    wait_until(lambda: not has_address(other) and lab.is_served(), 90, "the failed start to be forgotten", 1)
+    wait_until(lambda: has_address(home) and lab.active() is home and lab.is_served(), 90, "the failed start to be forgotten", 1)
     expect(lab, report, 2, "an outage with a monitor")
     lab.create("resources", NEEDS_FOLDER)
     wait_until(lambda: sum(name.startswith("late_start") for name, _ in lab.pacemaker.failures()) == 2, 30, "two failed starts", 1)
