@@ -24,6 +24,10 @@ constexpr std::size_t tried_ports_max = 256;
 // ssh, diskhbd's probes, DRBD, DLM, and replies
 constexpr std::array<std::uint16_t, 5> ports_always_tried{22, 5404, 7789, 21064, ephemeral_port};
 
+finding peer_advice(const std::string& text) {
+    return {finding::severity::advice, "peers: " + printable(text), "", "firewall"};
+}
+
 std::string remedy_for(const firewall_table& table, const std::string& chain,
                        const std::string& network, const firewall_packet& on_ring) {
     if (table.is_of_firewalld()) {
@@ -192,9 +196,6 @@ std::vector<finding> peer_obstacles(const address_pairs& sources, const std::str
     std::set<std::string> closed;
     std::set<std::string> strict;
     std::vector<finding> all;
-    const auto advice = [](const std::string& text) {
-        return finding{finding::severity::advice, "peers: " + printable(text), "", "firewall"};
-    };
     net::netlink kernel;
     if (kernel.has_foreign_peer_rules()) {
         found.push_back(
@@ -223,7 +224,7 @@ std::vector<finding> peer_obstacles(const address_pairs& sources, const std::str
         if (const auto why =
                 wrong_source(way, carried, translated_sources(of_host.tables, way, ring_interface));
             !why.empty()) {
-            all.push_back(advice(why).leaving(protection::degraded));
+            all.push_back(peer_advice(why).leaving(protection::degraded));
         }
         for (const auto& local : {source, ordinary.value_or(source)}) {
             if (followed.insert(local).second) {
@@ -249,9 +250,9 @@ std::vector<finding> peer_obstacles(const address_pairs& sources, const std::str
                                     ring_interface, problem));
     }
     std::ranges::copy(lines, std::back_inserter(found));
-    std::ranges::transform(found, std::back_inserter(all), advice);
+    std::ranges::transform(found, std::back_inserter(all), peer_advice);
     for (const auto& line : closed) {
-        all.push_back(advice(line).leaving(if_closed));
+        all.push_back(peer_advice(line).leaving(if_closed));
     }
     return all;
 }

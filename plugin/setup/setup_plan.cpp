@@ -379,6 +379,10 @@ class planner {
         if (!must_reload_ && !input_.others.agreed) {
             reload.actions.clear();
         }
+        add_watch_step();
+    }
+
+    void add_watch_step() {
         auto& watch = add_step("start diskhb-watch");
         if (!input_.host.active_units.contains("diskhb-watch") || must_reload_ ||
             restarts_rings()) {
