@@ -5,9 +5,6 @@
 
 kill, stop: SIGKILL or SIGSTOP for diskhbd, on each node in turn. volume: the node's requests hang. ROUNDS: 2, or 5
 with DISKHB_SOAK=1. The cluster must be no worse off than the control, and the copies must resume afterwards.
-
-The port spares knet's pings, unless PERCENT is given. Lost pings cost either cluster a membership every 15 s or so, at random, and only
-many rounds can compare that.
 """
 import os
 import signal
@@ -21,7 +18,6 @@ from scenario import SOAK, run
 
 BLOW_S = 8  # longer than the token
 RESUMES_WITHIN_S = 30
-PING_BYTES = 88  # with the UDP header, AES and SHA-256
 SPREAD = 0.1  # of the time, between two runs of the control
 
 
@@ -70,11 +66,7 @@ def compare(lab, control, report):
     ours, theirs = meters = [Meter(each, watch=GrantWatch, nodes=each.nodes[:2] if blow is join else None) for each in (lab, control)]
     began, sums = time.monotonic(), [0, 0]
     for each in (lab, control):
-        if len(sys.argv) > 3:
-            each.lose("n1", int(sys.argv[3]))
-        else:
-            for match in ("udp dport != 5405", f"udp dport 5405 udp length > {PING_BYTES}"):
-                each.drop("n1", f"{match} numgen random mod 100 < 10")
+        each.lose("n1", percent)
     for number in range(rounds):
         wait_until(lambda: runs_freely(ours), RESUMES_WITHIN_S, "copies to carry the cluster")
         since, node = time.monotonic(), lab.nodes[number % len(lab.nodes)]
@@ -101,4 +93,5 @@ def fail_safe(lab, report):
 
 blow = {each.__name__: each for each in (kill, stop, volume, flood, join)}[sys.argv[1]]
 rounds = int(sys.argv[2]) if len(sys.argv) > 2 else 5 if SOAK else 2
+percent = int(sys.argv[3]) if len(sys.argv) > 3 else 10
 run(f"faults_fail_safe_{sys.argv[1]}", fail_safe, kind=DefaultFaultLab, volume="nbd" if blow is volume else "file")
