@@ -2,6 +2,7 @@
 #include "plugin/setup/wanted_state.hpp"
 
 #include "plugin/health/cib.hpp"
+#include "plugin/rules/path_rules.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 
