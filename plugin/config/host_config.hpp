@@ -44,6 +44,7 @@ struct host_config {
     bool avoids_faulty_network() const {
         return root["paths"]["avoid_faulty_network"].value_or(false);
     }
+    bool has_peers() const { return std::ranges::any_of(rings, &configured_ring::has_peers); }
     bool has_relay() const { return root["paths"]["relay"].value_or(false); }
     bool has_copy_target() const {
         return std::ranges::any_of(rings, &configured_ring::has_copy_target);

@@ -72,7 +72,7 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
 void look_at_peers(const control::peers_status& peers, const daemon::firewall& firewall,
                    protection if_closed, std::vector<finding>& found, bool& has_peers) {
     const auto advise = [&](const std::string& text) {
-        found.push_back({finding::severity::advice, "peers: " + text, "", "firewall"});
+        found.push_back(daemon::peer_advice(text));
     };
     daemon::address_pairs sources;
     for (const auto& path : peers.paths) {

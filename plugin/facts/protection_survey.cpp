@@ -64,8 +64,7 @@ cluster_check check_hosts(const host_config& config, const std::string& socket) 
                              "correct the file, or restart diskhbd", "configuration"});
         }
     }
-    if (input.status && input.status->peers &&
-        std::ranges::none_of(config.rings, &configured_ring::has_peers)) {
+    if (input.status && input.status->peers && !config.has_peers()) {
         found.push_back(
             {error, "after a restart of diskhbd, no ring would carry the traffic between the hosts",
              "set peers = true under [[ring]]", "configuration"});

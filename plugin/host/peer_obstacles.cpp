@@ -24,10 +24,6 @@ constexpr std::size_t tried_ports_max = 256;
 // ssh, diskhbd's probes, DRBD, DLM, and replies
 constexpr std::array<std::uint16_t, 5> ports_always_tried{22, 5404, 7789, 21064, ephemeral_port};
 
-finding peer_advice(const std::string& text) {
-    return {finding::severity::advice, "peers: " + printable(text), "", "firewall"};
-}
-
 std::string remedy_for(const firewall_table& table, const std::string& chain,
                        const std::string& network, const firewall_packet& on_ring) {
     if (table.is_of_firewalld()) {
@@ -183,6 +179,10 @@ words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_n
     }
     std::erase(found, "");
     return found;
+}
+
+finding peer_advice(const std::string& text) {
+    return {finding::severity::advice, "peers: " + printable(text), "", "firewall"};
 }
 
 std::vector<finding> peer_obstacles(const address_pairs& sources, const std::string& ring_interface,

@@ -33,6 +33,8 @@ std::set<std::string> translated_sources(const std::vector<firewall_table>& tabl
                                          const peer_network& network,
                                          const std::string& ring_interface);
 
+finding peer_advice(const std::string& text);
+
 // For each address of this node, the addresses of the other nodes on that network.
 using address_pairs = std::multimap<net::ip_address, net::ip_address>;
 

@@ -510,8 +510,7 @@ class planner {
                 "--apply finds the nodes of each site, and the read deadline; those below are "
                 "placeholders");
         }
-        if (input_.wish.without_peers &&
-            std::ranges::any_of(config_.rings, &configured_ring::has_peers)) {
+        if (input_.wish.without_peers && config_.has_peers()) {
             plan_.notes.emplace_back(
                 "--no-peers applies only to a first set-up; delete peers = true from diskhb.toml "
                 "on all nodes, and restart diskhbd");
