@@ -66,7 +66,7 @@ std::string host_entry(toml_section& host, const std::set<unsigned>& links,
 
 corosync::corosync_conf host_list_in(const toml::table& root, const std::string& path) {
     auto top = top_of(root, path);
-    for (const char* const table : {"corosync", "paths", "quorum"}) {
+    for (const char* const table : {"corosync", "quorum"}) {
         if (top.has(table)) {
             top.fail(table, "needs Corosync; delete this table, or [cluster]");
         }

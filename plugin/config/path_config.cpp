@@ -125,8 +125,24 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
     return paths;
 }
 
+path_config read_host_paths(daemon::toml_section section, const nodelist_facts& facts) {
+    for (const char* const key :
+         {"avoid_faulty_network", "cut_off_after_s", "max_on_ring_s", "relay", "stop_deadline_s"}) {
+        if (section.has(key)) {
+            section.fail(key, "needs Corosync; delete this key, or [cluster]");
+        }
+    }
+    path_config paths = read_paths(section, facts);
+    paths.host_services = section.has("services") ? paths.rules.services : service_rule::by_host;
+    paths.rules.services = service_rule::stay;  // no manager could be asked to move them
+    return paths;
+}
+
 std::string describe(const path_config& paths) {
     std::string text;
+    if (paths.host_services.value_or(service_rule::stay) != service_rule::stay) {
+        text += "paths: the ring joins this host to none that could take over from it\n";
+    }
     if (paths.avoids_faulty_network) {
         text +=
             "paths: Corosync's packets are duplicated to the ring while the network loses them\n";

@@ -29,12 +29,18 @@ struct path_config {
     std::map<std::uint32_t, std::string> names;  // of all nodes
     std::array<link, corosync::link_count_max> links;
     std::vector<std::string> problems;  // why a key has no effect, with the remedy
+    // The key `services`, only for hosts without Corosync.
+    std::optional<service_rule> host_services;
+
+    bool has_host_list() const noexcept { return host_services.has_value(); }
 };
 
 // Why the packets of this network link cannot be copied, with the remedy; usually empty.
 std::string why_not_copied(const corosync::corosync_conf& conf, unsigned link);
 
 path_config read_paths(daemon::toml_section section, const nodelist_facts& facts);
+// The same beside [cluster].
+path_config read_host_paths(daemon::toml_section section, const nodelist_facts& facts);
 
 // Human-readable lines; empty if no key is set.
 std::string describe(const path_config& paths);

@@ -9,6 +9,7 @@
 #include <map>
 #include <set>
 
+#include "plugin/config/host_list.hpp"
 #include "plugin/config/tuning_config.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 
@@ -330,7 +331,8 @@ daemon_config build(const toml::table& root, const std::string& path,
     }
     auto paths = top.section("paths");
     config.peers.relays = paths.boolean("relay", false);
-    config.paths = read_paths(paths, facts);
+    config.paths =
+        daemon::has_host_list(root) ? read_host_paths(paths, facts) : read_paths(paths, facts);
     const bool probes_without_peers =
         config.paths.avoids_faulty_network &&
         std::ranges::none_of(rings, [](auto& ring) { return ring.boolean("peers", false); });
@@ -343,9 +345,6 @@ daemon_config build(const toml::table& root, const std::string& path,
     }
     if (config.peers.relays && config.peers.ring.empty()) {
         paths.fail("relay", "needs peers = true in a [[ring]]; add that on all nodes");
-    }
-    if (config.peers.relays && conf.path == path) {
-        paths.fail("relay", "needs the membership of Corosync; use a [[route]] instead");
     }
     read_routes(top, conf, host, config);
     refuse_interface_twins(path, config.rings);

@@ -39,6 +39,8 @@ control::node_row judge_host(const corosync::conf_node& host,
             found.push_back(host_fault(protection::degraded,
                                        "traffic to " + host.name + " runs only on the ring",
                                        "repair the network", "network"));
+        } else if (!path.error.empty()) {
+            found.push_back(host_fault(protection::none, path.error, "", "network"));
         } else {
             found.push_back(host_fault(protection::none,
                                        host.name + " answers no probes at " + path.address,
@@ -59,8 +61,11 @@ cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answe
     }
     const auto& status = *daemon.status;
     state.local_node_id = status.node;
-    state.reason =
-        "this host keeps reaching those of " + hosts.totem.cluster_name + " if the network fails";
+    const bool stays =
+        status.paths && status.paths->services && status.paths->services->rule == "stay";
+    state.reason = "this host keeps reaching those of " + hosts.totem.cluster_name +
+                   " if the network fails" +
+                   (stays ? "" : ", unless one could take over from another");
     const auto working = std::ranges::count(status.rings, "running", &control::ring_status::state);
     std::vector<finding> found;
     for (const auto& ring : status.rings) {

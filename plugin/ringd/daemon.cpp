@@ -134,10 +134,17 @@ void ring_daemon::make_port_services(bool served_nodes_alone) {
 }
 
 void ring_daemon::follow_ports() {
-    paths_->set_port(ports_->step(paths_->own_addresses(), paths_->is_in_doubt()));
-    const bool has_host_list = config_.corosync_conf_path == config_path_;
-    if (peers_ && has_host_list) {
-        peers_->call_hosts(*ports_);
+    const bool has_host_list = peers_ && config_.paths.has_host_list();
+    auto own = paths_->own_addresses();
+    for (const peer_path& path : config_.peers.paths) {
+        if (has_host_list && path.link) {
+            own.insert(path.source);
+        }
+    }
+    const port_report port = ports_->step(own, paths_->is_in_doubt());
+    paths_->set_port(port);
+    if (has_host_list) {
+        peers_->call_hosts(*ports_, port.network);
     }
     if (relay_ || !config_.routes.empty()) {
         evidence_->step();

@@ -340,7 +340,9 @@ network_judge::surroundings path_service::surroundings_of(
 void path_service::apply(const path_decision& decision) {
     const node_note note = decision.view ? encode(*decision.view) : node_note();
     for (const ring_state& each : rings_) {
-        each.ring->set_note(note);
+        if (!config_.has_host_list()) {  // or else peer_service writes the note
+            each.ring->set_note(note);
+        }
         for (const auto& [node_id, choice] : decision.peers) {
             each.ring->packets().stand_back_from(node_id, decision.closes_ring_to(node_id));
         }
@@ -383,7 +385,7 @@ control::services_status path_service::services(rules::manager_state manager) co
     const port_report found = port();
     const path_rules& settings = config_.rules;
     control::services_status status{
-        .rule = name_of(settings.services),
+        .rule = name_of(config_.host_services.value_or(settings.services)),
         .reason = found.reason,
         .would_move = settings.moves_services() && found.network.is_affected(settings.services),
         .gives_up = decision_.blamed.gives_up,

@@ -20,7 +20,7 @@ peer_actions peer_policy::step(const peer_facts& facts, time now) {
     follow_network(has_reply, now);
 
     peer_actions actions;
-    actions.use_ring = phase_ != phase::network && !is_overruled() && is_confirmed(now);
+    actions.use_ring = obey_ban(phase_ != phase::network && !is_overruled() && is_confirmed(now));
     if (actions.use_ring && phase_ == phase::lost) {
         phase_ = phase::switched;
         answers_needed_ = back_at_ && now - *back_at_ < stable_time ? steady : back_after;
@@ -30,7 +30,9 @@ peer_actions peer_policy::step(const peer_facts& facts, time now) {
 }
 
 void peer_policy::take_ring_reply(std::uint64_t number, time now) {
-    ring_missed_ = 0;
+    if (facts_.ban == ring_ban::none) {
+        ring_missed_ = 0;
+    }
     if (number <= overtaken_ || number > probes_) {
         return;
     }
@@ -109,6 +111,17 @@ bool peer_policy::is_confirmed(time now) const noexcept {
         std::min(missed_at_confirmation_ + outlast, network_judge::forget_after);
     return now < confirmed_until_ &&
            (phase_ == phase::switched || is_unfit() || facts_.network.missed >= missed_least);
+}
+
+bool peer_policy::obey_ban(bool wants_ring) noexcept {
+    if (!wants_ring) {
+        hold_left_ = 0;
+    } else if (facts_.ban == ring_ban::none) {
+        hold_left_ = ban_hold;
+    } else if (hold_left_ != 0) {
+        --hold_left_;
+    }
+    return hold_left_ != 0;
 }
 
 void peer_policy::ask_ring(peer_actions& actions) {

@@ -31,6 +31,13 @@ enum class ring_view {
     beating,
 };
 
+// Why a host without Corosync must not use the ring, whatever the probes say.
+enum class ring_ban {
+    none,
+    network_works,  // see host_signs
+    failover,       // see must_stay_apart()
+};
+
 struct peer_facts {
     network_verdict network;
     bool is_avoided = false;  // network_finding::is_avoided
@@ -40,13 +47,14 @@ struct peer_facts {
     std::optional<std::chrono::milliseconds> knet_delay{};
     bool depends_on_ring = false;     // Corosync reaches the node, but over no network
     bool are_others_blocked = false;  // are_probes_blocked() for another address of the node
+    ring_ban ban = ring_ban::none;
 };
 
 struct peer_actions {
     bool use_ring = false;
     std::optional<std::uint64_t> probe_ring;  // send a probe with this number over the ring
     bool probe_firewalls = false;             // it and its reply must pass the firewalls
-    bool is_cut_off = false;  // no reply over the network or the ring for ring_timeout; set once
+    bool is_cut_off = false;  // neither network nor ring has served for ring_timeout; set once
 };
 
 // Why a network is unfit, although probes may pass it.
@@ -74,6 +82,9 @@ class peer_policy {
     static constexpr unsigned back_after = 3;
     static constexpr unsigned steady = network_judge::steady;
     static constexpr std::chrono::seconds stable_time{10};
+    // Traffic that is on the ring outlasts a ban for this long, since the hosts notice the return
+    // of their network one after the other.
+    static constexpr unsigned ban_hold = 15;
     static constexpr double lossy_until = 1.0 / 4;
     static constexpr std::chrono::seconds ring_timeout{3};
     // For this long after it has faltered, the ring replaces no network that may work.
@@ -96,6 +107,10 @@ class peer_policy {
     }
     // Whether knet has kept reaching the address since the probes stopped.
     bool are_probes_blocked() const noexcept { return is_contradicted_; }
+    // None if no ring reaches the node anyway.
+    ring_ban ban() const noexcept {
+        return facts_.ring == ring_view::absent ? ring_ban::none : facts_.ban;
+    }
     unfitness why_unfit() const noexcept;
     const network_verdict& verdict() const noexcept { return facts_.network; }
 
@@ -113,6 +128,7 @@ class peer_policy {
     void follow_ring(bool has_reply, time now);
     void follow_network(bool has_reply, time now);
     bool is_confirmed(time now) const noexcept;
+    bool obey_ban(bool wants_ring) noexcept;
     void ask_ring(peer_actions& actions);
 
     peer_facts facts_;
@@ -120,11 +136,12 @@ class peer_policy {
     bool is_lossy_ = false;
     unsigned answers_needed_ = back_after;
     std::optional<time> back_at_;
+    unsigned hold_left_ = 0;
 
     unsigned suspect_steps_ = 0;
     std::uint64_t probes_ = 0;     // sent over the ring
     std::uint64_t overtaken_ = 0;  // the network has answered since these were sent
-    unsigned ring_missed_ = 0;     // probes in a row without a reply
+    unsigned ring_missed_ = 0;     // probes in a row without a useful reply
     unsigned missed_at_confirmation_ = 0;
     time confirmed_until_{0};
     time rest_until_{0};

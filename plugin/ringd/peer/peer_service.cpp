@@ -113,14 +113,41 @@ void peer_service::take_paths() {
     keep_routes();
 }
 
-void peer_service::call_hosts(port_watch& ports) {
-    std::vector<peer_path> unproven;
+void peer_service::call_hosts(port_watch& ports, const own_network& network) {
+    roll_call_.step(ports, watch_.findings());
+    host_standing& own = standings_[config_.node_id];
+    own.port = network.port;
+    own.has_lost_other_network = network.has_lost_other_network;
+}
+
+void peer_service::tell_standing(std::map<std::uint32_t, ring_view>& on_ring) {
+    std::size_t reached = 1;
+    std::size_t apart = 0;
     for (const auto& [address, state] : paths_) {
-        if (!state.found.verdict.is_proven) {
-            unproven.push_back(state.path);
+        if (state.path.link && roll_call_.is_reached(state.found)) {
+            ++reached;
+        } else if (state.path.link && on_ring[state.path.node_id] != ring_view::absent) {
+            ++apart;
         }
     }
-    roll_call_.step(ports, unproven);
+    host_standing& own = standings_[config_.node_id];
+    own.share = share_of(reached, reached + apart);
+    own.keeps_services = config_.paths.host_services == service_rule::stay;
+    for (running_ring* const ring : rings_) {
+        ring->set_note(encode(own));
+    }
+}
+
+void peer_service::add_host_facts(const peer_path& path, peer_facts& facts) {
+    const host_signs signs = roll_call_.signs_of(path.address);
+    if (signs.is_absent()) {
+        facts.link = link_view::down;
+    }
+    if (signs.shows_network()) {
+        facts.ban = ring_ban::network_works;
+    } else if (must_stay_apart(standings_[config_.node_id], standings_[path.node_id])) {
+        facts.ban = ring_ban::failover;
+    }
 }
 
 void peer_service::tick() {
@@ -135,6 +162,9 @@ void peer_service::tick() {
         }
     }
     auto on_ring = choose_rings();
+    if (config_.paths.has_host_list()) {
+        tell_standing(on_ring);
+    }
     const auto links = watch_.corosync().links;
     for (auto& [address, state] : paths_) {
         const peer_path& path = state.path;
@@ -143,8 +173,8 @@ void peer_service::tick() {
         if (state.found.is_drilled && facts.link == link_view::up && facts.network.is_lost()) {
             facts.link = link_view::down;
         }
-        if (roll_call_.is_absent(address)) {
-            facts.link = link_view::down;
+        if (config_.paths.has_host_list()) {
+            add_host_facts(path, facts);
         }
         if (path.link) {
             facts.knet_delay = config_.peers.knet_delay;
@@ -181,6 +211,9 @@ std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
             if (peer.hears_us && best != ring_view::beating && best != view) {
                 best = view;
                 ways[peer.node_id] = ring;
+                // A sealed volume hides a late note.
+                host_standing& known = standings_[peer.node_id];
+                known = parse_host_standing(peer.note.bytes()).value_or(known);
             }
         }
     }
@@ -335,6 +368,14 @@ std::string peer_service::why_off_ring(const path_state& state) const {
     if (state.route_error != 0) {
         return route_error_text(state.path, state.route_error);
     }
+    if (state.policy.ban() == ring_ban::network_works) {
+        return fmt::format("the network seems to work; check that all firewalls accept UDP port {}",
+                           config_.peers.port);
+    }
+    if (state.policy.ban() == ring_ban::failover) {
+        return "that could keep a service on a host that clients cannot reach; repair the network, "
+               "or set services = \"stay\" under [paths] on all hosts";
+    }
     if (state.policy.is_overruled()) {
         return fmt::format(
             "Corosync reports no loss of that network; if this lasts, check the firewall for UDP "
@@ -370,6 +411,11 @@ void peer_service::log_change(const path_state& state) {
 std::string peer_service::error_of(const path_state& state) const {
     if (state.route_error != 0) {
         return route_error_text(state.path, state.route_error);
+    }
+    if (state.found.error.empty() && state.policy.ban() != ring_ban::none && !state.is_on_ring &&
+        !state.policy.network_answers()) {
+        return fmt::format("{} does not answer probes reliably, and the ring is not used: {}",
+                           peer_text(state.path), why_off_ring(state));
     }
     if (state.found.error.empty() && state.policy.why_unfit() == unfitness::misleading) {
         return fmt::format("{} {}{}", peer_text(state.path), misleading_text,

@@ -36,7 +36,7 @@ class peer_service {
     // Applies a changed config.peers. Addresses that remain keep their state.
     void take_paths();
     // For hosts without Corosync; see roll_call::step().
-    void call_hosts(port_watch& ports);
+    void call_hosts(port_watch& ports, const own_network& network);
     // Keeps these addresses of this node on the host, also if their port loses them.
     void hold(const std::set<net::ip_address>& addresses);
 
@@ -70,6 +70,8 @@ class peer_service {
 
     void tick();
     std::map<std::uint32_t, ring_view> choose_rings();
+    void tell_standing(std::map<std::uint32_t, ring_view>& on_ring);
+    void add_host_facts(const peer_path& path, peer_facts& facts);
     link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
                       const corosync::link_report& links) const;
     void step(path_state& state, const peer_facts& facts);
@@ -93,7 +95,8 @@ class peer_service {
     std::set<net::ip_address> relayed_;
     floating_claims claims_;
     roll_call roll_call_;
-    floating_map floating_;  // of all nodes, as the kernel has them
+    std::map<std::uint32_t, host_standing> standings_;  // of all hosts, without Corosync
+    floating_map floating_;                             // of all nodes, as the kernel has them
     const path_service& watch_;
     std::map<net::ip_address, path_state> paths_;  // by the peer's address
     bool has_to_route_ = false;

@@ -2,7 +2,6 @@
 #include "plugin/ringd/peer/roll_call.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace diskhb::ringd {
 
@@ -10,7 +9,10 @@ namespace {
 
 // For all hosts together, since switches limit ARP.
 constexpr unsigned steps_per_call = 2;
-constexpr unsigned absent_after = 4;
+constexpr unsigned steps_per_ping = 2;
+// In missed probes. The note should reach the others by the time that the network counts as lost.
+constexpr unsigned listen_after = 2;
+constexpr unsigned unreached_after = network_judge::lost_after - 1;
 
 // Unset for a host behind a router.
 std::optional<net::witness> neighbour_at(const net::host_network& host, const peer_path& path) {
@@ -25,33 +27,68 @@ std::optional<net::witness> neighbour_at(const net::host_network& host, const pe
 
 }  // namespace
 
-void roll_call::step(port_watch& ports, const std::vector<peer_path>& paths) {
+void roll_call::step(port_watch& ports, const network_findings& findings) {
+    std::erase_if(silent_, [&](const auto& each) {
+        const auto found = findings.find(each.first);
+        return found == findings.end() || found->second.verdict.missed < each.second.missed;
+    });
     const net::host_network* const host = ports.host();
-    if (host == nullptr) {
-        return;
+    std::vector<peer_path> undecided;
+    for (const auto& [address, found] : findings) {
+        if (host == nullptr || found.verdict.missed < listen_after) {
+            continue;
+        }
+        silent_host& silent = silent_[address];
+        silent.missed = found.verdict.missed;
+        silent.listen({host->with_address(found.path.source), found.path.source, address});
+        if (!found.verdict.is_proven || silent.signs.needs_calls()) {
+            undecided.push_back(found.path);
+        }
     }
-    ++steps_;
-    auto former = std::exchange(unanswered_, {});
+    if (!undecided.empty()) {
+        call(ports, *host, undecided);
+    }
+}
+
+void roll_call::silent_host::listen(const net::host_listener::way& way) {
+    const bool has_traffic = signs.needs_traffic() && (tcp.has_heard(way) || udp.has_heard(way));
+    signs.step(pings.has_heard(way), has_traffic);
+    if (!signs.needs_traffic()) {
+        tcp.close();
+        udp.close();
+    }
+    if (steps++ % steps_per_ping == 0) {
+        pings.ping();
+    }
+}
+
+void roll_call::call(port_watch& ports, const net::host_network& host,
+                     const std::vector<peer_path>& paths) {
+    // port_watch would not ask a single host in each turn.
+    const auto turn = ++steps_ % (steps_per_call * std::max<std::size_t>(paths.size(), 2));
     for (std::size_t index = 0; index < paths.size(); ++index) {
         const peer_path& path = paths[index];
-        const auto whom = neighbour_at(*host, path);
-        unsigned& count = unanswered_[path.address];
-        if (!host->has_carrier(host->with_address(path.source))) {
-            count = absent_after;
-        } else if (whom && !ports.has_answer_from({*whom})) {
-            count = former[path.address];
-            // port_watch would not ask a single host in each turn.
-            const auto round = steps_per_call * std::max<std::size_t>(paths.size(), 2);
-            if (steps_ % round == steps_per_call * index && ports.ask(*whom)) {
-                count = std::min(count + 1, absent_after);
-            }
+        const auto whom = neighbour_at(host, path);
+        host_signs& signs = silent_.at(path.address).signs;
+        if (!host.has_carrier(host.with_address(path.source))) {
+            signs.take_lost_carrier();
+        } else if (!whom || ports.has_answer_from({*whom})) {
+            signs.take_answer();
+        } else if (turn == steps_per_call * index && ports.ask(*whom)) {
+            signs.take_call();
         }
     }
 }
 
-bool roll_call::is_absent(const net::ip_address& address) const {
-    const auto found = unanswered_.find(address);
-    return found != unanswered_.end() && found->second == absent_after;
+host_signs roll_call::signs_of(const net::ip_address& address) const {
+    const auto found = silent_.find(address);
+    return found == silent_.end() ? host_signs() : found->second.signs;
+}
+
+bool roll_call::is_reached(const network_finding& found) const {
+    const host_signs signs = signs_of(found.path.address);
+    return !signs.is_absent() && (signs.shows_network() || !found.verdict.is_proven ||
+                                  found.verdict.missed < unreached_after);
 }
 
 }  // namespace diskhb::ringd

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Three hosts with Debian's etcd and no Corosync, set up from without-corosync.md. It takes writes through a total cut."""
+"""Three hosts with Debian's etcd and no Corosync, set up from without-corosync.md. It takes writes through a total cut,
+and replaces a leader that clients cannot reach as it did before."""
 import base64
+import contextlib
 import json
 import os
 import re
@@ -19,7 +21,7 @@ from service_lab import wait_status
 def ask(node, verb, **request):
     """The answer of the node's own etcd, or None."""
     body = json.dumps({name: base64.b64encode(value.encode()).decode() for name, value in request.items()})
-    done = node.run(["curl", "-sf", "--noproxy", "*", "-m", "1", f"http://127.0.0.1:2379/v3/kv/{verb}", "-d", body], check=False)
+    done = node.run(["curl", "-sf", "--noproxy", "*", "-m", "1", f"http://127.0.0.1:2379/v3/{verb}", "-d", body], check=False)
     return json.loads(done.stdout) if done.returncode == 0 else None
 
 
@@ -28,7 +30,7 @@ def write_for(lab, seconds):
     end = time.monotonic() + seconds
     confirmed = []
     while time.monotonic() < end:
-        confirmed += [at for node in lab.nodes if ask(node, "put", key=str(at := time.monotonic()), value="v")]
+        confirmed += [at for node in lab.nodes if ask(node, "kv/put", key=str(at := time.monotonic()), value="v")]
         time.sleep(0.2)
     return confirmed
 
@@ -44,24 +46,94 @@ def start_etcd(lab):
     wait_until(lambda: write_for(lab, 1), 60, "etcd")
 
 
-def restart_in_cut(lab):
-    lab.cut("n1")
-    for node in lab.nodes[:2]:
-        node.run(["systemctl", "restart", "diskhbd"])
-        wait_status(node, "^degraded: .* only on the ring")
-        wait_until(lambda: lab.nodes[0].run(["ping", "-c1", "-W1", config.network_address(2)], check=False).returncode == 0,
-                   20, f"the ring to carry after a restart on {node.name}")
+def paths(nodes):
+    return [each for node in nodes for each in json.loads(node.run(["diskhb", "status", "--json"], check=False).stdout)["peers"]["paths"]]
+
+
+@contextlib.contextmanager
+def ring_unused(lab, report, otherwise):
+    for node in lab.nodes:
+        wait_status(node, "^protected")
+    before = paths(lab.nodes)
+    yield
+    report.check_law(all(now["changes"] in (0, then["changes"]) for then, now in zip(before, paths(lab.nodes))), otherwise)
+
+
+def leader_among(nodes):
+    states = ((node, ask(node, "maintenance/status")) for node in nodes)
+    return next((node for node, state in states if state and state.get("leader") == state["header"]["member_id"]), None)
+
+
+def replace_leader(lab, directions):
+    """Cuts the leader off. Returns the seconds until another host leads, or None."""
+    write_for(lab, 4)
+    old = wait_until(lambda: leader_among(lab.nodes), 30, "a leader")
+    for each in directions:
+        lab.cut(old.name + each)
+    began = time.monotonic()
+    while time.monotonic() < began + 15:
+        if leader_among(node for node in lab.nodes if node is not old):
+            return round(time.monotonic() - began, 1)
+        time.sleep(0.05)
+    return None
+
+
+def lone_cuts(lab, report, control_s):
+    for name, directions in (("a pulled cable", [""]), ("a silent port", [":in", ":out"])):
+        with ring_unused(lab, report, "the ring has joined a cut host to a majority"):
+            took_s = replace_leader(lab, directions)
+            report.measured(f"{name}: new leader with diskhb, without [s]", f"{took_s}, {control_s}")
+            report.check_law(took_s is not None, "a leader that clients cannot reach keeps its role")
+            for node in lab.nodes:
+                wait_status(node, "^not protected: .* clients cannot reach")
+            lab.heal()
+
+
+def wait_ring(lab):
+    wait_until(lambda: lab.nodes[0].run(["ping", "-c1", "-W1", config.network_address(2)], check=False).returncode == 0, 20, "the ring to carry")
+
+
+def partial_return(lab):
+    for node in lab.nodes:
+        lab.cut(node.name)
+    wait_ring(lab)
+    lab.heal("n3")
+    wait_until(lambda: [each["way"] for each in paths(lab.nodes)].count("ring") == 2, 10, "the ring to leave the only host with a carrier alone")
+    lab.heal("n2")
+    wait_until(lambda: all(each["way"] == "network" for each in paths(lab.nodes)), 10, "the ring to let the last cut host go")
     lab.heal()
 
 
-def firewalls(lab, report):
+def restart_in_cut(lab, cut):
+    for node in lab.nodes:
+        wait_status(node, "^protected")
+    lab.cut(cut)
+    for node in lab.nodes[:2]:
+        node.run(["systemctl", "restart", "diskhbd"])
+        wait_status(node, "^degraded: .* only on the ring")
+        wait_ring(lab)
+    lab.heal()
+
+
+def blocked_probes(lab, report):
+    """First only etcd's packets show that the network works, then only pings, then only ARP."""
     first = lab.nodes[0]
-    lab.drop("n1", "udp dport 5404")
+    for also in ("ip protocol icmp", "ip protocol tcp"):
+        with ring_unused(lab, report, "traffic has left a network that works"):
+            write_for(lab, 5)
+            lab.drop("n1", also)
+            lab.drop("n1", "udp dport 5404")
+            time.sleep(10)
+        wait_status(first, "^not protected: .* seems to work")
+        lab.stop_dropping()
+    lab.drop("n1", "meta protocol ip")
     first.run(["systemctl", "restart", "diskhbd"])
     time.sleep(8)
-    paths = json.loads(first.run(["diskhb", "status", "--json"], check=False).stdout)["peers"]["paths"]
-    report.check([each["way"] for each in paths] == ["network"] * 2, "blocked probes count as a lost network")
+    report.check([each["way"] for each in paths([first])] == ["network"] * 2, "blocked probes count as a lost network")
     lab.stop_dropping()
+
+
+def closed_interface(first):
     wait_status(first, "^protected")
     first.run(["nft", "table inet own { chain in { type filter hook input priority 0; policy drop; "
                       "iifname { lo, eth0 } accept; udp dport 5404 accept; }; }"])
@@ -73,15 +145,18 @@ def body(lab, report):
     first = lab.nodes[0]
     install_programs(lab)
     start_etcd(lab)
+    control_s = replace_leader(lab, [""])
+    lab.heal()
     lab.cut("all")
     report.check(not write_for(lab, 3), "etcd takes writes in a cut without diskhb")
     lab.heal()
     text = page_text("without-corosync.md").replace("/dev/disk/by-id/YOUR-LUN", lab.volume.path(first)).replace("192.0.2.", "10.77.0.")
     formatting, start = re.findall(r"^ {7}([a-z].*)", text, re.M)
+    hosts, staying = re.findall("```toml(.*?)```", text, re.S)
     first.run(["sh", "-ec", formatting])
     for node in lab.nodes:
         with open(node.holder.path("/etc/diskhb/diskhb.toml"), "w", encoding="utf-8") as file:
-            file.write(re.search("```toml(.*?)```", text, re.S)[1])
+            file.write(hosts)
         wait_status(node, "^not protected: diskhbd")
         node.run(["sh", "-ec", "diskhbd --check; " + start])
     for node in lab.nodes:
@@ -96,10 +171,16 @@ def body(lab, report):
     lab.heal()
     confirmed += during + write_for(lab, 5)
     for node in lab.nodes:
-        stored = wait_until(lambda node=node: ask(node, "range", key="0", range_end="a"), 20, "the keys")
+        stored = wait_until(lambda node=node: ask(node, "kv/range", key="0", range_end="a"), 20, "the keys")
         report.check_law(set(confirmed) <= {float(base64.b64decode(each["key"])) for each in stored["kvs"]}, "a write is lost")
-    restart_in_cut(lab)
-    firewalls(lab, report)
+    lone_cuts(lab, report, control_s)
+    restart_in_cut(lab, "all")
+    partial_return(lab)
+    for node in lab.nodes:
+        node.run(["sh", "-ec", 'echo "$0" >>/etc/diskhb/diskhb.toml; systemctl reload diskhbd', staying])
+    restart_in_cut(lab, "n1")
+    blocked_probes(lab, report)
+    closed_interface(first)
     first.run(["sed", "-i", "/peers/d", "/etc/diskhb/diskhb.toml"])
     wait_status(first, "^degraded: after a restart of diskhbd")
     lab.nodes[1].run(["systemctl", "stop", "diskhbd"])

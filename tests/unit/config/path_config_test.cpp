@@ -67,6 +67,19 @@ class path_config_test : public testing::Test {
     std::string network = "knet_ping_interval: 400\nknet_ping_timeout: 1200\n";
 };
 
+TEST_F(path_config_test, has_only_the_key_services_without_corosync) {
+    const std::string hosts =
+        "[cluster]\nname = 'c'\nnodes = [{id = 1, name = 'n1', address = '192.0.2.1'}, "
+        "{id = 2, name = 'n2', address = '192.0.2.2'}]\n";
+    EXPECT_FALSE(with("").paths.has_host_list());
+    EXPECT_EQ(with(hosts).paths.host_services, service_rule::by_host);
+    EXPECT_EQ(with(hosts + "[paths]\nservices = 'stay'").paths.host_services, service_rule::stay);
+    EXPECT_FALSE(with(hosts + "[paths]\nservices = 'move'").paths.rules.may_leave());
+    for (const char* const key : {"relay = true", "max_on_ring_s = 60"}) {
+        EXPECT_THAT(refusal_of(hosts + "[paths]\n" + key), HasSubstr("needs Corosync"));
+    }
+}
+
 TEST_F(path_config_test, has_both_keys_off_if_they_are_absent) {
     for (const char* const keys : {"", "[paths]", "[paths]\navoid_faulty_network = false"}) {
         const auto config = with(keys);

@@ -16,7 +16,7 @@ class peer_policy_test : public testing::Test {
         now_ += peer_policy::step_interval;
         round_ = judge_.begin_round({link_ == link_view::down, 0, std::chrono::hours(1)});
         actions_ = policy_.step({judge_.verdict(), is_avoided_, ring_, link_, knet_delay_,
-                                 depends_on_ring_, are_others_blocked_},
+                                 depends_on_ring_, are_others_blocked_, ban_},
                                 now_);
         cut_off_reports_ += actions_.is_cut_off ? 1 : 0;
         ring_probe_ = actions_.probe_ring.value_or(ring_probe_);
@@ -60,6 +60,7 @@ class peer_policy_test : public testing::Test {
     bool is_avoided_ = false;
     bool are_others_blocked_ = false;
     ring_view ring_ = ring_view::beating;
+    ring_ban ban_ = ring_ban::none;
     bool ring_answers_ = true;
     bool is_ring_blocked_ = false;  // by a firewall
     link_view link_ = link_view::up;
@@ -87,6 +88,18 @@ TEST_F(peer_policy_test, does_not_use_a_ring_over_which_the_node_does_not_answer
     EXPECT_EQ(ticks_until(true), 4U);
     ring_answers_ = false;
     EXPECT_EQ(ticks_until(false), 29U);
+}
+
+TEST_F(peer_policy_test, obeys_a_ban_at_once_unless_the_traffic_is_on_the_ring) {
+    tick();
+    link_ = link_view::unknown;
+    ban_ = ring_ban::failover;
+    EXPECT_EQ(cut(), 0U);
+    EXPECT_EQ(cut_off_reports_, 1U);
+    ban_ = ring_ban::none;
+    EXPECT_EQ(ticks_until(true), 1U);
+    ban_ = ring_ban::network_works;
+    EXPECT_EQ(ticks_until(false), 15U);
 }
 
 TEST_F(peer_policy_test, takes_no_reply_to_a_probe_that_it_has_not_sent) {

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/peer/host_policy.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "base/bytes.hpp"
+
+namespace diskhb::ringd {
+
+namespace {
+
+constexpr std::uint16_t standing_magic = 0x3168;  // "h1"
+constexpr std::size_t standing_bytes = 3;
+constexpr unsigned standing_port_shift = 2;
+constexpr unsigned lost_other_flag = 16;
+constexpr unsigned keeps_flag = 32;
+
+bool may_have_clients(const host_standing& host) noexcept {
+    return host.port == port_state::unknown || host.port == port_state::gateway_answers;
+}
+
+bool is_better_connected(const host_standing& one, const host_standing& other) noexcept {
+    return (may_have_clients(one) && !may_have_clients(other)) ||
+           (one.port != port_state::no_carrier && other.port == port_state::no_carrier) ||
+           (!one.has_lost_other_network && other.has_lost_other_network);
+}
+
+// A half may have an arbiter, and some programs need no quorum at all.
+bool could_take_over(const host_standing& one, const host_standing& from) noexcept {
+    return !from.keeps_services && (one.share == host_share::majority ||
+                                    (one.share == host_share::half && may_have_clients(one)) ||
+                                    is_better_connected(one, from));
+}
+
+}  // namespace
+
+void host_signs::step(bool has_ping, bool has_traffic) noexcept {
+    since_ping_ = has_ping ? 0 : std::min(since_ping_ + 1, ping_lasts);
+    had_traffic_ = !has_ping && (had_traffic_ || (has_traffic && needs_traffic()));
+    steps_ = std::min(steps_ + 1, patience);
+    waited_ = unanswered_ == 0 ? 0 : std::min(waited_ + 1, patience);
+}
+
+bool host_signs::shows_network() const noexcept {
+    const bool is_patient = steps_ != 0 && steps_ < patience && waited_ < 2;
+    return !is_absent() && (is_heard() || is_patient);
+}
+
+host_share share_of(std::size_t reached, std::size_t living) noexcept {
+    if (2 * reached == living) {
+        return host_share::half;
+    }
+    return 2 * reached > living ? host_share::majority : host_share::minority;
+}
+
+node_note encode(const host_standing& standing) {
+    std::array<std::byte, standing_bytes> bytes{};
+    store(bytes, 0, standing_magic);
+    store(bytes, 2,
+          static_cast<std::uint8_t>(static_cast<unsigned>(standing.share) |
+                                    static_cast<unsigned>(standing.port) << standing_port_shift |
+                                    (standing.has_lost_other_network ? lost_other_flag : 0) |
+                                    (standing.keeps_services ? keeps_flag : 0)));
+    return node_note(bytes);
+}
+
+std::optional<host_standing> parse_host_standing(std::span<const std::byte> bytes) noexcept {
+    if (bytes.size() < standing_bytes || load<std::uint16_t>(bytes, 0) != standing_magic) {
+        return std::nullopt;
+    }
+    const unsigned flags = load<std::uint8_t>(bytes, 2);
+    if ((flags & 3U) > static_cast<unsigned>(host_share::majority)) {
+        return std::nullopt;
+    }
+    return host_standing{static_cast<host_share>(flags & 3U),
+                         static_cast<port_state>(flags >> standing_port_shift & 3U),
+                         (flags & lost_other_flag) != 0, (flags & keeps_flag) != 0};
+}
+
+bool must_stay_apart(const host_standing& one, const host_standing& other) noexcept {
+    return could_take_over(one, other) || could_take_over(other, one);
+}
+
+}  // namespace diskhb::ringd
