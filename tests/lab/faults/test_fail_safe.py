@@ -2,9 +2,15 @@
 """While copies make up for a port that loses packets, something else happens. A control with the same port runs beside.
 
     test_fail_safe.py kill|stop|volume|flood|join [ROUNDS [PERCENT]]
+    test_fail_safe.py rate [MINUTES]
 
 kill, stop: SIGKILL or SIGSTOP for diskhbd, on each node in turn. volume: the node's requests hang. ROUNDS: 2, or 5
 with DISKHB_SOAK=1. The cluster must be no worse off than the control, and the copies must resume afterwards.
+
+Without copies, knet drops a link whenever chance takes some pings in a row. Over two rounds, a control then has more new
+memberships than another control in one run of five. So in the first three cases, both clusters lose their links alike: never during
+the rounds, and for certain in a last one. `rate` leaves the links to chance, with diskhbd dead for 8 minutes. It is a measurement:
+the control alone has between 1 and 36 new memberships in that time.
 """
 import os
 import signal
@@ -14,10 +20,11 @@ import time
 from fault_lab import DefaultFaultLab
 from meter import GrantWatch, Meter
 from sandbox import wait_until
-from scenario import SOAK, run
+from scenario import SOAK, run, settle
 
 BLOW_S = 8  # longer than the token
 RESUMES_WITHIN_S = 30
+PING_BYTES = 88  # with the UDP header, AES and SHA-256
 SPREAD = 0.1  # of the time, between two runs of the control
 
 
@@ -66,7 +73,8 @@ def compare(lab, control, report):
     ours, theirs = meters = [Meter(each, watch=GrantWatch, nodes=each.nodes[:2] if blow is join else None) for each in (lab, control)]
     began, sums = time.monotonic(), [0, 0]
     for each in (lab, control):
-        each.lose("n1", percent)
+        for match in ("udp dport != 5405", f"udp dport 5405 udp length > {PING_BYTES}") if ends_copies else ("",):
+            each.drop("n1", f"{match} numgen random mod 100 < {percent}")
     for number in range(rounds):
         wait_until(lambda: runs_freely(ours), RESUMES_WITHIN_S, "copies to carry the cluster")
         since, node = time.monotonic(), lab.nodes[number % len(lab.nodes)]
@@ -83,15 +91,55 @@ def compare(lab, control, report):
     report.check(counts[0] <= max(counts[1], 2 * rounds * (blow is join)), "more new memberships than in the control")
     if not ours.missed(lab.nodes[1], began) & set(ours.stream.nodes):
         report.check_exact(ours.stream.stop())
+    if ends_copies:
+        control.stop_dropping()
+        settle(control)
+        theirs.stream.stop()
+        lose_links(lab, control, report)
+
+
+def lose_links(lab, control, report):
+    meters = [Meter(each, watch=GrantWatch) for each in (lab, control)]
+    since, seconds = time.monotonic(), 2 * BLOW_S
+    for _ in blow(lab, control, lab.nodes[0]):
+        for each in (lab, control):
+            each.drop("n1", "")
+        meters[0].run_until(since + seconds)
+        counts = compare_standstill(meters, since, seconds, report)
+    report.check(counts[0] <= counts[1] == 1, "after the loss of the links, more new memberships than in the control")
+    report.check_law(meters[0].kept_quorum(lab.nodes[1], since), "n2 has lost quorum")
+
+
+def compare_standstill(meters, since, seconds, report):
+    """Returns the numbers of new memberships."""
+    times = [round(each.standstill_s(each.lab.nodes[1], since, since + seconds), 1) for each in meters]
+    counts = [each.new_memberships(each.lab.nodes[1]) for each in meters]
+    report.measured("with lost links: standstill [s], and new memberships", f"{times}, {counts}")
+    report.check(times[0] <= times[1] + SPREAD * seconds, "a longer standstill than in the control")
+    return counts
+
+
+def rate(lab, control, report):
+    settle(control)
+    lab.nodes[0].end_process("diskhbd", signal.SIGKILL)
+    meters = [Meter(each, watch=lambda _: None) for each in (lab, control)]
+    for each in meters:
+        each.lab.witnesses.remove(each.stream)  # in so long a time, the control loses messages too
+        each.lab.lose("n1", percent)
+    since, seconds = time.monotonic(), 60 * (int(sys.argv[2]) if len(sys.argv) > 2 else 8)
+    meters[0].run_until(since + seconds)
+    compare_standstill(meters, since, seconds, report)
+    report.measured("longest pause [s]", [round(each.longest_s(each.lab.nodes[1], since, since + seconds)) for each in meters])
 
 
 def fail_safe(lab, report):
     lab.set_up(say=lambda _: None)
     with DefaultFaultLab(f"fail_safe_control-{os.getpid()}") as control:
-        compare(lab, control, report)
+        (rate if blow is rate else compare)(lab, control, report)
 
 
-blow = {each.__name__: each for each in (kill, stop, volume, flood, join)}[sys.argv[1]]
+blow = {each.__name__: each for each in (kill, stop, volume, flood, join, rate)}[sys.argv[1]]
+ends_copies = blow in (kill, stop, volume)
 rounds = int(sys.argv[2]) if len(sys.argv) > 2 else 5 if SOAK else 2
 percent = int(sys.argv[3]) if len(sys.argv) > 3 else 10
 run(f"faults_fail_safe_{sys.argv[1]}", fail_safe, kind=DefaultFaultLab, volume="nbd" if blow is volume else "file")
