@@ -56,8 +56,8 @@ diskhb reads corosync.conf as Corosync does: a _node_ without keys is no node, a
 
 # [cluster]
 
-Names the hosts if they have no Corosync, and so excludes *[corosync]*, *[quorum]*, and all keys of *[paths]* but *services*. Unless that is "stay",
-the ring joins this host to none that could take over from it. See _without-corosync.md_ of the documentation.
+Names the hosts if they have no Corosync, and so excludes *[corosync]*, *[quorum]*, and all keys of *[paths]* but *services*. Unless that is "stay" on all hosts,
+the ring joins them only if none could go on without it. See _without-corosync.md_ of the documentation.
 
 *name* = "_NAME_"
 	The name that the volumes were formatted for.

@@ -141,7 +141,7 @@ path_config read_host_paths(daemon::toml_section section, const nodelist_facts& 
 std::string describe(const path_config& paths) {
     std::string text;
     if (paths.host_services.value_or(service_rule::stay) != service_rule::stay) {
-        text += "paths: the ring joins this host to none that could take over from it\n";
+        text += "paths: the ring joins the hosts only if none could go on without it\n";
     }
     if (paths.avoids_faulty_network) {
         text +=

@@ -31,7 +31,13 @@ control::node_row judge_host(const corosync::conf_node& host,
                                    "check its storage, and that diskhbd runs there", "ring"));
     }
     for (const auto& path : status.peers.value_or(control::peers_status()).paths) {
-        if (path.node != host.node_id || (path.network_answers && path.way != "ring")) {
+        if (path.node != host.node_id) {
+            continue;
+        }
+        if (path.network_answers && path.way != "ring") {
+            if (!path.error.empty()) {
+                found.push_back(host_fault(protection::degraded, path.error, "", "configuration"));
+            }
             continue;
         }
         row.network = "lost";
@@ -64,8 +70,7 @@ cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answe
     const bool stays =
         status.paths && status.paths->services && status.paths->services->rule == "stay";
     state.reason = "this host keeps reaching those of " + hosts.totem.cluster_name +
-                   " if the network fails" +
-                   (stays ? "" : ", unless one could take over from another");
+                   " if the network fails" + (stays ? "" : " for all, and none could go on alone");
     const auto working = std::ranges::count(status.rings, "running", &control::ring_status::state);
     std::vector<finding> found;
     for (const auto& ring : status.rings) {

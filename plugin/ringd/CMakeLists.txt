@@ -25,7 +25,7 @@ add_library(diskhb_ringd STATIC
     path/detour_table.cpp path/detours.cpp path/port_evidence.cpp
     path/expiring_set.cpp path/flow_watch.cpp path/link_monitor.cpp path/manager_watch.cpp path/network_watch.cpp
     path/path_report.cpp path/path_service.cpp path/peer_probe.cpp path/port_watch.cpp path/probe_socket.cpp
-    peer/floating_claims.cpp peer/host_policy.cpp
+    peer/floating_claims.cpp peer/host_policy.cpp peer/host_watch.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp peer/roll_call.cpp
     relay/address_claims.cpp relay/cut_ports.cpp relay/lent_port.cpp relay/evaded_filters.cpp relay/next_hops.cpp
     relay/port_inlet.cpp relay/relay_message.cpp relay/relay_policy.cpp relay/relay_service.cpp

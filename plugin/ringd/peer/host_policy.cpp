@@ -15,22 +15,22 @@ constexpr std::size_t standing_bytes = 3;
 constexpr unsigned standing_port_shift = 2;
 constexpr unsigned lost_other_flag = 16;
 constexpr unsigned keeps_flag = 32;
+// Before that, the answer of a gateway may be older than the fault.
+constexpr unsigned gateway_known_after = 30;
 
 bool may_have_clients(const host_standing& host) noexcept {
     return host.port == port_state::unknown || host.port == port_state::gateway_answers;
 }
 
-bool is_better_connected(const host_standing& one, const host_standing& other) noexcept {
-    return (may_have_clients(one) && !may_have_clients(other)) ||
-           (one.port != port_state::no_carrier && other.port == port_state::no_carrier) ||
-           (!one.has_lost_other_network && other.has_lost_other_network);
+bool is_connected_alike(const host_standing& one, const host_standing& other) noexcept {
+    return (one.port == other.port || (may_have_clients(one) && may_have_clients(other))) &&
+           one.has_lost_other_network == other.has_lost_other_network;
 }
 
-// A half may have an arbiter, and some programs need no quorum at all.
-bool could_take_over(const host_standing& one, const host_standing& from) noexcept {
-    return !from.keeps_services && (one.share == host_share::majority ||
-                                    (one.share == host_share::half && may_have_clients(one)) ||
-                                    is_better_connected(one, from));
+// A half may have an arbiter.
+bool may_have_quorum(const host_standing& host) noexcept {
+    return host.share == host_share::majority ||
+           (host.share == host_share::half && may_have_clients(host));
 }
 
 }  // namespace
@@ -47,11 +47,11 @@ bool host_signs::shows_network() const noexcept {
     return !is_absent() && (is_heard() || is_patient);
 }
 
-host_share share_of(std::size_t reached, std::size_t living) noexcept {
-    if (2 * reached == living) {
+host_share share_of(std::size_t reached, std::size_t all) noexcept {
+    if (2 * reached == all) {
         return host_share::half;
     }
-    return 2 * reached > living ? host_share::majority : host_share::minority;
+    return 2 * reached > all ? host_share::majority : host_share::minority;
 }
 
 node_note encode(const host_standing& standing) {
@@ -78,8 +78,15 @@ std::optional<host_standing> parse_host_standing(std::span<const std::byte> byte
                          (flags & lost_other_flag) != 0, (flags & keeps_flag) != 0};
 }
 
-bool must_stay_apart(const host_standing& one, const host_standing& other) noexcept {
-    return could_take_over(one, other) || could_take_over(other, one);
+bool may_join(std::span<const host_standing> hosts, bool would_join_all,
+              unsigned silent_for) noexcept {
+    // Some programs need no quorum, and go on wherever clients reach them.
+    const auto is_stranded_alike = [&](const host_standing& each) {
+        return !may_have_quorum(each) && is_connected_alike(each, hosts.front()) &&
+               (each.port != port_state::gateway_answers || silent_for >= gateway_known_after);
+    };
+    return std::ranges::all_of(hosts, &host_standing::keeps_services) ||
+           (would_join_all && std::ranges::all_of(hosts, is_stranded_alike));
 }
 
 }  // namespace diskhb::ringd

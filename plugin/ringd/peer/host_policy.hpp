@@ -37,10 +37,10 @@ class host_signs {
     bool had_traffic_ = false;
 };
 
-// Of the living hosts, those that one reaches by the network. On-disk format: keep the values.
+// Of all hosts, those that one reaches by the network. On-disk format: keep the values.
 enum class host_share : std::uint8_t { minority = 0, half = 1, majority = 2 };
 // Both numbers include the host itself.
-host_share share_of(std::size_t reached, std::size_t living) noexcept;
+host_share share_of(std::size_t reached, std::size_t all) noexcept;
 
 // What a host tells the others, as its note.
 struct host_standing {
@@ -53,7 +53,10 @@ struct host_standing {
 node_note encode(const host_standing& standing);
 std::optional<host_standing> parse_host_standing(std::span<const std::byte> bytes) noexcept;
 
-// Whether one of them could take over from the other, which the ring would prevent.
-bool must_stay_apart(const host_standing& one, const host_standing& other) noexcept;
+// `hosts`: this one, and those that it hears on a ring. `would_join_all`: no listed host is
+// missing. The ring joins all or none: a part could outvote the only host that clients reach.
+// `silent_for`: steps since the network to the last of them was lost.
+bool may_join(std::span<const host_standing> hosts, bool would_join_all,
+              unsigned silent_for) noexcept;
 
 }  // namespace diskhb::ringd

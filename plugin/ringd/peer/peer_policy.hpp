@@ -35,7 +35,7 @@ enum class ring_view {
 enum class ring_ban {
     none,
     network_works,  // see host_signs
-    failover,       // see must_stay_apart()
+    failover,       // see may_join()
 };
 
 struct peer_facts {
@@ -107,6 +107,7 @@ class peer_policy {
     }
     // Whether knet has kept reaching the address since the probes stopped.
     bool are_probes_blocked() const noexcept { return is_contradicted_; }
+    bool ring_answers(time now) const noexcept { return now < confirmed_until_; }
     // None if no ring reaches the node anyway.
     ring_ban ban() const noexcept {
         return facts_.ring == ring_view::absent ? ring_ban::none : facts_.ban;

@@ -114,39 +114,19 @@ void peer_service::take_paths() {
 }
 
 void peer_service::call_hosts(port_watch& ports, const own_network& network) {
-    roll_call_.step(ports, watch_.findings());
-    host_standing& own = standings_[config_.node_id];
-    own.port = network.port;
-    own.has_lost_other_network = network.has_lost_other_network;
+    hosts_.look(ports, network, watch_.findings());
 }
 
-void peer_service::tell_standing(std::map<std::uint32_t, ring_view>& on_ring) {
-    std::size_t reached = 1;
-    std::size_t apart = 0;
+void peer_service::compare_hosts() {
+    std::set<net::ip_address> confirmed;
     for (const auto& [address, state] : paths_) {
-        if (state.path.link && roll_call_.is_reached(state.found)) {
-            ++reached;
-        } else if (state.path.link && on_ring[state.path.node_id] != ring_view::absent) {
-            ++apart;
+        if (state.policy.ring_answers(nanoseconds(steady_ns()))) {
+            confirmed.insert(address);
         }
     }
-    host_standing& own = standings_[config_.node_id];
-    own.share = share_of(reached, reached + apart);
-    own.keeps_services = config_.paths.host_services == service_rule::stay;
+    const node_note note = hosts_.compare(notes_, confirmed);
     for (running_ring* const ring : rings_) {
-        ring->set_note(encode(own));
-    }
-}
-
-void peer_service::add_host_facts(const peer_path& path, peer_facts& facts) {
-    const host_signs signs = roll_call_.signs_of(path.address);
-    if (signs.is_absent()) {
-        facts.link = link_view::down;
-    }
-    if (signs.shows_network()) {
-        facts.ban = ring_ban::network_works;
-    } else if (must_stay_apart(standings_[config_.node_id], standings_[path.node_id])) {
-        facts.ban = ring_ban::failover;
+        ring->set_note(note);
     }
 }
 
@@ -163,7 +143,7 @@ void peer_service::tick() {
     }
     auto on_ring = choose_rings();
     if (config_.paths.has_host_list()) {
-        tell_standing(on_ring);
+        compare_hosts();
     }
     const auto links = watch_.corosync().links;
     for (auto& [address, state] : paths_) {
@@ -174,7 +154,7 @@ void peer_service::tick() {
             facts.link = link_view::down;
         }
         if (config_.paths.has_host_list()) {
-            add_host_facts(path, facts);
+            hosts_.add_facts(address, facts);
         }
         if (path.link) {
             facts.knet_delay = config_.peers.knet_delay;
@@ -193,15 +173,17 @@ void peer_service::tick() {
     renew_routes();
 }
 
-// The engine's statistics are costly, and matter only if a network is in doubt.
+// The engine's statistics are costly, and matter only if a network is in doubt, or for the
+// standings.
 std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
     std::map<std::uint32_t, ring_view> nodes;
     const auto is_well = [](const auto& each) {
         return each.second.found.verdict.missed <= 1 && each.second.policy.network_answers();
     };
     std::map<std::uint32_t, running_ring*> ways;
+    notes_.clear();
     for (running_ring* const ring : rings_) {
-        if (std::ranges::all_of(paths_, is_well)) {
+        if (std::ranges::all_of(paths_, is_well) && !config_.paths.has_host_list()) {
             break;
         }
         for (const auto& peer : ring->engine().statistics().peers) {
@@ -211,9 +193,7 @@ std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
             if (peer.hears_us && best != ring_view::beating && best != view) {
                 best = view;
                 ways[peer.node_id] = ring;
-                // A sealed volume hides a late note.
-                host_standing& known = standings_[peer.node_id];
-                known = parse_host_standing(peer.note.bytes()).value_or(known);
+                notes_[peer.node_id] = peer.note;
             }
         }
     }
@@ -369,8 +349,10 @@ std::string peer_service::why_off_ring(const path_state& state) const {
         return route_error_text(state.path, state.route_error);
     }
     if (state.policy.ban() == ring_ban::network_works) {
-        return fmt::format("the network seems to work; check that all firewalls accept UDP port {}",
-                           config_.peers.port);
+        return fmt::format(
+            "the network may still carry other traffic; check it for loss, and that all firewalls "
+            "accept UDP port {}",
+            config_.peers.port);
     }
     if (state.policy.ban() == ring_ban::failover) {
         return "that could keep a service on a host that clients cannot reach; repair the network, "
@@ -420,6 +402,12 @@ std::string peer_service::error_of(const path_state& state) const {
     if (state.found.error.empty() && state.policy.why_unfit() == unfitness::misleading) {
         return fmt::format("{} {}{}", peer_text(state.path), misleading_text,
                            state.is_on_ring ? "" : "; " + why_off_ring(state));
+    }
+    if (hosts_.has_other_rule(state.path.node_id)) {
+        return fmt::format(
+            "{} has another value of services under [paths], so \"stay\" has no effect; write the "
+            "same diskhb.toml on all hosts, and reload diskhbd",
+            peer_text(state.path));
     }
     return state.found.error.empty() ? detours_.error() : state.found.error;
 }

@@ -17,9 +17,9 @@
 #include "plugin/ringd/path/detours.hpp"
 #include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
+#include "plugin/ringd/peer/host_watch.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
-#include "plugin/ringd/peer/roll_call.hpp"
 
 namespace diskhb::ringd {
 
@@ -35,7 +35,7 @@ class peer_service {
     void start();
     // Applies a changed config.peers. Addresses that remain keep their state.
     void take_paths();
-    // For hosts without Corosync; see roll_call::step().
+    // For hosts without Corosync; see host_watch::look().
     void call_hosts(port_watch& ports, const own_network& network);
     // Keeps these addresses of this node on the host, also if their port loses them.
     void hold(const std::set<net::ip_address>& addresses);
@@ -70,8 +70,7 @@ class peer_service {
 
     void tick();
     std::map<std::uint32_t, ring_view> choose_rings();
-    void tell_standing(std::map<std::uint32_t, ring_view>& on_ring);
-    void add_host_facts(const peer_path& path, peer_facts& facts);
+    void compare_hosts();
     link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
                       const corosync::link_report& links) const;
     void step(path_state& state, const peer_facts& facts);
@@ -94,9 +93,9 @@ class peer_service {
     detours& detours_;
     std::set<net::ip_address> relayed_;
     floating_claims claims_;
-    roll_call roll_call_;
-    std::map<std::uint32_t, host_standing> standings_;  // of all hosts, without Corosync
-    floating_map floating_;                             // of all nodes, as the kernel has them
+    host_watch hosts_{config_};
+    std::map<std::uint32_t, node_note> notes_;  // from the chosen rings
+    floating_map floating_;                     // of all nodes, as the kernel has them
     const path_service& watch_;
     std::map<net::ip_address, path_state> paths_;  // by the peer's address
     bool has_to_route_ = false;

@@ -93,15 +93,22 @@ def wait_ring(lab):
     wait_until(lambda: lab.nodes[0].run(["ping", "-c1", "-W1", config.network_address(2)], check=False).returncode == 0, 20, "the ring to carry")
 
 
-def partial_return(lab):
+def partial_cuts(lab, report):
+    """The two cut hosts would have a majority against the one that clients reach."""
     for node in lab.nodes:
         lab.cut(node.name)
     wait_ring(lab)
     lab.heal("n3")
-    wait_until(lambda: [each["way"] for each in paths(lab.nodes)].count("ring") == 2, 10, "the ring to leave the only host with a carrier alone")
-    lab.heal("n2")
-    wait_until(lambda: all(each["way"] == "network" for each in paths(lab.nodes)), 10, "the ring to let the last cut host go")
+    wait_until(lambda: all(each["way"] == "network" for each in paths(lab.nodes)), 10, "the ring to stand back")
     lab.heal()
+    with ring_unused(lab, report, "the ring has joined the cut hosts without the third"):
+        lab.nodes[2].run(["systemctl", "stop", "diskhbd"])
+        lab.cut("n1")
+        lab.cut("n2")
+        time.sleep(4)
+        lab.nodes[2].run(["systemctl", "start", "diskhbd"])
+        time.sleep(5)
+        lab.heal()
 
 
 def restart_in_cut(lab, cut):
@@ -124,7 +131,7 @@ def blocked_probes(lab, report):
             lab.drop("n1", also)
             lab.drop("n1", "udp dport 5404")
             time.sleep(10)
-        wait_status(first, "^not protected: .* seems to work")
+        wait_status(first, "^not protected: .* may still carry")
         lab.stop_dropping()
     lab.drop("n1", "meta protocol ip")
     first.run(["systemctl", "restart", "diskhbd"])
@@ -175,9 +182,10 @@ def body(lab, report):
         report.check_law(set(confirmed) <= {float(base64.b64decode(each["key"])) for each in stored["kvs"]}, "a write is lost")
     lone_cuts(lab, report, control_s)
     restart_in_cut(lab, "all")
-    partial_return(lab)
+    partial_cuts(lab, report)
     for node in lab.nodes:
         node.run(["sh", "-ec", 'echo "$0" >>/etc/diskhb/diskhb.toml; systemctl reload diskhbd', staying])
+        wait_status(first, "^protected" if node is lab.nodes[-1] else "^degraded: .* another value of services")
     restart_in_cut(lab, "n1")
     blocked_probes(lab, report)
     closed_interface(first)

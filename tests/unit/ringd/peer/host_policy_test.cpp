@@ -37,12 +37,28 @@ TEST(host_standing, counts_its_share) {
     EXPECT_EQ(share_of(2, 3), majority);
 }
 
-TEST(host_standing, leaves_the_failover_to_a_majority) {
+bool must_stay_apart(const host_standing& one, const host_standing& other) {
+    const bool joins = may_join(std::array{one, other, other}, true, 30);
+    EXPECT_EQ(may_join(std::array{other, other, one}, true, 30), joins);
+    return !joins;
+}
+
+TEST(host_standing, leaves_the_failover_to_a_majority_unless_all_services_stay) {
     for (const host_standing& each : all_standings()) {
+        EXPECT_TRUE(must_stay_apart({majority, gateway_lost}, each));
         EXPECT_EQ(must_stay_apart({majority, gateway_lost, true, true}, each),
                   !each.keeps_services);
-        EXPECT_EQ(must_stay_apart(each, {majority, gateway_lost, true, true}),
-                  !each.keeps_services);
+    }
+}
+
+TEST(host_standing, waits_until_the_gateways_have_been_asked) {
+    EXPECT_FALSE(may_join(std::vector<host_standing>(3, {minority, gateway_answers}), true, 29));
+    EXPECT_TRUE(may_join(std::vector<host_standing>(3, {minority, gateway_lost}), true, 7));
+}
+
+TEST(host_standing, joins_all_or_none) {
+    for (const host_standing& each : all_standings()) {
+        EXPECT_EQ(may_join(std::array{each, each}, false, 30), each.keeps_services);
     }
 }
 
