@@ -173,8 +173,7 @@ void peer_service::tick() {
     renew_routes();
 }
 
-// The engine's statistics are costly, and matter only if a network is in doubt, or for the
-// standings.
+// The engine's statistics are costly, and matter only if a network is in doubt, or for host_watch.
 std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
     std::map<std::uint32_t, ring_view> nodes;
     const auto is_well = [](const auto& each) {
