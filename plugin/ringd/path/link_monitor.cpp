@@ -28,6 +28,7 @@ class corosync_client {
   public:
     using answer = link_monitor::answer;
 
+    bool is_connected() const noexcept { return is_connected_; }
     // nullopt if Corosync is too busy to answer.
     std::optional<answer> query(std::vector<std::uint32_t> node_ids) {
         if (!is_connected_) {
@@ -192,9 +193,14 @@ class link_monitor::exchange : public std::enable_shared_from_this<exchange> {
             const auto node_ids = std::move(*asked_);
             asked_.reset();
             lock.unlock();
+            const bool was_connected = client.is_connected();
             auto found = client.query(node_ids);
             lock.lock();
+            if (was_connected && !client.is_connected()) {
+                ++answer_.losses;
+            }
             if (found && turn == turn_) {
+                found->losses = answer_.losses;
                 found->ports.merge(answer_.ports);
                 if (found->nodes.empty() && found->links.local_node_id != 0) {
                     found->nodes = answer_.nodes;  // a new thread has not read them yet

@@ -25,6 +25,9 @@ class link_monitor {
         vote_count votes{};
         std::vector<corosync::listed_node> nodes{};  // may differ from ours until both are reloaded
         std::vector<std::uint32_t> members{};
+        // Connections that have broken. A restart of Corosync may show in nothing else, since a
+        // call to the old one can wait until the new one answers.
+        unsigned losses = 0;
     };
 
     link_monitor();

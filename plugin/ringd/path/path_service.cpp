@@ -229,6 +229,7 @@ void path_service::step() {
         findings);
 
     path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}, port().network};
+    input.has_corosync &= std::exchange(losses_, answer.losses) == answer.losses;
     input.manager = manager_.latest();
     input.is_drill = is_drill;
     std::vector<std::uint32_t> others;

@@ -98,6 +98,7 @@ class path_service {
     path_decision decision_;
     path_report words_;
     unsigned steps_ = 0;
+    unsigned losses_ = 0;
     std::string socket_;
     daemon::network_record record_;
     nanoseconds renew_at_{0};

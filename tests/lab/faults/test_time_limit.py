@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """max_on_ring_s: a node that alone has lost its network leaves the cluster after that time, and returns
 with its network. If all have lost it, no node leaves. A new Corosync without network does not join."""
+import signal
 import time
 
 from fault_lab import FaultLab, causes, require_paths
@@ -14,7 +15,8 @@ LIMIT_S = 10
 
 def time_limit(lab, report):
     require_paths(lab)
-    restart_without_network(lab, report)
+    for has_hung in (True, False):
+        restart_without_network(lab, report, has_hung)
     meter = Meter(lab)
     lonely, *others = lab.nodes
     leaves_ms = link_detection_ms(lab) + LIMIT_S * 1000 + detection_ms(lab) + FORMING_MS
@@ -47,13 +49,16 @@ def time_limit(lab, report):
     lab.wait_whole(90)
 
 
-def restart_without_network(lab, report):
+def restart_without_network(lab, report, has_hung):
     lonely = lab.nodes[0]
     settle(lab)
     report.step(f"{lonely.name} is cut off, and its Corosync restarts at once")
     lab.cut(lonely.name)
     wait_link(lab, 0, False, 20, [lonely])
-    lonely.end_process("corosync")
+    if has_hung:  # so that a call of diskhbd still waits when the new Corosync is there
+        lonely.send_signal("corosync", signal.SIGSTOP)
+        time.sleep(0.5)
+    lonely.end_process("corosync", signal.SIGKILL if has_hung else signal.SIGTERM)
     lonely.start_corosync()
     until = time.monotonic() + 4 * token_ms(lab) / 1000
     while time.monotonic() < until:
