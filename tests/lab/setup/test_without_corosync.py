@@ -108,7 +108,7 @@ def partial_cuts(lab, report):
         time.sleep(4)
         lab.nodes[2].run(["systemctl", "start", "diskhbd"])
         time.sleep(5)
-        lab.heal()
+    lab.heal()  # until the probes pass again, all hosts are connected alike, and may use the ring
 
 
 def restart_in_cut(lab, cut):
