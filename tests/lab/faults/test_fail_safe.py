@@ -8,8 +8,8 @@ kill, stop: SIGKILL or SIGSTOP for diskhbd, on each node in turn. volume: the no
 with DISKHB_SOAK=1. The cluster must be no worse off than the control, and the copies must resume afterwards.
 
 Without copies, knet drops a link whenever chance takes some pings in a row. Over two rounds, a control then has more new
-memberships than another control in one run of five. So in the first three cases, both clusters lose their links alike: never during
-the rounds, and for certain in a last one. `rate` leaves the links to chance, with diskhbd dead for 8 minutes. It is a measurement:
+memberships than another control in one run of five. The first three cases end with a round in which both
+clusters lose their links for certain. `rate` leaves the links to chance, with diskhbd dead for 8 minutes. It is a measurement:
 the control alone has between 1 and 36 new memberships in that time.
 """
 import os
@@ -24,7 +24,6 @@ from scenario import SOAK, run, settle
 
 BLOW_S = 8  # longer than the token
 RESUMES_WITHIN_S = 30
-PING_BYTES = 88  # with the UDP header, AES and SHA-256
 SPREAD = 0.1  # of the time, between two runs of the control
 
 
@@ -73,8 +72,7 @@ def compare(lab, control, report):
     ours, theirs = meters = [Meter(each, watch=GrantWatch, nodes=each.nodes[:2] if blow is join else None) for each in (lab, control)]
     began, sums = time.monotonic(), [0, 0]
     for each in (lab, control):
-        for match in ("udp dport != 5405", f"udp dport 5405 udp length > {PING_BYTES}") if ends_copies else ("",):
-            each.drop("n1", f"{match} numgen random mod 100 < {percent}")
+        each.lose("n1", percent)
     for number in range(rounds):
         wait_until(lambda: runs_freely(ours), RESUMES_WITHIN_S, "copies to carry the cluster")
         since, node = time.monotonic(), lab.nodes[number % len(lab.nodes)]
