@@ -4,13 +4,10 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <net/if.h>
-#include <netinet/icmp6.h>
 #include <netinet/in.h>
-#include <netinet/ip_icmp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <boost/asio/ip/udp.hpp>
 #include <cerrno>
@@ -20,27 +17,12 @@
 #include "base/clock.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/net/endpoint.hpp"
+#include "plugin/net/icmp_echo.hpp"
 #include "plugin/net/netlink.hpp"
-#include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::net {
 
 namespace {
-
-// An ICMP echo request: type u8, code u8, checksum u16, identifier u16, sequence
-// number u16, then our nonce.
-constexpr std::size_t header_bytes = 8;
-using question = std::array<std::uint8_t, header_bytes + sizeof(std::uint64_t)>;
-
-std::uint8_t question_type(bool v4) { return v4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST; }
-std::uint8_t answer_type(bool v4) { return v4 ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY; }
-
-// For IPv6, the kernel computes the checksum.
-void put_checksum(question& bytes) {
-    const auto sum = internet_checksum(std::as_bytes(std::span(bytes)));
-    bytes[2] = static_cast<std::uint8_t>(sum >> 8);
-    bytes[3] = static_cast<std::uint8_t>(sum & 0xff);
-}
 
 // An unprivileged icmp(7) socket if net.ipv4.ping_group_range permits it, otherwise a raw socket.
 int open_socket(bool v4, bool& is_raw) {
@@ -62,27 +44,13 @@ int open_socket(bool v4, bool& is_raw) {
                 std::strerror(error)));
     }
     (void)setsockopt(fd, SOL_SOCKET, SO_MARK, &peer_expired_mark, sizeof peer_expired_mark);
-    if (is_raw && !v4) {
-        icmp6_filter filter;
-        ICMP6_FILTER_SETBLOCKALL(&filter);
-        ICMP6_FILTER_SETPASS(ICMP6_ECHO_REPLY, &filter);
-        (void)setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof filter);
+    if (is_raw) {
+        (void)pass_only_echoes(fd, v4);
     }
     return fd;
 }
 
 }  // namespace
-
-bool is_echo_reply(std::span<const std::uint8_t> bytes, bool is_v4, bool is_raw,
-                   std::uint64_t nonce) noexcept {
-    if (is_raw && is_v4 && !bytes.empty()) {
-        const auto ip_bytes = std::size_t{bytes[0]} % 16 * 4;
-        bytes = bytes.subspan(std::min(ip_bytes, bytes.size()));
-    }
-    // Other hosts cannot guess the nonce, so this must be the reply to our request.
-    return bytes.size() >= question().size() && bytes[0] == answer_type(is_v4) &&
-           std::memcmp(bytes.data() + header_bytes, &nonce, sizeof nonce) == 0;
-}
 
 gateway_probe::gateway_probe(boost::asio::io_context& loop, const ip_address& target,
                              bool is_beyond)
@@ -132,12 +100,9 @@ bool gateway_probe::send(const std::string& interface) {
         }
         chosen_index_ = index;
     }
-    question bytes{question_type(is_v4_)};
-    std::memcpy(bytes.data() + header_bytes, &nonce_, sizeof nonce_);
+    const auto bytes = make_echo_request(is_v4_, nonce_);
     boost::asio::ip::udp::endpoint to(to_asio(target_), 0);
-    if (is_v4_) {
-        put_checksum(bytes);
-    } else if (target_.is_link_local()) {
+    if (!is_v4_ && target_.is_link_local()) {
         to.address(boost::asio::ip::address_v6(target_.bytes, index));
     }
     return sendto(fd, bytes.data(), bytes.size(), 0, to.data(), static_cast<socklen_t>(to.size())) >

@@ -10,17 +10,11 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 
 #include "plugin/net/ip_address.hpp"
 
 namespace diskhb::net {
-
-// Whether the bytes are the reply to the echo request with this nonce. `is_raw`: they are from a
-// raw socket, so with IPv4 they begin with the IP header. A pure function.
-bool is_echo_reply(std::span<const std::uint8_t> bytes, bool is_v4, bool is_raw,
-                   std::uint64_t nonce) noexcept;
 
 class gateway_probe {
   public:

@@ -1,40 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/net/host_listener.hpp"
 
-#include <netinet/icmp6.h>
-#include <netinet/ip_icmp.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
 
-#include <array>
 #include <boost/asio/ip/udp.hpp>
 #include <utility>
 
 #include "plugin/net/endpoint.hpp"
+#include "plugin/net/icmp_echo.hpp"
 #include "plugin/net/netlink.hpp"
-#include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::net {
-
-namespace {
-
-// An error may come from a firewall that rejects everything, and neighbour discovery from a switch.
-int open_for_echoes(bool is_v4, int type) {
-    if (is_v4) {
-        constexpr int icmp_filter = 1;  // <linux/icmp.h> clashes with the headers of glibc
-        const std::uint32_t blocked = ~(1U << ICMP_ECHO | 1U << ICMP_ECHOREPLY);
-        const int fd = socket(AF_INET, type, IPPROTO_ICMP);
-        (void)setsockopt(fd, SOL_RAW, icmp_filter, &blocked, sizeof blocked);
-        return fd;
-    }
-    icmp6_filter filter;
-    ICMP6_FILTER_SETBLOCKALL(&filter);
-    ICMP6_FILTER_SETPASS(ICMP6_ECHO_REQUEST, &filter);
-    ICMP6_FILTER_SETPASS(ICMP6_ECHO_REPLY, &filter);
-    const int fd = socket(AF_INET6, type, IPPROTO_ICMPV6);
-    (void)setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof filter);
-    return fd;
-}
-
-}  // namespace
 
 bool host_listener::has_heard(const way& wanted) {
     if (std::exchange(way_, wanted) == wanted && socket_.get() >= 0) {
@@ -50,15 +27,19 @@ void host_listener::open() {
     const boost::asio::ip::udp::endpoint there(to_asio(way_.other), 0);
     constexpr int type = SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC;
     const int transport = kind_ == protocol::tcp ? IPPROTO_TCP : IPPROTO_UDP;
-    socket_ = owned_fd(kind_ == protocol::echo ? open_for_echoes(here.address().is_v4(), type)
-                                               : socket(here.protocol().family(), type, transport));
+    const bool is_v4 = here.address().is_v4();
+    const bool is_echo = kind_ == protocol::echo;
+    const int icmp = is_v4 ? int{IPPROTO_ICMP} : int{IPPROTO_ICMPV6};
+    socket_ = owned_fd(socket(here.protocol().family(), type, is_echo ? icmp : transport));
     const auto set = [this](int name, auto value) {
         return setsockopt(socket_.get(), SOL_SOCKET, name, &value, sizeof value) == 0;
     };
     const auto size = static_cast<socklen_t>(here.size());
+    // An error may come from a firewall that rejects all, and neighbour discovery from a switch.
+    const bool is_filtered = !is_echo || pass_only_echoes(socket_.get(), is_v4);
     // One packet tells all, so the least buffer will do.
-    if (way_.interface_index == 0 || !set(SO_RCVBUF, 0) || !set(SO_MARK, peer_expired_mark) ||
-        !set(SO_BINDTOIFINDEX, way_.interface_index) ||
+    if (way_.interface_index == 0 || !is_filtered || !set(SO_RCVBUF, 0) ||
+        !set(SO_MARK, peer_expired_mark) || !set(SO_BINDTOIFINDEX, way_.interface_index) ||
         bind(socket_.get(), here.data(), size) != 0 ||
         connect(socket_.get(), there.data(), size) != 0) {
         close();
@@ -75,10 +56,7 @@ bool host_listener::drain() const {
 }
 
 void host_listener::ping() const {
-    const bool is_v4 = way_.own.family == ip_family::v4;
-    std::array<std::byte, 8> request{
-        static_cast<std::byte>(is_v4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST)};
-    put_word(request, 2, internet_checksum(request));  // for IPv6, the kernel replaces it
+    const auto request = make_echo_request(way_.own.family == ip_family::v4, 0);
     (void)send(socket_.get(), request.data(), request.size(), 0);
 }
 

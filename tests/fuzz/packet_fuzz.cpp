@@ -9,7 +9,7 @@
 
 #include "base/bytes.hpp"
 #include "plugin/net/floating.hpp"
-#include "plugin/net/gateway_probe.hpp"
+#include "plugin/net/icmp_echo.hpp"
 #include "plugin/net/neighbour_packet.hpp"
 #include "plugin/net/offload.hpp"
 #include "plugin/net/udp_packet.hpp"
