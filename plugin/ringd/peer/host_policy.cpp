@@ -47,6 +47,14 @@ bool host_signs::shows_network() const noexcept {
     return !is_absent() && (is_heard() || is_patient);
 }
 
+port_state gateway_trust::step(port_state found, bool do_all_hosts_answer) noexcept {
+    const bool is_lost = found == port_state::gateway_lost;
+    if (found == port_state::gateway_answers || do_all_hosts_answer) {
+        is_dead_ = is_lost;
+    }
+    return is_lost && is_dead_ ? port_state::unknown : found;
+}
+
 host_share share_of(std::size_t reached, std::size_t all) noexcept {
     if (2 * reached == all) {
         return host_share::half;

@@ -37,6 +37,16 @@ class host_signs {
     bool had_traffic_ = false;
 };
 
+// A gateway that is silent while all hosts answer tells nothing about a later fault.
+class gateway_trust {
+  public:
+    // Returns what the state of the port proves.
+    port_state step(port_state found, bool do_all_hosts_answer) noexcept;
+
+  private:
+    bool is_dead_ = false;
+};
+
 // Of all hosts, those that one reaches by the network. On-disk format: keep the values.
 enum class host_share : std::uint8_t { minority = 0, half = 1, majority = 2 };
 // Both numbers include the host itself.

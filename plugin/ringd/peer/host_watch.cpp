@@ -9,15 +9,10 @@ namespace diskhb::ringd {
 void host_watch::look(port_watch& ports, const own_network& network, network_findings findings) {
     findings_ = std::move(findings);
     roll_call_.step(ports, findings_);
-    // A gateway that is silent while all hosts answer tells nothing about a later fault.
-    const bool is_lost = network.port == port_state::gateway_lost;
-    if (network.port == port_state::gateway_answers ||
-        std::ranges::all_of(findings_, [](const auto& each) {
-            return each.second.verdict.answered >= network_judge::steady;
-        })) {
-        is_gateway_dead_ = is_lost;
-    }
-    own_.port = is_lost && is_gateway_dead_ ? port_state::unknown : network.port;
+    const auto answers = [](const auto& each) {
+        return each.second.verdict.answered >= network_judge::steady;
+    };
+    own_.port = gateway_.step(network.port, std::ranges::all_of(findings_, answers));
     own_.has_lost_other_network = network.has_lost_other_network;
 }
 

@@ -28,7 +28,7 @@ class host_watch {
     roll_call roll_call_;
     host_standing own_;
     std::map<std::uint32_t, host_standing> others_;
-    bool is_gateway_dead_ = false;
+    gateway_trust gateway_;
     bool may_join_ = false;
 };
 

@@ -117,6 +117,7 @@ void peer_service::call_hosts(port_watch& ports, const own_network& network) {
     hosts_.look(ports, network, watch_.findings());
 }
 
+// By way of path_service, each note would be up to two steps older.
 void peer_service::compare_hosts() {
     std::set<net::ip_address> confirmed;
     for (const auto& [address, state] : paths_) {

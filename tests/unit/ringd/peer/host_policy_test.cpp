@@ -78,6 +78,16 @@ TEST(host_standing, leaves_the_failover_to_a_host_with_a_better_port) {
     EXPECT_FALSE(must_stay_apart({minority, gateway_answers}, {minority, unknown}));
 }
 
+TEST(gateway_trust, ignores_a_gateway_that_died_before_the_fault) {
+    gateway_trust gateway;
+    EXPECT_EQ(gateway.step(gateway_lost, true), unknown);
+    EXPECT_EQ(gateway.step(gateway_lost, false), unknown);
+    EXPECT_EQ(gateway.step(no_carrier, false), no_carrier);
+    EXPECT_EQ(gateway.step(gateway_lost, false), unknown);
+    EXPECT_EQ(gateway.step(gateway_answers, false), gateway_answers);
+    EXPECT_EQ(gateway.step(gateway_lost, false), gateway_lost);
+}
+
 host_signs after_silence(host_signs signs) {
     for (unsigned step = 0; step < host_signs::patience; ++step) {
         signs.step(false, false);
