@@ -11,27 +11,31 @@ finding host_fault(protection level, const std::string& text, const char* fix,
     return finding{finding::severity::error, printable(text), fix, subject}.leaving(level);
 }
 
-control::node_row judge_host(const corosync::conf_node& host,
-                             const control::ring_daemon_status& status,
-                             std::vector<finding>& found) {
+control::node_row judge_rings_to(const corosync::conf_node& host,
+                                 const control::ring_daemon_status& status,
+                                 std::vector<finding>& found) {
     const auto rings = std::ranges::count_if(status.rings, [&](const control::ring_status& ring) {
         const auto peer =
             std::ranges::find(ring.peers, host.node_id, &control::ring_peer_status::node);
         return peer != ring.peers.end() && peer->state == "alive" && peer->hears_us == true;
     });
-    control::node_row row{host.node_id,
-                          host.name,
-                          status.peers ? "ok" : "-",
-                          rings != 0 ? "ok" : "lost",
-                          rings != 0 ? "ok" : "silent",
-                          "-"};
     if (rings != std::ssize(status.rings)) {
         found.push_back(host_fault(rings != 0 ? protection::degraded : protection::none,
                                    host.name + " is not reached in time over a volume",
                                    "check its storage, and that diskhbd runs there", "ring"));
     }
+    return {host.node_id,
+            host.name,
+            status.peers ? "ok" : "-",
+            rings != 0 ? "ok" : "lost",
+            rings != 0 ? "ok" : "silent",
+            "-"};
+}
+
+void judge_network_to(control::node_row& row, const control::ring_daemon_status& status,
+                      std::vector<finding>& found) {
     for (const auto& path : status.peers.value_or(control::peers_status()).paths) {
-        if (path.node != host.node_id) {
+        if (path.node != row.node) {
             continue;
         }
         if (path.network_answers && path.way != "ring") {
@@ -43,17 +47,26 @@ control::node_row judge_host(const corosync::conf_node& host,
         row.network = "lost";
         if (path.way == "ring") {
             found.push_back(host_fault(protection::degraded,
-                                       "traffic to " + host.name + " runs only on the ring",
+                                       "traffic to " + row.name + " runs only on the ring",
                                        "repair the network", "network"));
         } else if (!path.error.empty()) {
             found.push_back(host_fault(protection::none, path.error, "", "network"));
         } else {
             found.push_back(host_fault(protection::none,
-                                       host.name + " answers no probes at " + path.address,
+                                       row.name + " answers no probes at " + path.address,
                                        "check the network and both firewalls", "network"));
         }
     }
-    return row;
+}
+
+const char* carried_fault(std::size_t hosts, const control::paths_status& paths) {
+    if (paths.services && paths.services->rule == "stay") {
+        return "if the network fails";
+    }
+    if (hosts == 2 && paths.port != "gateway_answers") {
+        return "only if both lose their carrier, since no gateway answers";
+    }
+    return "if the network fails for all, and none could go on alone";
 }
 
 }  // namespace
@@ -67,10 +80,9 @@ cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answe
     }
     const auto& status = *daemon.status;
     state.local_node_id = status.node;
-    const bool stays =
-        status.paths && status.paths->services && status.paths->services->rule == "stay";
-    state.reason = "this host keeps reaching those of " + hosts.totem.cluster_name +
-                   " if the network fails" + (stays ? "" : " for all, and none could go on alone");
+    state.reason =
+        "this host keeps reaching those of " + hosts.totem.cluster_name + " " +
+        carried_fault(hosts.nodes.size(), status.paths.value_or(control::paths_status()));
     const auto working = std::ranges::count(status.rings, "running", &control::ring_status::state);
     std::vector<finding> found;
     for (const auto& ring : status.rings) {
@@ -94,8 +106,12 @@ cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answe
             state.rows.push_back({host.node_id, host.name, "-", "-",
                                   working == std::ssize(status.rings) ? "ok" : "lost", "-"});
         } else {
-            state.rows.push_back(judge_host(host, status, found));
+            state.rows.push_back(judge_rings_to(host, status, found));
         }
+    }
+    // Last, because one host that the ring does not reach keeps it from all others.
+    for (auto& row : state.rows) {
+        judge_network_to(row, status, found);
     }
     state.add(std::move(found));
     return state;
