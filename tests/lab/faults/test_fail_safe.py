@@ -10,7 +10,7 @@ with DISKHB_SOAK=1. The cluster must be no worse off than the control, and the c
 Without copies, knet drops a link whenever chance takes some pings in a row. Over two rounds, a control then has more new
 memberships than another control in one run of five. The first three cases end with a round in which both
 clusters lose their links for certain. `rate` leaves the links to chance, with diskhbd dead for 8 minutes. It is a measurement:
-the control alone has between 1 and 36 new memberships in that time.
+the control alone has between 1 and 43 new memberships in that time.
 """
 import os
 import signal
