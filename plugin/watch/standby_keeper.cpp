@@ -8,6 +8,7 @@
 #include <syslog.h>
 
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <future>
 #include <thread>
@@ -54,7 +55,8 @@ void fence(const std::string& name) {
 }
 
 // One request tests the value and deletes it, so the administrator's standby is safe.
-void end_standby(const std::string& what, const std::string& predicate) {
+void end_standby(const std::string& what, std::uint64_t node_id) {
+    const auto predicate = fmt::format("[@id={}]", node_id);
     run_logged(what, {"cibadmin", "--delete", "--xpath", model::our_standby_xpath(predicate)},
                tool_timeout);
 }
@@ -75,15 +77,17 @@ class standby_keeper {
             }
             const auto now = keeper_clock::now();
             if (std::exchange(seen_, *seen) != *seen || now >= ask_at_) {
-                const auto pause = follow_pacemaker();
-                ask_at_ = keeper_clock::now() + pause;
+                pause_ = follow_pacemaker();
+                ask_at_ = keeper_clock::now() + pause_;
             }
             if (now >= renew_at_) {
                 renew_at_ = now + daemon::roles_renewal;
                 (void)daemon::write_pacemaker_state(command_.socket, own_);
                 keep_spare();
-                // After an upgrade, the spares lead to the new program.
-                if (std::filesystem::read_symlink("/proc/self/exe") != daemon::own_program()) {
+                // After an upgrade, the spares lead to the new program. An older one would
+                // end no standby.
+                if (pause_ == pause_while_idle &&
+                    std::filesystem::read_symlink("/proc/self/exe") != daemon::own_program()) {
                     return;
                 }
             }
@@ -109,7 +113,7 @@ class standby_keeper {
         if (found.output == std::string(model::our_standby) + "\n") {
             const auto id = daemon::run_one({{"crm_node", "--cluster-id"}}, tool_timeout).output;
             end_standby("services no longer follow the network: the standby ends",
-                        "[@id=" + id + "]");
+                        std::strtoul(id.c_str(), nullptr, 10));
             return false;
         }
         return found.exit_code == 0 || found.exit_code == no_such_object;
@@ -156,7 +160,7 @@ class standby_keeper {
                            tool_timeout);
                 break;
             case rules::standby_action::end:
-                end_standby("the standby of " + name + " ends", fmt::format("[@id={}]", node_id));
+                end_standby("the standby of " + name + " ends", node_id);
                 break;
             case rules::standby_action::fence:
                 if (auto& last = fencing_[name];
@@ -171,6 +175,7 @@ class standby_keeper {
     rules::standby_policy policy_;
     rules::node_roles seen_;
     rules::manager_state own_ = rules::manager_state::pacemaker_busy;
+    keeper_clock::duration pause_{};
     keeper_clock::time_point ask_at_;
     keeper_clock::time_point renew_at_;
     std::map<std::string, std::future<void>> fencing_;
