@@ -207,9 +207,10 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
 
 void look_at_services(setup_check_facts& input) {
     if (input.status && input.status->paths && input.status->paths->services) {
-        std::ranges::move(
-            health::check_services(*input.status->paths->services, is_pacemaker_running()),
-            std::back_inserter(input.of_host));
+        const auto& services = *input.status->paths->services;
+        const auto found = std::back_inserter(input.of_host);
+        std::ranges::move(health::check_services(services, is_pacemaker_running()), found);
+        std::ranges::move(health::check_older_nodes(services, input.status->rings), found);
     }
 }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/health/service_check.hpp"
 
+#include "format/program_version.hpp"
+#include "plugin/text/reply_text.hpp"
+
 namespace diskhb::health {
 
 std::vector<finding> check_services(const control::services_status& services, bool has_pacemaker) {
@@ -23,6 +26,28 @@ std::vector<finding> check_services(const control::services_status& services, bo
     }
     found.fix = "when all nodes have version 0.4.0 or later, run diskhb setup --apply";
     return {found};
+}
+
+std::vector<finding> check_older_nodes(const control::services_status& services,
+                                       const std::vector<control::ring_status>& rings) {
+    if (!services.would_move || !(services.has_standby_process || services.has_ha_guests)) {
+        return {};
+    }
+    for (const auto& ring : rings) {
+        for (const auto& peer : ring.peers) {
+            if (peer.state == "alive" && peer.program_version &&
+                format::pack_version(peer.program_version->value_or("")) <
+                    format::pack_version("0.4.0")) {
+                return {
+                    finding{finding::severity::advice,
+                            "services may stay on node " + cli::node_text(peer.node, peer.name) +
+                                " if it loses its network, since its diskhb is older than 0.4.0",
+                            "upgrade it, or go back on all nodes as the changelog says", "network"}
+                        .leaving(protection::degraded)};
+            }
+        }
+    }
+    return {};
 }
 
 }  // namespace diskhb::health

@@ -67,5 +67,21 @@ TEST(check_services, degrades_a_cluster_whose_services_would_stay_unasked) {
     EXPECT_TRUE(health::check_services(services, true).empty());
 }
 
+TEST(check_services, degrades_a_cluster_in_which_a_node_has_gone_back) {
+    control::services_status services{"auto", true, "", true};
+    services.has_standby_process = true;
+    std::vector<control::ring_status> rings(1);
+    auto& peer = rings.front().peers.emplace_back();
+    peer.state = "alive";
+    for (const char* version : {"0.4.0", "0.10.0"}) {
+        peer.program_version = std::string(version);
+        EXPECT_TRUE(health::check_older_nodes(services, rings).empty());
+    }
+    peer.program_version = std::string("0.3.0");
+    EXPECT_EQ(health::check_older_nodes(services, rings).at(0).level(), protection::degraded);
+    services.would_move = false;
+    EXPECT_TRUE(health::check_older_nodes(services, rings).empty());
+}
+
 }  // namespace
 }  // namespace diskhb::cli::cib_tests
