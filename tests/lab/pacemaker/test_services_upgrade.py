@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A Pacemaker cluster that version 0.3.0 has set up, with its rules, is upgraded node by node while a client is served,
-gets the rule about nodes, and goes back."""
+gets the rule about nodes, and goes back: first carelessly, during a standby, and then as the changelog says."""
 import glob
+import re
 import subprocess
 import time
 
@@ -9,18 +10,17 @@ from fault_lab import UPGRADE_BUILD
 from installed import LUN
 from lab import SOURCE
 from plain_lab import diskhb, install_programs
+from procedure import page_text
 from sandbox import wait_until
 from scenario import run, settle
 from service_lab import RESOURCE, ServiceLab, wait_status
 
 EARLIER = "/run/earlier/usr"
-INSTALL = """for name in diskhb diskhbd; do ln -sf {0}/$name /usr/sbin/; done
+INSTALL = """for name in diskhb diskhbd; do cp --remove-destination {0}/$name /usr/sbin/; done
 install {1}/ring /usr/lib/ocf/resource.d/diskhb/; install {2}/diskhb-agent.sh /usr/lib/ocf/lib/diskhb/
 systemctl try-restart diskhbd; systemctl try-restart diskhb-watch"""
 OLD = INSTALL.format(f"{EARLIER}/sbin", f"{EARLIER}/lib/ocf/resource.d/diskhb", f"{EARLIER}/lib/ocf/lib/diskhb")
-# The changelog's way back.
-DISARM = "sed -i '/^services/d' /etc/diskhb/diskhb.toml; systemctl reload diskhbd"
-RULE = f"crm configure location diskhb-follow-{RESOURCE} {RESOURCE} rule 100000: diskhb-cut-off ne 1"
+DELETE_KEY = "sed -i '/^services/d' /etc/diskhb/diskhb.toml"
 
 
 def has_rule(lab):
@@ -39,8 +39,45 @@ def pull(lab, report, when):
     lab.cut(lost.name)
     wait_until(lambda: lab.active() is not lost and lab.is_served(), 40, f"the address to move {when}")
     report.measured(f"seconds without service {when}", f"{lab.unserved_s(began):.1f}")
+    return lost
+
+
+def repair(lab):
     lab.heal()
     wait_until(lambda: set(lab.pacemaker.attributes("diskhb-cut-off").values()) == {"0"} and not lab.standbys(), 150, "the repair", 1)
+
+
+def wait_no_keeper(lab):
+    wait_until(lambda: not any("--standby" in line for node in lab.nodes for line in lab.processes(node).values()), 10,
+               "the processes of the later version to end")
+
+
+def go_back_carelessly(lab, report):
+    """The key goes without a reload, and no rule takes its place."""
+    lost = pull(lab, report, "after the upgrade")
+    lab.heal()
+    for node in (lab.active(), lost):
+        report.check(lab.standbys(), "the standby has ended too early for this test")
+        node.run(["sh", "-ec", f"{DELETE_KEY}; {OLD}"])
+    wait_until(lambda: not lab.standbys(), 90, "the standby to end under the old version", 1)
+    repair(lab)
+    wait_no_keeper(lab)
+
+
+def go_back(lab, report):
+    pull(lab, report, "before the way back")
+    rule = re.search("`(pcs constraint location VIP [^`]+)`", page_text("../CHANGELOG.md"))[1]
+    lab.active().run(["sh", "-ec", rule.replace("VIP", RESOURCE)])
+    for node in lab.nodes:
+        node.run(["sh", "-ec", f"{DELETE_KEY}; systemctl reload diskhbd"])
+    wait_until(lambda: not lab.standbys(), 20, "the standby to end with the key")
+    repair(lab)
+    lab.active().run(["sh", "-ec", OLD])
+    pull(lab, report, "on the way back")
+    repair(lab)
+    lab.active().run(["sh", "-ec", OLD])
+    wait_status(lab.active(), "^protected", 60)
+    wait_no_keeper(lab)
 
 
 def body(lab, report):
@@ -60,19 +97,23 @@ def body(lab, report):
     settle(lab)
     report.check("do not follow the network yet" in diskhb(first, "setup", "--apply").stdout and has_rule(lab), "one node has armed the rule")
     pull(lab, report, "while versions are mixed")
+    repair(lab)
     second.run(["sh", "-ec", new])
     wait_status(first, "^degraded: .* run diskhb setup --apply", 60)
     set_up(lab, report)
     wait_status(first, "^protected")
     report.check(not has_rule(lab), "the former rule is left")
-    pull(lab, report, "after the upgrade")
 
-    first.run(["sh", "-ec", RULE])
-    for node in lab.nodes:
-        node.run(["sh", "-ec", f"{DISARM}; sleep 2; {OLD}"])
-    wait_status(first, "^protected", 60)
-    report.check(not any("--standby" in line for line in lab.processes(first).values()), "a process of the later version is left")
-    report.check(len(lab.places) == 3 and not lab.fenced, f"after two cuts, the address was on {lab.places}; fenced: {lab.fenced}")
+    go_back_carelessly(lab, report)
+    first.run(["sh", "-ec", f"""sed -i '/^.paths/a services = "auto"' /etc/diskhb/diskhb.toml; {new}"""])
+    wait_status(first, f"^degraded: .*{second.name}.* older than 0.4.0", 60)
+    second.run(["sh", "-ec", new])
+    wait_status(first, "^degraded: .* run diskhb setup --apply", 60)
+    set_up(lab, report)
+    wait_status(first, "^protected")
+
+    go_back(lab, report)
+    report.check(len(lab.places) == 5 and not lab.fenced, f"after four cuts, the address was on {lab.places}; fenced: {lab.fenced}")
 
 
 cache = subprocess.run([UPGRADE_BUILD, "0.3.0"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
