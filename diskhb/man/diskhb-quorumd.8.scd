@@ -64,7 +64,7 @@ quorum {
 
 *timeout*
 	In ms; default 10000. How long Corosync keeps the last vote of a daemon that has stopped responding. If it is
-	short enough (4440 with two nodes and the default token), a death in a membership that is quorate without the device costs
+	short enough (4440 with two nodes and the default token timeout), a death in a membership that is quorate without the device costs
 	only a ballot. Otherwise the others wait for _take_ms_.
 
 *sync_timeout*

@@ -268,16 +268,16 @@ of the documentation describes the additional setup, and which connections survi
 	Up to 64 prefixes of one IP version, like "10.1.0.0/16", "0.0.0.0/0" or "::/0". Required.
 
 *gateway* = "_ADDRESS_"
-	The router on the network, for all users. It may be an address of a carrier. The host's own route to the same
+	The router on the network, for all users. It may be an address of a forwarding node. The host's own route to the same
 	prefix comes first. Required.
 
 *carriers* = [_ID_, ...]
-	The nodes that forward packets of the others, in order of preference. A carrier must be
+	The nodes that forward packets of the others, in order of preference. A forwarding node must be
 	heard on the ring, must report that it is ready, and must forward (sysctl _net.ipv4.ip_forward_ or
 	_net.ipv6.conf.all.forwarding_); if it also uses the route, its own gateway must answer. Required.
 
 *nodes* = [_ID_, ...]
-	The nodes that use the route. Default: all nodes that are not carriers. A node may be both.
+	The nodes that use the route. Default: all nodes that are not forwarding nodes. A node may be both.
 
 *sources* = { _ID_ = "_ADDRESS_", ... }
 	The source address of a user's packets, and the destination of the replies, on either path. It must be an address of

@@ -94,7 +94,7 @@ _operating.md_ of the documentation has the steps to add and remove a node.
 
 The rings continue to work during a reload: interfaces stay up, incarnations do not change, no packet is dropped. A
 reload changes only the nodes, *peer_addresses* and *[paths]*. Interfaces, links, volumes, times, *peers*, *peer_port*, *relay* and *[[route]]*
-(including the users that a carrier serves) need _systemctl restart diskhbd_. Corosync can keep running: it resends
+(including the users that a forwarding node serves) need _systemctl restart diskhbd_. Corosync can keep running: it resends
 the packets that are lost on the ring meanwhile.
 
 # PATHS
@@ -132,12 +132,12 @@ diskhbd ends, even after a crash. Packets of a route pass only from the user's o
 prefixes, or from these back to an address that this node carries. The receiver checks packets from the ring
 in the same way, by its own configuration. A route never carries these packets: packets between two of Corosync's addresses,
 so that the network link cannot appear to work by way of the ring; packets of loopback, link-local and
-multicast addresses; packets that a carrier would have to forward to its own carrier. All of them are counted.
+multicast addresses; packets that a forwarding node would have to forward to its own forwarding node. All of them are counted.
 
 Routed packets have the lowest priority on the ring; _routes.md_ of the documentation has the limits.
 
 Gateways are checked by ICMP echo, which needs CAP_NET_RAW, or the group of diskhbd in
-_net.ipv4.ping_group_range_. Without *probe*, an answer by ARP or neighbour discovery counts too. Users and carriers report to each other over the ring, each second and at
+_net.ipv4.ping_group_range_. Without *probe*, an answer by ARP or neighbour discovery counts too. Users and forwarding nodes report to each other over the ring, each second and at
 each change, which routes are carried and which nodes are ready. A report is valid for 3.5 seconds.
 
 # RELAY
