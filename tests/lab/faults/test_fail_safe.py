@@ -7,11 +7,11 @@
 kill, stop: SIGKILL or SIGSTOP for diskhbd, on each node in turn. volume: the node's requests hang. ROUNDS: 2, or 5
 with DISKHB_SOAK=1. The cluster must be no worse off than the control, and the copies must resume afterwards.
 
-Without copies, knet drops a link whenever chance takes some pings in a row. Over two rounds, a control then has more new
-memberships than another control in one run of five. The first three cases end with a round in which both
-clusters lose their links for certain. `rate` leaves the links to chance, with diskhbd dead for 8 minutes. It is a measurement:
-the control alone has between 1 and 43 new memberships in that time.
+Without copies, knet drops a link whenever chance takes some pings in a row, so one spell of loss cannot tell which cluster forms
+more memberships. The first three cases compare the sums of eight spells. Two more rounds leave nothing to chance: in one all
+pings pass, and in the other none. `rate` is a measurement, with diskhbd dead for 8 minutes.
 """
+import functools
 import os
 import signal
 import sys
@@ -24,6 +24,8 @@ from scenario import SOAK, run, settle
 
 BLOW_S = 8  # longer than the token
 RESUMES_WITHIN_S = 30
+SPELLS = 8
+PING_BYTES = 88  # with the UDP header, AES and SHA-256
 SPREAD = 0.1  # of the time, between two runs of the control
 
 
@@ -68,12 +70,18 @@ def runs_freely(meter):
     return meter.longest_s(meter.lab.nodes[1], began, began + 2) < 0.3
 
 
-def compare(lab, control, report):
-    ours, theirs = meters = [Meter(each, watch=GrantWatch, nodes=each.nodes[:2] if blow is join else None) for each in (lab, control)]
+def start_meters(lab, control):
+    nodes = 2 if blow is join else None
+    return [Meter(each, watch=watch_of, nodes=each.nodes[:nodes]) for each in (lab, control)]
+
+
+def spell_of_loss(lab, control, report, spell):
+    """Returns the numbers of new memberships."""
+    ours, theirs = meters = start_meters(lab, control)
     began, sums = time.monotonic(), [0, 0]
     for each in (lab, control):
         each.lose("n1", percent)
-    for number in range(rounds):
+    for number in range(spell * rounds, (spell + 1) * rounds):
         wait_until(lambda: runs_freely(ours), RESUMES_WITHIN_S, "copies to carry the cluster")
         since, node = time.monotonic(), lab.nodes[number % len(lab.nodes)]
         for _ in blow(lab, control, node):
@@ -84,20 +92,30 @@ def compare(lab, control, report):
     wait_until(lambda: runs_freely(ours), RESUMES_WITHIN_S, "copies to carry the cluster again")
     report.check(sums[0] <= sums[1] + SPREAD * rounds * BLOW_S, f"a standstill of {sums[0]:.1f} s, but of {sums[1]:.1f} s in the control")
     report.check_law(ours.kept_quorum(lab.nodes[1], began) or not theirs.kept_quorum(control.nodes[1], began), "n2 has lost quorum")
-    counts = [each.new_memberships(each.lab.nodes[1]) for each in meters]
-    report.measured("new memberships with diskhb, without", counts)
-    report.check(counts[0] <= max(counts[1], 2 * rounds * (blow is join)), "more new memberships than in the control")
+    report.measured("new memberships before the repair", [each.new_memberships(each.lab.nodes[1]) for each in meters])
+    control.stop_dropping()
+    verdict = ours.stream.stop()
     if not ours.missed(lab.nodes[1], began) & set(ours.stream.nodes):
-        report.check_exact(ours.stream.stop())
-    if ends_copies:
-        control.stop_dropping()
-        settle(control)
-        theirs.stream.stop()
-        lose_links(lab, control, report)
+        report.check_exact(verdict)
+    lab.stop_dropping()
+    time.sleep(BLOW_S)  # the duplicates have completed our last membership, and the repair completes the control's
+    return [each.new_memberships(each.lab.nodes[1]) for each in meters]
+
+
+def keep_links(lab, report):
+    ours = Meter(lab, watch=watch_of)
+    lab.drop("n1", f"udp length > {PING_BYTES} numgen random mod 100 < {percent}")
+    wait_until(lambda: runs_freely(ours), RESUMES_WITHIN_S, "copies to carry the cluster")
+    for _ in blow(lab, None, lab.nodes[0]):
+        ours.stream.run_for(BLOW_S)
+    wait_until(lambda: runs_freely(ours), RESUMES_WITHIN_S, "copies to carry the cluster again")
+    ours.check_unshaken(report)
+    report.check_exact(ours.stream.stop())
+    lab.stop_dropping()
 
 
 def lose_links(lab, control, report):
-    meters = [Meter(each, watch=GrantWatch) for each in (lab, control)]
+    meters = start_meters(lab, control)
     since, seconds = time.monotonic(), 2 * BLOW_S
     for _ in blow(lab, control, lab.nodes[0]):
         for each in (lab, control):
@@ -118,7 +136,6 @@ def compare_standstill(meters, since, seconds, report):
 
 
 def rate(lab, control, report):
-    settle(control)
     lab.nodes[0].end_process("diskhbd", signal.SIGKILL)
     meters = [Meter(each, watch=lambda _: None) for each in (lab, control)]
     for each in meters:
@@ -130,13 +147,29 @@ def rate(lab, control, report):
     report.measured("longest pause [s]", [round(each.longest_s(each.lab.nodes[1], since, since + seconds)) for each in meters])
 
 
+def beside_control(trial, lab, *arguments):
+    """Each trial has a new control, since one that has lost packets may not recover."""
+    with DefaultFaultLab(f"fail_safe_control-{os.getpid()}") as control:
+        settle(control)  # or else knet would keep its young links, and drop only those of the older cluster
+        return trial(lab, control, *arguments)
+
+
 def fail_safe(lab, report):
     lab.set_up(say=lambda _: None)
-    with DefaultFaultLab(f"fail_safe_control-{os.getpid()}") as control:
-        (rate if blow is rate else compare)(lab, control, report)
+    if blow is rate:
+        beside_control(rate, lab, report)
+        return
+    counts = [beside_control(spell_of_loss, lab, report, spell) for spell in range(SPELLS if ends_copies else 1)]
+    report.measured("new memberships with diskhb, without", counts)
+    ours, theirs = map(sum, zip(*counts))
+    report.check(ours <= max(theirs, 2 * rounds * (blow is join)), "more new memberships than in the control")
+    if ends_copies:
+        keep_links(lab, report)
+        beside_control(lose_links, lab, report)
 
 
 blow = {each.__name__: each for each in (kill, stop, volume, flood, join, rate)}[sys.argv[1]]
+watch_of = functools.cache(GrantWatch)
 ends_copies = blow in (kill, stop, volume)
 rounds = int(sys.argv[2]) if len(sys.argv) > 2 else 5 if SOAK else 2
 percent = int(sys.argv[3]) if len(sys.argv) > 3 else 10
