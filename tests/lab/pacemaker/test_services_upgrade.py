@@ -16,10 +16,10 @@ from scenario import run, settle
 from service_lab import RESOURCE, ServiceLab, wait_status
 
 EARLIER = "/run/earlier/usr"
-INSTALL = """for name in diskhb diskhbd; do cp --remove-destination {0}/$name /usr/sbin/; done
-install {1}/ring /usr/lib/ocf/resource.d/diskhb/; install {2}/diskhb-agent.sh /usr/lib/ocf/lib/diskhb/
+INSTALL = """cp --remove-destination {0} /usr/sbin/diskhb; cp --remove-destination {1} /usr/sbin/diskhbd
+install {2}/ring /usr/lib/ocf/resource.d/diskhb/; install {3}/diskhb-agent.sh /usr/lib/ocf/lib/diskhb/
 systemctl try-restart diskhbd; systemctl try-restart diskhb-watch"""
-OLD = INSTALL.format(f"{EARLIER}/sbin", f"{EARLIER}/lib/ocf/resource.d/diskhb", f"{EARLIER}/lib/ocf/lib/diskhb")
+OLD = INSTALL.format(*(f"{EARLIER}/{path}" for path in ("sbin/diskhb", "sbin/diskhbd", "lib/ocf/resource.d/diskhb", "lib/ocf/lib/diskhb")))
 DELETE_KEY = "sed -i '/^services/d' /etc/diskhb/diskhb.toml"
 
 
@@ -81,7 +81,7 @@ def go_back(lab, report):
 
 
 def body(lab, report):
-    new = INSTALL.format(f"{lab.build()}/bin", *[f"{SOURCE}/resource-agents"] * 2)
+    new = INSTALL.format(lab.binary("bin/diskhb"), lab.binary("bin/diskhbd"), *[f"{SOURCE}/resource-agents"] * 2)
     first, second = lab.active(), lab.passive()
     first.run(["crm_resource", "-r", RESOURCE, "--meta", "-p", "resource-stickiness", "-v", "1"])
     install_programs(lab, True)
