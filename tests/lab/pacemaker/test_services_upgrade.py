@@ -47,9 +47,8 @@ def repair(lab):
     wait_until(lambda: set(lab.pacemaker.attributes("diskhb-cut-off").values()) == {"0"} and not lab.standbys(), 150, "the repair", 1)
 
 
-def wait_no_keeper(lab):
-    wait_until(lambda: not any("--standby" in line for node in lab.nodes for line in lab.processes(node).values()), 10,
-               "the processes of the later version to end")
+def has_keeper(lab):
+    return any("--standby" in line for node in lab.nodes for line in lab.processes(node).values())
 
 
 def go_back_carelessly(lab, report):
@@ -61,7 +60,7 @@ def go_back_carelessly(lab, report):
         node.run(["sh", "-ec", f"{DELETE_KEY}; {OLD}"])
     wait_until(lambda: not lab.standbys(), 90, "the standby to end under the old version", 1)
     repair(lab)
-    wait_no_keeper(lab)
+    wait_until(lambda: not has_keeper(lab), 10, "the processes of the later version to end")
 
 
 def go_back(lab, report):
@@ -77,7 +76,7 @@ def go_back(lab, report):
     repair(lab)
     lab.active().run(["sh", "-ec", OLD])
     wait_status(lab.active(), "^protected", 60)
-    wait_no_keeper(lab)
+    report.check(not has_keeper(lab), "a process of the later version is left")
 
 
 def body(lab, report):
