@@ -7,11 +7,14 @@
 #include <sys/wait.h>
 #include <syslog.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <future>
+#include <map>
 #include <thread>
+#include <utility>
 
 #include "diskhb/error.hpp"
 #include "plugin/host/network_record.hpp"
