@@ -20,6 +20,7 @@ INSTALL = """cp --remove-destination {0} /usr/sbin/diskhb; cp --remove-destinati
 install {2}/ring /usr/lib/ocf/resource.d/diskhb/; install {3}/diskhb-agent.sh /usr/lib/ocf/lib/diskhb/
 systemctl try-restart diskhbd; systemctl try-restart diskhb-watch"""
 OLD = INSTALL.format(*(f"{EARLIER}/{path}" for path in ("sbin/diskhb", "sbin/diskhbd", "lib/ocf/resource.d/diskhb", "lib/ocf/lib/diskhb")))
+SPREAD_S = 0.5  # between two cuts with one version
 DELETE_KEY = "sed -i '/^services/d' /etc/diskhb/diskhb.toml"
 
 
@@ -34,12 +35,14 @@ def set_up(lab, report, *words):
 
 
 def pull(lab, report, when):
+    """Returns the node that was cut, and the seconds without service."""
     settle(lab)
     lost, began = lab.active(), time.time()
     lab.cut(lost.name)
     wait_until(lambda: lab.active() is not lost and lab.is_served(), 40, f"the address to move {when}")
-    report.measured(f"seconds without service {when}", f"{lab.unserved_s(began):.1f}")
-    return lost
+    unserved_s = lab.unserved_s(began)
+    report.measured(f"seconds without service {when}", f"{unserved_s:.1f}")
+    return lost, unserved_s
 
 
 def repair(lab):
@@ -53,7 +56,7 @@ def has_keeper(lab):
 
 def go_back_carelessly(lab, report):
     """The key goes without a reload, and no rule takes its place."""
-    lost = pull(lab, report, "after the upgrade")
+    lost, _ = pull(lab, report, "after the upgrade")
     lab.heal()
     for node in (lab.active(), lost):
         report.check(lab.standbys(), "the standby has ended too early for this test")
@@ -91,12 +94,16 @@ def body(lab, report):
     set_up(lab, report, "--volume", LUN)
     lab.ring = True
     wait_status(first, "^protected")
+    _, control_s = pull(lab, report, "with 0.3.0")
+    repair(lab)
 
     first.run(["sh", "-ec", new])
     settle(lab)
     report.check("do not follow the network yet" in diskhb(first, "setup", "--apply").stdout and has_rule(lab), "one node has armed the rule")
-    pull(lab, report, "while versions are mixed")
-    repair(lab)
+    for age in ("older", "newer"):
+        _, unserved_s = pull(lab, report, f"when the {age} node is cut")
+        report.expect_within("the outage while versions are mixed", 1000 * unserved_s, 1000 * (control_s + SPREAD_S))
+        repair(lab)
     second.run(["sh", "-ec", new])
     wait_status(first, "^degraded: .* run diskhb setup --apply", 60)
     set_up(lab, report)
@@ -112,7 +119,7 @@ def body(lab, report):
     wait_status(first, "^protected")
 
     go_back(lab, report)
-    report.check(len(lab.places) == 5 and not lab.fenced, f"after four cuts, the address was on {lab.places}; fenced: {lab.fenced}")
+    report.check(len(lab.places) == 7 and not lab.fenced, f"after six cuts, the address was on {lab.places}; fenced: {lab.fenced}")
 
 
 cache = subprocess.run([UPGRADE_BUILD, "0.3.0"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
