@@ -9,6 +9,13 @@
 namespace diskhb::cli {
 namespace {
 
+// Nodes that do not act as a team may all have found that it is missing.
+setup_action create_in_cib(const std::string& scope, const std::string& xml,
+                           const std::string& xpath) {
+    return {.command = {"cibadmin", "--create", "--scope", scope, "--xml-text", xml},
+            .is_done_if = {"cibadmin", "--query", "--xpath", xpath}};
+}
+
 // A pattern lets it exist before the clones, which would fail on a Remote node at once.
 setup_action create_placement() {
     const auto xml = fmt::format(
@@ -17,7 +24,7 @@ setup_action create_placement() {
         R"(<expression id="{0}-kind" attribute="#kind" operation="ne" value="cluster"/>)"
         R"(</rule></rsc_location>)",
         placement_id);
-    return {{"cibadmin", "--create", "--scope", "constraints", "--xml-text", xml}};
+    return create_in_cib("constraints", xml, fmt::format("//rsc_location[@id='{}']", placement_id));
 }
 
 // The agents only watch, so a stop that fails is no reason to fence the node.
@@ -33,7 +40,8 @@ setup_action create_agent(const std::string& type) {
             ? ""
             : R"(<instance_attributes id="diskhb-ring-parameters">)"
               R"(<nvpair id="diskhb-ring-follow" name="follow" value="true"/></instance_attributes>)");
-    return {{"cibadmin", "--create", "--scope", "resources", "--xml-text", xml}};
+    return create_in_cib("resources", xml,
+                         fmt::format("//primitive[@provider='diskhb'][@type='{}']", type));
 }
 
 std::string price_of_rule(const plan_facts& input, const ringd::path_rules& rules) {

@@ -29,6 +29,11 @@ constexpr auto command_timeout = 300s;
 constexpr auto state_timeout = 90s;         // longer than `take`, for which a first vote may wait
 constexpr std::size_t networks_max = 4000;  // that fit one message
 
+bool is_done_by_another(const setup_action& action) {
+    return !action.is_done_if.empty() &&
+           daemon::run_one({action.is_done_if}, command_timeout).problem.empty();
+}
+
 void perform(const std::vector<setup_action>& actions) {
     for (const auto& action : actions) {
         if (!action.authkey.empty()) {
@@ -43,7 +48,7 @@ void perform(const std::vector<setup_action>& actions) {
             continue;
         }
         const auto done = daemon::run_one({action.command, "", true}, command_timeout);
-        if (!done.problem.empty() && !action.may_fail) {
+        if (!done.problem.empty() && !action.may_fail && !is_done_by_another(action)) {
             throw setup_error(exit_failed,
                               fmt::format("{} failed: {}",
                                           action.command.front() == "sh"

@@ -16,8 +16,9 @@ struct setup_action {
     bool may_fail = false;
     std::string file{};
     std::string content{};
-    std::string authkey{};  // `file` is a key file that is made from this, before any command
-    bool is_key = false;    // `content` is that of a key file
+    std::string authkey{};   // `file` is a key file that is made from this, before any command
+    bool is_key = false;     // `content` is that of a key file
+    word_list is_done_if{};  // succeeds if `command` has failed only because another node was first
 };
 
 // What a node waits for before a step.

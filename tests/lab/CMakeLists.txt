@@ -253,9 +253,11 @@ add_lab_test(services_bounce 900 pacemaker/test_services.py 2 bounce)
 add_lab_test(services_standby 900 pacemaker/test_services.py 2 standby)
 add_lab_test(services_owner 900 pacemaker/test_services.py 3 owner)
 add_lab_test(services_upgrade 3600 pacemaker/test_services_upgrade.py)
+add_lab_test(agents_at_once 600 pacemaker/test_agents_at_once.py)
 add_lab_test(setup_guests 600 setup/test_guests.py)
 side_by_side(LOADED faults_installed faults_client)
-side_by_side(STREAMS services_2 services_3 services_odd services_bounce services_standby services_owner services_upgrade setup_guests)
+side_by_side(STREAMS services_2 services_3 services_odd services_bounce services_standby services_owner services_upgrade
+    agents_at_once setup_guests)
 add_lab_test(faults_table 7200 ../faults)
 add_lab_test(faults_judging 60 faults/test_judging.py)
 side_by_side(WAITS ${fault_rows} faults_restart faults_only_ring faults_firewall faults_time_limit
