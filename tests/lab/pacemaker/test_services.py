@@ -6,6 +6,7 @@
     test_services.py 2 bounce     an interface is down only briefly, without a monitor of the address and with one
     test_services.py 2 standby    who may begin and end a standby, and what may crash during it
     test_services.py 3 owner      what an administrator may do during a standby
+    test_services.py 2 removal    diskhb is removed while a node still counts as cut off
 """
 import os
 import signal
@@ -167,6 +168,22 @@ def owner(lab, report):
     expect(lab, report, 1, "the commands of crmsh")
 
 
+def removal(lab, report):
+    home, _ = prefer_active(lab)
+    lab.cut(home.name)
+    wait_until(lambda: lab.standbys() and lab.active() is not home, 40, "the standby")
+    lab.heal()
+    wait_until(lambda: diskhb(home, "setup", "--remove").returncode == 0, 20, "the removal to be safe", 1)
+    report.check(lab.pacemaker.attributes("diskhb-cut-off")[home.name] == "1", "the mark has gone too early for this test")
+    for node in lab.nodes:
+        done = diskhb(node, "setup", "--remove", "--apply")
+        report.check(done.returncode == 0, done.stdout + done.stderr)
+    wait_until(lambda: not lab.standbys(), 20, "the standby to end", 1)
+    wait_until(lambda: "1" not in lab.pacemaker.attributes("diskhb-cut-off").values(), 90, "the mark to go", 1)
+    wait_until(lambda: not any("diskhb/ring" in line for line in lab.processes(home).values()), 20, "the agent's processes to end", 1)
+    expect(lab, report, 2, "the removal")
+
+
 def disturb(lab, report, home):
     drill = diskhb(home, "drill")
     report.check(drill.returncode == 0 and "packets duplicated" in drill.stdout, drill.stdout + drill.stderr)
@@ -225,5 +242,5 @@ def body(lab, report):
     expect(lab, report, 2, "the removal")
 
 
-run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "bounce": bounce, "standby": standby, "owner": owner}.get(sys.argv[-1], body),
+run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "bounce": bounce, "standby": standby, "owner": owner, "removal": removal}.get(sys.argv[-1], body),
     kind=ServiceLab, nodes=int(sys.argv[1]))
