@@ -2,14 +2,16 @@
 """Checks that diskhbd, diskhb-copyd and diskhb refuse wrong send and receive volumes, with one
 clear line and the exit code that the manual documents. There are two nodes, one per site. Their
 Corosync continues over the network, whatever the configuration of n1's daemons. Also checks that a
-new copier waits for the writes of a killed one.
+new copier waits for the writes of a killed one, and that diskhb-copy-dd refuses the same targets.
 """
+import filecmp
 import json
 import os
 import shutil
 import signal
 from dataclasses import dataclass
 
+from lab import SOURCE
 from sandbox import wait_until
 from scenario import run
 from sites import Sites
@@ -17,6 +19,8 @@ from sites import Sites
 EXIT_USAGE, EXIT_CONFIG, EXIT_VOLUME, EXIT_FORMAT, EXIT_CLUSTER = 2, 3, 4, 5, 6
 DISKHBD, COPYD = "bin/diskhbd", "bin/diskhb-copyd"
 SIZE_BYTES = 32 << 20
+BLOCK_BYTES = 4096
+COPY_DD = f"{SOURCE}/ha-configs/examples/diskhb-copy-dd"
 
 
 @dataclass
@@ -167,8 +171,8 @@ def of_the_nodes(refusals):
     return [
         Wrong("a peer without receive volume", EXIT_CONFIG, "node 2 has no receive volume",
               f'[[ring.receive]]\n{nodes}volume = "{refusals.copy}"\n', ""),
-        Wrong("a node that is not there", EXIT_CONFIG, "node 7 is not in corosync.conf", nodes,
-              "nodes = [2, 7]\n"),
+        Wrong("only a node that is not there", EXIT_CONFIG, "node 2 has no receive volume", nodes,
+              "nodes = [7]\n"),
         Wrong("this node itself", EXIT_CONFIG, "node 1 is this node", nodes, "nodes = [1, 2]\n"),
         Wrong("nobody who copies", EXIT_CONFIG, "'copy' is missing",
               f'copy = "builtin"\ncopy_target = "{refusals.target}"\n', ""),
@@ -188,6 +192,46 @@ def tools(refusals):
         "copy", "now", "--ring", "dhb9"), EXIT_USAGE, "no ring dhb9")
     refusals.expect("copy now from a node that is not there", refusals.tool(
         "copy", "now", "--from", "7"), EXIT_USAGE, "this node does not read from a replica for node 7")
+
+
+def copy_example(refusals):
+    """Gives diskhb-copy-dd wrong targets, some of which the other mistakes have made, and then a right one."""
+    def copy_to(name, source=refusals.send):
+        return refusals.node.run(["env", f"DISKHB_SEND_VOLUME={source}", "DISKHB_SLOT=0", COPY_DD, refusals.path(name)], check=False)
+
+    def changed(name, offset, data):
+        shutil.copyfile(refusals.send, refusals.path(name))
+        with open(refusals.path(name), "r+b") as file:
+            file.seek(offset)
+            file.write(data)
+        return name
+
+    def is_same(one, other):
+        filecmp.clear_cache()
+        return filecmp.cmp(refusals.path(one), refusals.path(other), shallow=False)
+
+    check = refusals.report.check
+    refusals.make("swap")
+    refusals.lab.hub_run(["mkswap", refusals.path("swap")])
+    os.truncate(refusals.path(changed("half", BLOCK_BYTES, bytes(BLOCK_BYTES))), SIZE_BYTES // 4)
+    os.truncate(refusals.path(changed("short", BLOCK_BYTES, bytes(BLOCK_BYTES))), os.path.getsize(refusals.send) - 512)
+    wrong = dict.fromkeys(("swap", "empty", "another", "foreign"), "not a copy of the source volume")
+    wrong.update({"link": "is the send volume itself", "half": "smaller than the send volume", "short": "smaller than the send volume",
+                  changed("used", BLOCK_BYTES, b"the data of another program"): "foreign data",
+                  # As another path to the send volume: the table block is the same, while the log changes.
+                  changed("alias", 1 << 20, b"a newer batch"): None})
+    for name, says in wrong.items():
+        shutil.copyfile(refusals.path(name), refusals.path("before"))
+        done = copy_to(name)
+        if says:
+            refusals.expect(f"diskhb-copy-dd to {name}", done, EXIT_CONFIG, says)
+        check(is_same(name, "before"), f"diskhb-copy-dd has written to {name}")
+    refusals.expect("diskhb-copy-dd from no volume", copy_to("empty", refusals.path("swap")), EXIT_CONFIG, "not a diskhb volume")
+    check(copy_to("absent").returncode != 0 and not os.path.exists(refusals.path("absent")), "diskhb-copy-dd has made a file")
+    refusals.make("right", size_bytes=os.path.getsize(refusals.send))
+    refusals.tool("format", refusals.path("right"), "--copy-of", refusals.send)
+    done = copy_to("right")
+    check(done.returncode == 0 and is_same("right", "link"), f"diskhb-copy-dd has not copied the slot: {done.stderr}")
 
 
 def left_behind(lab, report):
@@ -222,6 +266,8 @@ def refuse_all(lab, report):
     report.step("what the daemons refuse")
     for wrong in (*of_one_place(refusals), *of_other_volumes(refusals), *of_the_nodes(refusals)):
         refusals.refuse(wrong)
+    report.step("what the example of a copy command refuses")
+    copy_example(refusals)
     report.step("with its right configuration the node is back")
     node.start_diskhbd()
     lab.start_copyd(node)
