@@ -3,6 +3,12 @@
 install_for_prefix(FILE ${DISKHB_UNIT_DIR} diskhb units/diskhbd.service units/diskhb-quorumd.service
     units/diskhb-copyd.service units/diskhb-metrics.service units/diskhb-watch.service units/diskhb-storage.service
     units/diskhb-drill.service units/diskhb-drill.timer)
+# Pacemaker wants this unit by a link of the package, so nothing must be enabled.
+install_for_prefix(FILE ${DISKHB_UNIT_DIR} resource-agents units/diskhb-standby.service)
+file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/wants)
+file(CREATE_LINK ../diskhb-standby.service ${CMAKE_CURRENT_BINARY_DIR}/wants/diskhb-standby.service SYMBOLIC)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/wants/diskhb-standby.service
+    DESTINATION ${DISKHB_UNIT_DIR}/pacemaker.service.wants COMPONENT resource-agents)
 install_for_prefix(PROGRAM ${DISKHB_LIBEXEC_DIR} diskhb units/trigger-volumes package-hook)
 install(PROGRAMS check-agents-removal DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)
 install_for_prefix(FILE ${DISKHB_UDEV_DIR} diskhb units/66-diskhb.rules)
@@ -41,10 +47,10 @@ function(install_page source destination)
     install(FILES ${adapted} DESTINATION ${destination} COMPONENT diskhb)
 endfunction()
 install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
-foreach(page CHANGELOG admin/ansible admin/by-hand admin/choosing admin/drill admin/emergency admin/faulty-network
+foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/faulty-network
         admin/limits admin/messages admin/metrics admin/proxmox
-        admin/operating admin/pacemaker admin/packages admin/paths admin/peers admin/performance admin/relay admin/routes
-        admin/security admin/services admin/setup admin/status admin/storage admin/suitable-storage admin/timers
+        admin/operating admin/pacemaker admin/packages admin/peers admin/performance admin/relay admin/routes
+        admin/security admin/services admin/setup admin/status admin/storage admin/suitable-storage admin/quorum-disk
         admin/troubleshooting admin/two-nodes admin/two-sites admin/without-corosync
         design/architecture design/channel design/path-choice
         design/engine design/format design/glossary design/hacking
@@ -54,6 +60,15 @@ endforeach()
 foreach(record 0001-format-2 0002-age-bound 0003-lease-on-the-volume 0004-channel 0005-typed-json)
     install_page(${PROJECT_SOURCE_DIR}/diskhb/doc/design/adr/${record}.md share/doc/diskhb/adr)
 endforeach()
+# Installs a link with the name that older versions, which may run on another node, print for a page.
+function(install_page_alias alias page)
+    file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/aliases)
+    file(CREATE_LINK ${page} ${CMAKE_CURRENT_BINARY_DIR}/aliases/${alias} SYMBOLIC)
+    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/aliases/${alias} DESTINATION share/doc/diskhb COMPONENT diskhb)
+endfunction()
+install_page_alias(emergency.md quorum-disk.md)
+install_page_alias(paths.md suitable-storage.md)
+install_page_alias(timers.md suitable-storage.md)
 install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/admin/drill-timeline.png
     ../diskhb/doc/admin/measure-report.png DESTINATION share/doc/diskhb COMPONENT diskhb)
 
@@ -82,50 +97,60 @@ set(CPACK_PACKAGE_CONTACT "diskhb maintainers <diskhb@example.org>")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 
+# add_maintainer_scripts(COMPONENT SCRIPT...): each is the file debian/PACKAGE.SCRIPT.
 set(control ${CMAKE_CURRENT_SOURCE_DIR}/debian)
+function(add_maintainer_scripts component)
+    set(package ${CPACK_DEBIAN_${component}_PACKAGE_NAME})
+    set(copies "")
+    foreach(script ${ARGN})
+        configure_file(${control}/${package}.${script} ${CMAKE_CURRENT_BINARY_DIR}/${package}/${script} COPYONLY)
+        list(APPEND copies ${CMAKE_CURRENT_BINARY_DIR}/${package}/${script})
+    endforeach()
+    set(CPACK_DEBIAN_${component}_PACKAGE_CONTROL_EXTRA ${copies} PARENT_SCOPE)
+endfunction()
+
 set(CPACK_DEBIAN_DISKHB_PACKAGE_NAME diskhb)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_PRIORITY optional)
-set(CPACK_DEBIAN_DISKHB_PACKAGE_DEPENDS
-    "systemd | systemd-standalone-sysusers | systemd-sysusers, init-system-helpers (>= 1.54~)")
+set(CPACK_DEBIAN_DISKHB_PACKAGE_PREDEPENDS "systemd | systemd-standalone-sysusers | systemd-sysusers")
+set(CPACK_DEBIAN_DISKHB_PACKAGE_DEPENDS "init-system-helpers (>= 1.54~)")
+# Their ring agent runs `diskhb watch --standby`. Without that, no node would go into standby.
+set(CPACK_DEBIAN_DISKHB_PACKAGE_BREAKS "diskhb-resource-agents (<< 0.5.0~)")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_RECOMMENDS "corosync (>= 3.1.7), diskhb-resource-agents, iproute2, nftables")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_SUGGESTS openssh-client)
 set(CPACK_COMPONENT_DISKHB_DESCRIPTION "Corosync links and a quorum device over a shared disk
 diskhb gives an unmodified Corosync a second knet link that runs through
 buffers on a shared block volume. When the network fails, all cluster
-traffic goes over the volume until the network is back: no node leaves the
-membership or is fenced. A quorum device on shared volumes decides which
-partition of a split cluster stays quorate.
+traffic goes over the volume until the network is back, and the cluster keeps
+its members. A node that has lost the network of its clients gives up its
+services, and is fenced if they do not stop in time. A quorum device on shared
+volumes decides which partition of a split cluster stays quorate.
 
 Between two sites that share no disk, diskhb can replicate the volumes
 itself.
 
 This package contains the daemons diskhbd, diskhb-quorumd and diskhb-copyd
 and the command diskhb.")
-set(CPACK_DEBIAN_DISKHB_PACKAGE_CONTROL_EXTRA "")
-foreach(script postinst prerm postrm conffiles)
-    configure_file(${control}/diskhb.${script} ${CMAKE_CURRENT_BINARY_DIR}/diskhb/${script} COPYONLY)
-    list(APPEND CPACK_DEBIAN_DISKHB_PACKAGE_CONTROL_EXTRA
-        ${CMAKE_CURRENT_BINARY_DIR}/diskhb/${script})
-endforeach()
+add_maintainer_scripts(DISKHB preinst postinst prerm postrm conffiles)
 
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_NAME diskhb-resource-agents)
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_PRIORITY optional)
+# Ubuntu has divided resource-agents.
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_DEPENDS
-    "diskhb (>= ${PROJECT_VERSION}), resource-agents, pacemaker-cli-utils, libxml2-utils")
+    "diskhb (>= ${PROJECT_VERSION}), resource-agents | resource-agents-base, pacemaker-cli-utils, libxml2-utils")
 set(CPACK_COMPONENT_RESOURCE-AGENTS_DESCRIPTION "Pacemaker resource agents and alert agent of diskhb
 The resource agents ocf:diskhb:ring and ocf:diskhb:quorum publish the state of
 a diskhb ring and quorum device as node attributes, for location rules and
 alerts; ocf:diskhb:copy runs the replication of a ring between two sites. The
 alert agent diskhb-alert reports the loss of a network or a spare ring. A
 helper reports the state of Pacemaker to \"diskhb status --cluster\": it is in
-this package so that diskhb does not depend on Pacemaker's libraries.")
+this package so that diskhb does not depend on Pacemaker's libraries.
 
-configure_file(${control}/diskhb-resource-agents.prerm
-    ${CMAKE_CURRENT_BINARY_DIR}/diskhb-resource-agents/prerm COPYONLY)
-set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_CONTROL_EXTRA
-    ${CMAKE_CURRENT_BINARY_DIR}/diskhb-resource-agents/prerm)
+The unit diskhb-standby puts a node that is cut off into standby, and has it
+fenced if its resources do not stop in time.")
+
+add_maintainer_scripts(RESOURCE-AGENTS postinst prerm postrm)
 
 set(CPACK_DEBIAN_QDEVICE-SHIM_PACKAGE_NAME diskhb-qdevice-shim)
 set(CPACK_DEBIAN_QDEVICE-SHIM_PACKAGE_SECTION admin)
@@ -139,20 +164,14 @@ If corosync.conf has a quorum device of any model, pcs starts the service
 corosync-qdevice. This package contains a unit of that name that starts and
 stops diskhb-quorumd, so that pcs can start and stop a cluster with a quorum
 device on a shared disk.")
-set(CPACK_DEBIAN_QDEVICE-SHIM_PACKAGE_CONTROL_EXTRA "")
-foreach(script postinst prerm postrm)
-    configure_file(${control}/diskhb-qdevice-shim.${script}
-        ${CMAKE_CURRENT_BINARY_DIR}/diskhb-qdevice-shim/${script} COPYONLY)
-    list(APPEND CPACK_DEBIAN_QDEVICE-SHIM_PACKAGE_CONTROL_EXTRA
-        ${CMAKE_CURRENT_BINARY_DIR}/diskhb-qdevice-shim/${script})
-endforeach()
+add_maintainer_scripts(QDEVICE-SHIM postinst prerm postrm)
 
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME diskhb-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_DEV_PACKAGE_SHLIBDEPS OFF)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
-    "libboost-dev (>= 1.81) | libboost1.81-dev, liburing-dev, libisal-dev, libblkid-dev, libssl-dev, libfmt-dev, pkgconf")
+    "libboost-dev (>= 1.78) | libboost1.81-dev, liburing-dev, libisal-dev, libblkid-dev, libssl-dev, libfmt-dev, pkgconf")
 set(CPACK_COMPONENT_DEV_DESCRIPTION "Messages between nodes over a shared disk: headers and library
 For programs that send datagrams or messages over a shared block volume.")
 

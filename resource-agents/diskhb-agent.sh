@@ -3,11 +3,13 @@
 # The common part of the diskhb resource agents, which source it. They set AGENT (ring, quorum, copy)
 # and the defaults of their parameters, and define meta_data, validate_parameters, gather_values
 # (prints NAME=VALUE lines) and tell_changes. An agent with a health attribute, STEM-PREFIX, gives
-# HEALTH_STEM, and sets HEALTH_IS_ON while it is to be published.
+# HEALTH_STEM, and sets HEALTH_IS_ON while it is to be published. URGENT lists the NAME=VALUE that never wait.
 #
 # ring and quorum only monitor: start and stop touch no daemon, so no recovery by Pacemaker can stop
 # the ring that carries the cluster. copy runs a process, and therefore overrides bring_up,
 # bring_down, check_alive and judge_values.
+#
+# No agent leaves a shell behind. diskhb-standby(8) calls the actions report, keep and release instead.
 
 : "${OCF_ROOT:=/usr/lib/ocf}"
 : "${OCF_FUNCTIONS_DIR:=${OCF_ROOT}/lib/heartbeat}"
@@ -28,8 +30,14 @@ ATTRD_PATIENCE_S=5
 STATE=${HA_RSCTMP:-/run/resource-agents}/diskhb-${AGENT}-${OCF_RESOURCE_INSTANCE:-default}.state
 # Holds the prefix of the attributes that may be set. A start that fails may have set some.
 PREFIX_FILE=$STATE.prefix
-# Exists while the resource is stopped for Pacemaker, but works on during a standby of diskhb's.
-LINGERS=$STATE.lingers
+# Takes the place of STATE while a standby of diskhb's has stopped the resource, which works on.
+KEPT=$STATE.kept
+VALUES_FILE=$STATE
+# Tells diskhb-standby how to call this agent.
+CALL_FILE=$STATE.call
+# Holds "SINCE LEAST_S" while new values wait for Pacemaker.
+HELD=$STATE.held
+HOLD_MOST_S=60
 NEWLINE='
 '
 
@@ -171,7 +179,8 @@ withdraw() { # NAME
 }
 
 # A subshell, so that it does not wait for the process of copy.
-withdraw_all() ( # PREFIX
+withdraw_all() ( # PREFIX [SPARE_MARK]
+    [ -n "${2:-}" ] || withdraw_mark "$1" &
     for withdraw_name in $ATTRIBUTES; do
         withdraw "$1-$withdraw_name" &
     done
@@ -191,6 +200,12 @@ use_prefix() {
     former_prefix=$(prefix_in_use)
     [ "${former_prefix:-$OCF_RESKEY_prefix}" = "$OCF_RESKEY_prefix" ] || withdraw_all "$former_prefix"
     replace_file "$PREFIX_FILE" "$OCF_RESKEY_prefix"
+    note_call
+}
+
+note_call() {
+    [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ] || return 0
+    (umask 077 && env -0 | grep -z ^OCF_ >"$CALL_FILE.$$" && printf '%s\0' "$0" >>"$CALL_FILE.$$") && mv "$CALL_FILE.$$" "$CALL_FILE"
 }
 
 # log_event MESSAGE_ID PRIORITY TEXT: logs to the journal with the id, or to the cluster's log if there is
@@ -217,11 +232,23 @@ check_alive() { :; }
 judge_values() { :; }
 # Whether VALUES differ from FORMER because another node may have died.
 has_lost_node() { false; }
+# Only ring has a mark: an attribute that is never dampened or held, and can outlast a stop.
+MARKED=
+publish_mark() { :; }
+withdraw_mark() { :; }
+must_keep_mark() { false; }
+
+# In a standby, the stop of version 0.4.0 leaves STATE, and a shell that runs while this file exists.
+FORMER_SHELL=$STATE.lingers
+end_former_shell() {
+    [ ! -e "$FORMER_SHELL" ] || rm -f "$FORMER_SHELL" "$STATE.follower" "$STATE.follower.lock"
+}
 
 agent_start() {
     check_installed
-    [ ! -e "$LINGERS" ] || flock "$LINGERS" rm -f "$LINGERS"
+    end_former_shell
     bring_up
+    [ ! -e "$KEPT" ] || mv "$KEPT" "$STATE"
     mkdir -p "$(dirname "$STATE")"
     refresh -B
     return "$OCF_SUCCESS"
@@ -235,43 +262,75 @@ is_in_our_standby() {
 }
 
 stop_for_good() {
+    stop_spares=
+    ! must_keep_mark || stop_spares=1
     if stop_prefix=$(prefix_in_use) && have_binary attrd_updater; then
-        withdraw_all "$stop_prefix"
+        withdraw_all "$stop_prefix" "$stop_spares"
     fi
-    rm -f "$STATE" "$STATE.clean" "$STATE.sent" "$STATE.held" "$PREFIX_FILE"
+    rm -f "$STATE" "$KEPT" "$STATE.sent" "$HELD"
+    [ -n "$stop_spares" ] || rm -f "$PREFIX_FILE" "$CALL_FILE"
+    end_former_shell
     bring_down
-    rm -f "$LINGERS"
 }
 
 # A node that is cut off needs its attributes, and the copy to the other site, more than ever.
 agent_stop() {
-    if [ -e "$STATE" ] && is_in_our_standby && echo $$ >"$LINGERS"; then
-        setsid "$0" linger $$ </dev/null >/dev/null 2>&1 &
+    if { [ -e "$STATE" ] || [ -e "$KEPT" ]; } && is_in_our_standby; then
+        [ -e "$CALL_FILE" ] || note_call
+        [ ! -e "$STATE" ] || mv "$STATE" "$KEPT"
     else
         stop_for_good
     fi
     return "$OCF_SUCCESS"
 }
 
-# Stands in for the monitors until the next start. It stops the resource if none follows the standby.
-linger() { # PID_OF_STOP
-    linger_rounds=0
-    while sleep 5 && grep -qsx "$1" "$LINGERS"; do
-        linger_rounds=$((linger_rounds + 1))
-        if is_in_our_standby; then
-            linger_rounds=0
-            (OCF_RESKEY_CRM_meta_interval=5000 && bring_up && refresh -U)
-        elif [ "$linger_rounds" -ge 6 ]; then
-            # shellcheck disable=SC2094  # a start may have deleted it meanwhile
-            (flock 9 && [ -e "$LINGERS" ] && stop_for_good) 9<"$LINGERS"
-        fi
+# Stands in for a monitor during that standby.
+agent_keep() {
+    if [ -e "$KEPT" ]; then
+        VALUES_FILE=$KEPT OCF_RESKEY_CRM_meta_interval=5000
+        refresh -U
+    else
+        publish_mark
+    fi
+}
+
+# Completes the stop, since no start has followed it.
+agent_release() {
+    [ -e "$STATE" ] || { [ ! -e "$KEPT" ] && must_keep_mark; } || stop_for_good
+}
+
+# Brings the attributes into the CIB now, if their dampening is at most LASTING_S. So they cannot arrive during the
+# failover that follows. It may run beside a monitor or a stop, and therefore saves no values.
+agent_report() { # LASTING_S
+    publish_mark
+    check_dampen "$OCF_RESKEY_dampen"
+    [ "$1" -gt 0 ] && [ "$dampen_number" -le $(($1 * dampen_max / 3600)) ] || return 0
+    [ -e "$STATE" ] || VALUES_FILE=$KEPT
+    [ -e "$VALUES_FILE" ] || return 0
+    look_at_clock
+    echo "$NOW 5" >"$HELD"
+    look_at_values
+    for report_name in $ATTRIBUTES; do
+        publish_at_once "$OCF_RESKEY_prefix-$report_name" "$report_name"
     done
+    [ -z "${HEALTH_IS_ON:-}" ] || publish_at_once "$HEALTH_STEM-$OCF_RESKEY_prefix" health
+    wait
+    [ -e "$STATE" ] || [ -e "$KEPT" ] || withdraw_all "$OCF_RESKEY_prefix" 1 # a stop has overtaken this
+}
+
+# Only for a value that the CIB lacks; DISKHB_WRITTEN lists those that it has.
+publish_at_once() { # ATTRIBUTE NAME
+    look_up "$1" "${DISKHB_WRITTEN:-}"
+    at_once_written=$FOUND
+    look_up "$2" "$VALUES"
+    [ -n "$FOUND" ] && [ "$FOUND" != "$at_once_written" ] || return 0
+    { rm -f "$STATE.sent" && attrd_updater -B "$FOUND" -n "$1" -d 0 && attrd_updater -Y -n "$1" -d "$OCF_RESKEY_dampen"; } >/dev/null 2>&1 &
 }
 
 # Publishes the values of a resource that runs; otherwise ends the action. HOW is passed to publish.
 refresh_running() { # HOW
     # Must precede check_installed: on a node without the package, the result must be "not running".
-    [ -e "$STATE" ] && [ ! -e "$LINGERS" ] || exit "$OCF_NOT_RUNNING"
+    [ -e "$STATE" ] && [ ! -e "$FORMER_SHELL" ] || exit "$OCF_NOT_RUNNING"
     check_installed
     check_alive
     refresh "$1"
@@ -299,34 +358,11 @@ agent_monitor() {
         refresh_running -U
     fi
     if is degraded 1; then
-        rm -f "$STATE.clean"
         # Not ocf_exit_reason, which would log an error at each monitor: tell_changes logs it once.
         printf '%s%s\n' "${OCF_EXIT_REASON_PREFIX:-ocf-exit-reason:}" "$(value_of reason)" >&2
         return "$OCF_DEGRADED"
     fi
-    forget_degraded
     return "$OCF_SUCCESS"
-}
-
-# Pacemaker lists a degraded result as a failed action until a cleanup, so a healthy monitor makes one, if
-# such a result is listed. The probe that follows finds the resource running: nothing restarts. The cleanup
-# cancels this monitor and kills its process group, so it runs later, in a session of its own.
-# Monitors repeat it until the CIB has no such result. --force spares the other members of a group; with
-# it, --cleanup would find only the failures of a clone's first instance.
-# A node's death also gives a degraded result. A cleanup would delay its fencing by seconds, so it lets
-# Corosync notice the death, and then waits until Pacemaker is idle.
-forget_degraded() {
-    is_recurring && [ ! -e "$STATE.clean" ] && touch "$STATE.clean" || return 0
-    # shellcheck disable=SC2016  # for the inner shell
-    setsid sh -c 'sleep 1
-        timeout 20 cibadmin --query --xpath \
-            "//node_state[@uname=\"$2\"]//lrm_resource[@id=\"$1\"]/lrm_rsc_op[@rc-code=\"$3\"]"
-        case $? in
-            105) exit ;; # CRM_EX_NOSUCH
-            0) sleep 8 && timeout 20 crm_resource --wait && timeout 20 crm_resource --refresh --force --resource "$1" --node "$2" ;;
-        esac
-        rm -f "$4"' sh "$OCF_RESOURCE_INSTANCE" "$OCF_RESKEY_CRM_meta_on_node" "$OCF_DEGRADED" "$STATE.clean" \
-        </dev/null >/dev/null 2>&1 &
 }
 
 # Atomic, since an administrator may run a monitor at the same time as Pacemaker.
@@ -348,31 +384,39 @@ is_pacemaker_idle() {
     timeout -s KILL 2 crmadmin --status "$(timeout -s KILL 2 crmadmin --dc_lookup --quiet 2>&1)" 2>&1 | grep -q S_IDLE
 }
 
-# Each new value or result makes Pacemaker plan again, which would delay the recovery from a node's death.
-# So these wait until Corosync has lost the node and Pacemaker has acted.
-hold_during_recovery() {
-    if [ "$VALUES" = "$FORMER" ] || ! is_recurring || ! has_lost_node; then
-        [ ! -e "$STATE.held" ] || rm -f "$STATE.held"
-        return
-    fi
+has_urgent_change() {
+    for urgent in ${URGENT:-}; do
+        urgent_was=$(was "${urgent%=*}")
+        ! is "${urgent%=*}" "$urgent_was" || continue
+        [ "$FOUND" != "${urgent#*=}" ] && [ "$urgent_was" != "${urgent#*=}" ] || return 0
+    done
+    return 1
+}
+
+# Each new value or result makes Pacemaker plan again, and it then orders nothing until all running actions have
+# ended. So these wait until it is idle. After a node's death, they first wait until Corosync has lost that node.
+must_hold() {
+    [ "$VALUES" != "$FORMER" ] && is_recurring && ! has_urgent_change || return 1
+    hold_least=0
+    ! has_lost_node || hold_least=15
     look_at_clock
-    [ -s "$STATE.held" ] || echo "$NOW" >"$STATE.held"
-    read -r held_since <"$STATE.held"
-    if [ $((NOW - held_since)) -lt 15 ] || { [ $((NOW - held_since)) -lt 60 ] && ! is_pacemaker_idle; }; then
-        VALUES=$FORMER
-    fi
+    [ -s "$HELD" ] || echo "$NOW" >"$HELD"
+    read -r held_since held_least <"$HELD"
+    held_s=$((NOW - ${held_since:-0}))
+    [ "$held_s" -lt "$hold_least" ] || [ "$held_s" -lt "${held_least:-0}" ] ||
+        { [ "$held_s" -lt "$HOLD_MOST_S" ] && ! is_pacemaker_idle; }
 }
 
 # Each update is a message to all nodes. So Pacemaker's monitors send none unless a value or attrd is new,
 # or some minutes have passed. Sets SENT to what they compare.
 has_news() {
     look_at_clock
-    SENT="$((NOW / 300)) $(sed -n '/ 00010000 .* @attrd/{s/.* \([0-9]*\) @.*/\1/p;q}' /proc/net/unix)"
+    SENT="$((NOW / 300)) $(sed -n '/ 00010000 .* @attrd/{s/.* \([0-9]*\) @.*/\1/p;q}' /proc/net/unix) $MARKED,"
     for news_name in $ATTRIBUTES health degraded; do
         look_up "$news_name" "$VALUES"
         SENT="$SENT $FOUND,"
     done
-    ! { is_recurring && read -r news_before 2>/dev/null <"$STATE.sent" && [ "$news_before" = "$SENT" ]; }
+    ! { is_recurring && [ -e "$CALL_FILE" ] && read -r news_before 2>/dev/null <"$STATE.sent" && [ "$news_before" = "$SENT" ]; }
 }
 
 # During maintenance of the storage, replaces each NAME=VALUE of ALARMS by the previous value, so that no
@@ -384,22 +428,37 @@ hold_alarms() {
     done
 }
 
-# Gathers and publishes the values, logs changes, and keeps the values for the next action. HOW is passed to publish.
-refresh() { # HOW
+# Sets FORMER and VALUES.
+look_at_values() {
     FORMER=
-    [ ! -e "$STATE" ] || while IFS= read -r refresh_line; do
-        FORMER=${FORMER:+$FORMER$NEWLINE}$refresh_line
-    done <"$STATE"
+    [ ! -e "$VALUES_FILE" ] || while IFS= read -r look_line; do
+        FORMER=${FORMER:+$FORMER$NEWLINE}$look_line
+    done <"$VALUES_FILE"
     gather
     hold_alarms
     judge_values
-    hold_during_recovery
+}
+
+# Gathers and publishes the values, logs changes, and keeps the values for the next action. HOW is passed to publish.
+refresh() { # HOW
+    look_at_values
+    if must_hold; then
+        VALUES=$FORMER
+        publish_mark
+        return 0
+    fi
+    [ ! -e "$HELD" ] || rm -f "$HELD"
     if has_news; then
         publish_all "$1"
+        publish_mark
         tell_changes
         replace_file "$STATE.sent" "$SENT"
     fi
-    [ "$VALUES" = "$FORMER" ] || replace_file "$STATE" "$VALUES"
+    # On a busy node, a standby can begin while a monitor publishes. Its result must then wait all the same.
+    if [ -e "$HELD" ] && is_recurring && ! has_urgent_change; then
+        keep degraded
+    fi
+    [ "$VALUES" = "$FORMER" ] || replace_file "$VALUES_FILE" "$VALUES"
 }
 
 publish_all() { # HOW
@@ -431,7 +490,9 @@ run_agent() { # ACTION
             # Works with invalid parameters too: a started resource must always be stoppable.
             agent_stop
             ;;
-        linger) linger "$2" ;;
+        report) agent_report "${2:-0}" ;;
+        keep) agent_keep ;;
+        release) agent_release ;;
         start | monitor | validate-all | reload-agent)
             validate_parameters
             case $1 in

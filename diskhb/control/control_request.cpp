@@ -98,8 +98,10 @@ control_request parse_request(std::string_view line) {
         request.verb = request_verb::status;
     } else if (*verb == "version") {
         request.verb = request_verb::version;
+    } else if (*verb == "services") {
+        request.verb = request_verb::services;
     } else {
-        request.error = "unknown verb; valid verbs are status, ping, copy and version";
+        request.error = "unknown verb; valid verbs are status, ping, copy, services and version";
     }
     return request;
 }

@@ -231,14 +231,15 @@ struct services_status {
     std::optional<bool> has_clients{};  // on Corosync's ports; missing if the host does not show it
     std::string reason;                 // for has_clients
     bool would_move = false;
-    bool gives_up = false;             // now
-    bool has_standby_process = false;  // which tells Pacemaker
-    bool has_ha_guests = false;        // of Proxmox VE, on any node
-    bool has_time_limit = false;       // max_on_ring_s
+    bool gives_up = false;                        // now
+    bool has_standby_process = false;             // which tells Pacemaker
+    bool has_ha_guests = false;                   // of Proxmox VE, on any node
+    bool has_time_limit = false;                  // max_on_ring_s
+    std::optional<std::uint32_t> returns_in_s{};  // the end of `gives_up`, if the network is back
 };
 BOOST_DESCRIBE_STRUCT(services_status, (),
                       (rule, has_clients, reason, would_move, gives_up, has_standby_process,
-                       has_ha_guests, has_time_limit))
+                       has_ha_guests, has_time_limit, returns_in_s))
 
 struct paths_status {
     bool avoid_faulty_network = false;
@@ -263,9 +264,19 @@ struct relayed_port_status {
     std::string neighbour_name;
     std::string interface;  // on this node, which is one of the two
     std::vector<std::string> addresses;
+    std::optional<bool> proven{};  // a witness answers through it; missing before version 0.5.0
+    std::string shortfall{};       // why services cannot count on it; only `node` tells that
 };
 BOOST_DESCRIBE_STRUCT(relayed_port_status, (),
-                      (node, name, neighbour, neighbour_name, interface, addresses))
+                      (node, name, neighbour, neighbour_name, interface, addresses, proven,
+                       shortfall))
+
+struct relay_interface_status {
+    std::string name;
+    bool covered = false;
+    std::string reason;  // why not
+};
+BOOST_DESCRIBE_STRUCT(relay_interface_status, (), (name, covered, reason))
 
 struct relay_status {
     std::vector<relayed_port_status> ports;
@@ -275,11 +286,12 @@ struct relay_status {
     std::uint64_t bytes_sent = 0;
     std::uint64_t packets_received = 0;
     std::uint64_t bytes_received = 0;
-    std::uint64_t packets_dropped = 0;  // the ring had no room
+    std::uint64_t packets_dropped = 0;                 // the ring had no room
+    std::vector<relay_interface_status> interfaces{};  // those of this node with an address
 };
 BOOST_DESCRIBE_STRUCT(relay_status, (),
                       (ports, problems, packets_sent, bytes_sent, packets_received, bytes_received,
-                       packets_dropped))
+                       packets_dropped, interfaces))
 
 struct ping_reply {
     bool ok = true;

@@ -29,7 +29,7 @@ bool has_test_feature() noexcept {
 
 std::uint64_t ring_features() noexcept {
     return bit_of(node_feature::set_datagrams) | bit_of(node_feature::daemon_messages) |
-           bit_of(node_feature::notes) | test_features();
+           bit_of(node_feature::notes) | bit_of(node_feature::merged_packets) | test_features();
 }
 
 std::uint64_t quorum_features() noexcept {
@@ -46,6 +46,8 @@ std::string feature_name(unsigned bit) {
             return "notes";
         case node_feature::succession:
             return "succession";
+        case node_feature::merged_packets:
+            return "merged_packets";
         case node_feature::test:
             return "test";
     }

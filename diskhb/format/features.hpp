@@ -18,6 +18,7 @@ enum class node_feature : unsigned {
     daemon_messages = 1,  // the node reads frames of kind daemon_message
     notes = 2,            // the node reads the record `note`
     succession = 3,       // the node keeps and obeys the record of the last quorum
+    merged_packets = 4,   // the node takes datagrams that hold many TCP segments
     test = 63,            // known only to programs built with DISKHB_TEST_FEATURE
 };
 constexpr std::uint64_t bit_of(node_feature feature) noexcept {

@@ -22,7 +22,7 @@ volumes can be those of a diskhb ring or separate ones; no ring is needed. Forma
 *diskhb format*, see diskhb(8).
 
 _quorum.md_ of the documentation explains how it decides, and under which assumptions only one partition has the vote.
-_limits.md_ lists the cases in which two can be quorate.
+_quorum-disk.md_ lists the cases in which two can be quorate.
 _timeouts.md_ describes all times, with a timeline for each kind of failure.
 
 In short:
@@ -223,7 +223,7 @@ volume on replicated storage.
 
 A partition that does not reach a majority of the volumes gets no vote, unless it is the majority of a tie-breaker.
 
-_/usr/share/doc/diskhb/limits.md_ lists the cases, with how long each lasts and what to do.
+_/usr/share/doc/diskhb/quorum-disk.md_ lists the cases, with how long each lasts and what to do.
 
 # EXIT STATUS
 

@@ -197,19 +197,20 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	authkey, and a new diskhb.toml gets *required* = true in *[seal]*.
 
 	A new diskhb.toml has *avoid_faulty_network* = true. An existing one gets a missing _[paths]_ at the first set-up, and a missing
-	_[quorum]_. To start a ring that you have added to the file, you restart diskhbd yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
+	_[quorum]_. It restarts diskhbd if that has other rings or volumes than the file; with *--pcs* or *--crm*, you start a further ring yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
 
 	*--volume* _VOLUME_
 		The shared block device, by an absolute path that is the same on all nodes. Given several times, each volume gets a ring, and a new
-		volume replaces one that is not named; that restarts diskhbd, and exits with 10 while a node needs the ring. With *--remove*, only the ring of this
-		volume goes. See _two-sites.md_ of the documentation.
+		volume replaces one that is not named. Given once, it replaces the volume of a ring that has lost it. That restarts diskhbd, and exits with 10 while a node needs the ring. With *--remove*, only the ring of this
+		volume goes, unless it is the last that works. See _two-sites.md_ of the documentation.
 
 	*--copy-to* _TARGET_, *--receive* _COPY_
 		For two sites that share no disk. *--volume* is then the send volume of this node's site, _TARGET_ its copy at the other site, and
 		_COPY_ this site's copy of the other send volume. _TARGET_ is the word _storage_ if the arrays copy.
 
 	*--quorum-volume* _VOLUME_
-		With *--quorum*: a volume that all nodes share, for the quorum disk alone. Default: the first *--volume*.
+		With *--quorum*: a volume that all nodes share, for the quorum disk alone. Default: the *--volume*.
+		With several rings or two sites, a new quorum disk needs this option, and its volume belongs at a third site.
 
 	*--apply*
 		Takes the steps. Exits with 10 if corosync.conf must change and a node is not a member, or if a node is in
@@ -230,7 +231,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 	*--json*
 		Prints _state_ (planned, waiting, done or failed), _changed_ (in a plan: whether *--apply* would change anything),
-		_price_, _steps_, _notes_, _waiting_for_, _needs_all_, _error_ and _exit_code_. A plan also has the new texts, as
+		_price_, _steps_, _notes_, _waiting_for_, _needs_all_, _error_ and _exit_code_, and _firewall_command_ if firewalld or ufw closes the ring. A plan also has the new texts, as
 		_corosync_conf_ and _config_, and the present corosync.conf as _present_conf_. After some refusals before the first step, there is only the error on standard error.
 
 	*--link* _N_
@@ -622,7 +623,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	Measures the latency of a volume for the reads and writes of a ring (percentiles 50, 99 and 99.9, and maximum). Prints
 	the timers of knet and totem that suit it, ready for corosync.conf. Also reports each value in the current corosync.conf
 	that is unsafe with such a ring, or that tolerates shorter outages than it could, with a better value. The formulas and
-	their reasons are in _timers.md_ of the documentation.
+	their reasons are in _suitable-storage.md_ of the documentation.
 
 	It says how many IOPS all nodes need with the default settings, spare and on the ring, and compares them with what
 	the volume gave with one request at a time. It does not see a limit of more than 1500 IOPS, nor one that burst credits hide.
@@ -764,7 +765,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 *quorum override* *--powered-off* _NODE_,...
 	Gives the running nodes quorum, on your word that the named ones are powered off. Name every node that is not a member, by name or id.
-	Use it when the disk waits for a node that ran last and cannot return, or when the volumes are lost; _emergency.md_ has the steps.
+	Use it when the disk waits for a node that ran last and cannot return, or when the volumes are lost; _quorum-disk.md_ has the steps.
 	What the named nodes wrote alone may be lost. Exits with 10 if one of them is a member or writes to the volumes, or if one is left out;
 	with 1 if there is no quorum after *--timeout* (default 300 s), if ssh did not reach another member that needs the command,
 	or if the members are too few for the vote of a tie-breaker; it then names a further step.
@@ -798,7 +799,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	next step. *finish* and *take-back* succeed only when all live nodes use the volumes that the step is to keep. Exit code 1:
 	the step was not complete in time and continues; 10: it is refused, with the reason and the volumes in force.
 
-	They need a majority of the old volumes. If that is lost, see _emergency.md_ of the documentation.
+	They need a majority of the old volumes. If that is lost, see _quorum-disk.md_ of the documentation.
 
 *quorum check*
 	Checks the configuration of *diskhb-quorumd*(8), corosync.conf and the volumes, and reports all findings at once, one line

@@ -156,7 +156,7 @@ site, except for paths that differ from host to host.
 
 *shared_with* = [_ID_, ...]
 	The nodes that write to the same send volume, and are read there. The list may include this node's own
-	id.
+	id. Here and in *nodes*, a node that corosync.conf lacks is ignored. *diskhb setup --apply* writes both lists.
 
 *[[ring.receive]]*, *nodes* = [_ID_, ...], *volume* = "_PATH_"
 	A replica of the send volume of these nodes. It is opened read-only. Each node must be named
@@ -238,17 +238,17 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 *services* = "auto" | "move" | "stay"
 	Whether a node that is cut off gives up its services under Pacemaker or Proxmox VE; see _services.md_ of the documentation.
 	With "auto" it does, unless the lost network is known to serve the nodes alone. Without the key, only location rules move
-	services, and *diskhb check* says so. *diskhb setup* writes "auto", or "stay" with *--no-agents*.
+	services, and *diskhb check -v* says so. *diskhb setup* writes "auto", or "stay" with *--no-agents*.
 
 *cut_off_after_s* = _1..3600_
-	How long a side must be without a network to a better one. Default: _token_ + _consensus_, or 2 without the key *services*.
+	How long a node must be without network before it gives up its services. Default: _token_ + _consensus_, or 2 without the key *services*.
 	With HA guests of Proxmox VE, one _token_ applies instead.
 
 *stop_deadline_s* = _1..86400_
 	How long a node that is cut off may take to stop its resources, before this node has it fenced. Default: 10.
 
 *relay* = true | false
-	While a node has lost its port, a neighbour answers for its addresses, and passes its packets through the volume; see _relay.md_
+	While a node's NIC has failed, a neighbour on the same subnet answers for its addresses, and passes its packets through the volume. Services stay while that works; see _relay.md_
 	of the documentation. Needs *peers*, CAP_BPF and a restart of diskhbd, on all nodes. *diskhb setup --relay* sees to the last two. Default: false.
 
 *max_on_ring_s* = _10..86400_
@@ -298,7 +298,7 @@ of the documentation describes the additional setup, and which connections survi
 	prefixes, or reachable on the network by another route.
 
 *probe_interval_ms* = _50..60000_
-	Interval between two echo requests, and timeout of each reply. Default: 500.
+	Interval between two echo requests, and timeout of each reply. diskhbd counts in steps of 100 ms. Default: 500.
 
 *down_after* = _1..100_, *up_after* = _1..100_
 	Number of consecutive lost replies after which the route leaves the gateway (default: 3), and of

@@ -26,7 +26,7 @@ corosync.conf(5), all other settings from diskhb.toml(5). Format the volume once
 A failure of the ring alone does not affect a cluster whose network works. _limits.md_ of the documentation lists the limits.
 
 - Packets are dropped rather than delivered late, and a sender never waits: the interface is always drained,
-  full queues drop packets, and both sides drop packets that are older than *ttl_ms*.
+  full queues drop packets, and sender and receiver drop packets that are older than *ttl_ms*.
 - A volume that is missing, fails or hangs stops only its ring. diskhbd starts
   without the volume, and the ring starts automatically when the volume is available.
 - On a sealed volume, forged blocks are counted (_rejected_forged_) and ignored, and replays deliver nothing. A daemon that starts
@@ -93,9 +93,17 @@ If corosync.conf is gone and Corosync does not run for about ten seconds, as on 
 _operating.md_ of the documentation has the steps to add and remove a node.
 
 The rings continue to work during a reload: interfaces stay up, incarnations do not change, no packet is dropped. A
-reload changes only the nodes, *peer_addresses* and *[paths]*. Interfaces, links, volumes, times, *peers*, *peer_port*, *relay* and *[[route]]*
+reload changes only the nodes, *peer_addresses* and *[paths]*; *[paths]* only with _systemctl reload diskhbd_. Interfaces, links, volumes, times, *peers*, *peer_port*, *relay* and *[[route]]*
 (including the users that a forwarding node serves) need _systemctl restart diskhbd_. Corosync can keep running: it resends
 the packets that are lost on the ring meanwhile.
+
+# COROSYNC'S SETTINGS
+
+The choice of paths depends on Corosync's timers, votes and quorum device. diskhbd asks the running Corosync for them, and follows each
+reload or restart within about three seconds. It logs _following Corosync_ with the new values. A wait that has begun goes on, and ends by the new
+timeout. The values in corosync.conf count only until Corosync answers, so an edit that was not loaded changes nothing.
+
+The defaults of the ring's own times, such as *ttl_ms*, follow at the next start of diskhbd. A change of Corosync's encryption needs a restart, and the log says so.
 
 # PATHS
 
@@ -120,7 +128,7 @@ starts, so after a crash they remain only until the next start.
 
 - On a node that uses a route, while the gateway answers: routes for the prefixes by the gateway, with the metric 3999999999.
   While it does not: routes by *dhb0r* in table 217003, and by the gateway in table 217004, whose rules come after the main table.
-  The nftables table _inet diskhb_peers_ marks packets whose port or gateway is dead, and rule 26 leads them to table 217010 + link,
+  The nftables table _inet diskhb_peers_ marks packets whose NIC or gateway is dead, and rule 26 leads them to table 217010 + link,
   and so to *dhb0r*. Corosync addresses without a route of their own
   get one each, by the path that they use without the *[[route]]*, and never use these routes.
 - On a node that carries the route, while it does: table 217 with a route to the user's address by *dhb0r*, a
@@ -142,9 +150,9 @@ each change, which routes are carried and which nodes are ready. A report is val
 
 # RELAY
 
-With *relay*, diskhbd has the TAP interface *dhb0n*, whose BPF program hands each packet to the port that was lost. It needs no
-address and no firewall rule, and disappears with diskhbd. Outgoing packets take rule 26 and *dhb0r*, as for a route, and table 217004
-has the port's routes in case a network manager deletes them. On the neighbour, _inet diskhb_peers_ keeps the kernel from forwarding
+With *relay*, diskhbd has the TAP interface *dhb0n*, whose BPF program hands each packet to the NIC that has failed. It needs no
+address and no firewall rule, and disappears with diskhbd. Outgoing packets take rule 26 and *dhb0r*, as for a route.
+On the neighbour, _inet diskhb_peers_ keeps the kernel from forwarding
 the packets that diskhbd takes. All of this expires as for *peers*.
 
 # PEERS
@@ -209,6 +217,12 @@ A further one replaces the one that has been idle longest; it is refused only if
 	The request of *diskhb copy now*. *ring*, *wait* and *timeout_ms* (1 to 600000) are optional;
 	*"node":3* sends the request to another node. Reply: *{"ok":true,"copied":true,"took_ms":12.5}*. *copied* is false
 	without *wait*.
+
+*{"verb":"services","manager":1}*
+	The request of diskhb-standby(8). *manager* is optional, and tells the state of this node: 0 if its services do not follow the network,
+	1 if some may have to leave, 2 if none, and 5 if some must leave and STONITH is disabled. Reply:
+	*{"ok":true,"cut_off":false,"nodes_on_ring":1,"node":2,"deadline_s":10,"roles":{"1":3,"2":1}}*. A node's role is 1 if no partition is better than its own,
+	2 if one is, 3 if it must give up its services, and 4 until its network is steady again. The last three members are missing if services stay.
 
 *{"verb":"version"}*
 	*{"ok":true,"version":"..."}*
@@ -310,9 +324,9 @@ _/run/diskhb/diskhbd.network_
 	Whether this node is cut off, and since when; for the resource agent, diskhb-quorumd and the next diskhbd. Each of them looks
 	in the folder of its own socket. diskhbd renews the file every 10 s, and it counts for a minute.
 
-_/run/diskhb/diskhbd.roles_, _/run/diskhb/pacemaker.state_
-	Which nodes must give up their services, and the answer of the process that tells Pacemaker. Both are renewed every second.
+_/run/diskhb-standby/memory_
+	While it exists, 20 s without a request count as a failure of diskhb-standby(8), and not as its stop.
 
 # SEE ALSO
 
-diskhb.toml(5), diskhb(8), diskhb-copyd(8), corosync.conf(5), corosync-cfgtool(8), ip-link(8), tc-pfifo(8)
+diskhb.toml(5), diskhb(8), diskhb-copyd(8), diskhb-standby(8), corosync.conf(5), corosync-cfgtool(8), ip-link(8), tc-pfifo(8)

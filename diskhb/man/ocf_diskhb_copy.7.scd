@@ -20,14 +20,15 @@ clone on all of these nodes, or place it on those that need it.
 
 If diskhb-copyd has ended or does not answer, Pacemaker restarts it. While a device is lost, the target is refused, or
 the lag exceeds *behind_max*, the monitor returns 190 (degraded): Pacemaker shows this, and restarts
-nothing. Replication resumes by itself, and the first healthy monitor clears that result.
+nothing. Replication resumes by itself, and diskhb-standby(8) then clears that result.
 
 A start does nothing if this resource already runs diskhb-copyd. If the systemd unit runs it, the start fails
 with a message: use only one of the two (*systemctl disable --now diskhb-copyd*). It also fails if no ring has
 *copy* = "builtin" here (2), or if the user does not exist (5). It waits 5 s for a device that hangs, and then succeeds; the
 resource is degraded until the device answers.
 
-A stop, as by a standby, ends diskhb-copyd, and with it this node's ring to the other site. If the device of the other site does not answer, the
+A standby of diskhb's stops the resource, but diskhb-copyd and the attributes go on; nothing restarts it during that time.
+Any other stop ends diskhb-copyd, and with it this node's ring to the other site. If the device of the other site does not answer, the
 ended process may remain in the kernel until it does. The stop succeeds nevertheless, because a failed stop
 would have the node fenced, and the next start fails until the device has answered; if only writes are left, it waits instead
 (_waiting_for_target_).

@@ -20,7 +20,7 @@ the grant. Run it as a clone on all nodes.
 
 It only monitors: start, stop and recovery do not affect diskhb-quorumd. While a volume is lost or the
 daemon does not answer, the monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the
-fault, the first healthy monitor clears that result.
+fault, diskhb-standby(8) clears that result.
 
 If the cluster has a _node-health-strategy_, set the meta attribute *allow-unhealthy-nodes=true* on the clone, so that
 an unhealthy node keeps its attributes.

@@ -19,14 +19,18 @@ monitor operation sets node attributes that show whether this node reaches the o
 volume. Location rules can use them to place resources, and an alert can report a broken spare link
 before it is needed. Run it as a clone on all nodes.
 
-It starts the process that puts a node that is cut off into standby, and there deletes virtual IPs that IPaddr2 would leave behind; see _services.md_.
+While the cluster has this resource, even a stopped one, diskhb-standby(8) puts a node that is cut off into standby.
 Start, stop and recovery do not affect diskhbd or the ring. While the cluster runs
 on the ring alone, has no spare link, or a node reads later than *read_deadline_ms* of diskhb.toml(5) allows, the
-monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the fault, the first healthy monitor
-clears that result and the fail count of the resource on this node, by *crm_resource --refresh*. That waits until Pacemaker is idle, so that it delays no recovery.
+monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the fault, diskhb-standby(8) clears that result
+when Pacemaker is idle.
 
 Start and each monitor set the attributes; stop deletes them, with effect after _dampen_. A stop waits at most 5 s for attrd, and always succeeds.
 During *diskhb drill*, the paths that it cuts count as working, so no attribute changes.
+
+A new value or result would interrupt a failover. So a monitor holds both while Pacemaker is busy, for 60 s at most, and for 15 s after a node's death.
+The monitor never holds _diskhb-cut-off_, or a change of _diskhb-storage_ or to or from red health. Before a standby of diskhb's, the attributes are written without _dampen_. That standby stops the resource, but its attributes
+go on. They are deleted if no start follows within 30 s of its end.
 
 # PARAMETERS
 
@@ -73,8 +77,7 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 
 *diskhb-cut-off*
 	1 if this node has lost its network, and another is better off; see _services.md_ of the documentation. Unset counts as 0.
-	A process of the agent sets it at once, without _dampen_. If it is 1 at a stop, that process deletes it when the fault is over.
-	While it is 1, the agent deletes virtual IPs that IPaddr2 would leave on an interface that is down.
+	It has no _dampen_, and diskhb-standby(8) has it set without waiting for a monitor. If it is 1 at a stop while that unit runs, it stays until the fault is over.
 
 *diskhb-on-ring*
 	1 if this node reaches at least one node over the ring only.
@@ -116,5 +119,5 @@ crm resource param diskhb-ring set health true
 
 # SEE ALSO
 
-ocf_diskhb_quorum(7), ocf_diskhb_copy(7), diskhb-alert(8), diskhb(8), diskhbd(8), attrd_updater(8), pcs(8), crm(8);
+ocf_diskhb_quorum(7), ocf_diskhb_copy(7), diskhb-standby(8), diskhb-alert(8), diskhb(8), diskhbd(8), attrd_updater(8), pcs(8), crm(8);
 _/usr/share/doc/diskhb/pacemaker.md_ for the rules of the verdict and all exit codes

@@ -46,7 +46,8 @@ void find_arbiter(const corosync::corosync_conf& conf, path_config& paths) {
         rules.arbiter = is_plain ? quorum_arbiter::qdevice : quorum_arbiter::qdevice_by_heuristics;
         rules.tie_winner =
             chosen_node(conf.find("quorum.device.net.tie_breaker").value_or("lowest"), rules);
-        paths.qnetd = net::parse_ip_address(conf.find("quorum.device.net.host").value_or(""));
+        paths.qnetd_host = conf.find("quorum.device.net.host").value_or("");
+        paths.qnetd = net::parse_ip_address(paths.qnetd_host);
         if (const auto port = conf.find("quorum.device.net.port")) {
             paths.qnetd_port = static_cast<std::uint16_t>(std::strtoul(port->c_str(), nullptr, 10));
         }

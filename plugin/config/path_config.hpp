@@ -24,7 +24,8 @@ struct path_config {
     link_set tapped = 0;    // the network links whose lost packets are copied
     net::knet_traits knet;  // only how it encrypts
     path_rules rules;
-    std::optional<net::ip_address> qnetd;  // unless corosync.conf gives only its name
+    std::string qnetd_host;
+    std::optional<net::ip_address> qnetd;  // if that is a name, diskhbd resolves it later
     std::uint16_t qnetd_port = 5403;
     std::map<std::uint32_t, std::string> names;  // of all nodes
     std::array<link, corosync::link_count_max> links;

@@ -7,6 +7,8 @@
 #include <charconv>
 #include <map>
 
+#include "plugin/config/knet_delay.hpp"
+
 namespace diskhb::ringd {
 
 namespace {
@@ -131,13 +133,6 @@ void read_ports(daemon::toml_section& section, const corosync::corosync_conf& co
     }
 }
 
-// A link is up again after pong_count + 1 pongs (received_pong in libknet).
-std::chrono::milliseconds delay_of(const corosync::knet_link& link) {
-    const auto return_ms = (std::int64_t{link.pong_count} + 1) * link.ping_interval_ms;
-    return std::chrono::milliseconds(
-        link.configured ? std::max<std::int64_t>(link.ping_timeout_ms, return_ms) : 0);
-}
-
 }  // namespace
 
 void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers) {
@@ -171,9 +166,7 @@ void read_peers(daemon::toml_section& section, const std::string& interface,
     }
     peers.ring = interface;
     read_ports(section, facts.conf, peers);
-    for (unsigned link = 0; link < corosync::link_count_max; ++link) {
-        peers.knet_delay = std::max(peers.knet_delay, delay_of(facts.conf.links[link]));
-    }
+    peers.knet_delay = knet_delay_of(facts.conf);
     add_nodelist_paths(facts, peers);
     add_listed_paths(
         read_address_lists(section.section("peer_addresses", "[ring.peer_addresses]"), facts),

@@ -248,6 +248,7 @@ void read_routes(daemon::toml_section& top, const corosync::corosync_conf& conf,
             });
         if (has_route || !config.peers.ring.empty()) {
             ring.engine.routed_queue_bytes = routed_queue_bytes_default;
+            ring.engine.routed_flush_bytes = routed_queue_bytes_default / 2;
             ring.engine.has_relay_queue = config.peers.relays;
         }
     }

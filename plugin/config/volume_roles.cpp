@@ -74,15 +74,17 @@ copy_config read_copy(daemon::toml_section& section) {
 // The volume that each peer is read from, by node id; empty until the peer is listed.
 using reading_places = std::map<std::int64_t, std::string>;
 
-void add_place(reading_places& places, const daemon::toml_section& section, std::string_view key,
+// Returns false for a node that has left the cluster, which must stop no daemon.
+bool add_place(reading_places& places, const daemon::toml_section& section, std::string_view key,
                std::int64_t node, const std::string& volume) {
     if (!places.contains(node)) {
-        section.fail(key, fmt::format("node {} is not in corosync.conf", node));
+        return false;
     }
     if (const auto earlier = std::exchange(places[node], volume); !earlier.empty()) {
         section.fail(
             key, fmt::format("node {} is listed twice: it is already read from {}", node, earlier));
     }
+    return true;
 }
 
 void read_receive_table(daemon::toml_section& section, std::uint32_t node_id,
@@ -112,8 +114,9 @@ void read_receive_table(daemon::toml_section& section, std::uint32_t node_id,
                 "nodes",
                 fmt::format("node {} is this node, which does not read its own writes", node));
         }
-        add_place(places, section, "nodes", node, area.path);
-        area.nodes.push_back(static_cast<std::uint32_t>(node));
+        if (add_place(places, section, "nodes", node, area.path)) {
+            area.nodes.push_back(static_cast<std::uint32_t>(node));
+        }
     }
     roles.receive_from.push_back(std::move(area));
 }
@@ -195,13 +198,15 @@ volume_roles read_volume_roles(daemon::toml_section& section, std::uint32_t node
         if (volume.empty()) {
             section.fail(
                 "send_volume",
-                fmt::format("node {} has no receive volume: list it in a [[ring.receive]] "
-                            "table, or in shared_with if it also writes to the send volume",
+                fmt::format("node {} has no receive volume: run diskhb setup --apply, or list it "
+                            "in a [[ring.receive]] table, or in shared_with if it also writes to "
+                            "the send volume",
                             peer));
         }
     }
     roles.copy = read_copy(section);
     check_copy(section, roles);
+    std::erase_if(roles.receive_from, [](const auto& area) { return area.nodes.empty(); });
     return roles;
 }
 

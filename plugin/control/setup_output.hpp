@@ -39,6 +39,14 @@ BOOST_DESCRIBE_STRUCT(cluster_check_output, (check_output),
                       (state, reason, nodes, corosync_conf_digest, volumes, config_lines,
                        shared_keys))
 
+// A ring on which Corosync has no connection to a node, although it has one on another ring.
+struct lost_link {
+    std::uint32_t node = 0;
+    unsigned link = 0;
+    std::string interface;
+};
+BOOST_DESCRIBE_STRUCT(lost_link, (), (node, link, interface))
+
 // What a node tells the others beside its view of the links.
 struct node_note {
     std::string ring_use;  // which traffic other than Corosync's is on the ring now
@@ -51,10 +59,11 @@ struct node_note {
     std::vector<std::uint32_t> faulty{};        // nodes to which a network works, but badly
     std::string copy_fault{};          // why its writes do not reach the other site in time
     std::vector<std::string> relay{};  // who relays for whom, or why the relay stays off
+    std::vector<lost_link> lost_links{};
 };
 BOOST_DESCRIBE_STRUCT(node_note, (),
                       (ring_use, choice, ring_stands_back, problems, check, late, knows_services,
-                       faulty, copy_fault, relay))
+                       faulty, copy_fault, relay, lost_links))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"
@@ -69,10 +78,11 @@ struct setup_output : command_output {
     // Only in a plan, and only if it changes them: the new content of the files.
     std::optional<std::string> corosync_conf;
     std::optional<std::string> config;
-    std::optional<std::string> present_conf;  // in a plan: corosync.conf as it is
+    std::optional<std::string> present_conf;      // in a plan: corosync.conf as it is
+    std::optional<std::string> firewall_command;  // opens the rings in firewalld or ufw
 };
 BOOST_DESCRIBE_STRUCT(setup_output, (command_output),
                       (state, changed, needs_all, price, steps, notes, waiting_for, error,
-                       exit_code, corosync_conf, config, present_conf))
+                       exit_code, corosync_conf, config, present_conf, firewall_command))
 
 }  // namespace diskhb::control

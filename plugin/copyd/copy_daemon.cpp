@@ -232,6 +232,7 @@ void copy_daemon::handle_request(const std::string& line,
             handle_copy(request, answer);
             return;
         case control::request_verb::ping:
+        case control::request_verb::services:
         case control::request_verb::invalid:
             break;
     }

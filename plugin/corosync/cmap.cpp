@@ -27,6 +27,11 @@ cs_error_t initialize(cmap_handle_t* handle, cmap_map_t map) noexcept {
     return error;
 }
 
+// A key may be missing, or have another type.
+bool is_failure(const error_code& error) {
+    return error && error != to_error(CS_ERR_NOT_EXIST) && error != to_error(CS_ERR_INVALID_PARAM);
+}
+
 }  // namespace
 
 cmap::cmap(boost::asio::io_context& context, handlers to)
@@ -50,13 +55,20 @@ result<std::uint64_t> cmap::number(const std::string& key) {
     if (!type) {
         return type.error();
     }
+    // Boost 1.78 converts no result into another.
+    const auto widened = [](const auto& narrow) -> result<std::uint64_t> {
+        if (!narrow) {
+            return narrow.error();
+        }
+        return std::uint64_t{*narrow};
+    };
     switch (*type) {
         case CMAP_VALUETYPE_UINT8:
-            return ask<std::uint8_t>(::cmap_get_uint8, key.c_str());
+            return widened(ask<std::uint8_t>(::cmap_get_uint8, key.c_str()));
         case CMAP_VALUETYPE_UINT16:
-            return ask<std::uint16_t>(::cmap_get_uint16, key.c_str());
+            return widened(ask<std::uint16_t>(::cmap_get_uint16, key.c_str()));
         case CMAP_VALUETYPE_UINT32:
-            return ask<std::uint32_t>(::cmap_get_uint32, key.c_str());
+            return widened(ask<std::uint32_t>(::cmap_get_uint32, key.c_str()));
         case CMAP_VALUETYPE_UINT64:
             return ask<std::uint64_t>(::cmap_get_uint64, key.c_str());
         default:
@@ -64,30 +76,63 @@ result<std::uint64_t> cmap::number(const std::string& key) {
     }
 }
 
-result<std::vector<listed_node>> cmap::nodes() {
-    const auto iterator = ask<cmap_iter_handle_t>(::cmap_iter_init, "nodelist.node.");
+result<std::map<std::string, cmap_value_types_t>> cmap::keys(const std::string& prefix) {
+    const auto iterator = ask<cmap_iter_handle_t>(::cmap_iter_init, prefix.c_str());
     if (!iterator) {
         return iterator.error();
     }
-    constexpr std::string_view id_suffix = ".nodeid";
-    std::vector<listed_node> found;
+    std::map<std::string, cmap_value_types_t> found;
     char key[CMAP_KEYNAME_MAXLEN + 1];
     std::size_t bytes = 0;
     cmap_value_types_t type{};
-    // A key may be missing, or have another type.
+    error_code error;
+    while (!(error = call(::cmap_iter_next, *iterator, key, &bytes, &type))) {
+        found[key] = type;
+    }
+    (void)call(::cmap_iter_finalize, *iterator);
+    if (error != to_error(CS_ERR_NO_SECTIONS)) {
+        return error;
+    }
+    return found;
+}
+
+result<std::map<std::string, std::string>> cmap::values(const std::string& prefix) {
+    const auto types = keys(prefix);
+    if (!types) {
+        return types.error();
+    }
+    const auto digits = [this](const std::string& key) -> result<std::string> {
+        const auto value = number(key);
+        return value ? result<std::string>(std::to_string(*value)) : value.error();
+    };
+    std::map<std::string, std::string> found;
+    for (const auto& [key, type] : *types) {
+        if (auto value = type == CMAP_VALUETYPE_STRING ? text(key) : digits(key); value) {
+            found[key] = std::move(*value);
+        } else if (is_failure(value.error())) {
+            return value.error();
+        }
+    }
+    return found;
+}
+
+result<std::vector<listed_node>> cmap::nodes() {
+    const auto types = keys("nodelist.node.");
+    if (!types) {
+        return types.error();
+    }
+    constexpr std::string_view id_suffix = ".nodeid";
+    std::vector<listed_node> found;
     error_code failure;
     const auto has = [&failure](const error_code& error) {
-        if (error && error != to_error(CS_ERR_NOT_EXIST) &&
-            error != to_error(CS_ERR_INVALID_PARAM) && error != to_error(CS_ERR_NO_SECTIONS)) {
-            failure = error;
-        }
+        failure = is_failure(error) ? error : failure;
         return !error;
     };
-    while (!failure && has(call(::cmap_iter_next, *iterator, key, &bytes, &type))) {
+    for (const auto& [key, type] : *types) {
         listed_node node;
-        std::string path = key;
-        if (path.ends_with(id_suffix) && has(call(::cmap_get_uint32, key, &node.node_id))) {
-            path.resize(path.size() - id_suffix.size());
+        if (!failure && key.ends_with(id_suffix) &&
+            has(call(::cmap_get_uint32, key.c_str(), &node.node_id))) {
+            const auto path = key.substr(0, key.size() - id_suffix.size());
             if (auto name = text(path + ".name"); name) {
                 node.name = std::move(*name);
             } else {
@@ -97,7 +142,6 @@ result<std::vector<listed_node>> cmap::nodes() {
             found.push_back(std::move(node));
         }
     }
-    (void)call(::cmap_iter_finalize, *iterator);
     if (failure) {
         return failure;
     }

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,8 @@ class cmap : public connection {
     // Reads a value of any unsigned type.
     result<std::uint64_t> number(const std::string& key);
 
+    // All texts and unsigned numbers whose keys have this prefix; never only a part of them.
+    result<std::map<std::string, std::string>> values(const std::string& prefix);
     // The current nodelist, in no particular order; never only a part of it.
     result<std::vector<listed_node>> nodes();
 
@@ -48,6 +51,8 @@ class cmap : public connection {
     error_code track(const std::string& prefix);
 
   private:
+    result<std::map<std::string, cmap_value_types_t>> keys(const std::string& prefix);
+
     handlers handlers_;
 };
 

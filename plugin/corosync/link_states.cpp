@@ -37,14 +37,14 @@ result<link_report> read_link_states(cfg& links, const std::vector<std::uint32_t
     return report;
 }
 
-std::set<net::ip_address> link_report::local_addresses(unsigned skipped) const {
-    std::set<net::ip_address> found;
+std::map<unsigned, net::ip_address> link_report::local_addresses(unsigned skipped) const {
+    std::map<unsigned, net::ip_address> found;
     for (const node_links& node : others) {
         for (unsigned link = 0; link < node.links.size(); ++link) {
             const std::string& text = node.links[link].local_address;  // may end with a zone
             const auto address = net::parse_ip_address(text.substr(0, text.find('%')));
             if (address && (skipped >> link & 1U) == 0) {
-                found.insert(*address);
+                found.emplace(link, *address);
             }
         }
     }

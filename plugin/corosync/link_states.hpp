@@ -7,7 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
-#include <set>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -38,7 +38,7 @@ struct link_report {
     std::vector<std::uint32_t> in_maintenance;  // node ids; see maintenance_group.hpp
 
     // This node's addresses on the links, but for those with a bit in `skipped`.
-    std::set<net::ip_address> local_addresses(unsigned skipped = 0) const;
+    std::map<unsigned, net::ip_address> local_addresses(unsigned skipped) const;
     bool is_in_maintenance(std::uint32_t node_id) const {
         return std::ranges::find(in_maintenance, node_id) != in_maintenance.end();
     }

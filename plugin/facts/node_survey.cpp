@@ -13,11 +13,13 @@
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
+#include "plugin/facts/relay_survey.hpp"
 #include "plugin/facts/service_survey.hpp"
 #include "plugin/facts/start_survey.hpp"
 #include "plugin/health/dlm_check.hpp"
 #include "plugin/health/relay_firewall.hpp"
 #include "plugin/health/service_check.hpp"
+#include "plugin/health/stonith_check.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/dlm.hpp"
 #include "plugin/host/firewall_reader.hpp"
@@ -70,7 +72,7 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
 }
 
 void look_at_peers(const control::peers_status& peers, const daemon::firewall& firewall,
-                   protection if_closed, std::vector<finding>& found, bool& has_peers) {
+                   std::vector<finding>& found, bool& has_peers) {
     const auto advise = [&](const std::string& text) {
         found.push_back(daemon::peer_advice(text));
     };
@@ -93,21 +95,18 @@ void look_at_peers(const control::peers_status& peers, const daemon::firewall& f
                             path.node, path.address, peers.port, peers.interface));
         }
     }
-    for (const finding& each :
-         daemon::peer_obstacles(sources, peers.interface, firewall, if_closed)) {
+    for (const finding& each : daemon::peer_obstacles(sources, peers.interface, firewall)) {
         found.push_back(each);
         has_peers &= each.level() == protection::full;
     }
 }
 
-void look_at_firewall(const daemon::firewall& firewall, protection if_closed,
-                      setup_check_facts& input) {
+void look_at_firewall(const daemon::firewall& firewall, setup_check_facts& input) {
     if (!input.status) {
         return;
     }
     if (input.status->peers) {
-        look_at_peers(*input.status->peers, firewall, if_closed, input.of_host,
-                      input.users.has_peers);
+        look_at_peers(*input.status->peers, firewall, input.of_host, input.users.has_peers);
     }
     for (const auto& route : input.status->routes) {
         if (const auto warning = relay_firewall_warning(route, firewall); !warning.empty()) {
@@ -205,12 +204,26 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
     }
 }
 
+// Clients would fare as without the relay, so this does not lower the state.
+void look_at_relay(const host_config& config, setup_check_facts& input) {
+    for (const auto& each :
+         survey_relay(config, input.links.value_or(corosync::link_report()), {})) {
+        if (!each.withdrawn_by.empty()) {
+            input.of_host.push_back(
+                {finding::severity::advice, each.withdrawal(), each.setting, "network"});
+        }
+    }
+}
+
 void look_at_services(setup_check_facts& input) {
     if (input.status && input.status->paths && input.status->paths->services) {
         const auto& services = *input.status->paths->services;
         const auto found = std::back_inserter(input.of_host);
         std::ranges::move(health::check_services(services, is_pacemaker_running()), found);
         std::ranges::move(health::check_older_nodes(services, input.status->rings), found);
+        if (const auto off = health::check_stonith(services.would_move ? stored_cib() : "")) {
+            input.of_host.push_back(*off);
+        }
     }
 }
 
@@ -262,7 +275,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     }
     const auto firewall = daemon::read_firewall();
     if (daemon::has_host_list(config.root)) {
-        look_at_firewall(firewall, protection::degraded, input);  // `peers` is all that they have
+        look_at_firewall(firewall, input);
         return input;
     }
     if (!config.rings.empty()) {
@@ -273,13 +286,17 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
         input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
     }
     look_at_services(input);
-    look_at_firewall(firewall, protection::full, input);
+    if (!is_watch && config.has_relay()) {
+        look_at_relay(config, input);
+    }
+    look_at_firewall(firewall, input);
     auto dlm = find_dlm_facts(input.conf, firewall);
     for (const auto& ring : config.rings) {
         const auto& packet =
             dlm.ring_packets.emplace_back(packet_on(ring, input.conf, input.cluster.local_node_id));
-        std::ranges::move(obstacles_for("Corosync", packet, firewall),
-                          std::back_inserter(input.of_host));
+        for (auto& closed : obstacles_for("Corosync", packet, firewall)) {
+            input.of_host.push_back(std::move(closed).leaving(protection::degraded));
+        }
     }
     std::ranges::move(check_dlm(dlm), std::back_inserter(input.of_host));
     if (input.links) {

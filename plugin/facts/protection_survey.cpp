@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/facts/protection_survey.hpp"
 
+#include <fmt/format.h>
+
 #include <future>
 
 #include "base/printable.hpp"
@@ -10,6 +12,7 @@
 #include "plugin/group/group_agent.hpp"
 #include "plugin/health/host_protection.hpp"
 #include "plugin/host/units.hpp"
+#include "plugin/net/netlink.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -48,20 +51,34 @@ std::optional<cluster_state> present_fault(cluster_picture& picture, const host_
     return state.level == protection::full ? std::nullopt : std::optional(std::move(state));
 }
 
+// None if the kernel does not answer.
+std::vector<net::ip_address> own_addresses() {
+    net::netlink kernel;
+    kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
+    std::vector<net::ip_address> all;
+    std::ranges::transform(kernel.addresses(), std::back_inserter(all),
+                           &net::interface_address::address);
+    return all;
+}
+
 cluster_check check_hosts(const host_config& config, const std::string& socket) {
     using enum finding::severity;
     const auto input = survey_node(config, socket);
-    auto state = judge_hosts(input.conf, ask_here(config, input.conf, socket).daemon);
+    auto state =
+        judge_hosts(input.conf, ask_here(config, input.conf, socket).daemon, own_addresses());
     auto found = input.of_host;
     for (const auto* const texts : {&input.refusals, &input.closed}) {
         for (const auto& text : *texts) {
             found.push_back({error, printable(text), "", "configuration"});
         }
     }
-    for (const auto& [link, use] : input.volumes) {
-        if (use.is_in_force == answer::no) {
-            found.push_back({error, "diskhb.toml has another volume for " + link + " than diskhbd",
-                             "correct the file, or restart diskhbd", "configuration"});
+    for (const auto& gap : input.gaps.all) {
+        using enum health::gap_kind;
+        if (gap.kind == ring_unloaded || gap.kind == ring_moved || gap.kind == ring_left) {
+            found.push_back(
+                {error,
+                 fmt::format("diskhb.toml has another volume for link {} than diskhbd", gap.link),
+                 "correct the file, or restart diskhbd", "configuration"});
         }
     }
     if (input.status && input.status->peers && !config.has_peers()) {
@@ -118,6 +135,7 @@ cluster_state survey_protection(const host_config& config, const std::string& so
         present = present_fault(picture, config, socket);
     }
     if (present && present->level <= checked.level) {
+        present->fencing = checked.fencing;
         return std::move(*present);
     }
     return checked;

@@ -2,8 +2,13 @@
 #include "plugin/facts/quorum_survey.hpp"
 
 #include <fmt/format.h>
+
+#include <algorithm>
+
+#include "device/same_place.hpp"
 #include "plugin/config/sbd_settings.hpp"
 #include "plugin/host/path_silence.hpp"
+#include "plugin/host/programs.hpp"
 #include "plugin/host/volume_check.hpp"
 #include "plugin/volume/device_facts.hpp"
 #include "plugin/volume/device_identity.hpp"
@@ -76,6 +81,40 @@ quorum_check_facts survey_quorum(const host_config& config, bool with_sbd) {
         input.sbd_devices = read_sbd_devices();
     }
     return input;
+}
+
+std::optional<finding> quorum_in_one_room(const host_config& config) {
+    if (config.quorum_volumes.size() != 1 ||
+        std::ranges::count(config.rings, true, &configured_ring::is_shared) < 2) {
+        return std::nullopt;
+    }
+    const auto& volume = config.quorum_volumes.front();
+    if (std::ranges::none_of(config.rings, [&](const configured_ring& ring) {
+            return ring.is_shared && (ring.written.front() == volume ||
+                                      device::is_same_place(ring.written.front(), volume));
+        })) {
+        return std::nullopt;
+    }
+    return finding{
+        finding::severity::advice,
+        fmt::format("the quorum disk lies only on {}, one of the LUNs of the rings: if its room "
+                    "fails with the nodes in it, the other room can lose quorum",
+                    volume),
+        "to move it to a third site, run diskhb setup --quorum=none --apply, and then " +
+            third_site_command(config) + " --apply",
+        "quorum"};
+}
+
+std::string third_site_command(const host_config& config) {
+    std::vector<std::string> words{"diskhb", "setup"};
+    for (const auto& ring : config.rings) {
+        if (ring.is_shared) {
+            words.insert(words.end(), {"--volume", ring.written.front()});
+        }
+    }
+    const auto mode = config.root["quorum"]["mode"].value_or(std::string("last-man-standing"));
+    words.insert(words.end(), {"--quorum=" + mode, "--quorum-volume", "/dev/disk/by-id/THIRD-LUN"});
+    return daemon::command_line(words);
 }
 
 }  // namespace diskhb::cli

@@ -28,17 +28,35 @@ std::set<std::string> actions_in(const std::string& simulation) {
     return actions;
 }
 
+// They count on whichever node they are now.
+void add_virtual_ips(const std::string& cib, net::host_network& host) {
+    const auto present = host.addresses;
+    for (const std::string& text : model::xml_node(cib).values(
+             "//primitive[starts-with(@type,'IPaddr')]/*/nvpair[@name='ip']/@value")) {
+        const auto address = net::parse_ip_address(text).value_or(net::ip_address());
+        const auto beside = std::ranges::find_if(present, [&](const auto& each) {
+            return net::network_of(each.address, each.prefix_bits).contains(address);
+        });
+        if (beside != present.end() && host.with_address(address).empty()) {
+            host.addresses.push_back(
+                {beside->interface_index, beside->interface, address, beside->prefix_bits});
+        }
+    }
+}
+
 }  // namespace
 
-net::network_use survey_network_use(const host_config& config, const corosync::link_report& links) {
+net::network_use survey_network_use(const host_config& config, const corosync::link_report& links,
+                                    const std::string& cib) {
     net::netlink kernel;
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     unsigned rings = 0;
     for (const unsigned link : config.links()) {
         rings |= 1U << link;
     }
-    return net::judge_network_use(net::read_host_network(kernel, {}).value_or(net::host_network()),
-                                  links.local_addresses(rings), {});
+    auto host = net::read_host_network(kernel, {}).value_or(net::host_network());
+    add_virtual_ips(cib, host);
+    return net::use_of(net::networks_of(host, links.local_addresses(rings), {}));
 }
 
 bool is_pacemaker_running() {

@@ -11,7 +11,8 @@
 namespace diskhb::cli {
 
 // As diskhbd would judge it now.
-net::network_use survey_network_use(const host_config& config, const corosync::link_report& links);
+net::network_use survey_network_use(const host_config& config, const corosync::link_report& links,
+                                    const std::string& cib);
 
 // Needs no permission.
 bool is_pacemaker_running();

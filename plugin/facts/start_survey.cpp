@@ -16,8 +16,6 @@
 namespace diskhb::cli {
 namespace {
 
-using path_list = std::vector<std::string>;
-
 // ocf:diskhb:copy can start that daemon instead of its unit.
 bool has_copy_agent() {
     std::error_code ignored;
@@ -41,30 +39,17 @@ void look_at_authkey(setup_check_facts& input) {
     }
 }
 
-bool are_same_places(const path_list& one, const path_list& other) {
-    return std::ranges::is_permutation(one, other, [](const auto& left, const auto& right) {
-        return left == right || device::is_same_place(left, right);
-    });
-}
-
-std::string use_of(unsigned link) { return fmt::format("link {}", link); }
-
-void compare_rings(const host_config& config, setup_check_facts& input) {
-    std::map<unsigned, path_list> in_file;
-    for (const auto& ring : config.rings) {
-        auto& paths = in_file[ring.link] = ring.received;
-        paths.insert(paths.begin(), ring.written.empty() ? "nothing" : ring.written.front());
-        auto& use = input.volumes[use_of(ring.link)];
-        use.in_file = fmt::to_string(fmt::join(paths, ", "));
-        use.is_in_force = input.status ? answer::no : answer::unknown;
-    }
-    for (const auto& ring : input.status.value_or(control::ring_daemon_status()).rings) {
-        path_list paths{ring.volume};
-        std::ranges::transform(ring.receive, std::back_inserter(paths),
-                               &control::receive_status::volume);
-        auto& use = input.volumes[use_of(ring.link)];
-        use.in_force = fmt::to_string(fmt::join(paths, ", "));
-        use.is_in_force = are_same_places(paths, in_file[ring.link]) ? answer::yes : answer::no;
+// diskhb-copyd reads its target from the file only when it starts.
+void check_copy_target(const ringd::ring_config& ring, const std::string& cluster_name,
+                       const std::string& uuid, setup_check_facts& input) {
+    const auto& target = ring.roles.copy.target;
+    const auto found = daemon::check_volume(
+        target, {cluster_name, ring.engine.key, daemon::volume_access::write, true});
+    if (!found || format::to_string(found->superblock.volume_uuid) != uuid) {
+        input.refusals.push_back(fmt::format(
+            "copy_target {} is {}, so diskhb-copyd would not copy after its next start; correct "
+            "diskhb.toml, or the mapping",
+            target, found ? "no copy of " + ring.volume : "missing"));
     }
 }
 
@@ -86,16 +71,27 @@ void start_rings(const host_config& config, const daemon::host_questions& host,
         return;
     }
     auto checked = ringd::check_volumes(settings, true);
-    for (const auto& ring : config.rings) {
-        input.volumes[use_of(ring.link)].identity = ring.is_shared ? checked.uuids[ring.link] : "";
+    const bool can_copy = input.cluster.notes[input.cluster.local_node_id].copy_fault.empty();
+    for (const auto& ring : settings.rings) {
+        const auto& uuid = checked.uuids[ring.link];
+        if (ring.roles.is_shared && !uuid.empty()) {
+            input.volumes.push_back({fmt::format("link {}", ring.link), ring.volume, uuid});
+        } else if (!ring.roles.copy.target.empty() && !uuid.empty() && can_copy) {
+            check_copy_target(ring, settings.cluster_name, uuid, input);
+        }
     }
 }
 
-void start_quorum(const host_config& config, bool is_watch, setup_check_facts& input) {
+// Tells `wanted` the volumes, which a [quorum] without that key takes from the rings.
+void start_quorum(const host_config& config, bool is_watch, health::layout& wanted,
+                  setup_check_facts& input) {
     const auto facts = survey_quorum(config, !is_watch);
     for (auto& each : check_quorum(facts)) {
         each.subject = "quorum";
         input.of_host.push_back(std::move(each));
+    }
+    if (auto found = quorum_in_one_room(config)) {
+        input.of_host.push_back(std::move(*found));
     }
     if (!facts.config.new_volumes.empty()) {
         input.of_host.push_back(finding{finding::severity::advice, "diskhb.toml has new_volumes",
@@ -105,22 +101,29 @@ void start_quorum(const host_config& config, bool is_watch, setup_check_facts& i
         return;
     }
     const std::string mode = name_of(facts.config.how);
-    auto& use = input.volumes["the quorum disk"];
-    use.in_file = fmt::format("{} as {}", fmt::join(facts.config.volumes, ", "), mode);
+    wanted.quorum = {mode, facts.config.volumes};
     std::set<std::string> uuids;
     for (const auto& volume : facts.volumes) {
         uuids.insert(volume.error.empty() ? format::to_string(volume.content.volume_uuid) : "");
     }
-    use.identity = uuids.contains("") ? "" : fmt::to_string(fmt::join(uuids, ", "));
-    if (const auto& running = input.cluster.quorum) {
-        path_list paths;
-        std::ranges::transform(running->volumes, std::back_inserter(paths),
-                               &control::quorum_volume::path);
-        use.in_force = fmt::format("{} as {}", fmt::join(paths, ", "), running->mode);
-        use.is_in_force = running->mode == mode && are_same_places(paths, facts.config.volumes)
-                              ? answer::yes
-                              : answer::no;
+    if (!uuids.contains("")) {
+        input.volumes.push_back(
+            {"the quorum disk",
+             fmt::format("{} as {}", fmt::join(facts.config.volumes, ", "), mode),
+             fmt::to_string(fmt::join(uuids, ", "))});
     }
+}
+
+std::set<std::string> units_at_boot(const std::set<std::string>& units) {
+    std::set<std::string> found;
+    for (const auto& unit : units) {
+        if (daemon::is_wanted_by(unit.c_str(), "corosync.service") ||
+            (unit == "diskhb-copyd" &&
+             (daemon::is_wanted_by(unit.c_str(), "multi-user.target") || has_copy_agent()))) {
+            found.insert(unit);
+        }
+    }
+    return found;
 }
 
 }  // namespace
@@ -128,17 +131,22 @@ void start_quorum(const host_config& config, bool is_watch, setup_check_facts& i
 void survey_start(const host_config& config, bool is_watch, setup_check_facts& input) {
     auto host = daemon::real_host();
     host.corosync_conf = [&](const std::string&) { return input.conf; };
-    input.has_quorum_table = config.has_quorum;
     // One finding is enough for a [quorum] without a device.
     auto used = parse_host_config(config.text.value_or(""), config.path);
     used.has_quorum &= input.conf.has_our_device();
     std::ranges::move(refusals_of(used, host), std::back_inserter(input.refusals));
     look_at_authkey(input);
-    compare_rings(config, input);
-    const auto attempt = [&](const char* unit, const auto& start) {
-        if (!daemon::is_wanted_by(unit, "corosync.service")) {
-            input.disabled_units.emplace_back(unit);
-        }
+    auto wanted = health::layout_in(config);
+    wanted.has_device = used.has_quorum;
+    wanted.units = health::units_for(wanted);
+    wanted.has_device = input.conf.has_our_device();
+    // While the volumes change, or cannot be read, only the mode is compared.
+    if (wanted.quorum && used.has_quorum) {
+        wanted.quorum->volumes.clear();
+    } else {
+        wanted.quorum.reset();
+    }
+    const auto attempt = [&](const auto& start) {
         try {
             if (!daemon::is_in_maintenance()) {
                 start();
@@ -148,15 +156,15 @@ void survey_start(const host_config& config, bool is_watch, setup_check_facts& i
         }
     };
     if (!config.rings.empty()) {
-        attempt("diskhbd", [&] { start_rings(config, host, input); });
-    }
-    if (config.has_copy_target() && !daemon::is_wanted_by("diskhb-copyd", "multi-user.target") &&
-        !daemon::is_wanted_by("diskhb-copyd", "corosync.service") && !has_copy_agent()) {
-        input.disabled_units.emplace_back("diskhb-copyd");
+        attempt([&] { start_rings(config, host, input); });
     }
     if (used.has_quorum) {
-        attempt("diskhb-quorumd", [&] { start_quorum(config, is_watch, input); });
+        attempt([&] { start_quorum(config, is_watch, wanted, input); });
     }
+    auto has = health::state_of(config, input.conf, input.cluster,
+                                health::running_in(input.status, input.links));
+    has.written.units = units_at_boot(wanted.units);
+    input.gaps = health::compare(wanted, has, device::is_same_place);
     std::erase(input.refusals, "");
 }
 

@@ -7,7 +7,7 @@
 
 namespace diskhb::cli {
 
-// Adds refusals, units and volumes to the answers of the running daemons in `input`.
+// Adds refusals, gaps and volumes to the answers of the running daemons in `input`.
 void survey_start(const host_config& config, bool is_watch, setup_check_facts& input);
 
 }  // namespace diskhb::cli

@@ -12,6 +12,11 @@
 namespace diskhb::cli {
 namespace {
 
+bool is_false(const std::string& value) {
+    return std::set<std::string>{"false", "no", "n", "off", "0"}.contains(
+        boost::to_lower_copy(value));
+}
+
 // `prefixes`: of the agents' node attributes.
 std::string first_dependant(const model::xml_node& cib, const std::vector<std::string>& ids,
                             const std::vector<std::string>& prefixes) {
@@ -52,16 +57,33 @@ cib_agents agents_in(const std::string& cib, bool only_of_quorum) {
             prefixes.push_back(prefix + "-");
         }
         for (const auto& value : each.values("*/nvpair[@name='follow']/@value")) {
-            found.lets_services_stay |= std::set<std::string>{"false", "no", "off", "0"}.contains(
-                boost::to_lower_copy(value));
+            found.lets_services_stay |= is_false(value);
         }
     }
     if (!found.primitives.empty()) {
         found.dependant = first_dependant(root, found.ids, prefixes);
     }
     found.has_placement = root.has(fmt::format("//constraints/*[@id='{}']", placement_id));
+    found.has_admission = root.has(fmt::format("//constraints/*[@id='{}']", admission_id));
+    found.is_opt_in = std::ranges::any_of(
+        root.values("//crm_config/*/nvpair[@name='symmetric-cluster']/@value"), is_false);
     found.has_former_rules = root.has(former_rules_xpath);
     return found;
+}
+
+// Pacemaker 3.0.2 has renamed the property, and prefers the new name. The tools' set comes first.
+std::string property_against_stonith(const std::string& cib) {
+    const model::xml_node root(cib);
+    for (const char* const name : {"fencing-enabled", "stonith-enabled"}) {
+        for (const char* const set : {"@id='cib-bootstrap-options'", "not(rule)"}) {
+            const auto values =
+                root.values(fmt::format("//crm_config/*[{}]/nvpair[@name='{}']/@value", set, name));
+            if (!values.empty()) {
+                return is_false(values.front()) ? name : "";
+            }
+        }
+    }
+    return {};
 }
 
 }  // namespace diskhb::cli

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "plugin/health/findings.hpp"
+#include "plugin/health/stonith_check.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
@@ -126,6 +127,10 @@ cluster_check judge_all(const cluster_picture& picture, bool with_others) {
              "start or upgrade diskhb-watch there", "configuration"});
     }
     check.state.add(lasting);
+    if (const auto off = std::ranges::find(lasting, health::fencing_subject, &finding::subject);
+        off != lasting.end()) {
+        check.state.fencing = off->line();
+    }
     finding_list all;
     all.add(check.state.findings);
     all.add(lasting);

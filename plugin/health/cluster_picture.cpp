@@ -65,6 +65,10 @@ std::vector<std::string> relay_findings(const control::ring_daemon_status& statu
             found.push_back(fmt::format("{}, which has lost the port of {}; repair it",
                                         relay_text(port), port.addresses.front()));
         }
+        if (!port.shortfall.empty()) {
+            found.push_back(fmt::format("the relay cannot keep the services on {}: {}", port.name,
+                                        port.shortfall));
+        }
     }
     for (const auto& problem : relay.problems) {
         found.push_back(status.name + ": " + problem);
@@ -90,6 +94,24 @@ std::string copy_fault_of(const control::ring_status& ring) {
             behind_ms / 1000);
     }
     return error.empty() ? "" : "the copy to the other site fails: " + error;
+}
+
+std::vector<control::lost_link> lost_links_of(const control::ring_daemon_status& status,
+                                              const corosync::link_report& links) {
+    std::vector<control::lost_link> lost;
+    for (const auto& node : links.others) {
+        const auto is_up = [&](const control::ring_status& ring) {
+            return ring.link < node.links.size() && node.links[ring.link].connected;
+        };
+        for (const auto& ring : status.rings) {
+            // A link that Corosync lacks is a gap.
+            if (!is_up(ring) && ring.link < node.links.size() && node.links[ring.link].enabled &&
+                std::ranges::any_of(status.rings, is_up)) {
+                lost.push_back({node.node_id, ring.link, ring.interface});
+            }
+        }
+    }
+    return lost;
 }
 
 }  // namespace
@@ -122,6 +144,9 @@ fault_list faults_of(const cluster_picture& picture) {
     for (const auto& [node_id, note] : picture.notes) {
         for (const std::uint32_t other : note.late) {
             found.add({late, node_id, other});
+        }
+        for (const auto& lost : note.lost_links) {
+            found.add({lost_link, node_id, lost.node, lost.interface});
         }
     }
     const auto own = picture.local_node_id;
@@ -183,6 +208,7 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
         }
     }
     note.relay = relay_findings(status);
+    note.lost_links = lost_links_of(status, links);
     if (status.paths) {
         note.knows_services = status.paths->services.has_value();
         std::ranges::copy(status.paths->failures, std::back_inserter(note.problems));
@@ -245,6 +271,18 @@ std::string ring_need(const cluster_picture& picture, bool must_know_all) {
         }
     }
     return doubt;
+}
+
+bool does_ring_work(const cluster_picture& picture, unsigned link) {
+    const auto has_lost = [&](const auto& each) {
+        return std::ranges::count(each.second.lost_links, link, &control::lost_link::link) != 0;
+    };
+    return std::ranges::none_of(picture.notes, has_lost) &&
+           std::ranges::all_of(picture.views, [&](const auto& each) {
+               const auto& rings = each.second.rings;
+               const auto ring = std::ranges::find(rings, link, &drill::ring_view::link);
+               return rings.empty() || (ring != rings.end() && ring->works);
+           });
 }
 
 std::string missing_members(const cluster_picture& picture) {

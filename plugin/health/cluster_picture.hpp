@@ -53,6 +53,9 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
 // pair of nodes that is not known to reach each other over the network.
 std::string ring_need(const cluster_picture& picture, bool must_know_all);
 
+// Whether no node knows of a fault of this ring alone.
+bool does_ring_work(const cluster_picture& picture, unsigned link);
+
 // The nodes that are not members, in a sentence with the remedy; empty if there are none.
 std::string missing_members(const cluster_picture& picture);
 

@@ -20,6 +20,8 @@ std::string fault::text(const watch::node_names& names) const {
             return name + " has no connection to " + peer + " over the ring";
         case fault_kind::no_network:
             return name + " has no network to " + peer;
+        case fault_kind::lost_link:
+            return name + " has no connection to " + peer + " over the ring " + problem;
         case fault_kind::late:
             return peer + " reads the writes of " + name + " later than read_deadline_ms allows";
         case fault_kind::no_vote:

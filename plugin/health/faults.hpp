@@ -18,6 +18,7 @@ enum class fault_kind {
     unheard,      // `node` reads no beats of `other`
     no_link,      // Corosync on `node` cannot use a ring to `other`
     no_network,   // nor a sound network
+    lost_link,    // nor one of several rings
     late,         // `other` misses the read deadline of `node`
     no_vote,      // the quorum disk casts none for `node`
 };
@@ -26,7 +27,7 @@ struct fault {
     fault_kind kind = fault_kind::absent;
     std::uint32_t node = 0;
     std::uint32_t other = 0;
-    std::string problem{};  // of a ring
+    std::string problem{};  // of a ring; for lost_link its interface
 
     std::string text(const watch::node_names& names) const;
     auto operator<=>(const fault&) const = default;

@@ -2,6 +2,7 @@
 #include "plugin/health/host_protection.hpp"
 
 #include "base/printable.hpp"
+#include "plugin/health/verdict.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -9,6 +10,28 @@ namespace {
 finding host_fault(protection level, const std::string& text, const char* fix,
                    const char* subject) {
     return finding{finding::severity::error, printable(text), fix, subject}.leaving(level);
+}
+
+// Empty if it works.
+std::string problem_of_volume(const control::ring_status& ring) {
+    if (ring.state != "running") {
+        return ring.error.empty() ? ring.state : ring.error;
+    }
+    return ring.io_pending_ms < stall_ms_max ? "" : ring.volume + " does not respond on this host";
+}
+
+void judge_own_address(const corosync::corosync_conf& hosts, std::uint32_t own_id,
+                       const std::vector<net::ip_address>& addresses, std::vector<finding>& found) {
+    const auto* const own = hosts.find_node(own_id);
+    const auto address =
+        own != nullptr ? net::parse_ip_address(own->ring_address[0]) : std::nullopt;
+    if (address && !addresses.empty() && std::ranges::count(addresses, *address) == 0) {
+        found.push_back(
+            host_fault(protection::none,
+                       "this host lacks " + own->ring_address[0] + ", its address under [cluster]",
+                       "correct diskhb.toml on all hosts, or give the interface its address",
+                       "configuration"));
+    }
 }
 
 control::node_row judge_rings_to(const corosync::conf_node& host,
@@ -71,7 +94,8 @@ const char* carried_fault(std::size_t hosts, const control::paths_status& paths)
 
 }  // namespace
 
-cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answer& daemon) {
+cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answer& daemon,
+                          const std::vector<net::ip_address>& addresses) {
     cluster_state state;
     if (!daemon.status) {
         state.add({host_fault(protection::none, "diskhbd does not answer",
@@ -83,14 +107,14 @@ cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answe
     state.reason =
         "this host keeps reaching those of " + hosts.totem.cluster_name + " " +
         carried_fault(hosts.nodes.size(), status.paths.value_or(control::paths_status()));
-    const auto working = std::ranges::count(status.rings, "running", &control::ring_status::state);
+    const auto working = std::ranges::count(status.rings, "", problem_of_volume);
     std::vector<finding> found;
+    judge_own_address(hosts, status.node, addresses, found);
     for (const auto& ring : status.rings) {
-        if (ring.state != "running") {
-            found.push_back(host_fault(
-                working == 0 ? protection::none : protection::degraded,
-                "ring " + ring.interface + ": " + (ring.error.empty() ? ring.state : ring.error),
-                "check the storage", "storage"));
+        if (const auto problem = problem_of_volume(ring); !problem.empty()) {
+            found.push_back(host_fault(working == 0 ? protection::none : protection::degraded,
+                                       "ring " + ring.interface + ": " + problem,
+                                       "check the storage", "storage"));
         }
     }
     if (!status.peers) {

@@ -4,9 +4,12 @@
 #pragma once
 
 #include "plugin/health/protection.hpp"
+#include "plugin/net/ip_address.hpp"
 
 namespace diskhb::cli {
 
-cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answer& daemon);
+// `addresses`: those of this host, if they are known.
+cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answer& daemon,
+                          const std::vector<net::ip_address>& addresses = {});
 
 }  // namespace diskhb::cli

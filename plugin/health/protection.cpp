@@ -41,7 +41,11 @@ class cluster_judge {
 
     cluster_state make() {
         judge_corosync();
-        judge_copies();
+        // A site that is down takes no copy, so its absence is the cause.
+        const bool is_whole = members_.size() == picture_.names.size() || has_lost_ring();
+        if (is_whole) {
+            judge_copies();
+        }
         judge_choices(true);
         judge_problems();
         for (const auto& [node_id, view] : picture_.views) {
@@ -55,6 +59,10 @@ class cluster_judge {
                                                          : judge_absent(node_id));
             }
         }
+        if (!is_whole) {
+            judge_copies();
+        }
+        judge_links();
         judge_choices(false);  // a lost network is worse than a faulty one
         for (const auto& [node_id, note] : picture_.notes) {
             for (const auto& text : note.relay) {
@@ -192,7 +200,7 @@ class cluster_judge {
         } else if (faults_.has(fault_kind::no_quorum, picture_.local_node_id)) {
             add(protection::none,
                 {error, picture_.name(picture_.local_node_id) + " has no quorum",
-                 picture_.wants_vote ? "see /usr/share/doc/diskhb/emergency.md"
+                 picture_.wants_vote ? "see /usr/share/doc/diskhb/quorum-disk.md"
                                      : "start the other nodes, or repair the network",
                  "quorum"});
         } else if (picture_.votes && picture_.wants_vote && !picture_.votes->has_device) {
@@ -235,12 +243,33 @@ class cluster_judge {
         }
     }
 
+    bool has_lost_ring() const {
+        return std::ranges::any_of(faults_.select({by_ring}), [&](const fault& each) {
+            return is_member(each.node) && is_member(each.other);
+        });
+    }
+
+    // Once for both ends, and only if no volume explains it.
+    void judge_links() {
+        const auto is_explained = [&](std::uint32_t node_id) {
+            return !is_member(node_id) || is_in_maintenance(node_id) ||
+                   faults_.has(fault_kind::broken_ring, node_id);
+        };
+        for (const auto& each : faults_.select({fault_kind::lost_link})) {
+            if (!is_explained(each.node) && !is_explained(each.other) &&
+                (each.node < each.other || !faults_.has(each.kind, each.other, each.node))) {
+                add(protection::degraded,
+                    {error, each.text(picture_.names),
+                     "let the firewalls accept UDP on it, or run diskhb setup --apply", "ring"});
+            }
+        }
+    }
+
     // It comes before the lost links that it causes, and so needs their level.
     void judge_copies() {
-        const bool has_lost_link = !faults_.select({by_ring}).empty();
         for (const auto& [node_id, note] : picture_.notes) {
             if (!note.copy_fault.empty() && !is_in_maintenance(node_id)) {
-                add(has_lost_link ? protection::none : protection::degraded,
+                add(has_lost_ring() ? protection::none : protection::degraded,
                     {error, of(node_id, note.copy_fault), "", "storage"});
             }
         }
@@ -481,13 +510,18 @@ std::string to_text(const cluster_state& state) {
                   cell(row.network), cell(row.ring), cell(row.volume), cell(row.vote)});
     }
     auto text = headline(state) + (state.rows.empty() ? "" : rows.text(0));
-    const std::size_t findings_shown = state.forbids_stop ? 3 : 4;  // five nodes fit 24 lines
+    // Five nodes fit 24 lines.
+    const std::size_t findings_shown =
+        4U - (state.forbids_stop ? 1U : 0U) - (state.fencing.empty() ? 0U : 1U);
     for (std::size_t index = 1; index < std::min(state.findings.size(), findings_shown); ++index) {
         text += "also: " + state.findings[index].line() + "\n";
     }
     if (state.forbids_stop) {
         text += in_colour(colour::bad, "stop no node") +
                 ": those without the disk's vote would lose their quorum\n";
+    }
+    if (!state.fencing.empty()) {
+        text += "advice: " + printable(state.fencing) + "\n";
     }
     if (!state.unsealed.empty()) {
         const auto worst = std::ranges::min(state.unsealed, {}, &finding::how_bad);

@@ -13,6 +13,7 @@ struct cluster_state {
     std::vector<finding> findings;  // the one that gives the reason comes first
     std::vector<control::node_row> rows;
     std::vector<finding> unsealed{};  // does not change the level
+    std::string fencing{};            // why no node can be fenced; nor does this
     std::uint32_t local_node_id = 0;
     bool forbids_stop = false;  // for lack of the disk's vote; many findings must not hide that
 

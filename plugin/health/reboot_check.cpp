@@ -7,18 +7,56 @@
 namespace diskhb::cli {
 namespace {
 
-void compare_volumes(const setup_check_facts& input, std::vector<finding>& found) {
-    for (const auto& [use, each] : input.volumes) {
-        if (each.is_in_force != answer::no) {
-            continue;
-        }
-        found.push_back(
-            {finding::severity::error,
-             fmt::format("{} uses {} now, but by diskhb.toml it would use {} after a reboot", use,
-                         each.in_force, each.in_file),
-             "put the file back; diskhb setup --quorum=MODE changes the mode, and "
-             "/usr/share/doc/diskhb/storage.md says how to change volumes",
-             "storage"});
+// Unset for a gap that leaves the cluster protected, or that a fault or a refusal tells.
+std::optional<finding> finding_for(const health::gap& gap, const setup_check_facts& input) {
+    using enum health::gap_kind;
+    constexpr auto error = finding::severity::error;
+    const auto other_volumes = [&](const std::string& use, const char* fix) {
+        return finding{
+            error,
+            fmt::format("{} uses {} now, but by diskhb.toml it would use {} after a reboot", use,
+                        gap.in_force, gap.wanted),
+            fix, "storage"};
+    };
+    const auto of_quorum = [&](const char* text) {
+        return input.cluster.is_unfinished
+                   ? std::nullopt
+                   : std::optional(finding{error, text, run_setup_text, "quorum"});
+    };
+    switch (gap.kind) {
+        case ring_unloaded:
+        case ring_moved:
+        case ring_left:
+            return other_volumes(fmt::format("link {}", gap.link),
+                                 "put the file back, or run diskhb setup --apply");
+        case vote_differs:
+            return other_volumes("the quorum disk",
+                                 "put the file back; diskhb setup --quorum=MODE changes the mode, "
+                                 "and /usr/share/doc/diskhb/storage.md says how to change volumes");
+        case link_unwritten:
+            return finding{
+                error,
+                fmt::format("{}: there is no link {} for the ring", input.conf.path, gap.link),
+                run_setup_text};
+        case link_unloaded:
+            return finding{error,
+                           fmt::format("the running Corosync lacks link {}, a ring", gap.link),
+                           run_setup_text, "ring"};
+        case sites_unloaded:
+            return finding{error, "diskhb.toml has other nodes at the sites than diskhbd",
+                           run_setup_text, "ring"};
+        case table_unwritten:
+            return of_quorum(
+                "diskhb.toml has no [quorum], but corosync.conf has the quorum device");
+        case table_surplus:
+            return of_quorum(
+                "corosync.conf has no quorum device, so [quorum] in diskhb.toml and the agent "
+                "diskhb-quorum are left over");
+        case unit_off:
+            return finding{error, gap.unit + " is not set to start with Corosync",
+                           "run systemctl enable " + gap.unit};
+        default:
+            return std::nullopt;
     }
 }
 
@@ -51,18 +89,9 @@ void compare_corosync(const setup_check_facts& input, const values_in_force& run
     }
 }
 
-void check_device(const setup_check_facts& input, std::vector<finding>& found) {
+void check_shim(const setup_check_facts& input, std::vector<finding>& found) {
     using enum finding::severity;
-    const bool has_device = input.conf.has_our_device();
-    if (input.has_quorum_table.value_or(has_device) != has_device && !input.cluster.is_unfinished) {
-        found.push_back(
-            {error,
-             has_device ? "diskhb.toml has no [quorum], but corosync.conf has the quorum device"
-                        : "corosync.conf has no quorum device, so [quorum] in diskhb.toml and "
-                          "the agent diskhb-quorum are left over",
-             run_setup_text, "quorum"});
-    }
-    if (has_device && input.has_pcs && !input.has_shim) {
+    if (input.conf.has_our_device() && input.has_pcs && !input.has_shim) {
         // With both shells, pcs may be unused.
         found.push_back(
             {input.has_crmsh ? advice : error,
@@ -76,18 +105,22 @@ void check_device(const setup_check_facts& input, std::vector<finding>& found) {
 
 std::vector<finding> check_reboot(const setup_check_facts& input) {
     std::vector<finding> found;
-    compare_volumes(input, found);
-    check_device(input, found);
+    const auto add_gaps = [&](bool of_units) {
+        for (const auto& gap : input.gaps.all) {
+            if (auto each = finding_for(gap, input); each && gap.unit.empty() != of_units) {
+                found.push_back(std::move(*each));
+            }
+        }
+    };
+    add_gaps(false);
+    check_shim(input, found);
     if (input.in_force) {
         compare_corosync(input, *input.in_force, found);
     }
     for (const auto& refusal : input.refusals) {
         found.push_back({finding::severity::error, refusal});
     }
-    for (const auto& unit : input.disabled_units) {
-        found.push_back({finding::severity::error, unit + " is not set to start with Corosync",
-                         "run systemctl enable " + unit});
-    }
+    add_gaps(true);  // a daemon that would refuse to start is the worse news
     return found;
 }
 

@@ -7,25 +7,27 @@
 namespace diskhb::health {
 
 std::vector<finding> check_services(const control::services_status& services, bool has_pacemaker) {
-    finding found{finding::severity::advice, "", "", "network"};
-    if (services.has_clients.value_or(false)) {
-        found.at_best = protection::degraded;
+    if (services.rule.empty()) {
+        // An upgrade leaves the key `services` out. That must not change the state of a cluster.
+        const bool strands_guests = services.has_ha_guests && !services.has_time_limit;
+        if (!has_pacemaker && !strands_guests) {
+            return {};
+        }
+        return {
+            {finding::severity::note,
+             has_pacemaker ? "a service without a location rule stays on a node that has lost "
+                             "its network, and one with a rule can move needlessly"
+                           : "HA does not recover the guests of a node that has lost its network",
+             "when all nodes have version 0.4.0 or later, run diskhb setup --apply", "network"}};
     }
-    if (services.rule.empty() && has_pacemaker) {
-        found.text =
-            "a service without a location rule stays on a node that has lost its network, and one "
-            "with a rule can move needlessly";
-    } else if (services.rule.empty() && services.has_ha_guests && !services.has_time_limit) {
-        found.text = "HA does not recover the guests of a node that has lost its network";
-    } else if (services.would_move && has_pacemaker && !services.has_standby_process) {
-        found.text = "nothing would put this node into standby if it lost its network";
-        found.fix = "let the resource diskhb-ring run there";
-        return {found};
-    } else {
+    if (!services.would_move || !has_pacemaker || services.has_standby_process) {
         return {};
     }
-    found.fix = "when all nodes have version 0.4.0 or later, run diskhb setup --apply";
-    return {found};
+    return {finding{finding::severity::advice,
+                    "nothing would put this node into standby if it lost its network",
+                    "let the resource diskhb-ring run there", "network"}
+                .leaving(services.has_clients.value_or(false) ? protection::degraded
+                                                              : protection::full)};
 }
 
 std::vector<finding> check_older_nodes(const control::services_status& services,

@@ -98,9 +98,7 @@ class setup_checker {
     void check_link(unsigned link) {
         const auto& conf = input_.conf;
         if (link >= conf.links.size() || !conf.links[link].configured) {
-            add(severity::error, fmt::format("{}: there is no link {} for the ring; {}", conf.path,
-                                             link, run_setup_text));
-            return;
+            return;  // a gap
         }
         if (corosync::network_links(conf, input_.ring_links).empty()) {
             add(severity::error,
@@ -228,14 +226,15 @@ class setup_checker {
             // every driver exposes its timeouts, and even a long timeout is only reported as
             // advice.
             add(severity::advice,
-                fmt::format("{}; see /usr/share/doc/diskhb/paths.md for the timeouts to set",
-                            what));
+                fmt::format(
+                    "{}; see /usr/share/doc/diskhb/suitable-storage.md for the timeouts to set",
+                    what));
         } else if (!worst->longest_ms || *worst->longest_ms > borne_ms) {
             add(severity::advice,
                 fmt::format(
                     "{}; link {} tolerates a stall of only {:.1f} s (knet_ping_timeout minus one "
                     "interval): after that the ring is down, and so is the cluster if the network "
-                    "is lost; see /usr/share/doc/diskhb/paths.md for shorter timeouts",
+                    "is lost; see /usr/share/doc/diskhb/suitable-storage.md for shorter timeouts",
                     what, volume.link, borne_ms / 1000.0));
         } else {
             add(severity::note, fmt::format("{}; link {} tolerates a stall of {:.1f} s", what,
@@ -259,7 +258,8 @@ class setup_checker {
                 add(severity::advice,
                     fmt::format(
                         "{}: when all paths are lost, its I/O waits for {} before it fails; "
-                        "set fast_io_fail_tmo for {} (see /usr/share/doc/diskhb/paths.md)",
+                        "set fast_io_fail_tmo for {} (see "
+                        "/usr/share/doc/diskhb/suitable-storage.md)",
                         volume.volume,
                         path.last_path_ms ? fmt::format("{} s", *path.last_path_ms / 1000)
                                           : std::string("an unlimited time"),
@@ -398,11 +398,7 @@ control::cluster_check_output check_node(const setup_check_facts& input) {
     control::cluster_check_output output{
         output_of(setup_checker(input).make()), "", "", {}, sum.value()};
     output.shared_keys = input.shared_keys;
-    for (const auto& [use, each] : input.volumes) {
-        if (!each.identity.empty()) {
-            output.volumes.push_back({use, each.in_file, each.identity});
-        }
-    }
+    output.volumes = input.volumes;
     return output;
 }
 

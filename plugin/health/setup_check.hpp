@@ -13,6 +13,7 @@
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/health/cluster_picture.hpp"
 #include "plugin/health/findings.hpp"
+#include "plugin/health/layout_gaps.hpp"
 #include "plugin/health/network_needs.hpp"
 #include "plugin/model/storage_facts.hpp"
 
@@ -24,14 +25,6 @@ struct ring_volume_paths {
     unsigned link = 0;
     std::vector<path_silence> paths;
     bool is_loop = false;  // a loop device
-};
-
-// The volumes of a ring, or those of the quorum disk with its mode.
-struct volumes_of_use {
-    std::string in_file = "nothing";
-    std::string in_force = "nothing";
-    answer is_in_force = answer::unknown;  // whether these are the same
-    std::string identity;                  // of those in the file, if all nodes share them
 };
 
 struct setup_check_facts {
@@ -53,15 +46,14 @@ struct setup_check_facts {
     std::uint64_t poll_idle_us = 10000;          // the receivers' idle polling interval
     bool has_pcs = false;
     bool has_crmsh = false;
-    bool has_master = false;                  // Proxmox VE replaces corosync.conf by its own copy
-    bool avoids_faulty_network = false;       // by diskhb.toml
-    bool has_shim = false;                    // our substitute for corosync-qdevice is installed
-    std::optional<bool> has_quorum_table;     // diskhb.toml; unset if there is no such file
-    std::vector<std::string> disabled_units;  // that are needed
-    std::vector<std::string> refusals;        // of the daemons' start checks
-    std::vector<finding> of_local_files;      // these name no master
-    std::map<std::string, volumes_of_use> volumes;  // by use
-    std::optional<std::string> shared_keys;         // see cluster_check_output
+    bool has_master = false;              // Proxmox VE replaces corosync.conf by its own copy
+    bool avoids_faulty_network = false;   // by diskhb.toml
+    bool has_shim = false;                // our substitute for corosync-qdevice is installed
+    health::gap_list gaps;                // between diskhb.toml and the rest of this node
+    std::vector<std::string> refusals;    // of the daemons' start checks
+    std::vector<finding> of_local_files;  // these name no master
+    std::vector<control::named_volumes> volumes;  // that all nodes share
+    std::optional<std::string> shared_keys;       // see cluster_check_output
 };
 
 cluster_picture picture_of(const setup_check_facts& input);

@@ -266,6 +266,17 @@ node_facts facts_of(const control::ring_daemon_status& status, const corosync::l
             add_what_is_heard(ring, facts.peers);
         }
     }
+    // A ring that has lost its volume leaves no doubt about a node that a working ring misses.
+    for (const auto& ring : status.rings) {
+        for (auto& peer : facts.peers) {
+            const auto node =
+                std::ranges::find(ring.peers, peer.node_id, &control::ring_peer_status::node);
+            if ((interface.empty() || ring.interface == interface) && ring.state == "running" &&
+                node != ring.peers.end() && node->state != "unseen") {
+                peer.unseen = false;
+            }
+        }
+    }
     return facts;
 }
 

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What diskhbd has found about this node's network, in files beside its socket (diskhbd(8),
-// "FILES"). The next diskhbd, diskhb-quorumd and the resource agent read them. Thread-safe.
+// What diskhbd has found about this node's network, in a file beside its socket (diskhbd(8),
+// "FILES"). The next diskhbd, diskhb-quorumd and the resource agent read it. Thread-safe.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
-#include <optional>
 #include <string>
-
-#include "plugin/rules/node_role.hpp"
 
 namespace diskhb::daemon {
 
@@ -32,15 +29,10 @@ network_record read_network_record(const std::string& socket);
 // Returns the problem, if any.
 std::string write_network_record(const std::string& socket, const network_record& record);
 
-// diskhbd keeps this file while services may move. What has grown old in it counts for less.
-inline constexpr std::chrono::seconds roles_renewal{1};
-std::string roles_path(const std::string& socket);
-std::optional<rules::node_roles> read_roles(const std::string& socket);
-// Deletes the file for nullopt. Returns the problem, if any.
-std::string write_roles(const std::string& socket, const std::optional<rules::node_roles>& seen);
+// diskhb-standby has this file while it acts. systemd deletes it at a stop, but not at a restart.
+inline constexpr const char* standby_memory_path = "/run/diskhb-standby/memory";
 
-// The answer of the process that talks to Pacemaker, which it renews as often.
-rules::manager_state read_pacemaker_state(const std::string& socket);
-std::string write_pacemaker_state(const std::string& socket, rules::manager_state state);
+// Only diskhbd 0.4.0 writes this file, for a process of its resource agent.
+std::string roles_path(const std::string& socket);
 
 }  // namespace diskhb::daemon

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How long a volume stops responding when one of its paths is lost, according to the kernel's
-// current timeouts for iSCSI, FC and NVMe over Fabrics. diskhb/doc/admin/paths.md explains the
-// waits, and how to shorten them. Read-only: stat(2), sysfs(5).
+// current timeouts for iSCSI, FC and NVMe over Fabrics. diskhb/doc/admin/suitable-storage.md
+// explains the waits, and how to shorten them. Read-only: stat(2), sysfs(5).
 //
 // Sources: drivers/scsi/libiscsi.c (iscsi_check_transport_timeouts), scsi_transport_iscsi.c and
 // scsi_transport_fc.c (the timeouts after which a lost session or port fails its I/O),

@@ -186,7 +186,7 @@ finding peer_advice(const std::string& text) {
 }
 
 std::vector<finding> peer_obstacles(const address_pairs& sources, const std::string& ring_interface,
-                                    const firewall& of_host, protection if_closed) {
+                                    const firewall& of_host) {
     if (sources.empty()) {
         return {};
     }
@@ -252,7 +252,7 @@ std::vector<finding> peer_obstacles(const address_pairs& sources, const std::str
     std::ranges::copy(lines, std::back_inserter(found));
     std::ranges::transform(found, std::back_inserter(all), peer_advice);
     for (const auto& line : closed) {
-        all.push_back(peer_advice(line).leaving(if_closed));
+        all.push_back(peer_advice(line).leaving(protection::degraded));
     }
     return all;
 }

@@ -40,10 +40,8 @@ using address_pairs = std::multimap<net::ip_address, net::ip_address>;
 
 // One line with a remedy for each finding: a missing address, a source of ordinary connections that
 // the ring does not carry, a strict rp_filter, firewall rules, or a firewall that cannot be read.
-// Only a wrong source is certain to do harm, and so only that lowers the level. Firewall rules
-// leave `if_closed`.
+// A wrong source and firewall rules lower the level.
 std::vector<finding> peer_obstacles(const address_pairs& sources, const std::string& ring_interface,
-                                    const firewall& of_host,
-                                    protection if_closed = protection::full);
+                                    const firewall& of_host);
 
 }  // namespace diskhb::daemon

@@ -11,6 +11,9 @@ namespace diskhb::daemon {
 inline constexpr std::array cluster_units = {"diskhb-quorumd", "diskhbd", "diskhb-copyd",
                                              "diskhb-watch"};
 
+// It comes with the agents. Pacemaker's unit wants it, so nothing enables it.
+inline constexpr const char* standby_unit = "diskhb-standby.service";
+
 inline constexpr const char* relay_drop_in = "/etc/systemd/system/diskhbd.service.d/relay.conf";
 inline constexpr const char* relay_rights = R"(# For relay = true in diskhb.toml(5).
 [Service]

@@ -158,7 +158,7 @@ std::string firewall_table::accept_command(const std::string& chain, const firew
             is_outgoing ? "OUT" : "IN", packet.interface,
             protocol.empty() ? "" : fmt::format(" -p {} -dport {}", protocol, packet.port));
     }
-    if (chains.contains("ufw-user-input") || chains.contains("ufw6-user-input")) {
+    if (is_of_ufw()) {
         return fmt::format("ufw prepend allow {} on {}", is_outgoing ? "out" : "in",
                            packet.interface);
     }

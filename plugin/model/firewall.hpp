@@ -38,6 +38,9 @@ struct firewall_table {
     bool is_of_proxmox() const {
         return chains.contains("PVEFW-INPUT") || name.ends_with(" proxmox-firewall");
     }
+    bool is_of_ufw() const {
+        return chains.contains("ufw-user-input") || chains.contains("ufw6-user-input");
+    }
     bool is_of_firewalld() const { return name.ends_with(" firewalld"); }
     // The command that lets `chain` accept all packets with this packet's interface and direction,
     // or only those of one IP protocol, if the program can do that.

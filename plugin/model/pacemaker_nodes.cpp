@@ -6,54 +6,120 @@
 #include <algorithm>
 
 namespace diskhb::model {
+namespace {
 
-std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& status) {
+constexpr const char* history_path =
+    "lrm/*/lrm_resource[not(@class='stonith' or @provider='diskhb')]"
+    "/lrm_rsc_op[not(contains(@id,'_last_failure_'))]";
+
+std::uint32_t count_in(const std::string& text) {
+    return static_cast<std::uint32_t>(std::strtoul(text.c_str(), nullptr, 10));
+}
+
+std::string attributes_path(std::uint32_t node_id) {
+    return fmt::format("/cib/status/node_state[@id='{}']/transient_attributes/*/nvpair", node_id);
+}
+
+std::set<std::uint32_t> nodes_with(const xml_node& cib, const std::string& predicate) {
+    std::set<std::uint32_t> found;
+    for (const auto& id : cib.values("/cib/status/node_state[" + predicate + "]/@id")) {
+        found.insert(count_in(id));
+    }
+    return found;
+}
+
+// Pacemaker 3.0.2 prefers a new name, which earlier versions ignore. The first set has priority.
+std::string fencing_property(const xml_node& state, const xml_node& cib, const char* name) {
+    const bool has_new_names = state.has("summary/cluster_options/@fencing-enabled");
+    for (const char* prefix : {has_new_names ? "fencing" : "stonith", "stonith"}) {
+        for (const char* set : {"[@id='cib-bootstrap-options']", ""}) {
+            const auto values = cib.values(
+                fmt::format("/cib/configuration/crm_config/*{}/nvpair[@name='{}-{}']/@value", set,
+                            prefix, name));
+            if (!values.empty()) {
+                return values.front();
+            }
+        }
+    }
+    return {};
+}
+
+void add_fencing(const xml_node& state, const xml_node& cib, pacemaker_nodes& found) {
+    found.cluster.can_fence =
+        state.has("summary/cluster_options[@stonith-enabled='true' or @fencing-enabled='true']");
+    found.cluster.has_quorum = state.has("summary/current_dc[@with_quorum='true']");
+    for (const auto& ms : state.values("summary/cluster_options/@*[name()='stonith-timeout-ms' or "
+                                       "name()='fencing-timeout-ms']")) {
+        found.fence_timeout = std::chrono::seconds(std::max(1U, count_in(ms) / 1000));
+    }
+    found.fences_off = fencing_property(state, cib, "action").ends_with("off");
+    const auto attempts = fencing_property(state, cib, "max-attempts");
+    if (const auto most = attempts.ends_with("INFINITY") ? ~0U : count_in(attempts); most != 0) {
+        found.cluster.fence_attempts = most;
+    }
+}
+
+}  // namespace
+
+std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& cib) {
     if (!state.has("summary")) {
         return std::nullopt;
     }
     pacemaker_nodes found;
-    found.cluster.can_fence = state.has(
-        "summary[current_dc/@with_quorum='true']"
-        "/cluster_options[@stonith-enabled='true' or @fencing-enabled='true']");
+    add_fencing(state, cib, found);
     const bool is_frozen = state.has("summary/cluster_options[@maintenance-mode='true']");
-    const auto ours = status.values(our_standby_xpath() + "/../../@id");
-    const auto transient = status.values(
-        "//nvpair[@name='standby'][contains(' true on yes y 1 ',"
-        "concat(' ',translate(@value,'TRUEONYS','trueonys'),' '))]/../../@id");
-    // STONITH would bring no client its service back for the others. A failed stop is "unmanaged".
-    auto busy = state.values(
-        "resources//resource[@managed='true' or @failed='true']"
-        "[not(starts-with(@resource_agent,'stonith:') or contains(@resource_agent,':diskhb:'))]"
-        "/node/@name");
-    std::ranges::move(status.values("//lrm_rsc_op/@on_node"), std::back_inserter(busy));
+    const auto ours = nodes_in_our_standby(cib);
+    const auto transient =
+        nodes_with(cib,
+                   "transient_attributes/*/nvpair[@name='standby'][contains(' true on yes y 1 ',"
+                   "concat(' ',translate(@value,'TRUEONYS','trueonys'),' '))]");
+    // crm_mon shows no node for a resource that is stopping, and a failed stop as unmanaged.
+    const auto pending = fmt::format("{}[@op-status='-1']", history_path);
+    const auto stopping =
+        nodes_with(cib, pending + "[contains('stop demote migrate_to',@operation)]");
+    auto busy = nodes_with(
+        cib, fmt::format("{}[@operation!='monitor'] or {}[@operation='stop'][@rc-code!='0']",
+                         pending, history_path));
+    // STONITH would bring no client its service back for the others.
+    for (const auto& id : state.values("resources//resource[@managed='true']"
+                                       "[not(starts-with(@resource_agent,'stonith:') or "
+                                       "contains(@resource_agent,':diskhb:'))]"
+                                       "/node/@id")) {
+        busy.insert(count_in(id));
+    }
     for (const xml_node& node : state.all("nodes/node[@type='member']")) {
         const auto is = [&](const char* name) { return node[name] == "true"; };
-        const auto id = static_cast<std::uint32_t>(std::strtoul(node["id"].c_str(), nullptr, 10));
+        const auto id = count_in(node["id"]);
         found.names[id] = node["name"];
         found.cluster.nodes.push_back(
             {.node_id = id,
              .is_online = is("online") && !is("unclean") && !is("shutdown"),
              // Pacemaker shows a node as in standby while it joins a new DC.
-             .is_standby = (is("standby") && !is("pending")) ||
-                           std::ranges::count(transient, node["id"]) != 0,
-             .has_our_standby = std::ranges::count(ours, node["id"]) != 0,
+             .is_standby = (is("standby") && !is("pending")) || transient.contains(id),
+             .has_our_standby = ours.contains(id),
              .is_in_maintenance = is_frozen || is("maintenance"),
-             .runs_services = is("online") && std::ranges::count(busy, node["name"]) != 0,
-             .is_joining = is("pending")});
+             .runs_services = is("online") && busy.contains(id),
+             .is_joining = is("pending"),
+             .is_stopping = is("online") && stopping.contains(id),
+             .is_lost = !is("online") && is("expected_up")});
     }
     return found;
 }
 
-std::string our_standby_xpath(const std::string& predicate) {
-    return fmt::format("//transient_attributes{}/*/nvpair[@name='standby'][@value='{}']", predicate,
-                       our_standby);
+std::set<std::uint32_t> nodes_in_our_standby(const xml_node& cib) {
+    return nodes_with(
+        cib,
+        fmt::format("transient_attributes/*/nvpair[@name='standby'][@value='{}']", our_standby));
 }
 
-std::string standby_update(const xml_node& status, std::uint32_t node_id) {
+std::string our_standby_xpath(std::uint32_t node_id) {
+    return fmt::format("{}[@name='standby'][@value='{}']", attributes_path(node_id), our_standby);
+}
+
+std::string standby_update(const xml_node& cib, std::uint32_t node_id) {
     // A second pair beside one that says "off" might not count.
     const auto id_or = [&](const char* path, const std::string& usual) {
-        const auto ids = status.values(fmt::format(
-            "//transient_attributes[@id='{}']/*/nvpair[@name='standby']/{}", node_id, path));
+        const auto ids = cib.values(attributes_path(node_id) + "[@name='standby']/" + path);
         return ids.empty() ? usual : ids.front();
     };
     const auto usual = fmt::format("status-{}", node_id);
@@ -62,6 +128,17 @@ std::string standby_update(const xml_node& status, std::uint32_t node_id) {
         R"(<instance_attributes id="{1}"><nvpair id="{2}" name="standby" value="{3}"/>)"
         R"(</instance_attributes></transient_attributes></node_state>)",
         node_id, id_or("../@id", usual), id_or("@id", usual + "-standby"), our_standby);
+}
+
+std::string attribute_lines(const xml_node& cib, std::uint32_t node_id) {
+    std::string lines;
+    // Ours are short, and the lines must fit into a variable of the environment.
+    for (const xml_node& pair :
+         cib.all(attributes_path(node_id) +
+                 "[string-length(@value) < 32][not(contains(substring(@name,2),'#'))]")) {
+        lines += fmt::format("{}={}\n", pair["name"], pair["value"]);
+    }
+    return lines;
 }
 
 }  // namespace diskhb::model

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Reads what standby_policy needs from the answers of Pacemaker's tools. Pure functions.
+// Reads what standby_policy needs from the CIB, and from the state that crm_mon derives from it.
+// Pure functions.
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "plugin/model/xml.hpp"
 #include "plugin/rules/standby_policy.hpp"
@@ -16,22 +18,21 @@ inline constexpr const char* our_standby = "Y";
 struct pacemaker_nodes {
     rules::managed_cluster cluster;
     std::map<std::uint32_t, std::string> names;
+    std::chrono::seconds fence_timeout{60};
+    bool fences_off = false;  // instead of a reboot
 };
 
-// What crm_mon does not show: whose a standby is, and the node of a resource that is stopping.
-inline constexpr const char* status_xpath =
-    "//transient_attributes[*/nvpair[@name='standby']]"
-    "|//lrm_resource[not(@class='stonith' or @provider='diskhb')]"
-    "/lrm_rsc_op[@op-status='-1'][@operation!='monitor']";
+// Unset if crm_mon has not answered.
+std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& cib);
 
-// `state`: from crm_mon. `status`: what status_xpath finds. Unset if crm_mon has not answered.
-std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& status);
-
-// Finds our standby on the nodes that the predicate selects.
-std::string our_standby_xpath(const std::string& predicate = {});
-
-// For cibadmin --modify. The attribute daemon must not know our standby: crmsh goes past it, so it
+std::set<std::uint32_t> nodes_in_our_standby(const xml_node& cib);
+// One request tests the value and deletes it, so the administrator's standby is safe.
+std::string our_standby_xpath(std::uint32_t node_id);
+// For the status section. The attribute daemon must not know our standby: crmsh goes past it, so it
 // would later write its own value, or none, over the administrator's.
-std::string standby_update(const xml_node& status, std::uint32_t node_id);
+std::string standby_update(const xml_node& cib, std::uint32_t node_id);
+
+// The transient attributes of a node, as lines of NAME=VALUE.
+std::string attribute_lines(const xml_node& cib, std::uint32_t node_id);
 
 }  // namespace diskhb::model

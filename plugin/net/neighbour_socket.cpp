@@ -10,17 +10,12 @@
 
 #include <cstring>
 
+#include "plugin/net/raw_io.hpp"
+
 namespace diskhb::net {
 namespace {
 
 constexpr unsigned answers_most = 256;
-
-template <class Address>
-void send_question(const owned_fd& socket, const witness& whom, const Address& to) {
-    const auto bytes = neighbour_question(whom.asker, whom.address);
-    (void)sendto(socket.get(), bytes.data(), bytes.size(), 0,
-                 reinterpret_cast<const sockaddr*>(&to), sizeof to);
-}
 
 }  // namespace
 
@@ -38,37 +33,39 @@ neighbour_socket::neighbour_socket()
     ICMP6_FILTER_SETPASS(ND_NEIGHBOR_ADVERT, &filter);
     (void)setsockopt(discovery_.get(), IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof filter);
     for (const auto& [option, value] :
-         {std::pair(IPV6_MULTICAST_HOPS, 255), std::pair(IPV6_MULTICAST_LOOP, 0)}) {
+         {std::pair(IPV6_MULTICAST_HOPS, 255), std::pair(IPV6_MULTICAST_LOOP, 0),
+          std::pair(IPV6_RECVPKTINFO, 1)}) {
         (void)setsockopt(discovery_.get(), IPPROTO_IPV6, option, &value, sizeof value);
     }
 }
 
-bool neighbour_socket::ask(const witness& whom) {
-    if (whom.address.family == ip_family::v4) {
-        sockaddr_ll all{AF_PACKET, htons(ETH_P_ARP), whom.interface_index, 0, 0, ETH_ALEN, {}};
+void neighbour_socket::ask(int interface_index, const station& asker, const ip_address& whom) {
+    if (whom.family == ip_family::v4) {
+        sockaddr_ll all{AF_PACKET, htons(ETH_P_ARP), interface_index, 0, 0, ETH_ALEN, {}};
         std::memset(all.sll_addr, 0xff, ETH_ALEN);
-        send_question(arp_, whom, all);
-        return static_cast<bool>(arp_);
+        const auto bytes = neighbour_question(asker, whom);
+        (void)sendto(arp_.get(), bytes.data(), bytes.size(), 0,
+                     reinterpret_cast<const sockaddr*>(&all), sizeof all);
+    } else {
+        sockaddr_in6 group{AF_INET6, 0, 0, {}, static_cast<std::uint32_t>(interface_index)};
+        std::memcpy(&group.sin6_addr, solicited_group(whom).bytes.data(), sizeof(in6_addr));
+        (void)send_from(discovery_.get(), asker.address, neighbour_question(asker, whom),
+                        reinterpret_cast<const sockaddr*>(&group), sizeof group, interface_index);
     }
-    sockaddr_in6 group{AF_INET6, 0, 0, {}, static_cast<std::uint32_t>(whom.interface_index)};
-    std::memcpy(&group.sin6_addr, solicited_group(whom.address).bytes.data(), sizeof(in6_addr));
-    send_question(discovery_, whom, group);
-    return static_cast<bool>(discovery_);
 }
 
-std::vector<station> neighbour_socket::answers() {
-    std::vector<station> found;
+std::vector<std::pair<int, station>> neighbour_socket::answers() {
+    std::vector<std::pair<int, station>> found;
     std::array<std::byte, 128> buffer{};
     for (const auto& [family, fd] :
          {std::pair(ip_family::v4, arp_.get()), std::pair(ip_family::v6, discovery_.get())}) {
         for (unsigned count = 0; count < answers_most; ++count) {
-            const auto size = recv(fd, buffer.data(), buffer.size(), 0);
-            if (size < 0) {
+            const auto got = receive_packet(fd, buffer);
+            if (!got) {
                 break;
             }
-            if (const auto who = parse_neighbour_answer(
-                    family, std::span(buffer).first(static_cast<std::size_t>(size)))) {
-                found.push_back(*who);
+            if (const auto who = parse_neighbour_answer(family, got->bytes)) {
+                found.emplace_back(got->interface_index, *who);
             }
         }
     }

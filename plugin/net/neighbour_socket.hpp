@@ -9,22 +9,17 @@
 
 namespace diskhb::net {
 
-// A host whose answer shows that a port works.
-struct witness {
-    int interface_index = 0;
-    ip_address address;
-    station asker;
-    bool operator==(const witness&) const = default;
-};
-
 class neighbour_socket {
   public:
     neighbour_socket();
 
-    // Returns false if this process may not ask.
-    bool ask(const witness& whom);
-    // The answers that have come since the last call, also to the kernel's questions.
-    std::vector<station> answers();
+    bool may_ask() const noexcept { return static_cast<bool>(arp_); }
+    // The asker must have an address: a probe for duplicates could make a host that is starting
+    // give up its own.
+    void ask(int interface_index, const station& asker, const ip_address& whom);
+    // The answers that have come since the last call, also to the kernel's questions, each with
+    // the index of its interface.
+    std::vector<std::pair<int, station>> answers();
 
   private:
     owned_fd arp_;

@@ -8,7 +8,6 @@
 #include <linux/if_ether.h>
 #include <linux/if_link.h>
 #include <linux/netconf.h>
-#include <linux/pkt_cls.h>
 #include <linux/pkt_sched.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -30,6 +29,11 @@
 namespace diskhb::net {
 
 namespace {
+
+// From linux/pkt_cls.h, which is not valid C++ in Linux 6.12.0.
+constexpr std::uint16_t tca_bpf_fd = 6;
+constexpr std::uint16_t tca_bpf_flags = 8;
+constexpr std::uint32_t tca_bpf_flag_act_direct = 1;
 
 constexpr std::size_t message_bytes_max = 16384;
 constexpr timeval answer_timeout{2, 0};
@@ -199,11 +203,6 @@ void fill_route(request& message, const host_route& route) {
     }
 }
 
-// Priorities of our rules. They come after the rule for the local table (0) and before the rule for
-// the main table (32766); see ip-rule(8).
-constexpr std::uint32_t local_rule_priority = 21600;
-constexpr std::uint32_t carry_rule_priority = 21700;
-
 bool is_our_rule(const attribute_table& attributes) {
     const auto* protocol = attributes.by_type[FRA_PROTOCOL];
     return protocol != nullptr && mnl_attr_get_u8(protocol) == carried_protocol;
@@ -278,20 +277,44 @@ void add_next_hops(const nlmsghdr& answer, std::vector<prefix_route>& routes) {
     }
 }
 
-// `is_carry`: the rule for carried_table; otherwise the rule for the main table. The kernel checks
-// the rule for the main table first. That rule matches only packets sent by this host itself, whose
-// input interface is lo (ip-rule(8)).
-void fill_rule(request& message, const ip_address& destination, bool is_carry) {
+void fill_rule(request& message, const routing_rule& rule) {
+    using action = routing_rule::action;
     auto& fixed = message.fixed<fib_rule_hdr>();
-    fixed.family = family_of(destination);
-    fixed.dst_len = destination.host_prefix_bits();
-    fixed.table = static_cast<std::uint8_t>(is_carry ? carried_table : RT_TABLE_MAIN);
-    fixed.action = FR_ACT_TO_TBL;
-    message.put(FRA_DST, destination);
-    message.put(FRA_PRIORITY, is_carry ? carry_rule_priority : local_rule_priority);
+    fixed.family = rule.family == ip_family::v4 ? AF_INET : AF_INET6;
+    fixed.action = FR_ACT_NOP;
+    message.put(FRA_PRIORITY, rule.priority);
     message.put(FRA_PROTOCOL, &carried_protocol, sizeof carried_protocol);
-    if (!is_carry) {
-        message.put(FRA_IIFNAME, std::string("lo"));
+    if (rule.what == action::skip) {
+        fixed.action = FR_ACT_GOTO;
+        message.put(FRA_GOTO, peer_priority_last);
+    } else if (rule.what != action::none) {
+        fixed.action = FR_ACT_TO_TBL;
+        message.put(FRA_TABLE, rule.what == action::prefer_main ? std::uint32_t{RT_TABLE_MAIN}
+                                                                : rule.table_id);
+        if (rule.what != action::look_up_all) {
+            message.put(FRA_IIFNAME, std::string("lo"));
+        }
+    }
+    if (rule.destination) {
+        fixed.dst_len = rule.destination->host_prefix_bits();
+        message.put(FRA_DST, *rule.destination);
+    }
+    if (rule.source) {
+        fixed.src_len = rule.source->bits;
+        message.put(FRA_SRC, rule.source->address);
+    }
+    if (rule.mark) {
+        message.put(FRA_FWMARK, *rule.mark);
+        message.put(FRA_FWMASK, peer_mark_mask);
+    }
+    if (rule.protocol != 0) {
+        message.put(FRA_IP_PROTO, &rule.protocol, sizeof rule.protocol);
+    }
+    for (const auto& [type, ports] : {std::pair(FRA_DPORT_RANGE, rule.destination_ports),
+                                      std::pair(FRA_SPORT_RANGE, rule.source_ports)}) {
+        if (const fib_rule_port_range range{ports.first, ports.second}; range.start != 0) {
+            message.put(type, &range, sizeof range);
+        }
     }
 }
 
@@ -481,7 +504,8 @@ std::vector<interface_address> netlink::addresses() {
         std::array<char, IF_NAMESIZE> name{};
         if (address && if_indextoname(fixed.ifa_index, name.data()) != nullptr) {
             found.push_back(
-                {static_cast<int>(fixed.ifa_index), name.data(), *address, fixed.ifa_prefixlen});
+                {static_cast<int>(fixed.ifa_index), name.data(), *address, fixed.ifa_prefixlen,
+                 fixed.ifa_family == AF_INET6 && (fixed.ifa_flags & IFA_F_PERMANENT) == 0});
         }
     };
     dump(message.header(), add);
@@ -607,8 +631,8 @@ int netlink::add_ingress_program(int index, int program_fd) {
     filter.fixed<tcmsg>() = {AF_UNSPEC, 0, 0, index, 0, handle, htons(ETH_P_ALL)};
     filter.put(TCA_KIND, std::string("bpf"));
     auto* const options = mnl_attr_nest_start(&filter.header(), TCA_OPTIONS);
-    filter.put(TCA_BPF_FD, static_cast<std::uint32_t>(program_fd));
-    filter.put(TCA_BPF_FLAGS, std::uint32_t{TCA_BPF_FLAG_ACT_DIRECT});
+    filter.put(tca_bpf_fd, static_cast<std::uint32_t>(program_fd));
+    filter.put(tca_bpf_flags, tca_bpf_flag_act_direct);
     mnl_attr_nest_end(&filter.header(), options);
     return talk(filter.header());
 }
@@ -738,30 +762,6 @@ int netlink::remove_neighbour(int index, const ip_address& address) {
     return talk(message.header());
 }
 
-int netlink::add_carry_rules(const ip_address& destination) {
-    int result = EEXIST;
-    for (const bool is_carry : {false, true}) {
-        request message(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL);
-        fill_rule(message, destination, is_carry);
-        const int error = talk(message.header());
-        if (error != EEXIST && (result == EEXIST || result == 0)) {
-            result = error;
-        }
-    }
-    return result;
-}
-
-int netlink::remove_carry_rules(const ip_address& destination) {
-    int result = 0;
-    for (const bool is_carry : {true, false}) {
-        request message(RTM_DELRULE, 0);
-        fill_rule(message, destination, is_carry);
-        const int error = talk(message.header());
-        result = error != 0 ? error : result;
-    }
-    return result;
-}
-
 void netlink::for_each_rule(const message_handler& handler) {
     for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
         request message(RTM_GETRULE, NLM_F_DUMP);
@@ -770,71 +770,38 @@ void netlink::for_each_rule(const message_handler& handler) {
     }
 }
 
-std::vector<ip_address> netlink::carry_rules() {
-    std::vector<ip_address> found;
-    for_each_rule([&](const nlmsghdr& answer) {
-        const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
-        const auto destination = attributes.address(FRA_DST);
-        if (answer.nlmsg_type == RTM_NEWRULE && is_our_rule(attributes) && destination &&
-            std::count(found.begin(), found.end(), *destination) == 0) {
-            found.push_back(*destination);
-        }
-    });
-    return found;
+int netlink::add_rule(const routing_rule& rule) {
+    request message(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL);
+    fill_rule(message, rule);
+    return talk(message.header());
 }
 
-int netlink::add_peer_rule(const peer_rule& rule) {
-    request message(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL);
-    auto& fixed = message.fixed<fib_rule_hdr>();
-    fixed.family = rule.family == ip_family::v4 ? AF_INET : AF_INET6;
-    fixed.action = FR_ACT_NOP;
-    message.put(FRA_PRIORITY, rule.priority);
-    message.put(FRA_PROTOCOL, &carried_protocol, sizeof carried_protocol);
-    if (rule.what == peer_rule::action::look_up) {
-        fixed.action = FR_ACT_TO_TBL;
-        message.put(FRA_TABLE, rule.table_id);
-        message.put(FRA_IIFNAME, std::string("lo"));
-    } else if (rule.what == peer_rule::action::skip) {
-        fixed.action = FR_ACT_GOTO;
-        message.put(FRA_GOTO, peer_priority_last);
-    }
-    if (rule.source) {
-        fixed.src_len = rule.source->bits;
-        message.put(FRA_SRC, rule.source->address);
-    }
-    if (rule.mark) {
-        message.put(FRA_FWMARK, *rule.mark);
-        message.put(FRA_FWMASK, peer_mark_mask);
-    }
-    if (rule.protocol != 0) {
-        message.put(FRA_IP_PROTO, &rule.protocol, sizeof rule.protocol);
-    }
-    for (const auto& [type, ports] : {std::pair(FRA_DPORT_RANGE, rule.destination_ports),
-                                      std::pair(FRA_SPORT_RANGE, rule.source_ports)}) {
-        if (const fib_rule_port_range range{ports.first, ports.second}; range.start != 0) {
-            message.put(type, &range, sizeof range);
-        }
-    }
+int netlink::remove_rule(const routing_rule& rule) {
+    request message(RTM_DELRULE, 0);
+    fill_rule(message, rule);
     return talk(message.header());
 }
 
 // The kernel removes the first rule that has the given attributes (rule_find in
-// net/core/fib_rules.c).
-void netlink::remove_peer_rules(std::uint32_t first, std::uint32_t last) {
-    const auto remove_one = [this](std::uint8_t family, std::uint32_t priority, std::uint8_t what) {
+// net/core/fib_rules.c). So this also removes the rules of other versions of diskhbd.
+void netlink::remove_own_rules() {
+    std::vector<std::pair<fib_rule_hdr, std::uint32_t>> found;
+    for_each_rule([&](const nlmsghdr& answer) {
+        const auto attributes = attribute_table::of<fib_rule_hdr>(answer);
+        if (answer.nlmsg_type == RTM_NEWRULE && is_our_rule(attributes)) {
+            found.emplace_back(fixed_part<fib_rule_hdr>(answer), attributes.number(FRA_PRIORITY));
+        }
+    });
+    std::ranges::stable_partition(
+        found, [](const auto& each) { return each.first.action == FR_ACT_TO_TBL; });
+    for (const auto& [rule, priority] : found) {
         request message(RTM_DELRULE, 0);
         auto& fixed = message.fixed<fib_rule_hdr>();
-        fixed.family = family;
-        fixed.action = what;
+        fixed.family = rule.family;
+        fixed.action = rule.action == FR_ACT_TO_TBL ? FR_ACT_TO_TBL : FR_ACT_UNSPEC;
         message.put(FRA_PRIORITY, priority);
         message.put(FRA_PROTOCOL, &carried_protocol, sizeof carried_protocol);
-        return talk(message.header()) == 0;
-    };
-    for (const std::uint8_t what : {std::uint8_t{FR_ACT_TO_TBL}, std::uint8_t{FR_ACT_UNSPEC}}) {
-        for (auto priority = first; priority <= last; ++priority) {
-            while (remove_one(AF_INET, priority, what) || remove_one(AF_INET6, priority, what)) {
-            }
-        }
+        (void)talk(message.header());
     }
 }
 

@@ -33,6 +33,9 @@ inline constexpr std::uint8_t route_protocol = 216;
 // starts.
 inline constexpr std::uint8_t carried_protocol = 217;
 inline constexpr std::uint32_t carried_table = 217;
+// The priorities of its rules: between those for the local and the main table.
+inline constexpr std::uint32_t own_packets_priority = 21600;
+inline constexpr std::uint32_t carried_priority = 21700;
 // The routing table for `peers`, and the priorities of its rules: ahead of those that
 // administrators commonly use. Routes and rules are marked with carried_protocol.
 inline constexpr std::uint32_t peer_table_id = 217001;
@@ -50,6 +53,10 @@ inline constexpr std::uint32_t diverted_priority = 26;
 // Packets with this mark never take the ring: probes, and all after diskhbd has frozen.
 inline constexpr std::uint32_t peer_mark_mask = 0xff000000;
 inline constexpr std::uint32_t peer_expired_mark = std::uint32_t{carried_protocol} << 24;
+// Leads a packet to the table of diverted packets for this ring.
+constexpr std::uint32_t diverted_mark(unsigned link) noexcept {
+    return peer_expired_mark + ((link + 1) << 24);
+}
 
 // Metric of the guard routes: unreachable routes that catch packets for a peer while the ring's
 // interface is down. The metric is so high that any other route to the address takes precedence.
@@ -92,6 +99,7 @@ struct interface_address {
     std::string interface;
     ip_address address;
     std::uint8_t prefix_bits = 0;
+    bool is_dynamic = false;  // IPv6 has chosen it by itself, so it is no virtual IP
 };
 
 struct qdisc_info {
@@ -118,11 +126,13 @@ struct prefix_route {
     bool operator==(const prefix_route&) const = default;
 };
 
-// A rule for `peers`; see ip-rule(8).
-struct peer_rule {
+// A rule that leads packets to one of our tables, or keeps them from it; see ip-rule(8).
+struct routing_rule {
     enum class action {
-        look_up,  // in table_id; matches only packets that this host sends itself
-        skip,     // continues at peer_priority_last
+        look_up,      // in table_id; matches only packets that this host sends itself
+        prefer_main,  // the same in the main table
+        look_up_all,  // in table_id, also for forwarded packets
+        skip,         // continues at peer_priority_last
         none,
     };
     ip_family family = ip_family::none;
@@ -135,7 +145,8 @@ struct peer_rule {
     std::pair<std::uint16_t, std::uint16_t> source_ports{};
     std::optional<std::uint32_t> mark{};  // within peer_mark_mask
     std::uint32_t table_id = peer_table_id;
-    bool operator==(const peer_rule&) const = default;
+    std::optional<ip_address> destination{};
+    bool operator==(const routing_rule&) const = default;
 };
 
 // How the kernel would reach an address.
@@ -198,18 +209,11 @@ class netlink {
     // All routes set up for [[route]], in all tables and for both IP versions.
     std::vector<prefix_route> prefix_routes();
 
-    // Adds rules for packets to `destination`: forwarded packets use carried_table; packets sent by
-    // this host itself use carried_table only if the main table has no route. Returns EEXIST if
-    // both rules already exist; otherwise the first error other than EEXIST.
-    int add_carry_rules(const ip_address& destination);
-    int remove_carry_rules(const ip_address& destination);
-    std::vector<ip_address> carry_rules();
-
     // Returns EEXIST if the rule exists.
-    int add_peer_rule(const peer_rule& rule);
-    // Removes our rules with these priorities; those that look up the table go first.
-    void remove_peer_rules(std::uint32_t first = peer_priority_first,
-                           std::uint32_t last = peer_priority_last);
+    int add_rule(const routing_rule& rule);
+    int remove_rule(const routing_rule& rule);
+    // Removes all rules that are marked with carried_protocol; those that look up a table go first.
+    void remove_own_rules();
     // Whether another program has a rule among or before those for `peers`.
     bool has_foreign_peer_rules();
 

@@ -9,180 +9,220 @@ namespace diskhb::net {
 namespace {
 
 constexpr std::size_t witnesses_most = 16;
+// A host of containers has hundreds of interfaces.
+constexpr std::size_t networks_most = 64;
 
-class use_judge {
+void raise_sign(attached_network& network, client_sign sign, std::string reason) {
+    if (sign > network.clients) {
+        network.clients = sign;
+        network.reason = std::move(reason);
+    }
+}
+
+class network_finder {
   public:
-    use_judge(const host_network& host, const std::set<ip_address>& own,
-              const std::set<ip_address>& of_nodes)
+    network_finder(const host_network& host, const link_addresses& own,
+                   const std::set<ip_address>& of_nodes)
         : host_(host), own_(own), of_nodes_(of_nodes) {
-        for (const ip_address& each : own) {
-            shared_.merge(host.stack_of(host.with_address(each)));
-        }
-        // Whatever is built on these fails with them.
-        for (std::size_t before = 0; std::exchange(before, shared_.size()) != shared_.size();) {
-            for (const link_info& each : host.links) {
-                if (shared_.contains(each.parent)) {
-                    shared_.insert(each.index);
-                }
-                if (shared_.contains(each.index) && each.master != 0) {
-                    shared_.insert(each.master);
-                }
-            }
+        for (const auto& [link, address] : own) {
+            of_nodes_.insert(address);
         }
     }
 
-    network_use make() const {
-        network_use use{port_users::clients, sign_of_clients(), gateways(true), gateways(false)};
-        if (use.witnesses.empty()) {
-            use.witnesses = recent_neighbours();
+    std::vector<attached_network> find() const {
+        std::vector<attached_network> all;
+        for (const link_info& link : candidates()) {
+            all.push_back(describe(link));
         }
-        use.other_witnesses.resize(std::min<std::size_t>(use.other_witnesses.size(), 1));
-        int other = use.other_witnesses.empty() ? 0 : use.other_witnesses.front().interface_index;
-        for (const link_info& each : host_.links) {
-            if (!shared_.contains(each.index) && has_services(each)) {
-                use.has_other_carriers &= host_.has_carrier(each.index);
-                other = each.index;
+        for (attached_network& each : all) {
+            if (each.cluster_link) {
+                add_doubts(each, all);
             }
         }
-        if (use.reason.empty()) {
-            use.users = port_users::unknown;
-            use.reason = doubt(other);
+        for (const auto& [link, address] : own_) {
+            if (host_.with_address(address).empty()) {
+                all.insert(all.begin(), {.link = {},
+                                         .cluster_link = link,
+                                         .clients = client_sign::possible,
+                                         .reason = "no interface has " + to_string(address)});
+            }
         }
-        if (use.reason.empty()) {
-            use.users = port_users::nodes_alone;
-            use.reason = "clients use " + host_.link(other).name;
-        }
-        return use;
-    }
-
-    port_witnesses only_on(int index) {
-        shared_ = {index};
-        port_witnesses found{gateways(true), recent_neighbours()};
-        for (const witness& each : found.gateways) {
-            std::erase(found.hosts, each);
-        }
-        return found;
+        return all;
     }
 
   private:
-    std::string sign_of_clients() const {
-        for (const prefix_route& each : host_.gateways) {
-            if (shared_.contains(each.interface_index)) {
-                return host_.link(each.interface_index).name + " leads to a gateway";
+    std::optional<unsigned> link_on(int index) const {
+        for (const auto& [link, address] : own_) {
+            if (host_.with_address(address).contains(index)) {
+                return link;
             }
         }
+        return std::nullopt;
+    }
+
+    // Proxmox VE has a bridge for the firewall of each guest.
+    bool leads_outside(const link_info& link) const {
+        return link.kind == "bridge" ? host_.has_nic(link.index) : link.kind != "tun";
+    }
+
+    // One without an address may have guests, or get a virtual IP.
+    std::vector<link_info> candidates() const {
+        std::set<int> addressed;
         for (const interface_address& each : host_.addresses) {
-            if (shared_.contains(each.interface_index) && each.address.is_routable_unicast() &&
-                !own_.contains(each.address) && !of_nodes_.contains(each.address)) {
-                return fmt::format("{} also has {}", each.interface, to_string(each.address));
+            if (each.address.is_routable_unicast()) {
+                addressed.insert(each.interface_index);
             }
         }
+        std::multimap<int, const link_info*> ranked;
         for (const link_info& each : host_.links) {
-            if (shared_.contains(each.index) && (each.kind == "bridge" || has_further_mac(each))) {
-                return each.name + " is for guests";
+            if (addressed.contains(each.index)) {
+                ranked.emplace(link_on(each.index) ? 0 : 1, &each);
+            } else if (each.mac && each.master == 0 && leads_outside(each)) {
+                ranked.emplace(each.kind == "veth" ? 3 : 2, &each);
             }
         }
-        return {};
+        std::vector<link_info> found;
+        for (auto each = ranked.begin(); each != ranked.end() && found.size() < networks_most;
+             ++each) {
+            found.push_back(*each->second);
+        }
+        return found;
     }
 
-    std::string doubt(int other) const {
-        for (const ip_address& each : own_) {
-            if (host_.with_address(each) == 0) {
-                return "no interface has " + to_string(each);
+    attached_network describe(const link_info& link) const {
+        attached_network network{link, link_on(link.index), host_.has_carrier(link.index)};
+        for (const interface_address& each : host_.addresses) {
+            if (each.interface_index == link.index) {
+                add_address(each, network);
             }
         }
-        const std::set<std::string> plain{"", "veth", "bond", "team", "vlan", "ipoib"};
-        for (const link_info& each : host_.links) {
-            if (shared_.contains(each.index) && !plain.contains(each.kind)) {
-                return fmt::format("{} is a device of the type {}", each.name, each.kind);
-            }
+        add_gateways(network);
+        add_hosts(network);
+        network.has_guests = has_guest(link);
+        if (network.has_guests) {
+            raise_sign(network, client_sign::certain, link.name + " is for guests");
         }
-        return other == 0 || own_.empty() ? "no other network has a gateway or a service" : "";
+        return network;
     }
 
-    // That is all that shows of a macvlan in another namespace.
-    bool has_further_mac(const link_info& link) const {
-        return std::ranges::any_of(host_.forwarding, [&](const neighbour_entry& each) {
-            return each.interface_index == link.index && each.is_self && each.mac != link.mac;
-        });
-    }
-
-    bool has_services(const link_info& link) const {
-        const auto addresses = std::ranges::count_if(host_.addresses, [&](const auto& each) {
-            return each.interface_index == link.index && each.address.family == ip_family::v4;
-        });
-        const auto stack = link.kind == "bridge" ? host_.stack_of(link.index) : std::set<int>();
-        const auto is_guest = [&](const link_info& each) {
-            return each.master == link.index && !stack.contains(each.index);
-        };
-        return (link.mac && addresses > 1) ||
-               (!stack.empty() && std::ranges::any_of(host_.links, is_guest));
-    }
-
-    void add_witness(int index, const ip_address& address, std::vector<witness>& all) const {
-        const auto known = std::ranges::find(host_.neighbours, address, &neighbour_entry::address);
-        const bool is_inside = known != host_.neighbours.end() &&
-                               (host_.is_local(index, known->mac) || is_node(known->mac));
-        const auto found = host_.witness_at(index, address);
-        if (found && !is_inside && std::ranges::count(all, *found) == 0) {
-            all.push_back(*found);
+    void add_address(const interface_address& one, attached_network& network) const {
+        network.addresses.push_back(one.address);
+        const prefix_route subnet{
+            network_of(one.address, one.prefix_bits), {}, one.interface_index, {}};
+        const bool is_second = std::ranges::count(network.routes, subnet) != 0;
+        if (!is_second) {
+            network.routes.push_back(subnet);
+        }
+        // In a mesh, neither the answers to an address nor its loss belong to one port.
+        const bool is_meshed = host_.is_meshed(one.address, one.interface_index);
+        if (of_nodes_.contains(one.address) && !is_meshed) {
+            network.fixed.insert(one.address);
+        } else if (!is_meshed && one.address.is_routable_unicast() && network.link.mac) {
+            add_further_address(one, network);
         }
     }
 
-    bool is_node(const mac_address& mac) const {
-        return std::ranges::any_of(host_.neighbours, [&](const neighbour_entry& each) {
-            return each.mac == mac && of_nodes_.contains(each.address);
+    // A network manager may have put the node's own address behind a virtual IP.
+    void add_further_address(const interface_address& one, attached_network& network) const {
+        const bool is_floating = std::ranges::any_of(host_.addresses, [&](const auto& other) {
+            return other.interface_index == one.interface_index && other.address != one.address &&
+                   other.address.is_routable_unicast() && !other.is_dynamic && !one.is_dynamic &&
+                   (network_of(other.address, other.prefix_bits).contains(one.address) ||
+                    one.prefix_bits == one.address.host_prefix_bits());
         });
+        if (is_floating || (network.cluster_link && !one.is_dynamic)) {
+            raise_sign(network, is_floating ? client_sign::certain : client_sign::possible,
+                       fmt::format("{} also has {}", network.link.name, to_string(one.address)));
+        }
     }
 
-    // Those of the widest routes first, which are usually the default routes.
-    std::vector<witness> gateways(bool are_shared) const {
+    void add_gateways(attached_network& network) const {
         auto routes = host_.gateways;
+        std::erase_if(routes,
+                      [&](const auto& each) { return each.interface_index != network.link.index; });
         std::ranges::stable_sort(routes, {},
                                  [](const auto& each) { return each.destination.bits; });
-        std::vector<witness> found;
         for (const prefix_route& each : routes) {
-            if (each.gateway && shared_.contains(each.interface_index) == are_shared &&
-                found.size() < witnesses_most) {
-                add_witness(each.interface_index, *each.gateway, found);
+            network.routes.push_back(each);
+            raise_sign(network, client_sign::possible, network.link.name + " leads to a gateway");
+            if (each.gateway) {
+                add_witness(network, *each.gateway, network.gateways);
             }
         }
-        return found;
     }
 
-    std::vector<witness> recent_neighbours() const {
-        auto neighbours = host_.neighbours;
-        std::ranges::stable_sort(neighbours, {}, &neighbour_entry::age);
-        std::vector<witness> found;
-        for (const neighbour_entry& each : neighbours) {
-            if (shared_.contains(each.interface_index) && found.size() < witnesses_most) {
-                add_witness(each.interface_index, each.address, found);
+    void add_hosts(attached_network& network) const {
+        std::vector<neighbour_entry> seen;
+        std::ranges::copy_if(host_.neighbours, std::back_inserter(seen), [&](const auto& each) {
+            return each.interface_index == network.link.index &&
+                   std::ranges::count(network.gateways, each.address) == 0;
+        });
+        std::ranges::stable_sort(seen, {}, &neighbour_entry::age);
+        for (const neighbour_entry& each : seen) {
+            add_witness(network, each.address, network.hosts);
+        }
+    }
+
+    void add_witness(const attached_network& network, const ip_address& address,
+                     std::vector<ip_address>& all) const {
+        if (all.size() == witnesses_most || !network.link.mac || of_nodes_.contains(address) ||
+            std::ranges::count(network.addresses, address.family, &ip_address::family) == 0 ||
+            std::ranges::count(all, address) != 0) {
+            return;
+        }
+        const auto known = std::ranges::find(host_.neighbours, address, &neighbour_entry::address);
+        if (known == host_.neighbours.end() ||
+            !host_.is_inside(network.link.index, known->mac, of_nodes_)) {
+            all.push_back(address);
+        }
+    }
+
+    bool has_guest(const link_info& link) const {
+        const auto stack = host_.stack_of(link.index);
+        const auto is_port_of_guest = [&](const link_info& each) {
+            return link.kind == "bridge" && each.master == link.index &&
+                   !stack.contains(each.index) && (each.kind == "tun" || each.kind == "veth");
+        };
+        // That is all that shows of a macvlan in another namespace.
+        const auto is_further_mac = [&](const neighbour_entry& each) {
+            return each.interface_index == link.index && each.is_self &&
+                   std::ranges::count(host_.links, std::optional(each.mac), &link_info::mac) == 0;
+        };
+        return std::ranges::any_of(host_.links, is_port_of_guest) ||
+               std::ranges::any_of(host_.forwarding, is_further_mac);
+    }
+
+    // What fails with Corosync's port, and has no gateway to show that, counts for its network.
+    void add_doubts(attached_network& network, const std::vector<attached_network>& all) const {
+        const auto stack = host_.stack_of(network.link.index);
+        const auto is_ours = [&](int index) { return stack.contains(index); };
+        for (const attached_network& other : all) {
+            if (other.cluster_link || !other.gateways.empty() ||
+                std::ranges::none_of(host_.stack_of(other.link.index), is_ours)) {
+                continue;
+            }
+            raise_sign(network, other.clients, other.reason);
+            if (std::ranges::any_of(other.addresses, &ip_address::is_routable_unicast) &&
+                other.fixed.empty()) {
+                raise_sign(network, client_sign::possible,
+                           fmt::format("{} shares its NIC", other.link.name));
             }
         }
-        return found;
+        const std::set<std::string> plain{"", "veth", "bond", "team", "vlan", "ipoib", "bridge"};
+        for (const int index : stack) {
+            if (const link_info link = host_.link(index); !plain.contains(link.kind)) {
+                raise_sign(network, client_sign::possible,
+                           fmt::format("{} is a device of the type {}", link.name, link.kind));
+            }
+        }
     }
 
     const host_network& host_;
-    const std::set<ip_address>& own_;
-    const std::set<ip_address>& of_nodes_;
-    std::set<int> shared_;  // the interfaces that need Corosync's ports
+    const link_addresses& own_;
+    std::set<ip_address> of_nodes_;
 };
 
 }  // namespace
-
-std::optional<witness> host_network::witness_at(int index, const ip_address& address) const {
-    const auto mac = link(index).mac;
-    std::optional<witness> found;
-    for (const interface_address& each : addresses) {
-        if (mac && each.interface_index == index && each.address.family == address.family) {
-            found = {index, address, {each.address, *mac}};
-            if (network_of(each.address, each.prefix_bits).contains(address)) {
-                break;
-            }
-        }
-    }
-    return found;
-}
 
 bool host_network::is_local(int index, const mac_address& mac) const {
     const auto outward = stack_of(index);
@@ -197,6 +237,13 @@ bool host_network::is_local(int index, const mac_address& mac) const {
     };
     return std::ranges::count(links, std::optional(mac), &link_info::mac) != 0 ||
            std::ranges::any_of(forwarding, is_guest);
+}
+
+bool host_network::is_inside(int index, const mac_address& mac,
+                             const std::set<ip_address>& of_nodes) const {
+    return is_local(index, mac) || std::ranges::any_of(neighbours, [&](const auto& each) {
+               return each.mac == mac && of_nodes.contains(each.address);
+           });
 }
 
 std::optional<host_network> read_host_network(netlink& kernel,
@@ -217,14 +264,33 @@ std::optional<host_network> read_host_network(netlink& kernel,
     return host;
 }
 
-port_witnesses witnesses_on(const host_network& host, int index,
-                            const std::set<ip_address>& of_nodes) {
-    return use_judge(host, {}, of_nodes).only_on(index);
+std::vector<attached_network> networks_of(const host_network& host, const link_addresses& own,
+                                          const std::set<ip_address>& of_nodes) {
+    return network_finder(host, own, of_nodes).find();
 }
 
-network_use judge_network_use(const host_network& host, const std::set<ip_address>& own,
-                              const std::set<ip_address>& of_nodes) {
-    return use_judge(host, own, of_nodes).make();
+network_use use_of(const std::vector<attached_network>& networks) {
+    const attached_network* ours = nullptr;
+    const attached_network* other = nullptr;
+    bool has_gateway = false;
+    for (const attached_network& each : networks) {
+        const attached_network*& best = each.cluster_link ? ours : other;
+        if (best == nullptr || each.clients > best->clients) {
+            best = &each;
+        }
+        has_gateway |= each.cluster_link && !each.gateways.empty();
+    }
+    if (ours == nullptr) {
+        return {port_users::unknown, "Corosync has not named its networks yet"};
+    }
+    if (ours->clients != client_sign::none) {
+        const bool is_sure = has_gateway || ours->clients == client_sign::certain;
+        return {is_sure ? port_users::clients : port_users::unknown, ours->reason, has_gateway};
+    }
+    if (other == nullptr || other->clients == client_sign::none) {
+        return {port_users::unknown, "no other network has a gateway or a service"};
+    }
+    return {port_users::nodes_alone, "clients use " + other->link.name};
 }
 
 }  // namespace diskhb::net

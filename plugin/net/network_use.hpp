@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Whether clients use the ports of Corosync's networks, as far as this host shows it, and whom to
-// ask whether a port works (doc/admin/services.md). Only read_host_network() does I/O.
+// The networks of this host: whether it shows signs of clients on each, and whom it could ask there
+// (doc/admin/services.md). Only read_host_network() does I/O.
 #pragma once
 
-#include "plugin/net/neighbour_socket.hpp"
+#include "plugin/net/client_sign.hpp"
 #include "plugin/net/ports.hpp"
 
 namespace diskhb::net {
@@ -13,34 +13,44 @@ struct host_network : host_ports {
     std::vector<neighbour_entry> neighbours{};
     std::vector<neighbour_entry> forwarding{};  // `bridge fdb`
 
-    // Unset if the interface has no ARP, or no address to ask from.
-    std::optional<witness> witness_at(int index, const ip_address& address) const;
     // Whether it belongs to this host or to one of its guests, as seen from the interface.
     bool is_local(int index, const mac_address& mac) const;
+    // The same, or to a host that has one of these addresses.
+    bool is_inside(int index, const mac_address& mac, const std::set<ip_address>& of_nodes) const;
 };
 // Leaves out the addresses of the `ignored` interfaces. Unset if the kernel has not answered.
 std::optional<host_network> read_host_network(netlink& kernel,
                                               const std::set<std::string>& ignored);
 
+// One interface by which this host or its guests can be reached.
+struct attached_network {
+    link_info link;  // its index is 0 if no interface has Corosync's address
+    std::optional<unsigned> cluster_link{};  // the first link of Corosync that uses it
+    bool has_carrier = false;                // through bridges, bonds and VLANs
+    std::vector<ip_address> addresses{};
+    std::set<ip_address> fixed{};        // those of this node in the cluster, except in a mesh
+    std::vector<prefix_route> routes{};  // to its subnets, and by its gateways
+    client_sign clients = client_sign::none;
+    std::string reason{};
+    std::vector<ip_address> gateways{};  // those of the widest routes first
+    std::vector<ip_address> hosts{};     // the most recent first
+    bool has_guests = false;
+};
+
+// This node's address on each link of Corosync that is no ring.
+using link_addresses = std::map<unsigned, ip_address>;
+// Corosync's come first. `of_nodes`: the fixed addresses of all nodes.
+std::vector<attached_network> networks_of(const host_network& host, const link_addresses& own,
+                                          const std::set<ip_address>& of_nodes);
+
 enum class port_users { unknown, clients, nodes_alone };
 
+// Whether clients are lost with Corosync's networks.
 struct network_use {
     port_users users = port_users::unknown;
     std::string reason;
-    std::vector<witness> witnesses{};        // on Corosync's ports: gateways, or else neighbours
-    std::vector<witness> other_witnesses{};  // the gateway of the other network
-    bool has_other_carriers = true;          // on all other ports with services
+    bool has_gateway = false;  // on one of them
 };
-
-// `own`: this node's addresses on Corosync's networks. `of_nodes`: the fixed addresses of all.
-network_use judge_network_use(const host_network& host, const std::set<ip_address>& own,
-                              const std::set<ip_address>& of_nodes);
-
-struct port_witnesses {
-    std::vector<witness> gateways;
-    std::vector<witness> hosts;  // the most recent first
-};
-port_witnesses witnesses_on(const host_network& host, int index,
-                            const std::set<ip_address>& of_nodes);
+network_use use_of(const std::vector<attached_network>& networks);
 
 }  // namespace diskhb::net

@@ -7,6 +7,8 @@
 #include <netinet/tcp.h>
 #include <netinet/udp.h>
 
+#include <cstring>
+
 #include "base/bytes.hpp"
 #include "plugin/net/packet.hpp"
 #include "plugin/net/udp_packet.hpp"
@@ -14,7 +16,11 @@
 namespace diskhb::net {
 namespace {
 
+constexpr std::uint8_t merged_tcp_v4 = 1;     // VIRTIO_NET_HDR_GSO_TCPV4
+constexpr std::uint8_t merged_tcp_v6 = 4;     // VIRTIO_NET_HDR_GSO_TCPV6
 constexpr std::uint8_t merged_datagrams = 5;  // VIRTIO_NET_HDR_GSO_UDP_L4
+// One packet must not become thousands in the kernel.
+constexpr std::uint16_t segment_bytes_least = 256;
 constexpr std::size_t tcp_flags_at = 13;
 constexpr std::byte window_reduced{0x80};
 
@@ -77,6 +83,49 @@ bool finish_checksum(const offload_header& offloads, std::span<std::byte> packet
 }
 
 }  // namespace
+
+offloaded_packet packet_from_tun(std::span<const std::byte> bytes) noexcept {
+    offloaded_packet packet{};
+    if (bytes.size() > sizeof packet.offloads) {
+        std::memcpy(&packet.offloads, bytes.data(), sizeof packet.offloads);
+        packet.offloads.checksum_start += ETH_HLEN;
+        packet.bytes = bytes.subspan(sizeof packet.offloads);
+    }
+    return packet;
+}
+
+std::uint16_t segment_bytes_of(const offloaded_packet& packet) noexcept {
+    const offload_header& given = packet.offloads;
+    if (given.merge_type == 0 || (given.flags & offload_header::needs_checksum) == 0) {
+        return 0;
+    }
+    const auto restored = offloads_for(packet.bytes, given.segment_bytes, ETH_HLEN);
+    const bool is_same = restored && restored->merge_type == given.merge_type &&
+                         restored->checksum_start == given.checksum_start &&
+                         restored->checksum_offset == given.checksum_offset;
+    return is_same ? given.segment_bytes : 0;
+}
+
+std::optional<offload_header> offloads_for(std::span<const std::byte> packet,
+                                           std::uint16_t segment_bytes,
+                                           std::size_t link_bytes) noexcept {
+    if (segment_bytes == 0) {
+        return offload_header{};
+    }
+    const auto parsed = parse_ip_packet(packet);
+    if (!parsed || parsed->is_fragment || segment_bytes < segment_bytes_least) {
+        return std::nullopt;
+    }
+    offload_header made{offload_header::needs_checksum,
+                        parsed->source.family == ip_family::v4 ? merged_tcp_v4 : merged_tcp_v6};
+    made.segment_bytes = segment_bytes;
+    const std::size_t tcp_at = link_bytes + packet.size() - parsed->payload.size();
+    const std::size_t tcp_bytes = transport_header_bytes(made, *parsed);
+    made.header_bytes = static_cast<std::uint16_t>(tcp_at + tcp_bytes);
+    made.checksum_start = static_cast<std::uint16_t>(tcp_at);
+    made.checksum_offset = offsetof(tcphdr, check);
+    return tcp_bytes != 0 ? std::optional(made) : std::nullopt;
+}
 
 void undo_offloads(const offload_header& offloads, std::span<const std::byte> packet,
                    std::span<std::byte> buffer, const std::function<void(std::size_t)>& take) {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A packet socket sees packets that the NIC has merged, and checksums that a sender on the same
-// host has left to a NIC. This makes of them what a cable would carry. A pure function;
-// thread-safe.
+// host has left to a NIC; a TUN sees the same. These functions make of them what a cable would
+// carry, or give them back to a kernel as they are. They are pure and thread-safe.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 
 namespace diskhb::net {
@@ -20,6 +21,21 @@ struct offload_header {
     std::uint16_t checksum_start = 0;  // from the start of the frame
     std::uint16_t checksum_offset = 0;
 };
+
+struct offloaded_packet {
+    offload_header offloads;  // as for an Ethernet frame
+    std::span<const std::byte> bytes;
+};
+// Of what was read from a TUN: the header, and an IP packet.
+offloaded_packet packet_from_tun(std::span<const std::byte> bytes) noexcept;
+
+// The size of a segment's data, if offloads_for() can restore the offloads from it; else 0.
+std::uint16_t segment_bytes_of(const offloaded_packet& packet) noexcept;
+// For a packet that stands `link_bytes` behind the header. `segment_bytes` is 0 for a complete one.
+// Returns nullopt if the packet cannot consist of such segments.
+std::optional<offload_header> offloads_for(std::span<const std::byte> packet,
+                                           std::uint16_t segment_bytes,
+                                           std::size_t link_bytes) noexcept;
 
 // Writes each complete IP packet to the start of `buffer`, and calls `take` with its size. Yields
 // nothing for what it does not understand, such as merged packets of a tunnel.

@@ -31,9 +31,25 @@ std::vector<int> lower_links(const std::vector<link_info>& links, const link_inf
 
 }  // namespace
 
-int host_ports::with_address(const ip_address& address) const {
-    const auto found = std::ranges::find(addresses, address, &interface_address::address);
-    return found == addresses.end() ? 0 : found->interface_index;
+std::set<int> host_ports::with_address(const ip_address& address) const {
+    std::set<int> found;
+    for (const interface_address& each : addresses) {
+        if (each.address == address) {
+            found.insert(each.interface_index);
+        }
+    }
+    return found;
+}
+
+bool host_ports::is_meshed(const ip_address& address, int index) const {
+    return std::ranges::any_of(with_address(address),
+                               [&](int other) { return other != index && link(other).mac; });
+}
+
+bool host_ports::has_nic(int bridge_index) const {
+    return std::ranges::any_of(links, [&](const link_info& each) {
+        return each.master == bridge_index && each.kind != "tun" && each.kind != "veth";
+    });
 }
 
 link_info host_ports::link(int index) const {
@@ -60,6 +76,10 @@ bool host_ports::has_carrier(int index) const {
     });
     return std::ranges::any_of(lit.stack_of(index),
                                [&](int each) { return lower_links(links, link(each)).empty(); });
+}
+
+bool host_ports::has_carrier(const ip_address& address) const {
+    return std::ranges::any_of(with_address(address), [&](int each) { return has_carrier(each); });
 }
 
 }  // namespace diskhb::net

@@ -2,6 +2,7 @@
 // pacemaker-state: prints the state of Pacemaker on this node as one line of JSON, for the command
 // `diskhb status --cluster`. Exits with 0 regardless of that state. It pings pacemakerd and reads
 // the local CIB through Pacemaker's C APIs, and asks stonith_admin(8) for the fencing history.
+#include <glib.h>
 #include <libxml/parser.h>
 #include <unistd.h>
 
@@ -12,11 +13,14 @@
 #include <memory>
 #include <string_view>
 
+// The headers of Pacemaker 2.1.2 break C++ unless glib.h comes first, and logging.h only once.
 #include <crm/cib.h>
 #include <crm/common/ipc.h>
 #include <crm/common/ipc_pacemakerd.h>
-#include <crm/common/logging.h>
 #include <crm/common/results.h>
+#ifndef CRM_LOGGING__H
+#include <crm/common/logging.h>
+#endif
 
 #include "plugin/control/pacemaker_status.hpp"
 #include "plugin/host/programs.hpp"

@@ -11,12 +11,14 @@
 #include <memory>
 #include <optional>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/corosync_answer.hpp"
+#include "plugin/ringd/config/running_settings.hpp"
 #include "plugin/ringd/link/last_resort.hpp"
 
 namespace diskhb::ringd {
@@ -42,8 +44,10 @@ constexpr std::chrono::seconds netlink_stall_shown{2};
 
 }  // namespace
 
-ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::logger& log)
+ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string config_path,
+                         spdlog::logger& log)
     : config_(std::move(config)),
+      root_(std::move(root)),
       config_path_(std::move(config_path)),
       log_(log),
       started_(std::chrono::steady_clock::now()),
@@ -56,7 +60,7 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
         loop_, "diskhbd", config_.control_socket,
         std::bind_front(&ring_daemon::handle_request, this));
     remove_stale_routes(config_, kernel_);
-    remove_all_carried(kernel_);
+    reconciler_.clear();
     for (const auto& ring : config_.rings) {
         rings_.push_back(std::make_unique<running_ring>(
             ring, config_, kernel_,
@@ -71,14 +75,14 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
             },
             log_));
     }
-    paths_ = std::make_unique<path_service>(rings_, log_, [this](const peer_probe& probe) {
+    paths_ = std::make_unique<path_service>(rings_, sensor_, log_, [this](const peer_probe& probe) {
         if (peers_) {
             asio::post(loop_, [this, probe] { peers_->on_firewall_test(probe); });
         }
     });
     for (const auto& ring : rings_) {
         if (ring->config().interface == config_.peers.ring) {
-            peers_ = std::make_unique<peer_service>(loop_, config_, *ring, *paths_, detours_,
+            peers_ = std::make_unique<peer_service>(loop_, config_, *ring, sensor_, reconciler_,
                                                     kernel_, log_);
         }
     }
@@ -88,7 +92,8 @@ ring_daemon::ring_daemon(daemon_config config, std::string config_path, spdlog::
         }
     }
     copies_ = std::make_unique<copy_service>(loop_, config_, ring_accesses(), log_);
-    routes_ = std::make_unique<route_service>(loop_, config_, rings_, detours_, kernel_, log_);
+    routes_ = std::make_unique<route_service>(loop_, config_, rings_, sensor_, reconciler_, kernel_,
+                                              log_);
 }
 
 ring_daemon::~ring_daemon() {
@@ -120,64 +125,48 @@ std::vector<ring_access> ring_daemon::ring_accesses() {
     return all;
 }
 
-void ring_daemon::make_port_services(bool served_nodes_alone) {
-    ports_ = std::make_unique<port_watch>(config_, kernel_, served_nodes_alone);
-    evidence_ = std::make_unique<port_evidence>(*ports_, *paths_, kernel_);
+void ring_daemon::make_relay() {
     for (const auto& ring : rings_) {
         if (inlet_ && ring->config().interface == config_.peers.ring) {
             relay_ = std::make_unique<relay_service>(
                 loop_, *ring,
-                relay_service::parts{config_, *paths_, *ports_, *evidence_, *peers_, detours_,
-                                     *inlet_, kernel_, log_});
+                relay_service::parts{config_, *paths_, sensor_, reconciler_, *inlet_, kernel_,
+                                     log_});
         }
     }
 }
 
-void ring_daemon::follow_ports() {
-    const bool has_host_list = peers_ && config_.paths.has_host_list();
-    auto own = paths_->own_addresses();
-    for (const peer_path& path : config_.peers.paths) {
-        if (has_host_list && path.link) {
-            own.insert(path.source);
-        }
-    }
-    const port_report port = ports_->step(own, paths_->is_in_doubt());
-    paths_->set_port(port);
-    if (has_host_list) {
-        peers_->call_hosts(*ports_, port.network);
-    }
-    if (relay_ || !config_.routes.empty()) {
-        evidence_->step();
-    }
+void ring_daemon::follow_network() {
+    sensor_.step();
     if (relay_) {
         relay_->step();
     }
-    detours_.step();
+    reconciler_.step();
 }
 
 void ring_daemon::run() {
     // The setup had to wait for the kernel. But the rings need no netlink request to carry packets,
     // so from now on, systemd's watchdog must not end the daemon while the kernel does not answer.
     kernel_.limit_waiting(netlink_request_wait, netlink_total_wait);
-    const auto former = daemon::read_network_record(config_.control_socket);
-    make_port_services(former.serves_nodes_alone);
+    make_relay();
     for (auto& ring : rings_) {
         ring->start();
         const auto& config = ring->config();
         log_.info("ring {}: link {} at {}, {} peers, volume {}", config.interface, config.link,
                   net::to_string(config.address), config.peers.size(), config.volume);
     }
-    paths_->start(config_, former);
+    paths_->start(config_, former_);
     copies_->start();
-    routes_->start(*evidence_);
+    sensor_.step();
+    routes_->start();
     if (peers_) {
         peers_->start();
     }
     daemon::handle_signals(
-        signals_, log_, [this] { reload(true); }, [this] { loop_.stop(); });
+        signals_, log_, [this] { reload(reload_cause::administrator); }, [this] { loop_.stop(); });
     daemon::repeat(loop_, change_interval, [this] {
         follow_stall();
-        follow_ports();
+        follow_network();
         if (auto text = log_changes(); text != status_text_) {
             status_text_ = std::move(text);
             daemon::notify_status(status_text_);
@@ -187,13 +176,17 @@ void ring_daemon::run() {
         for (auto& ring : rings_) {
             ring->check_interface();
         }
-        keep_last_resort(config_, kernel_);
+        // If that cannot be set, knet finds a loss by its pings.
+        reconciler_.want(reconciler::owner::last_resort,
+                         last_resort(config_, rings_.front()->interface_index()));
+        follow_settings();
         follow_corosync();
     });
     daemon::repeat(loop_, resolve_interval, [this] {
         if (!config_.unresolved.empty()) {
-            reload(false);
+            reload(reload_cause::names);
         }
+        resolve_qnetd();
     });
     daemon::feed_watchdog(loop_);
     daemon::notify_ready("starting");
@@ -203,36 +196,97 @@ void ring_daemon::run() {
 
 // Reads diskhb.toml and corosync.conf on the thread pool, because resolving names may take a long
 // time.
-void ring_daemon::reload(bool was_asked) {
+void ring_daemon::reload(reload_cause cause) {
+    const bool was_asked = cause != reload_cause::names;
     if (std::exchange(is_reloading_, true)) {
         // The running reload may have read the files before they were changed.
-        is_reload_waiting_ = is_reload_waiting_ || was_asked;
+        if (was_asked) {
+            waiting_reload_ = std::max(waiting_reload_.value_or(cause), cause);
+        }
         return;
     }
-    asio::post(ping_threads_, [this, was_asked] {
+    asio::post(ping_threads_, [this, cause, was_asked, root = root_]() mutable {
         auto fresh = std::make_shared<std::optional<daemon_config>>();
         std::string error;
         try {
-            *fresh = read_config(config_path_, daemon::real_host());
+            auto now = daemon::parse_toml(daemon::read_text(config_path_), config_path_);
+            // The file may list a new node. But its rules can move services, so an edit of them
+            // waits for the administrator.
+            root = cause == reload_cause::administrator ? std::move(now)
+                                                        : with_paths_of(root, std::move(now));
+            *fresh = config_in(root, config_path_, daemon::real_host());
         } catch (const setup_error& problem) {
             error = problem.what();
         }
-        asio::post(loop_, [this, was_asked, fresh, error] {
+        asio::post(loop_, [this, was_asked, fresh, root = std::move(root), error] {
             is_reloading_ = false;
             if (*fresh) {
-                on_reload(**fresh, was_asked);
+                on_reload(**fresh, root, was_asked);
             } else if (was_asked) {
                 reload_error_ = error;
                 log_.error("nothing was reloaded, and a restart of diskhbd would fail: {}", error);
             }
-            if (std::exchange(is_reload_waiting_, false)) {
-                reload(true);
+            if (const auto waiting = std::exchange(waiting_reload_, std::nullopt)) {
+                reload(*waiting);
             }
         });
     });
 }
 
-void ring_daemon::on_reload(const daemon_config& fresh, bool was_asked) {
+daemon_config ring_daemon::in_force(const daemon_config& config, const toml::table& root) const {
+    try {
+        return with_settings(config, root, settings_);
+    } catch (const setup_error& problem) {
+        log_.error("cannot follow Corosync's settings: {}; correct that, and reload Corosync",
+                   problem.what());
+        return config;
+    }
+}
+
+// Touches neither the rings nor the files, so it also works during a fault.
+void ring_daemon::follow_settings() {
+    const auto settings = paths_->corosync().settings;
+    if (std::exchange(settings_, settings) == settings) {
+        return;
+    }
+    const auto next = in_force(config_, root_);
+    if (const auto text = timers_and_votes(next.paths.rules);
+        text != timers_and_votes(config_.paths.rules)) {
+        log_.info("following Corosync: {}", text);
+    }
+    const auto crypto_of = [](const net::knet_traits& knet) {
+        return std::tuple(knet.encrypted, knet.has_cipher, knet.hash_bytes);
+    };
+    if (crypto_of(next.paths.knet) != crypto_of(config_.paths.knet) &&
+        crypto_of(next.paths.knet) != crypto_of(config_.rings.front().knet)) {
+        log_.warn(
+            "Corosync's encryption has changed; restart diskhbd to apply the change (Corosync can "
+            "keep running)");
+    }
+    config_.paths = next.paths;
+    config_.peers.knet_delay = next.peers.knet_delay;
+    paths_->take_config(config_);
+    resolve_qnetd();
+}
+
+// The sensor asks qnetd, since its vote ends only seconds after Corosync would have acted.
+void ring_daemon::resolve_qnetd() {
+    const std::string& name = config_.paths.qnetd_host;
+    if (name.empty() || config_.paths.qnetd || std::exchange(is_resolving_, true)) {
+        return;
+    }
+    asio::post(ping_threads_, [this, name] {
+        asio::post(loop_, [this, name, address = net::resolve(name, net::ip_preference::v4_first)] {
+            is_resolving_ = false;
+            if (name == config_.paths.qnetd_host) {
+                config_.paths.qnetd = address;
+            }
+        });
+    });
+}
+
+void ring_daemon::on_reload(const daemon_config& read, const toml::table& root, bool was_asked) {
+    const auto fresh = in_force(read, root);
     if (!was_asked && compare_nodes(config_.nodes, fresh.nodes) != node_list_difference()) {
         // diskhbd started this reload by itself, to resolve names. It applies changes to the
         // nodelist only when Corosync has them, or when the administrator asks.
@@ -244,7 +298,11 @@ void ring_daemon::on_reload(const daemon_config& fresh, bool was_asked) {
     const auto needs_restart = change.needs_restart;
     const bool has_other_paths = change.config.peers.paths != config_.peers.paths;
     const bool has_other_rules = describe(change.config.paths) != describe(config_.paths);
+    const bool has_read_paths = change.has_read_paths;
     take_nodes(std::move(change));
+    if (has_read_paths && reload_error_.empty()) {
+        root_ = root;
+    }
     if (!was_asked) {
         return;
     }
@@ -313,7 +371,7 @@ void ring_daemon::take_nodes(node_list_change change) {
 void ring_daemon::follow_corosync() {
     constexpr unsigned patience = 5;  // looks
     const auto difference = nodes_.look(config_.nodes).difference;
-    const auto running = paths_->links();
+    const auto running = paths_->corosync().links;
     // A reload that has failed may succeed later: the node gets its slot, or the file is put back.
     const bool has_failed = !reload_error_.empty();
     const bool is_new = !compare_nodes(followed_, nodes_.nodes_in_file()).empty();
@@ -322,7 +380,7 @@ void ring_daemon::follow_corosync() {
                             : is_new || (has_failed && ++looks_since_followed_ % patience == 0);
     if (is_due && is_in_force(nodes_.nodes_in_file(), running)) {
         followed_ = nodes_.nodes_in_file();
-        reload(true);
+        reload(reload_cause::nodes);
         return;
     }
     look_at_nodes();
@@ -425,6 +483,9 @@ void ring_daemon::handle_request(const std::string& line,
         case control::request_verb::copy:
             copies_->handle(request, answer);
             return;
+        case control::request_verb::services:
+            answer(paths_->manager().answer(line));
+            return;
         case control::request_verb::invalid:
             break;
     }
@@ -464,6 +525,7 @@ void ring_daemon::stop() {
         relay_->stop();
     }
     routes_->stop();
+    reconciler_.clear();
     // Stop the rings in parallel, because multiple volumes may be hung at the same time.
     std::vector<std::jthread> stoppers;
     for (auto& ring : rings_) {

@@ -13,6 +13,7 @@
 #include <boost/asio/thread_pool.hpp>
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,9 +24,9 @@
 #include "plugin/ringd/config/node_list.hpp"
 #include "plugin/ringd/control_protocol.hpp"
 #include "plugin/ringd/copy/copy_service.hpp"
+#include "plugin/ringd/kernel/reconciler.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/path_service.hpp"
-#include "plugin/ringd/path/port_watch.hpp"
 #include "plugin/ringd/peer/peer_service.hpp"
 #include "plugin/ringd/relay/relay_service.hpp"
 #include "plugin/ringd/route/route_service.hpp"
@@ -34,8 +35,10 @@ namespace diskhb::ringd {
 
 class ring_daemon {
   public:
-    // Creates the control socket and the interfaces. Throws setup_error.
-    ring_daemon(daemon_config config, std::string config_path, spdlog::logger& log);
+    // Creates the control socket and the interfaces. `root` is the parsed diskhb.toml. Throws
+    // setup_error.
+    ring_daemon(daemon_config config, toml::table root, std::string config_path,
+                spdlog::logger& log);
     ~ring_daemon();
 
     // Runs until SIGTERM or SIGINT. Then returns within two seconds, even if a volume hangs, and
@@ -44,10 +47,16 @@ class ring_daemon {
     void run();
 
   private:
-    void make_port_services(bool served_nodes_alone);
-    void follow_ports();
-    void reload(bool was_asked);
-    void on_reload(const daemon_config& fresh, bool was_asked);
+    // Each does all that those before it do.
+    enum class reload_cause { names, nodes, administrator };
+
+    void make_relay();
+    void follow_network();
+    void reload(reload_cause cause);
+    void on_reload(const daemon_config& read, const toml::table& root, bool was_asked);
+    daemon_config in_force(const daemon_config& config, const toml::table& root) const;
+    void follow_settings();
+    void resolve_qnetd();
     void take_nodes(node_list_change change);
     void look_at_nodes();
     void follow_corosync();
@@ -67,6 +76,8 @@ class ring_daemon {
     // Rings and services hold references to this configuration, so a reload changes its node lists
     // in place.
     daemon_config config_;
+    toml::table root_;      // the diskhb.toml from which config_.paths is derived
+    std::string settings_;  // those of Corosync, likewise; empty while it does not run
     const std::string config_path_;
     spdlog::logger& log_;
     const std::chrono::steady_clock::time_point started_;
@@ -82,9 +93,12 @@ class ring_daemon {
     unsigned looks_since_followed_ = 0;
     unsigned looks_without_cluster_ = 0;
     bool is_reloading_ = false;
-    bool is_reload_waiting_ = false;  // the administrator asked for one meanwhile
+    bool is_resolving_ = false;
+    std::optional<reload_cause> waiting_reload_;
     net::netlink kernel_;
-    detours detours_{config_, kernel_};
+    reconciler reconciler_{config_, kernel_};
+    const daemon::network_record former_ = daemon::read_network_record(config_.control_socket);
+    sensor sensor_{config_, kernel_, former_.serves_nodes_alone};
     bool has_stalled_ = false;
     bool is_stall_logged_ = false;
     std::unique_ptr<daemon::control_server> control_;
@@ -92,9 +106,7 @@ class ring_daemon {
     std::unique_ptr<copy_service> copies_;
     std::unique_ptr<route_service> routes_;
     std::unique_ptr<path_service> paths_;
-    std::unique_ptr<port_watch> ports_;
     std::unique_ptr<peer_service> peers_;  // null unless a ring has peers = true
-    std::unique_ptr<port_evidence> evidence_;
     std::unique_ptr<relay_service> relay_;
     std::string status_text_;
 };

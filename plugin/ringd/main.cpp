@@ -81,7 +81,11 @@ int check(const daemon_config& config, const std::string& path) {
 }
 
 int run(const program_options& chosen) {
-    const auto read = [path = chosen.config] { return read_config(path, real_host()); };
+    toml::table root;
+    const auto read = [&root, path = chosen.config] {
+        root = parse_toml(read_text(path), path);
+        return config_in(root, path, real_host());
+    };
     if (chosen.check) {
         return check(read(), chosen.config);
     }
@@ -109,7 +113,7 @@ int run(const program_options& chosen) {
     if (config->realtime) {
         become_realtime(*log);
     }
-    ring_daemon(std::move(*config), chosen.config, *log).run();
+    ring_daemon(std::move(*config), std::move(root), chosen.config, *log).run();
     return exit_ok;
 }
 

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 
 namespace diskhb::rules {
 
@@ -34,13 +35,23 @@ struct node_roles {
     bool operator==(const node_roles&) const = default;
 };
 
+// All that diskhbd tells the unit beside Pacemaker.
+struct network_outlook {
+    std::optional<node_roles> roles;  // unset if services do not follow the network
+    bool is_cut_off = false;
+    unsigned nodes_on_ring = 0;  // for so many nodes, the ring replaces the network now
+
+    bool operator==(const network_outlook&) const = default;
+};
+
 // The cluster manager on this node.
 enum class manager_state : std::uint8_t {
     none = 0,
-    pacemaker_busy = 1,     // services may run here that could run elsewhere
-    pacemaker_settled = 2,  // this node is empty, or its services must stay
-    pacemaker_silent = 3,   // the process that talks to it has died
-    proxmox = 4,            // with HA guests
+    pacemaker_busy = 1,      // services may run here that could run elsewhere
+    pacemaker_settled = 2,   // this node is empty, or its services must stay
+    pacemaker_silent = 3,    // the process that talks to it has died
+    proxmox = 4,             // with HA guests
+    pacemaker_unfenced = 5,  // like pacemaker_busy, and STONITH is disabled
 };
 
 }  // namespace diskhb::rules

@@ -73,6 +73,9 @@ node_note encode(const path_view& view) {
     for (std::size_t index = 0; index < view.entries.size() && at < bytes.size(); ++index) {
         store(bytes, at++, view.entries[index].loss_percent);
     }
+    if (view.report) {
+        at += encode(*view.report, std::span(bytes).subspan(at));
+    }
     return node_note(std::span(bytes).first(at));
 }
 
@@ -104,6 +107,8 @@ std::optional<path_view> parse_path_view(std::span<const std::byte> bytes) {
              loss_at < bytes.size() ? load<std::uint8_t>(bytes, loss_at) : std::uint8_t{0},
              ((flags & 1U) != 0) != ((flags & reach_differs_flag) != 0)});
     }
+    view.report = rules::parse_network_report(
+        bytes.subspan(std::min(end + view.entries.size(), bytes.size())));
     return view;
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "diskhb/node_note.hpp"
+#include "plugin/rules/network_view.hpp"
 
 namespace diskhb::ringd {
 
@@ -53,6 +54,7 @@ struct path_view {
     bool is_newcomer = false;  // since its boot, no network has reached another node
     bool gives_up = false;     // its services
     bool has_lost_other_network = false;  // that of its clients, which Corosync does not use
+    std::optional<rules::network_report> report{};  // missing before version 0.5.0
 
     const path_entry* find(std::uint32_t node_id) const noexcept;
     bool operator==(const path_view&) const = default;

@@ -2,37 +2,42 @@
 #include "plugin/rules/standby_policy.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace diskhb::rules {
 namespace {
 
-bool can_take_over(const node_roles& seen, const managed_cluster& cluster, node_role role) {
+// Without STONITH, a node that has withdrawn the ring is alone in its membership. The others then
+// run the services, although its Pacemaker has lost them.
+bool is_out_of_sight(const managed_cluster& cluster, const managed_node& node) {
+    return node.is_lost && !cluster.can_fence;
+}
+
+bool can_take_over(const node_roles& seen, const managed_cluster& cluster) {
     return std::ranges::any_of(cluster.nodes, [&](const managed_node& each) {
-        return seen.of(each.node_id) == role && each.is_online && !each.is_standby &&
+        return seen.of(each.node_id) == node_role::sound &&
+               (each.is_online || is_out_of_sight(cluster, each)) && !each.is_standby &&
                !each.is_in_maintenance && !each.is_joining;
     });
 }
 
-bool must_empty(const node_roles& seen, const managed_cluster& cluster, const managed_node& node) {
-    return seen.of(node.node_id) == node_role::cut_off && !node.is_in_maintenance &&
-           can_take_over(seen, cluster, node_role::sound);
+// A network that returns does not end the outage of a service that is being stopped.
+bool is_still_emptying(node_role role, const managed_cluster& cluster, const managed_node& node) {
+    const bool outlasts_role = role == node_role::sound && node.is_stopping && cluster.can_fence;
+    return node.has_our_standby && (role == node_role::recovering || outlasts_role);
 }
 
-// A diskhbd that restarts makes roles unknown for a moment, and that must move nothing back. Nor
-// must maintenance, in which a node keeps its services.
-bool must_end_standby(const node_roles& seen, const managed_cluster& cluster,
-                      const managed_node& node) {
-    const node_role role = seen.of(node.node_id);
-    const bool has_successor = std::ranges::any_of(cluster.nodes, [&](const managed_node& each) {
-        return each.is_online && !each.is_standby && !gives_up(seen.of(each.node_id));
-    });
-    return !has_successor || (role == node_role::unknown ? !node.is_online : !gives_up(role));
+// A diskhbd that restarts makes roles unknown for a moment, and that must move nothing back.
+bool is_fault_over(node_role role, const managed_node& node) {
+    return role == node_role::unknown ? !node.is_online : !gives_up(role);
+}
+
+manager_state busy_state(const managed_cluster& cluster) {
+    return cluster.can_fence ? manager_state::pacemaker_busy : manager_state::pacemaker_unfenced;
 }
 
 bool is_first_sound_node(const node_roles& seen, const managed_cluster& cluster) {
     return std::ranges::none_of(cluster.nodes, [&](const managed_node& each) {
-        return each.node_id < seen.own_id && each.is_online &&
+        return each.node_id < seen.own_id && each.is_online && !each.has_our_standby &&
                seen.of(each.node_id) == node_role::sound;
     });
 }
@@ -43,36 +48,86 @@ standby_decision standby_policy::step(const node_roles& seen, const managed_clus
                                       time now) {
     standby_decision decision;
     auto former = std::exchange(wanted_since_, {});
-    const auto want = [&](standby_order order, bool is_responsible, time wait) {
+    const auto want = [&](standby_order order, bool is_responsible) {
         const time since = former.try_emplace(order, now).first->second;
         wanted_since_[order] = since;
-        decision.is_waiting = true;
-        if (now - since >= wait + (is_responsible ? time{0} : stand_in_after)) {
+        if (is_responsible || now - since >= stand_in_after) {
             decision.orders.push_back(order);
         }
     };
-    const bool may_fence = cluster.can_fence && seen.of(seen.own_id) == node_role::sound;
+    follow_roles(seen, now);
+    const bool is_anyone_ready = can_take_over(seen, cluster);
     for (const managed_node& node : cluster.nodes) {
+        const node_role role = seen.of(node.node_id);
         const bool is_own = node.node_id == seen.own_id;
-        const bool is_due = must_empty(seen, cluster, node);
-        // A start of Pacemaker erases the standby, which must be back before the node has joined.
-        const bool is_away = !node.is_online || node.is_joining;
-        decision.is_waiting |= is_due && is_away;
+        const bool may_empty = is_anyone_ready && !node.is_in_maintenance;
+        const bool is_due = may_empty && role == node_role::cut_off;
+        const bool must_empty = is_due || (may_empty && is_still_emptying(role, cluster, node));
         if (is_due && !node.is_standby) {
-            want({standby_action::begin, node.node_id}, is_own || is_away, {});
-        } else if (node.has_our_standby && must_end_standby(seen, cluster, node)) {
-            want({standby_action::end, node.node_id}, is_own, {});
+            // A start of Pacemaker erases the standby, which must be back before the node joins.
+            want({standby_action::begin, node.node_id},
+                 is_own || !node.is_online || node.is_joining);
+        } else if (node.has_our_standby && !must_empty &&
+                   (!has_successor(seen, cluster, now) || is_fault_over(role, node))) {
+            want({standby_action::end, node.node_id}, is_own);
         }
-        const bool is_busy = node.runs_services && is_due;
-        if (is_busy && may_fence) {
-            want({standby_action::fence, node.node_id}, is_first_sound_node(seen, cluster),
-                 seen.deadline);
-        }
-        if (is_own && !is_busy) {
-            decision.own = manager_state::pacemaker_settled;
+        const bool is_busy = follow_deadline(node, is_due, now) && must_empty;
+        if (is_own) {
+            decision.own = is_busy ? busy_state(cluster) : manager_state::pacemaker_settled;
+        } else if (is_busy && begin_fencing(seen, cluster, deadlines_.at(node.node_id), now)) {
+            decision.orders.emplace_back(standby_action::fence, node.node_id);
         }
     }
     return decision;
+}
+
+void standby_policy::end_fencing(std::uint32_t node_id, bool has_succeeded, time now) {
+    if (const auto found = deadlines_.find(node_id); found != deadlines_.end()) {
+        found->second.ask_at = now + (has_succeeded ? fencing_lasts : fence_again_after);
+    }
+}
+
+void standby_policy::follow_roles(const node_roles& seen, time now) {
+    for (const auto& [node_id, role] : seen.roles) {
+        if (role != node_role::unknown) {
+            sound_until_[node_id] = role == node_role::sound ? now + role_lasts : now;
+        }
+    }
+}
+
+// Maintenance ends no standby, since a node keeps its services in it.
+bool standby_policy::has_successor(const node_roles& seen, const managed_cluster& cluster,
+                                   time now) const {
+    return std::ranges::any_of(cluster.nodes, [&](const managed_node& each) {
+        const auto heard = sound_until_.find(each.node_id);
+        const bool lives_on =
+            is_out_of_sight(cluster, each) && heard != sound_until_.end() && now < heard->second;
+        return (each.is_online || lives_on) && !each.is_standby && !gives_up(seen.of(each.node_id));
+    });
+}
+
+// Only the role `cut_off` begins a deadline, since a node's own word is not enough to fence it.
+bool standby_policy::follow_deadline(const managed_node& node, bool is_due, time now) {
+    if (!node.runs_services || node.is_in_maintenance || !(is_due || node.has_our_standby)) {
+        deadlines_.erase(node.node_id);
+    } else if (is_due) {
+        deadlines_.try_emplace(node.node_id, deadline{now});
+    }
+    return deadlines_.contains(node.node_id);
+}
+
+bool standby_policy::begin_fencing(const node_roles& seen, const managed_cluster& cluster,
+                                   deadline& running, time now) {
+    const bool may_fence =
+        cluster.can_fence && cluster.has_quorum && seen.of(seen.own_id) == node_role::sound;
+    const time wait = is_first_sound_node(seen, cluster) ? time{0} : stand_in_after;
+    if (!may_fence || now - running.since < seen.deadline + wait || now < running.ask_at ||
+        running.attempts >= cluster.fence_attempts) {
+        return false;
+    }
+    ++running.attempts;
+    running.ask_at = time::max();
+    return true;
 }
 
 }  // namespace diskhb::rules

@@ -3,6 +3,7 @@
 // Each node runs it. A pure state machine, step(input, now) -> orders; not thread-safe.
 #pragma once
 
+#include <utility>
 #include <vector>
 
 #include "plugin/rules/node_role.hpp"
@@ -16,12 +17,16 @@ struct managed_node {
     bool has_our_standby = false;
     bool is_in_maintenance = false;  // also by maintenance-mode
     bool runs_services = false;
-    bool is_joining = false;  // a new DC; that hides whether it is in standby
+    bool is_joining = false;   // a new DC; that hides whether it is in standby
+    bool is_stopping = false;  // a service
+    bool is_lost = false;      // it has left the membership without a shutdown
 };
 
 struct managed_cluster {
-    bool can_fence = false;  // it has quorum, and STONITH is enabled
+    bool can_fence = false;  // STONITH is enabled
     std::vector<managed_node> nodes;
+    bool has_quorum = true;
+    unsigned fence_attempts = 10;  // for one node, at most
 };
 
 enum class standby_action { begin, end, fence };
@@ -30,7 +35,6 @@ using standby_order = std::pair<standby_action, std::uint32_t>;
 struct standby_decision {
     std::vector<standby_order> orders;
     manager_state own = manager_state::pacemaker_busy;
-    bool is_waiting = false;  // an order will soon be due
 };
 
 class standby_policy {
@@ -38,11 +42,41 @@ class standby_policy {
     using time = std::chrono::nanoseconds;
     // One node is responsible for each order. The others give it after this time.
     static constexpr std::chrono::seconds stand_in_after{2};
+    static constexpr std::chrono::seconds fence_again_after{2};
+    // Pacemaker may show a node as online for so long after its fencing.
+    static constexpr std::chrono::seconds fencing_lasts{20};
+    // A diskhbd that restarts hears the others again within this time.
+    static constexpr std::chrono::seconds role_lasts{4};
 
+    // Of a node that must become empty.
+    struct deadline {
+        time since{0};
+        unsigned attempts = 0;  // to fence it
+        time ask_at{0};
+    };
+    using deadline_map = std::map<std::uint32_t, deadline>;
+
+    standby_policy() = default;
+    // Goes on with the deadlines of an earlier process.
+    explicit standby_policy(deadline_map former) : deadlines_(std::move(former)) {}
+
+    // Repeats `begin` and `end` until the cluster shows them, but `fence` only once it has ended.
     standby_decision step(const node_roles& seen, const managed_cluster& cluster, time now);
+    void end_fencing(std::uint32_t node_id, bool has_succeeded, time now);
+    const deadline_map& deadlines() const noexcept { return deadlines_; }
 
   private:
+    void follow_roles(const node_roles& seen, time now);
+    bool has_successor(const node_roles& seen, const managed_cluster& cluster, time now) const;
+    // Returns whether one runs.
+    bool follow_deadline(const managed_node& node, bool is_due, time now);
+    // Returns false if it is not the time for that.
+    static bool begin_fencing(const node_roles& seen, const managed_cluster& cluster,
+                              deadline& running, time now);
+
     std::map<standby_order, time> wanted_since_;
+    std::map<std::uint32_t, time> sound_until_;
+    deadline_map deadlines_;
 };
 
 }  // namespace diskhb::rules

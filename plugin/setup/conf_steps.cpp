@@ -28,7 +28,8 @@ std::vector<unsigned> rings_in(const plan_facts& input, const setup_plan& plan) 
     auto links = input.config.links();
     if (!input.wish.remove) {
         links.push_back(plan.link);
-        std::ranges::copy(plan.links, std::back_inserter(links));
+        std::ranges::transform(plan.wanted.rings, std::back_inserter(links),
+                               &health::ring_layout::link);
     } else if (!input.config.text) {
         links = {1, 2, 3, 4, 5, 6, 7};
     }

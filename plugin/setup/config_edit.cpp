@@ -87,17 +87,28 @@ std::string with_flag(const std::string& text, const std::string& path, const st
     return with_key_line(text, path, table, key, is_set ? key + " = true\n" : "");
 }
 
-std::string with_ring_volume(const std::string& text, const std::string& path, std::ptrdiff_t index,
-                             const std::string& volume) {
+std::string with_ring_key(const std::string& text, const std::string& path, std::ptrdiff_t index,
+                          const std::string& key, const std::string& value) {
+    const auto name = key.substr(key.find('.') + 1);
+    const std::string head = name == key ? "[[ring]]" : "[[ring.receive]]";
+    const auto setting = name + " = " + value + "\n";
     auto wanted = daemon::parse_toml(text, path);
-    wanted["ring"].as_array()->begin()[index].as_table()->insert_or_assign("volume", volume);
+    const auto ring = wanted["ring"][static_cast<std::size_t>(index)];
+    auto& keys = *(name == key ? ring : ring["receive"][0]).as_table();
+    const bool is_new = keys.erase(name) == 0;
+    const auto parsed = daemon::parse_toml("[[ring]]\n" + setting, path);
+    keys.insert(name, parsed["ring"][0][name]);
     std::ptrdiff_t at = -1;
     const auto edit = [&](const std::string& line, const auto& table, const auto& bare) {
         at += bare == "[[ring]]" ? 1 : 0;
-        const bool is_volume = at == index && table == "[[ring]]" && bare.starts_with("volume=");
-        return is_volume ? "volume = " + toml_string(volume) + "\n" : line;
+        if (at != index || table != head) {
+            return line;
+        }
+        return bare.starts_with(name + "=") ? setting
+               : is_new && bare == head     ? line + setting
+                                            : line;
     };
-    return proven(with_lines(text, edit), wanted, path, "[[ring]]");
+    return proven(with_lines(text, edit), wanted, path, head);
 }
 
 std::string without_ring(const std::string& text, const std::string& path, std::ptrdiff_t index) {
@@ -123,6 +134,10 @@ std::string without_ring(const std::string& text, const std::string& path, std::
         return bare == "[[ring]]" && at == (index == 0 ? 1 : 0) ? line + moved.str() : line;
     };
     return proven(with_lines(text, edit), wanted, path, "[[ring]]");
+}
+
+bool has_former_ring(const std::string& text, const std::string& volume) {
+    return text.find("# volume = " + toml_string(volume)) != std::string::npos;
 }
 
 }  // namespace diskhb::cli

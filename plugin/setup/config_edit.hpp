@@ -18,9 +18,12 @@ std::string with_key(const std::string& text, const std::string& path, const std
 std::string with_flag(const std::string& text, const std::string& path, const std::string& table,
                       const std::string& key, bool is_set);
 
-// `index`: of the [[ring]] in the file.
-std::string with_ring_volume(const std::string& text, const std::string& path, std::ptrdiff_t index,
-                             const std::string& volume);
+// `index`: of the [[ring]] in the file. `value` is TOML. A key "receive.NAME" is one of that ring's
+// only [[ring.receive]].
+std::string with_ring_key(const std::string& text, const std::string& path, std::ptrdiff_t index,
+                          const std::string& key, const std::string& value);
+// Whether the comments hold a ring with this volume, which was dropped.
+bool has_former_ring(const std::string& text, const std::string& volume);
 // Its lines become comments, and the first of the other rings gets its keys for `peers`.
 std::string without_ring(const std::string& text, const std::string& path, std::ptrdiff_t index);
 

@@ -12,18 +12,16 @@
 #include "plugin/host/key_maker.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/host/service_account.hpp"
-#include "plugin/setup/layout.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 #include "plugin/volume/volume_access.hpp"
 
 namespace diskhb::cli {
 namespace {
 
-// Empty unless all other nodes that have a file have the same settings.
-std::string config_of_others(const plan_facts& input) {
+std::vector<host_config> configs_of_others(const plan_facts& input) {
     auto cluster = ask_here(input.config, input.conf, input.wish.socket).cluster;
     ask_others(cluster, input.config, input.wish.socket, check_timeout);
-    host_config first;
+    std::vector<host_config> configs;
     for (const auto& [node_id, note] : cluster.notes) {
         const auto& check = note.check;
         if (!check) {
@@ -33,16 +31,48 @@ std::string config_of_others(const plan_facts& input) {
         if (!lines) {
             continue;
         }
-        const auto theirs =
+        auto theirs =
             parse_host_config(fmt::format("{}\n", fmt::join(*lines, "\n")), input.config.path);
-        // Root writes the corosync.conf that the file names. A site has volumes of its own.
-        if ((first.text && first.root != theirs.root) || theirs.corosync_conf != input.conf.path ||
-            !std::ranges::all_of(theirs.rings, &configured_ring::is_shared)) {
-            return {};
+        // Root writes the corosync.conf that the file names.
+        if (theirs.corosync_conf == input.conf.path) {
+            configs.push_back(std::move(theirs));
         }
-        first = theirs;
     }
-    return first.text.value_or("");
+    return configs;
+}
+
+// Null unless one file fits this node. Those of two sites may differ in their lists of nodes, which
+// the team writes anew.
+const host_config* config_to_borrow(const plan_facts& input) {
+    const auto& named = input.wish.volumes;
+    const auto is_meant = [&](const host_config& config) {
+        return named.empty() || std::ranges::count(config.shared_volumes(), named.front()) != 0;
+    };
+    if (const auto* const common = input.common_config()) {
+        return is_meant(*common) ? common : nullptr;
+    }
+    const auto exists = [](const std::string& path) {
+        std::error_code ignored;
+        return std::filesystem::exists(path, ignored);
+    };
+    const host_config* found = nullptr;
+    word_list found_volumes;
+    for (const auto& theirs : input.others.configs) {
+        const auto rings = health::layout_in(theirs).rings;
+        if (rings.size() != 1 || !rings.front().sites) {
+            return nullptr;
+        }
+        const auto volumes = rings.front().volumes();
+        if (!is_meant(theirs) || !std::ranges::all_of(volumes, exists)) {
+            continue;
+        }
+        if (found != nullptr && volumes != found_volumes) {
+            return nullptr;
+        }
+        found = &theirs;
+        found_volumes = volumes;
+    }
+    return found;
 }
 
 // Only keys that open the volume are taken, so it does not matter who offers them.
@@ -64,7 +94,8 @@ std::string keys_from_elsewhere(const plan_facts& input, format::superblock& vol
 // A node that was away may have missed a change. Its file must not decide for the cluster.
 void refuse_outdated(const plan_facts& input) {
     const auto& own = input.config;
-    const auto theirs = parse_host_config(input.others.config, own.path);
+    const auto* const common = input.common_config();
+    const auto theirs = common != nullptr ? *common : host_config();
     const bool has_other_mode = own.has_quorum && theirs.has_quorum &&
                                 mode_in(own) != mode_in(theirs) && input.wish.quorum_mode.empty() &&
                                 !input.wish.without_quorum;
@@ -80,28 +111,19 @@ void refuse_outdated(const plan_facts& input) {
 }  // namespace
 
 void find_config(plan_facts& input) {
-    auto& wish = input.wish;
+    const auto& wish = input.wish;
     auto& config = input.config;
     const bool may_have_ring =
         std::ranges::count(input.conf.links, true, &corosync::knet_link::configured) > 1;
-    if ((input.conf.has_our_device() && (!config.has_quorum || wish.volume.empty())) ||
-        (!config.text && may_have_ring)) {
-        input.others.config = config_of_others(input);
+    if ((input.conf.has_our_device() && !config.has_quorum) ||
+        (config.text ? wish.is_repair() : may_have_ring)) {
+        input.others.configs = configs_of_others(input);
     }
-    if (!config.text && !input.others.config.empty()) {
-        auto theirs = parse_host_config(input.others.config, config.path);
-        if (wish.volume.empty() || std::ranges::count(theirs.shared_volumes(), wish.volume) != 0) {
-            config = std::move(theirs);
-            input.is_config_borrowed = true;
-        }
+    if (const auto* const theirs = config.text ? nullptr : config_to_borrow(input)) {
+        config = *theirs;
+        input.is_config_borrowed = true;
     }
-    if (!wish.volume.empty()) {
-        // The first ring may have been removed.
-        if (const auto* const ring = ring_on(config, wish.volume);
-            ring != nullptr && wish.interface == setup_wish().interface &&
-            wish.more_volumes.empty()) {
-            wish.interface = ring->interface;
-        }
+    if (!wish.is_repair()) {
         return;
     }
     if (config.shared_volumes().empty()) {
@@ -113,44 +135,47 @@ void find_config(plan_facts& input) {
                 config.path));
     }
     refuse_outdated(input);
-    input.typed = wish;
-    auto ring = std::ranges::find(config.rings, wish.interface, &configured_ring::interface);
-    ring = ring == config.rings.end() ? config.rings.begin() : ring;
-    const bool has_ring = ring != config.rings.end() && !ring->written.empty();
-    wish.volume = has_ring ? ring->written.front() : config.shared_volumes().front();
-    wish.interface = has_ring ? ring->interface : wish.interface;
 }
 
-void find_key(plan_facts& input, std::optional<format::superblock> volume) {
+void find_key(plan_facts& input, formatted_volumes volumes) {
     const auto& key = input.config.key;
     const auto authkey = authkey_of(input.conf);
     const auto source =
         key_source(key.file, authkey.empty() ? key_source(key.file + removed_suffix, "") : authkey);
     // With a shell, one node adds a further ring for all, and could not give the others a key.
     const bool is_alone = !input.wish.shell.empty() && input.config.rings.size() > 1;
-    input.seal.is_used =
-        volume ? volume->is_sealed() : source == key.file || (!source.empty() && !is_alone);
+    input.seal.is_used = !volumes.empty() ? volumes.front().second.is_sealed()
+                                          : source == key.file || (!source.empty() && !is_alone);
     input.seal.authkey = input.seal.is_used && source != key.file ? source : "";
-    if (!volume) {
+    input.seal.found_keys.clear();
+    if (volumes.empty()) {
         // A user who may not read the key can still see the plan.
         const bool can_read = input.seal.is_used && access(source.c_str(), R_OK) == 0;
         input.seal.key_id = can_read ? key_to_seal_with(source, authkey)->id() : 0;
         return;
     }
-    const auto locked = try_key(input.wish.volume, *volume,
-                                {source.empty() ? key.file : source, "", key.allows_unsealed});
-    input.seal.found_keys = locked && input.seal.is_used && source != key.file
-                                ? keys_from_elsewhere(input, *volume)
-                                : "";
-    if (!input.seal.found_keys.empty()) {
-        input.seal.authkey.clear();
-    } else if (locked) {
-        input.volumes.problem = locked->what();
-        if (input.seal.is_used && source != key.file) {
-            input.volumes.problem +=
-                " If no node has the key, restart nothing, and see "
-                "/usr/share/doc/diskhb/troubleshooting.md.";
+    volume_key used{source.empty() ? key.file : source, "", key.allows_unsealed};
+    const bool lacks_file = input.seal.is_used && source != key.file;
+    for (auto& [path, volume] : volumes) {
+        const auto locked = try_key(path, volume, used);
+        if (!locked) {
+            continue;
         }
+        if (lacks_file && used.secret.empty()) {
+            input.seal.found_keys = keys_from_elsewhere(input, volume);
+            if (!input.seal.found_keys.empty()) {
+                input.seal.authkey.clear();
+                used = {"", input.seal.found_keys, key.allows_unsealed};
+                continue;
+            }
+        }
+        input.volumes.uuids.erase(path);
+        input.volumes.problems.try_emplace(
+            path, exit_volume,
+            locked->what() + std::string(lacks_file
+                                             ? " If no node has the key, restart nothing, and "
+                                               "see /usr/share/doc/diskhb/troubleshooting.md."
+                                             : ""));
     }
 }
 

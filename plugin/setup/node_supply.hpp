@@ -3,15 +3,19 @@
 // its daemons. Changes nothing. Not thread-safe. These throw setup_error.
 #pragma once
 
+#include "format/superblock.hpp"
 #include "plugin/setup/setup_plan.hpp"
 
 namespace diskhb::cli {
 
-// Asks diskhb-watch on the other nodes. Without --volume, completes the wish from the file.
+// Asks diskhb-watch on the other nodes.
 void find_config(plan_facts& input);
 
-// `volume` is unset unless the volume is formatted.
-void find_key(plan_facts& input, std::optional<format::superblock> volume);
+// With their paths. The first decides whether new volumes are sealed.
+using formatted_volumes = std::vector<std::pair<std::string, format::superblock>>;
+
+// Rules out each volume that no key opens.
+void find_key(plan_facts& input, formatted_volumes volumes);
 
 void find_repairs(plan_facts& input);
 

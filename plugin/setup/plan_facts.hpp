@@ -9,14 +9,19 @@
 
 #include "plugin/config/host_config.hpp"
 #include "plugin/facts/node_survey.hpp"
+#include "plugin/health/layout_gaps.hpp"
 #include "plugin/health/quorum_check.hpp"
 #include "plugin/model/firewall.hpp"
+#include "plugin/model/relay_interface.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/setup/conf_edit.hpp"
 
 namespace diskhb::cli {
 
 using word_list = std::vector<std::string>;
+
+// Also under another name. May look at the paths.
+bool is_among(const word_list& paths, const std::string& path);
 
 // The files of a conf_record are beside corosync.conf.
 inline constexpr const char* before_suffix = ".before-diskhb";
@@ -30,12 +35,13 @@ inline constexpr const char* paths_section = "\n[paths]\navoid_faulty_network = 
 // The command line.
 struct setup_wish {
     bool remove = false;
-    std::string shell;   // "pcs" or "crm", if the administrator has named one
-    std::string volume;  // in a removal: of the only ring that goes
-    word_list more_volumes;
+    std::string shell;  // "pcs" or "crm", if the administrator has named one
+    // One for each ring. None: the rings stay as they are. In a removal: of the only ring that
+    // goes.
+    word_list volumes;
     std::string copy_to;  // a device, or "storage"
     std::string receive;
-    std::string quorum_volume;  // empty: `volume`
+    std::string quorum_volume;  // empty: that of the first ring
     std::string interface = "dhb0";
     std::optional<unsigned> link;
     std::string network;  // "10.9.1.0/24"; empty: choose a free one
@@ -53,11 +59,14 @@ struct setup_wish {
 
     bool has_sites() const { return !receive.empty(); }
     bool has_target() const { return has_sites() && copy_to != "storage"; }
-    bool drops_ring() const { return remove && !volume.empty(); }
-    word_list ring_volumes() const;
+    bool drops_ring() const { return remove && !volumes.empty(); }
+    bool is_repair() const { return !remove && volumes.empty(); }
+    bool names_interface() const { return interface != setup_wish().interface; }
     word_list own_volumes() const;  // also that of the quorum disk
     word_list all_volumes() const;  // also the copies
 };
+
+enum class unit_state { absent, masked, stopped, running };
 
 struct surveyed_host {
     std::vector<net::interface_address> addresses;
@@ -66,21 +75,16 @@ struct surveyed_host {
     std::set<std::string> interfaces;    // the TUNs of the rings that exist
     std::set<std::string> programs;      // those that are installed, also "ocf:diskhb"
     std::set<std::string> active_units;  // enabled and running
+    std::set<std::string> running_units;
+    unit_state standby_unit = unit_state::absent;
     qdevice_unit qdevice = qdevice_unit::none;
     bool has_relay_drop_in = false;
+    std::vector<relay_interface> relay;  // empty unless the relay is wanted
     std::vector<sbd_device_facts> sbd_devices;
     daemon::firewall firewall;
     bool is_in_maintenance = false;
     bool has_dlm_on_tcp = false;     // DLM has lockspaces or a resource, and uses TCP
     std::vector<word_list> repairs;  // commands that it needs before its daemons can start
-};
-
-struct surveyed_daemons {
-    std::optional<std::set<unsigned>> links;  // unset if Corosync is not responding
-    // Those of diskhbd, by link.
-    std::map<unsigned, std::map<std::uint32_t, std::string>> addresses;
-    std::map<unsigned, std::string> volumes;
-    bool has_relay = false;
 };
 
 struct surveyed_pacemaker {
@@ -90,11 +94,14 @@ struct surveyed_pacemaker {
 };
 
 struct surveyed_volumes {
-    std::map<std::string, std::string> uuids;  // by path, of those that are formatted
-    std::string problem;                       // why this node cannot use one
-    std::uint16_t slots = 0;                   // to format one with
-    bool lacks_slots = false;                  // a node needs `diskhb slot add`
-    std::vector<std::uint32_t> departed;       // nodes whose slots are needed
+    // By path. A volume that is in neither is empty.
+    std::map<std::string, std::string> uuids;     // of those that work
+    std::map<std::string, setup_error> problems;  // why this node cannot use one
+    word_list fresh;                              // were named and empty at some look of this run
+    std::uint64_t log_bytes = 0;                  // that this site's send volume has, or gets
+    std::uint16_t slots = 0;                      // to format one with
+    bool lacks_slots = false;                     // a node needs `diskhb slot add`
+    std::vector<std::uint32_t> departed;          // nodes whose slots are needed
     std::optional<corosync::ring_times> measured;
     std::chrono::microseconds usual_lag{0};  // from a write until another node has read it
     bool is_slow = false;                    // in each of several measurements
@@ -113,7 +120,7 @@ struct surveyed_seal {
 };
 
 struct surveyed_others {
-    std::string config;  // their diskhb.toml, if this node's lacks something
+    std::vector<host_config> configs;  // their diskhb.toml, if this node's may lack something
     std::map<std::string, std::string> overwritten;  // files that a shell would replace, by node
     // The rest is known once the nodes have met.
     std::vector<net::ip_prefix> networks;
@@ -124,7 +131,6 @@ struct surveyed_others {
 
 struct plan_facts {
     setup_wish wish;
-    std::optional<setup_wish> typed;  // set if `wish` has its volume from diskhb.toml
     host_config config;
     bool is_config_borrowed = false;  // this node has no diskhb.toml, so it is that of the others
     bool has_cluster = true;          // false if corosync.conf is gone, and Corosync does not run
@@ -137,7 +143,7 @@ struct plan_facts {
 
     cluster_picture cluster;
     surveyed_host host;
-    surveyed_daemons running;
+    health::running_state running;
     surveyed_pacemaker pacemaker;
     surveyed_volumes volumes;
     surveyed_seal seal;
@@ -146,6 +152,10 @@ struct plan_facts {
     bool is_in_config(const std::string& text) const {
         return !is_config_borrowed && text == config.text;
     }
+    // The one that stands for the command: the first that it names, or else that of its ring.
+    std::string leading_volume() const;
+    // The diskhb.toml of the other nodes; null unless it is the same for all.
+    const host_config* common_config() const;
 };
 
 }  // namespace diskhb::cli

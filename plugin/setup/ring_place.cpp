@@ -8,7 +8,6 @@
 #include <array>
 
 #include "base/printable.hpp"
-#include "device/same_place.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 
 namespace diskhb::cli {
@@ -162,34 +161,6 @@ std::optional<unsigned> link_from_other_node(const plan_facts& input,
     return found.empty() ? std::nullopt : std::optional(found.front());
 }
 
-unsigned link_in_config(const plan_facts& input) {
-    const auto& [wish, config] = std::tie(input.wish, input.config);
-    const auto ring = std::ranges::find(config.rings, wish.interface, &configured_ring::interface);
-    if (ring == config.rings.end()) {
-        throw setup_error(exit_config,
-                          fmt::format("{}: has no [[ring]] with the interface {}; add it, or name "
-                                      "the interface of the ring with --interface",
-                                      config.path, wish.interface));
-    }
-    if (wish.link.value_or(ring->link) != ring->link) {
-        throw setup_error(
-            exit_config,
-            fmt::format("{}: the ring {} has link {}; leave out --link, or correct the file",
-                        config.path, wish.interface, ring->link));
-    }
-    const auto is_given = [&](const std::string& path) {
-        return device::is_same_place(path, input.wish.volume);
-    };
-    if (std::ranges::none_of(ring->written, is_given) &&
-        std::ranges::none_of(config.quorum_volumes, is_given)) {
-        throw setup_error(
-            exit_config,
-            fmt::format("{}: the ring {} has the volume {}, not {}; correct --volume, or the file",
-                        config.path, wish.interface, fmt::join(ring->written, ", "), wish.volume));
-    }
-    return ring->link;
-}
-
 }  // namespace
 
 bool is_used(const corosync_conf& conf, unsigned link) {
@@ -197,8 +168,8 @@ bool is_used(const corosync_conf& conf, unsigned link) {
                                [&](const auto& node) { return !node.ring_address[link].empty(); });
 }
 
-unsigned link_of_ring(const plan_facts& input) {
-    auto link = input.config.text ? link_in_config(input) : input.wish.link;
+unsigned link_of_first_ring(const plan_facts& input) {
+    auto link = input.wish.link;
     if (!link && input.node) {
         link = link_from_other_node(input, *input.node);
     }
@@ -222,12 +193,12 @@ std::map<std::uint32_t, std::string> ring_addresses(const plan_facts& input, uns
         }
     }
     // corosync.conf has lost a ring that diskhbd still serves.
-    if (const auto served = input.running.addresses.find(link);
-        served != input.running.addresses.end() && input.wish.network.empty() &&
+    if (const auto served = input.running.rings.find(link);
+        served != input.running.rings.end() && input.wish.network.empty() &&
         std::ranges::all_of(input.conf.nodes, [&](const auto& node) {
-            return served->second.contains(node.node_id);
+            return served->second.addresses.contains(node.node_id);
         })) {
-        return served->second;
+        return served->second.addresses;
     }
     const bool is_v6 =
         input.conf.totem.ip_version == net::ip_preference::v6_only && input.wish.network.empty();

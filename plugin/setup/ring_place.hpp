@@ -7,8 +7,9 @@
 
 namespace diskhb::cli {
 
-// The link that diskhb.toml or --link names, the one that another node has added, or a free one.
-unsigned link_of_ring(const plan_facts& input);
+// Without a diskhb.toml: the link that --link names, the one that another node has added, or a free
+// one.
+unsigned link_of_first_ring(const plan_facts& input);
 
 // Whether a node has an address on this link.
 bool is_used(const corosync::corosync_conf& conf, unsigned link);

@@ -4,10 +4,17 @@
 #include <fmt/format.h>
 
 #include "plugin/health/cib.hpp"
-#include "plugin/setup/wanted_state.hpp"
+#include "plugin/model/xml.hpp"
+#include "plugin/setup/wanted_layout.hpp"
 
 namespace diskhb::cli {
 namespace {
+
+// Guests, and what has a minute or more to stop.
+constexpr const char* slow_stop_xpath =
+    "//primitive[not(@provider='diskhb')][@type='VirtualDomain' or @type='Xen' or @type='lxc' or "
+    "operations/op[@name='stop'][number(translate(@timeout,'s',''))>=60 or "
+    "(contains(@timeout,'m') and not(contains(@timeout,'ms')))]]/@id";
 
 // Nodes that do not act as a team may all have found that it is missing.
 setup_action create_in_cib(const std::string& scope, const std::string& xml,
@@ -25,6 +32,17 @@ setup_action create_placement() {
         R"(</rule></rsc_location>)",
         placement_id);
     return create_in_cib("constraints", xml, fmt::format("//rsc_location[@id='{}']", placement_id));
+}
+
+// Pacemaker 3 allows only one rule in a constraint.
+setup_action create_admission() {
+    const auto xml = fmt::format(
+        R"(<rsc_location id="{0}" rsc-pattern="^diskhb-(ring|quorum)-clone$">)"
+        R"(<rule id="{0}-rule" score="0">)"
+        R"(<expression id="{0}-kind" attribute="#kind" operation="eq" value="cluster"/>)"
+        R"(</rule></rsc_location>)",
+        admission_id);
+    return create_in_cib("constraints", xml, fmt::format("//rsc_location[@id='{}']", admission_id));
 }
 
 // The agents only watch, so a stop that fails is no reason to fence the node.
@@ -59,11 +77,38 @@ std::string price_of_rule(const plan_facts& input, const ringd::path_rules& rule
             "watchdog then resets it, {:.0f} s later than before.",
             use.reason, rules.on_ring_most ? seconds(*rules.on_ring_most) : seconds(rules.token));
     }
+    const bool can_fence = property_against_stonith(input.pacemaker.cib).empty();
     return fmt::format(
         "After {:.1f} s without network, a node goes into standby, since {}. If it is not empty {} "
-        "s later, it is fenced, and services return up to {:.0f} s later than before.",
+        "s later, it {}. Services return up to about {:.0f} s later, plus any start that is "
+        "running.",
         seconds(rules.cut_off_wait()), use.reason, rules.stop_deadline.count(),
+        can_fence ? "is fenced" : "leaves, which risks the same split brain as without diskhb",
         seconds(rules.stop_deadline + rules.cut_off_wait()) + 2);
+}
+
+// What the owner should know before the first fault.
+void add_warnings(const plan_facts& input, const ringd::path_rules& rules, word_list& notes) {
+    const net::network_use& use = input.host.network_use;
+    if (!rules.moves_services() || use.users == net::port_users::nodes_alone) {
+        return;
+    }
+    const bool has_qdevice = rules.arbiter == ringd::quorum_arbiter::qdevice ||
+                             rules.arbiter == ringd::quorum_arbiter::qdevice_by_heuristics;
+    if (use.users == net::port_users::clients && !use.has_gateway && !has_qdevice &&
+        rules.all_votes() % 2 == 0) {
+        notes.emplace_back(
+            "Corosync's network has no gateway. If a NIC fails but keeps its carrier while no "
+            "other host answers there, diskhb cannot tell whose it is, and services stay until the "
+            "repair; a gateway, a QDevice or a third node would tell");
+    }
+    const auto slow = model::xml_node(input.pacemaker.cib).values(slow_stop_xpath);
+    if (!slow.empty()) {
+        notes.push_back(fmt::format(
+            "{} may need more than {} s to stop. Keep that stop_deadline_s for a quick failover, "
+            "raise it for a clean stop, or add --relay, with which services stay",
+            slow.front(), rules.stop_deadline.count()));
+    }
 }
 
 }  // namespace
@@ -91,6 +136,9 @@ setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has
     if (!present.has_placement && (!step.actions.empty() || !new_service_rule(input).empty())) {
         step.actions.insert(step.actions.begin(), create_placement());
     }
+    if (present.is_opt_in && !present.has_admission && !wanted.empty()) {
+        step.actions.push_back(create_admission());
+    }
     // An agent that has failed to start is not tried again.
     for (const auto& id : has_acted ? present.primitives : word_list()) {
         step.actions.push_back({{"crm_resource", "--cleanup", "--resource", id}, true});
@@ -109,11 +157,11 @@ setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has
 void describe_services(const plan_facts& input, const ringd::path_rules& rules, setup_plan& plan) {
     if (!new_service_rule(input).empty()) {
         plan.price.push_back(price_of_rule(input, rules));
+        add_warnings(input, rules, plan.notes);
     } else if (lacks_service_rule(input) && has_declined_agents(input)) {
-        plan.notes.push_back(fmt::format(
-            "services follow the network only with the agents; add --volume {} to create them, or "
-            "--no-agents to accept that",
-            input.wish.volume));
+        plan.notes.emplace_back(
+            "services follow the network only with the agents; install the package "
+            "diskhb-resource-agents on every node and run this again, or add --no-agents");
     } else if (lacks_service_rule(input)) {
         plan.notes.emplace_back(
             "services do not follow the network yet; run this again when diskhbd and diskhb-watch "

@@ -6,16 +6,18 @@
 #include <filesystem>
 
 #include "plugin/control/quorum_status.hpp"
+#include "plugin/facts/cluster_survey.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/setup/conf_steps.hpp"
-#include "plugin/setup/layout.hpp"
+#include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/setup_survey.hpp"
 #include "plugin/setup/sites.hpp"
 #include "plugin/setup/team.hpp"
+#include "plugin/setup/volume_survey.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/waiting.hpp"
 
@@ -166,7 +168,14 @@ class setup_job {
     // Checks on all nodes before the first change, then chooses the values for all.
     void agree(bool is_outdated) {
         const auto checked = step([&](team_message& own) {
-            input_ = is_outdated ? survey_for_plan(input_.typed.value_or(input_.wish)) : input_;
+            if (is_outdated) {
+                const auto fresh = input_.volumes.fresh;
+                input_ = survey_for_plan(input_.wish);
+                // Those that the first round has formatted.
+                if (output_.changed) {
+                    input_.volumes.fresh = fresh;
+                }
+            }
             plan_again();
             test_conf();
             own.has_pacemaker = input_.pacemaker.runs;
@@ -197,12 +206,18 @@ class setup_job {
         may_undo_ =
             std::ranges::all_of(offers, [](const auto& each) { return each.second.has_acted; });
         step([&](team_message&) {
-            compare_volumes(offers, best);
+            if (!input_.wish.remove) {
+                compare_volumes(offers, best);
+                find_site(offers);
+            }
             input_.others.agreed = output_.needs_all ? std::optional(best.conf) : std::nullopt;
             plan_again();
             test_conf();
         });
         output_.price = plan_.price;
+        if (!plan_.firewall_command.empty()) {
+            output_.firewall_command = plan_.firewall_command;
+        }
         std::ranges::copy_if(plan_.notes, std::back_inserter(output_.notes), [&](const auto& each) {
             return std::ranges::count(output_.notes, each) == 0;
         });
@@ -234,16 +249,38 @@ class setup_job {
         }
     }
 
+    // In the order that earlier versions expect.
+    word_list told_volumes() const {
+        auto all = input_.wish.all_volumes();
+        all.insert(all.begin(), input_.wish.volumes.empty() ? 1 : 0, input_.leading_volume());
+        return all;
+    }
+
     void tell_volumes(team_message& own) const {
-        own.volume_uuid = input_.volumes.uuid_of(input_.wish.volume);
-        for (const auto& volume : input_.wish.all_volumes()) {
+        for (const auto& volume : told_volumes()) {
             own.uuids.push_back(input_.volumes.uuid_of(volume));
         }
+        own.volume_uuid = own.uuids.front();
+        own.ring_uuids.resize(corosync::link_count_max);
+        for (const auto& ring : plan_.wanted.rings) {
+            own.ring_uuids.at(ring.link) = input_.volumes.uuid_of(ring.volume);
+        }
+        own.log_bytes = input_.volumes.log_bytes;
+    }
+
+    // Of the volume that another node writes to; empty if it has not told.
+    std::string uuid_on(const team_message& message, unsigned link) const {
+        if (link < message.ring_uuids.size()) {
+            return message.ring_uuids[link];
+        }
+        const auto* const ring = plan_.wanted.ring(link);
+        return ring != nullptr && ring->volume == input_.leading_volume() ? message.volume_uuid
+                                                                          : "";
     }
 
     // What another node sees in the place of one of our volumes.
     std::string uuid_in(const team_message& message, const std::string& volume) const {
-        const auto all = input_.wish.all_volumes();
+        const auto all = told_volumes();
         const auto index = static_cast<std::size_t>(std::ranges::find(all, volume) - all.begin());
         if (index == 0) {
             return message.volume_uuid;  // all that earlier versions send
@@ -257,7 +294,8 @@ class setup_job {
         for (const auto& [node_id, message] : all) {
             views.push_back(
                 {node_id, names_.at(node_id), message.volume_uuid, uuid_in(message, wish.receive),
-                 wish.has_target() ? std::optional(uuid_in(message, wish.copy_to)) : std::nullopt});
+                 wish.has_target() ? std::optional(uuid_in(message, wish.copy_to)) : std::nullopt,
+                 message.log_bytes});
         }
         return views;
     }
@@ -277,49 +315,106 @@ class setup_job {
                    step([&](team_message& own) {
                        refuse_differences(seen);
                        refuse_misfit(views);
+                       if (!plan_.format.empty()) {
+                           compare_rings(seen);
+                       }
                        own.has_acted = !plan_.format.empty() && own_id_ == actor;
                        perform(own.has_acted ? plan_.format : std::vector<setup_action>());
                    }));
             if (finds_sites()) {
-                seen = step([&](team_message& own) { look_for_copy(round == 0, own); });
+                seen = step([&](team_message& own) { look_for_copy(round == 0, views, own); });
             }
         }
     }
 
-    void look_for_copy(bool is_first_site, team_message& own) {
+    void look_for_copy(bool is_first_site, const std::vector<site_view>& views, team_message& own) {
         const auto& wish = input_.wish;
+        const auto before = input_.volumes.uuid_of(wish.receive);
+        // The other site's array was replaced, and this is still the copy of the former one.
+        const bool is_old =
+            !before.empty() && std::ranges::count(views, before, &site_view::send) == 0;
         wait_while(wish.has_target() ? 0s : state_timeout, false, [&] {
-            survey_volume(input_);
-            const bool has_come = input_.volumes.uuids.contains(wish.receive) ||
-                                  (is_first_site && input_.volumes.uuids.contains(wish.volume));
+            survey_volumes(input_);
+            const auto now = input_.volumes.uuid_of(wish.receive);
+            const bool has_come =
+                is_old ? !now.empty() && now != before
+                       : !now.empty() ||
+                             (is_first_site && input_.volumes.uuids.contains(wish.volumes.front()));
             return std::string(has_come || interrupted ? "" : "the arrays have not copied yet");
         });
         plan_again();
         tell_volumes(own);
     }
 
-    void compare_volumes(const messages& offers, const team_message& best) {
-        const auto& wish = input_.wish;
-        const auto send = input_.volumes.uuid_of(wish.volume);
-        if (finds_sites()) {
-            input_.others.site = site_of(site_views(offers), send);
+    static void refuse_other_volume_if(bool differs, const std::string& volume) {
+        if (differs) {
+            throw setup_error(exit_volume,
+                              volume +
+                                  " is not the volume that the other nodes see; map "
+                                  "the same LUN to every node, and name it with --volume");
         }
-        site_leader_ = std::ranges::find(offers, send, [](const auto& each) {
-                           return each.second.volume_uuid;
-                       })->first;
-        for (const auto& volume : wish.own_volumes()) {
-            const auto* const ring = ring_on(input_.config, volume);
-            const bool is_of_site = (wish.has_sites() && volume == wish.volume) ||
-                                    (ring != nullptr && !ring->received.empty());
-            if (!is_of_site && uuid_in(best, volume) != input_.volumes.uuid_of(volume)) {
-                throw setup_error(exit_volume, volume +
-                                                   " is not the volume that the other nodes see; "
-                                                   "map the same LUN to every node");
+    }
+
+    // A ring may be dead on some nodes, but must not have two volumes.
+    void compare_rings(const messages& all) const {
+        for (const auto& ring : plan_.wanted.rings) {
+            const auto own = input_.volumes.uuid_of(ring.volume);
+            for (const auto& [node_id, message] : all) {
+                const auto theirs = uuid_on(message, ring.link);
+                refuse_other_volume_if(
+                    ring.received.empty() && !own.empty() && !theirs.empty() && theirs != own,
+                    ring.volume);
             }
         }
     }
 
+    void compare_volumes(const messages& offers, const team_message& best) const {
+        compare_rings(offers);
+        const auto& rings = plan_.wanted.rings;
+        for (const auto& volume : rings.empty() ? told_volumes() : input_.wish.own_volumes()) {
+            const bool is_of_site = std::ranges::any_of(rings, [&](const auto& ring) {
+                return !ring.received.empty() && is_among({ring.volume}, volume);
+            });
+            refuse_other_volume_if(
+                !is_of_site && uuid_in(best, volume) != input_.volumes.uuid_of(volume), volume);
+        }
+    }
+
+    void find_site(const messages& offers) {
+        const auto send = input_.volumes.uuid_of(input_.leading_volume());
+        site_leader_ = std::ranges::find(offers, send, [](const auto& each) {
+                           return each.second.volume_uuid;
+                       })->first;
+        if (finds_sites()) {
+            input_.others.site = site_of(site_views(offers), send);
+            return;
+        }
+        const auto& rings = plan_.wanted.rings;
+        const auto ring =
+            std::ranges::find_if(rings, [](const auto& each) { return each.sites.has_value(); });
+        if (ring == rings.end() || !output_.needs_all) {
+            return;
+        }
+        std::map<std::uint32_t, std::string> sends;
+        for (const auto& [node_id, message] : offers) {
+            sends[node_id] = uuid_on(message, ring->link);
+        }
+        input_.others.site = site_by_send_volumes(sends, input_.volumes.uuid_of(ring->volume),
+                                                  input_.volumes.uuid_of(ring->received.front()));
+        if (input_.others.site.empty() && plan_.places_nodes) {
+            throw setup_error(
+                exit_volume,
+                fmt::format("the site of each node cannot be told, since not all write "
+                            "to {} or to the original of {}; check the mapping at both sites",
+                            ring->volume, ring->received.front()));
+        }
+    }
+
     void refuse_unusable(const std::string& volume) const {
+        if (const auto found = input_.volumes.problems.find(volume);
+            found != input_.volumes.problems.end()) {
+            throw setup_error(found->second);
+        }
         if (!input_.volumes.uuids.contains(volume)) {
             throw setup_error(exit_volume,
                               volume + " is not the volume that was formatted; " +
@@ -335,8 +430,13 @@ class setup_job {
 
     void make_offer(team_message& own) {
         if (!input_.wish.remove) {
-            survey_volume(input_);
-            for (const auto& volume : input_.wish.all_volumes()) {
+            survey_volumes(input_);
+            auto needed = input_.wish.all_volumes();
+            std::ranges::copy_if(
+                input_.config.shared_volumes(), std::back_inserter(needed), [&](const auto& each) {
+                    return input_.wish.is_repair() && input_.volumes.uuids.contains(each);
+                });
+            for (const auto& volume : needed) {
                 refuse_unusable(volume);
             }
             measure_for_plan(input_);
@@ -446,7 +546,11 @@ class setup_job {
                                        : "Corosync has not confirmed the removal; look for a "
                                          "failed reload in its log";
         }
-        const auto now = plan_removal(input_);
+        // The second round may restart diskhbd, and then needs the views of all nodes.
+        if (plan_.next) {
+            ask_others(input_.cluster, input_.config, input_.wish.socket);
+        }
+        const auto now = plan_for(input_);
         return now.obstacles.empty() ? "" : now.obstacles.front().what();
     }
 

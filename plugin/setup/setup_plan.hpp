@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The steps that take one node from what it has to what is wanted: with a ring, a quorum device and
-// agents, or without. All nodes get the same steps, and differ only in what they have to do in
-// each. Pure functions, except that the daemons' readers may resolve host names; thread-safe.
+// The planner. It compares the wanted layout with what one node has, and orders the steps that
+// close the gaps: for a set-up, a repair and a removal. All nodes get the same steps, and differ
+// only in what they have to do in each. Pure functions, except that they may look at paths and
+// resolve host names; thread-safe.
 #pragma once
 
 #include <memory>
@@ -41,8 +42,9 @@ struct setup_step {
 };
 
 struct setup_plan {
-    unsigned link = 0;
-    std::vector<unsigned> links;       // of all rings that the command names
+    health::layout wanted;
+    unsigned link = 0;                 // of the ring that stands for the command
+    bool places_nodes = false;         // only the team can tell the site of some node
     std::string request;               // nodes act together only if this is the same
     bool needs_all = false;            // the other nodes must take the same steps at the same time
     std::vector<setup_action> format;  // comes before the measurement, and so before the steps
@@ -53,16 +55,14 @@ struct setup_plan {
     std::vector<std::uint64_t> rank;  // all nodes take the new_conf with the highest
     word_list price;
     word_list notes;
+    std::string firewall_command;
     std::vector<setup_error> obstacles;      // why the steps must not be taken now
     std::shared_ptr<const setup_plan> next;  // set if these steps only take the device out
 
     bool changes_anything() const;
 };
 
-// These throw setup_error if the wish cannot be fulfilled with these files.
-setup_plan plan_setup(const plan_facts& input);    // adds what is missing
-setup_plan plan_removal(const plan_facts& input);  // takes the surplus out (wanted_state.hpp)
-// First the one that takes out, then the one that adds.
+// Throws setup_error if the wish cannot be fulfilled with these files.
 setup_plan plan_for(const plan_facts& input);
 
 // Throws setup_error(exit_config) for a cluster that cannot have a ring.

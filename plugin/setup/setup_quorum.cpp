@@ -63,10 +63,23 @@ corosync::corosync_conf conf_with_device(const plan_facts& input) {
                                                input.conf.path + quorumd::planned_suffix);
 }
 
+// diskhb-quorumd never takes another volume by itself, since that has none of its promises.
+bool is_only_volume_replaced(const plan_facts& input) {
+    const auto& running = input.cluster.quorum;
+    if (!running || running->volumes.size() != 1 || input.config.quorum_volumes.size() > 1) {
+        return false;
+    }
+    const auto& path = running->volumes.front().path;
+    const auto uuid = input.volumes.uuid_of(path);
+    const auto opened = running->volume_set ? running->volume_set->uuids : word_list();
+    return opened.size() == 1 &&
+           (uuid.empty() ? is_among(input.volumes.fresh, path) : uuid != opened.front());
+}
+
 }  // namespace
 
 std::string mode_in(const host_config& config) {
-    return config.root["quorum"]["mode"].value_or(std::string("last-man-standing"));
+    return health::layout_in(config).quorum.value_or(health::quorum_layout()).mode;
 }
 
 bool wants_device(const plan_facts& input) {
@@ -97,8 +110,8 @@ bool drops_device(const plan_facts& input) {
         quorumd::has_wrong_votes(mode == name_of(tie_breaker) ? tie_breaker : last_man_standing,
                                  nodes, conf.number("quorum.device.votes").value_or(nodes - 1));
     const auto& wanted = input.wish.quorum_mode;
-    return input.config.has_quorum &&
-           (is_wrong || changes_mode(input) || (!wanted.empty() && wanted != mode));
+    return input.config.has_quorum && (is_wrong || is_only_volume_replaced(input) ||
+                                       changes_mode(input) || (!wanted.empty() && wanted != mode));
 }
 
 bool suits_tie_breaker(const corosync::corosync_conf& conf) {

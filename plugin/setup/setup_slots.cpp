@@ -15,6 +15,12 @@ void look_at_slots(plan_facts& input) {
     auto paths = input.config.shared_volumes();
     const auto named = input.wish.own_volumes();
     std::ranges::copy(named, std::back_inserter(paths));
+    for (const auto& theirs : input.others.configs) {
+        for (const auto& ring : health::layout_in(theirs).rings) {
+            paths.insert(paths.end(), ring.is_shared ? 1 : 0, ring.volume);
+        }
+    }
+    std::erase_if(paths, [&](const auto& path) { return !input.volumes.uuids.contains(path); });
     input.volumes.slots = slots_for(nodes);
     std::vector<volume_slots> volumes;
     for (const auto& path : paths) {
@@ -23,13 +29,13 @@ void look_at_slots(plan_facts& input) {
             volumes.push_back(read_volume_slots(path, *opened.device, opened.superblock));
             input.volumes.slots = std::max(input.volumes.slots, opened.superblock.geometry.slots);
         } catch (const setup_error&) {
-            // The volume is not formatted yet, or it has failed and is being replaced.
+            // It has failed just now.
         }
     }
     if (std::ranges::any_of(
             named, [&](const auto& path) { return !input.volumes.uuids.contains(path); }) ||
         volumes.empty()) {
-        volumes.push_back({input.wish.volume, format::slot_map(input.volumes.slots),
+        volumes.push_back({input.leading_volume(), format::slot_map(input.volumes.slots),
                            format::slot_map(input.volumes.slots)});
     }
     // A node that has left keeps its slot until another one needs it.

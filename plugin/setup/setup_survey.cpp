@@ -5,12 +5,12 @@
 
 #include <filesystem>
 
-#include "diskhb/node_options.hpp"
 #include "plugin/config/host_list.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
 #include "plugin/facts/quorum_survey.hpp"
+#include "plugin/facts/relay_survey.hpp"
 #include "plugin/facts/service_survey.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/firewall_reader.hpp"
@@ -19,13 +19,7 @@
 #include "plugin/host/units.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/node_supply.hpp"
-#include "plugin/setup/ring_place.hpp"
-#include "plugin/setup/service_plan.hpp"
-#include "plugin/setup/setup_slots.hpp"
-#include "plugin/setup/wanted_state.hpp"
-#include "plugin/volume/device_facts.hpp"
-#include "plugin/volume/volume_access.hpp"
-#include "plugin/volume/volume_meter.hpp"
+#include "plugin/setup/volume_survey.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -107,13 +101,24 @@ void survey_services(plan_facts& input) {
         calls.push_back({{"systemctl", "is-enabled", unit + ".service"}});
         calls.push_back({{"systemctl", "is-active", unit + ".service"}});
     }
+    calls.push_back({{"systemctl", "is-enabled", daemon::standby_unit}});
+    calls.push_back({{"systemctl", "is-active", daemon::standby_unit}});
     calls.push_back({{"cibadmin", "--query"}});
     const auto results = daemon::run_programs(calls, std::chrono::seconds(30));
     for (std::size_t index = 0; index < units.size(); ++index) {
-        if (results[2 * index].exit_code == 0 && results[2 * index + 1].exit_code == 0) {
+        if (results[2 * index + 1].exit_code != 0) {
+            continue;
+        }
+        input.host.running_units.insert(units[index]);
+        if (results[2 * index].exit_code == 0) {
             input.host.active_units.insert(units[index]);
         }
     }
+    const auto& loaded = results[2 * units.size()];
+    input.host.standby_unit = results[2 * units.size() + 1].exit_code == 0 ? unit_state::running
+                              : loaded.exit_code == 0                      ? unit_state::stopped
+                              : loaded.output.starts_with("masked")        ? unit_state::masked
+                                                                           : unit_state::absent;
     input.pacemaker.runs = results.back().exit_code == 0;
     input.pacemaker.cib = input.pacemaker.runs ? results.back().output : stored_cib();
     input.host.has_relay_drop_in = is_there(daemon::relay_drop_in);
@@ -144,188 +149,42 @@ void survey_overwritten(plan_facts& input) {
     }
 }
 
-// Unset if it is not formatted.
-std::optional<format::superblock> look_at_named(plan_facts& input, const std::string& volume) {
-    const auto& name = input.conf.totem.cluster_name;
-    device::path_source source(volume, device::path_source::access::read_only);
-    auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
-    std::string unreadable;
-    if (!opened) {
-        // Any other error means that the device is not formatted yet, or that `format` refuses it.
-        const auto problem = volume_error(volume, opened.error());
-        if (problem.exit_code() == exit_permission || opened.error() == errc::format_1) {
-            throw setup_error(problem);
-        }
-        // Otherwise `format` names the error.
-        if (volumes_to_format(input).empty() && problem.exit_code() == exit_volume) {
-            unreadable =
-                fmt::format("{}; repair the storage, or see /usr/share/doc/diskhb/emergency.md",
-                            problem.what());
-        }
-    } else if (opened->superblock.cluster_name != name) {
-        throw setup_error(exit_cluster,
-                          fmt::format("{}: belongs to cluster '{}', not to '{}'; if that cluster "
-                                      "is gone, run diskhb format --force on it",
-                                      volume, opened->superblock.cluster_name, name));
-    }
-    const auto unseen = why_unseen(volume);
-    const auto read_only =
-        unseen.empty() && volume != input.wish.receive ? why_read_only(volume) : "";
-    if (!unseen.empty()) {
-        input.volumes.problem =
-            fmt::format("{}: {}; map the volume to every node first", volume, unseen);
-    } else if (!read_only.empty()) {
-        input.volumes.problem =
-            fmt::format("{}: read-only ({}), but every node must write to it", volume, read_only);
-    } else if (!unreadable.empty()) {
-        input.volumes.problem = unreadable;
-    } else if (!opened && input.wish.all_volumes().size() > 1) {
-        // `format` would refuse it only after it has written to the others.
-        if (const auto content = known_content(volume, volume); !content.empty()) {
-            input.volumes.problem =
-                fmt::format("{}: holds {}; name an empty volume", volume, content);
-        }
-    }
-    return opened ? std::optional(opened->superblock) : std::nullopt;
-}
-
-struct way_times {
-    std::uint64_t usual_us = 0;
-    corosync::ring_times times;
-
-    bool is_slow() const { return corosync::is_slow_volume(usual_us, times); }
-};
-
-way_times measure_way(const setup_wish& wish, const std::string& volume) {
-    const auto measure = [&](const std::string& path) {
-        return measure_volume(
-            {path, std::chrono::seconds(wish.seconds), false, [](auto) { return true; }});
-    };
-    const auto near = measure(volume);
-    const auto far = wish.has_target() ? measure(wish.copy_to) : volume_times();
-    const auto one_way = [&](double io_times::*which) {
-        // The data is at the other site when half of the write's time has passed.
-        const double write_us =
-            near.write.value_or(near.read).*which + far.write.value_or(far.read).*which / 2;
-        return corosync::one_way_us(
-            static_cast<std::uint64_t>(write_us), static_cast<std::uint64_t>(near.read.*which),
-            static_cast<std::uint64_t>(node_options().poll_idle / std::chrono::microseconds(1)));
-    };
-    return {one_way(&io_times::p50_us), {one_way(&io_times::p999_us), one_way(&io_times::max_us)}};
-}
-
 }  // namespace
 
 void survey_running(plan_facts& input) {
     const auto answers = ask_here(input.config, input.conf, input.wish.socket);
     input.cluster = answers.cluster;
-    const auto ours = answers.daemon.status.value_or(control::ring_daemon_status());
-    input.running.has_relay = ours.relay.has_value();
-    for (const auto& ring : ours.rings) {
-        input.running.volumes[ring.link] = ring.volume;
-        auto& addresses = input.running.addresses[ring.link] = {{ours.node, ring.address}};
-        for (const auto& peer : ring.peers) {
-            addresses[peer.node] = peer.address;
-        }
+    input.running = health::running_in(answers.daemon.status, answers.links);
+    input.host.network_use = survey_network_use(
+        input.config, answers.links.value_or(corosync::link_report()), input.pacemaker.cib);
+    if (!input.wish.remove && input.wish.relay.value_or(input.config.has_relay()) &&
+        input.host.relay.empty()) {
+        input.host.relay = survey_relay(
+            input.config, answers.links.value_or(corosync::link_report()), input.wish.volumes);
     }
-    input.host.network_use =
-        survey_network_use(input.config, answers.links.value_or(corosync::link_report()));
-    if (!answers.links) {
-        input.running.links.reset();
-        return;
-    }
-    std::set<unsigned> running;
-    for (const auto& node : answers.links->others) {
-        for (unsigned link = 0; link < node.links.size(); ++link) {
-            if (node.links[link].enabled) {
-                running.insert(link);
-            }
-        }
-    }
-    input.running.links = std::move(running);
-    if (input.wish.remove && input.config.text) {
+    if (answers.links && input.wish.remove && input.config.text) {
         ask_others(input.cluster, input.config, input.wish.socket);
-    }
-}
-
-void survey_volume(plan_facts& input) {
-    input.volumes.uuids.clear();
-    input.volumes.problem.clear();
-    std::optional<format::superblock> first;
-    for (const auto& volume : input.wish.all_volumes()) {
-        const auto found = look_at_named(input, volume);
-        if (!found) {
-            continue;
-        }
-        input.volumes.uuids[volume] = format::to_string(found->volume_uuid);
-        if (!first) {
-            first = found;
-        } else if (first->is_sealed() != found->is_sealed()) {
-            input.volumes.problem =
-                "only some of the volumes are sealed; name an empty volume in the place of the one "
-                "that the cluster does not use yet";
-        }
-    }
-    std::set<std::string> seen;
-    for (const auto& volume : input.wish.own_volumes()) {
-        if (input.volumes.uuids.contains(volume) &&
-            !seen.insert(input.volumes.uuids[volume]).second) {
-            input.volumes.problem =
-                volume +
-                ": is another path to a volume that is named already, or a copy "
-                "of it; name each LUN once";
-        }
-    }
-    find_key(input, first);
-    input.volumes.lacks_slots = false;
-    look_at_slots(input);
-}
-
-void measure_for_plan(plan_facts& input) {
-    if (input.volumes.uuids.size() != input.wish.all_volumes().size() || input.wish.seconds == 0 ||
-        !wants_ring(input)) {
-        return;
-    }
-    for (const auto& ring : wanted_rings(input)) {
-        if (is_used(input.conf, ring.link)) {
-            continue;
-        }
-        // One bad moment must not change the owner's timers for good.
-        constexpr int measurements_most = 3;
-        auto found = measure_way(input.wish, ring.volume);
-        for (int count = 1; count < measurements_most && found.is_slow(); ++count) {
-            found = measure_way(input.wish, ring.volume);
-        }
-        const std::chrono::microseconds lag(found.usual_us);
-        if (!input.volumes.measured ||
-            std::pair(found.is_slow(), lag) >
-                std::pair(input.volumes.is_slow, input.volumes.usual_lag)) {
-            input.volumes.measured = found.times;
-            input.volumes.usual_lag = lag;
-            input.volumes.is_slow = found.is_slow();
-        }
     }
 }
 
 plan_facts survey_for_plan(const setup_wish& wish) {
     plan_facts input;
     input.wish = wish;
-    if (!wish.remove && wish.volume.empty() && !is_there(wish.config) &&
+    if (!wish.remove && wish.volumes.empty() && !is_there(wish.config) &&
         !is_there(corosync_path_default)) {
         find_config(input);  // asks for --volume
     }
     survey_files(input);
     if (!wish.remove) {
         find_config(input);
-        if (wants_ring(input)) {
+        if (!wish.volumes.empty() || !input.config.rings.empty()) {
             refuse_unfit(input.conf);
         }
-        if (!wish.volume.empty() && input.conf.nodes.size() < 2) {
+        if (!wish.volumes.empty() && input.conf.nodes.size() < 2) {
             throw setup_error(
                 exit_config,
                 input.conf.path + ": lists fewer than two nodes; create the cluster first");
         }
-        survey_volume(input);
         const auto users = find_network_users(input.conf, {}, {});
         input.host.has_dlm_on_tcp =
             (users.has_dlm_resource || !users.dlm_lockspaces.empty()) && !users.dlm_uses_sctp;
@@ -337,11 +196,11 @@ plan_facts survey_for_plan(const setup_wish& wish) {
         survey_overwritten(input);
     }
     survey_running(input);
+    survey_volumes(input);
     if (!wish.remove) {
         find_repairs(input);
     }
-    if (!wish.remove && input.config.text &&
-        (lacks_service_rule(input) || !wish.more_volumes.empty() || changes_relay(input))) {
+    if (!wish.remove && input.config.text) {
         ask_others(input.cluster, input.config, wish.socket);
     }
     if (input.pacemaker.runs) {

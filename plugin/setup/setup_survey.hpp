@@ -12,10 +12,4 @@ plan_facts survey_for_plan(const setup_wish& wish);
 // Asks the running Corosync and diskhbd again.
 void survey_running(plan_facts& input);
 
-// Reads the volume again. Throws like survey_for_plan().
-void survey_volume(plan_facts& input);
-
-// Measures a volume that is formatted, if the ring's timers are still to be chosen.
-void measure_for_plan(plan_facts& input);
-
 }  // namespace diskhb::cli

@@ -17,6 +17,24 @@ void refuse_volumes_if(bool is_wrong, const std::string& text) {
     }
 }
 
+// Whether the site's array was replaced, and the other site still has the copy of the former one.
+bool has_lost_original(const site_view& view, const std::vector<site_view>& views) {
+    const auto copy = view.target.value_or("");
+    return view.send.empty() && std::ranges::count(views, copy, &site_view::send) == 0 &&
+           std::ranges::count(views, copy, &site_view::receive) != 0;
+}
+
+void refuse_other_sizes(const std::vector<site_view>& views) {
+    for (const site_view& view : views) {
+        const site_view& first = views.front();
+        if (first.log_bytes != 0 && view.log_bytes != 0 && view.log_bytes != first.log_bytes) {
+            throw setup_error(exit_volume, "the --volume of " + view.name +
+                                               " has another size than that of " + first.name +
+                                               "; give all volumes the same size");
+        }
+    }
+}
+
 }  // namespace
 
 void refuse_misfit(const std::vector<site_view>& views) {
@@ -24,10 +42,12 @@ void refuse_misfit(const std::vector<site_view>& views) {
         refuse_volumes_if(!view.receive.empty() && view.receive == view.send,
                           "the volumes of " + view.name +
                               " are swapped: --receive is a copy of its own --volume");
-        refuse_volumes_if(!view.target.value_or("").empty() && view.target != view.send,
+        refuse_volumes_if(!view.target.value_or("").empty() && view.target != view.send &&
+                              !has_lost_original(view, views),
                           "the volumes of " + view.name +
                               " are swapped: --copy-to holds another volume than its --volume");
     }
+    refuse_other_sizes(views);
     for (const site_view& writer : views) {
         if (writer.must_format()) {
             continue;
@@ -58,6 +78,20 @@ std::set<std::uint32_t> site_of(const std::vector<site_view>& views, const std::
         refuse_volumes_if(view.must_format(), view.name + " belongs to neither of the two sites");
         if (view.send == send) {
             site.insert(view.node_id);
+        }
+    }
+    return site;
+}
+
+std::set<std::uint32_t> site_by_send_volumes(const std::map<std::uint32_t, std::string>& sends,
+                                             const std::string& send, const std::string& receive) {
+    std::set<std::uint32_t> site;
+    for (const auto& [node_id, theirs] : sends) {
+        if (theirs.empty() || (theirs != send && theirs != receive)) {
+            return {};
+        }
+        if (theirs == send) {
+            site.insert(node_id);
         }
     }
     return site;

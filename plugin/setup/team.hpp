@@ -28,12 +28,14 @@ struct team_message {
     std::vector<std::uint64_t> rank;
     std::string conf;
     bool drops_device = false;
-    std::uint32_t key_id = 0;        // of the key that a new volume would get
-    std::vector<std::string> uuids;  // of setup_wish::all_volumes()
+    std::uint32_t key_id = 0;             // of the key that a new volume would get
+    std::vector<std::string> uuids;       // of the volumes that the command names
+    std::vector<std::string> ring_uuids;  // by link
+    std::uint64_t log_bytes = 0;          // see site_view
 };
 BOOST_DESCRIBE_STRUCT(team_message, (),
                       (request, step, exit_code, error, has_acted, has_pacemaker, volume_uuid,
-                       networks, rank, conf, drops_device, key_id, uuids))
+                       networks, rank, conf, drops_device, key_id, uuids, ring_uuids, log_bytes))
 
 // A node has left in the middle of a step, so nobody knows what it has done.
 class team_broken : public setup_error {

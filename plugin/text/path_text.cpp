@@ -15,6 +15,10 @@ std::string services_text(const control::services_status& services) {
     if (!services.has_standby_process && !services.has_ha_guests && services.would_move) {
         return "no service would move: neither Pacemaker with diskhb-ring nor an HA guest is seen";
     }
+    if (services.returns_in_s) {
+        return fmt::format("services may use this node again in {} s, if its network stays steady",
+                           *services.returns_in_s);
+    }
     if (services.gives_up) {
         return "services keep off this node until its network is steady, if another can run them";
     }
@@ -82,7 +86,8 @@ std::string path_lines(const control::paths_status& paths) {
 }
 
 std::string relay_text(const control::relayed_port_status& port) {
-    return fmt::format("{} relays for {}", port.neighbour_name, port.name);
+    return fmt::format("{} {} for {}", port.neighbour_name,
+                       port.proven.value_or(true) ? "relays" : "tries to relay", port.name);
 }
 
 std::string relay_lines(const control::relay_status& relay) {
@@ -93,6 +98,14 @@ std::string relay_lines(const control::relay_status& relay) {
     for (const auto& port : relay.ports) {
         text += fmt::format("  {} on {}: {}\n", relay_text(port), port.interface,
                             fmt::join(port.addresses, ", "));
+        if (!port.shortfall.empty()) {
+            text +=
+                "  " + in_colour(colour::bad, "it cannot keep services: " + port.shortfall) + "\n";
+        }
+    }
+    for (const auto& each : relay.interfaces) {
+        text += each.covered ? fmt::format("  covers {}\n", each.name)
+                             : fmt::format("  does not cover {}: {}\n", each.name, each.reason);
     }
     for (const auto& problem : relay.problems) {
         text += "  " + in_colour(colour::bad, problem) + "\n";

@@ -13,9 +13,10 @@
 #include "plugin/net/neighbour_packet.hpp"
 #include "plugin/net/offload.hpp"
 #include "plugin/net/udp_packet.hpp"
-#include "plugin/ringd/path/peer_probe.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
+#include "plugin/ringd/sense/peer_probe.hpp"
+#include "plugin/ringd/tunnel/merged_datagram.hpp"
 #include "plugin/rules/path_view.hpp"
 #include "target.hpp"
 
@@ -151,6 +152,12 @@ void test(input bytes) {
     }
     const auto packet = net::packet_in(frame);
     (void)ringd::relay_filter().pass(ringd::relay_kind::inbound, packet);
+    if (const auto merged = ringd::without_merged_head(bytes); merged.segment_bytes != 0) {
+        const auto made = net::offloads_for(merged.bytes, merged.segment_bytes, 0);
+        require(!made || made->header_bytes < merged.bytes.size(), "the headers lie in the packet");
+    }
+    (void)net::segment_bytes_of({offloads, packet});
+    (void)net::segment_bytes_of(net::packet_from_tun(bytes));
     buffer room(packet.size());
     net::undo_offloads(offloads, packet, room, [&](std::size_t size) {
         const auto part = std::span(room).first(size);
@@ -176,6 +183,9 @@ std::vector<buffer> seeds() {
         std::vector<buffer> packets;
         add_packets(packets, other, own, 100);
         for (buffer& each : packets) {
+            const auto merged = ringd::merged_head(500);
+            all.emplace_back(merged.begin(), merged.end());
+            all.back().insert(all.back().end(), each.begin(), each.end());
             const auto header = net::ethernet_header({}, {}, family);
             each.insert(each.begin(), header.begin(), header.end());
             for (const int type : {0, 1, 5}) {
@@ -329,15 +339,16 @@ void test(input bytes) {
     const std::span data(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
     const bool has_nonce =
         text_of(bytes).find(text_of(std::as_bytes(std::span(&nonce, 1)))) != std::string_view::npos;
-    const bool is_v4 = net::is_echo_reply(data, true, false, nonce);
-    const bool is_v6 = net::is_echo_reply(data, false, false, nonce);
-    const bool is_raw = net::is_echo_reply(data, true, true, nonce);
+    const bool is_v4 = net::nonce_of_reply(data, true, false) == nonce;
+    const bool is_v6 = net::nonce_of_reply(data, false, false) == nonce;
+    const bool is_raw = net::nonce_of_reply(data, true, true) == nonce;
     require(has_nonce || !(is_v4 || is_v6 || is_raw), "an answer has the nonce");
     require(!is_v4 || data[0] == ICMP_ECHOREPLY, "only a reply counts");
     require(!is_v6 || data[0] == ICMP6_ECHO_REPLY, "only a reply of IPv6 counts");
     if (const auto packet = net::parse_ip_packet(bytes);
         packet && packet->source.family == ip_family::v4) {
-        require(is_raw == net::is_echo_reply(data.last(packet->payload.size()), true, false, nonce),
+        require(is_raw ==
+                    (net::nonce_of_reply(data.last(packet->payload.size()), true, false) == nonce),
                 "both kinds of socket see the same answers");
     }
 }
@@ -421,7 +432,9 @@ std::vector<buffer> seeds() {
                                   5, 12};
     std::vector<buffer> all;
     for (const auto count : {std::size_t{0}, std::size_t{2}, ringd::path_view::entries_max}) {
-        const ringd::path_view view{true, std::vector(count, entry)};
+        ringd::path_view view{true, std::vector(count, entry)};
+        view.report.emplace().networks.emplace_back().witnesses = {
+            {address(ip_family::v4, outside, 1)}, {address(ip_family::v6, outside, 1)}};
         all.push_back(copy_of(ringd::encode(view).bytes()));
     }
     return all;

@@ -7,7 +7,7 @@ set(single_threaded
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
     drill/drill_check_test.cpp drill/page_test.cpp
     setup/layout_test.cpp setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp
-    setup/conf_edit_test.cpp health/host_protection_test.cpp health/protection_test.cpp
+    setup/plan_property_test.cpp setup/conf_edit_test.cpp health/host_protection_test.cpp health/protection_test.cpp
     cli/common/copy_lag_test.cpp text/text_test.cpp health/verdict_test.cpp
     text/version_text_test.cpp
     health/quorum_check_test.cpp volume/quorum_report_test.cpp
@@ -33,6 +33,7 @@ set(single_threaded
     log/peer_reader_copy_test.cpp log/peer_reader_limits_test.cpp log/peer_reader_test.cpp
     log/send_log_test.cpp
     net/ip_prefix_test.cpp net/packet_test.cpp net/ports_test.cpp
+    pacemaker/history_test.cpp pacemaker/nodes_test.cpp pacemaker/standby_policy_test.cpp
     quorumd/quorum_status_test.cpp
     config/quorum_config_test.cpp
     quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
@@ -47,11 +48,14 @@ set(single_threaded
     quorumd/volume/mismatch_file_test.cpp quorumd/vote/word_exchange_test.cpp
     ringd/config/address_conflict_test.cpp config/ring_config_test.cpp
     ringd/config/node_list_test.cpp config/route_config_test.cpp
+    ringd/config/running_settings_test.cpp ringd/path/nodes_on_ring_test.cpp
     config/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
+    ringd/kernel/wish_test.cpp
     ringd/link/change_log_test.cpp ringd/path/path_report_test.cpp
+    ringd/relay/proof_test.cpp
     ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
-    ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
+    ringd/tunnel/packet_sender_test.cpp ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
     watch/interconnect_test.cpp watch/stream_record_test.cpp
     health/maintenance_check_test.cpp health/dlm_check_test.cpp health/cib_test.cpp

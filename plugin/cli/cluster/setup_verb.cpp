@@ -15,8 +15,9 @@
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/growth.hpp"
 #include "plugin/setup/job_process.hpp"
-#include "plugin/setup/layout.hpp"
+#include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/setup_survey.hpp"
+#include "plugin/setup/volume_survey.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
@@ -34,7 +35,6 @@ struct setup_command : setup_wish {
     bool local = false;
     bool together = false;
     bool json = false;
-    word_list volumes;
 };
 
 // The arguments that ask for the same on another node.
@@ -46,8 +46,8 @@ word_list arguments_of(const setup_wish& wish) {
     };
     add(!wish.shell.empty(), {"--" + wish.shell});
     add(wish.remove, {"--remove"});
-    for (const auto& volume : wish.ring_volumes()) {
-        add(!volume.empty(), {"--volume", volume});
+    for (const auto& volume : wish.volumes) {
+        add(true, {"--volume", volume});
     }
     add(wish.has_sites(), {"--copy-to", wish.copy_to, "--receive", wish.receive});
     add(!wish.quorum_volume.empty(), {"--quorum-volume", wish.quorum_volume});
@@ -79,10 +79,12 @@ void refuse_bad_layout(const setup_command& command) {
     const auto volumes = command.all_volumes();
     for (auto each = volumes.begin(); each != volumes.end(); ++each) {
         if (!each->starts_with('/')) {
-            throw setup_error(exit_usage,
-                              (each == volumes.begin() ? "--volume" : "'" + *each + "'") +
-                                  ": name the shared block device by its absolute path, preferably "
-                                  "under /dev/disk/by-id");
+            throw setup_error(
+                exit_usage,
+                (each == volumes.begin() && !command.volumes.empty() ? "--volume"
+                                                                     : "'" + *each + "'") +
+                    ": name the shared block device by its absolute path, preferably "
+                    "under /dev/disk/by-id");
         }
         if (std::any_of(volumes.begin(), each, [&](const auto& other) {
                 return other == *each || device::is_same_place(other, *each);
@@ -91,14 +93,14 @@ void refuse_bad_layout(const setup_command& command) {
                               *each + " is named twice; each option needs a volume of its own");
         }
     }
-    if ((volumes.size() > 1 || command.remove) && !command.shell.empty()) {
+    if ((volumes.size() > 1 || command.volumes.empty() || command.remove) &&
+        !command.shell.empty()) {
         throw setup_error(
             exit_usage,
             "all nodes make this change together; use --local instead of --" + command.shell);
     }
-    if (!command.more_volumes.empty() &&
-        (command.remove || command.has_sites() || command.link || !command.network.empty() ||
-         command.interface != setup_wish().interface)) {
+    if (command.volumes.size() > 1 && (command.remove || command.has_sites() || command.link ||
+                                       !command.network.empty() || command.names_interface())) {
         throw setup_error(
             exit_usage,
             "--remove, --receive, --link, --network and --interface take only one --volume");
@@ -125,7 +127,7 @@ void refuse_bad_options(const setup_command& command) {
         throw setup_error(exit_usage,
                           fmt::format("--interface '{}' {}", command.interface, problem));
     }
-    if (!command.check && !command.volumes.empty()) {
+    if (!command.check && !command.own_volumes().empty()) {
         refuse_bad_layout(command);
     }
 }
@@ -174,6 +176,9 @@ control::setup_output output_of(const plan_facts& input, const setup_plan& plan)
     output.needs_all = plan.needs_all;
     output.price = plan.price;
     output.notes = plan.notes;
+    if (!plan.firewall_command.empty()) {
+        output.firewall_command = plan.firewall_command;
+    }
     if (!plan.format.empty()) {
         output.steps.push_back(format_text(input, plan) + ", which must be empty, and measure it");
     }
@@ -199,6 +204,15 @@ control::setup_output output_of(const plan_facts& input, const setup_plan& plan)
     return output;
 }
 
+// The command is not folded, so that it can be pasted.
+void print_notes(const control::setup_output& output, const char* prefix) {
+    print_lines(output.notes, prefix);
+    if (output.firewall_command) {
+        fmt::print("{0}the firewall closes the ring; to open it, run on each node:\n{0}{1}\n",
+                   prefix, printable(*output.firewall_command));
+    }
+}
+
 // All is a comment but the last line, so that a shell can read the plan.
 void print_plan(const setup_command& command, const plan_facts& input,
                 const control::setup_output& output, const word_list& ssh_notes) {
@@ -206,10 +220,8 @@ void print_plan(const setup_command& command, const plan_facts& input,
                                      : word_list{"Do not run these steps now: " + output.error},
                 "# ");
     print_lines(output.changed ? output.price : word_list{"There is nothing to change."}, "# ");
-    print_lines(output.notes, "# ! ");
-    print_lines(command.volumes.empty() && !command.remove && !output.changed
-                    ? how_to_add_node(input)
-                    : word_list(),
+    print_notes(output, "# ! ");
+    print_lines(command.is_repair() && !output.changed ? how_to_add_node(input) : word_list(),
                 "# ");
     for (std::size_t index = 0; index < output.steps.size(); ++index) {
         print_lines({fmt::format("{}. {}", index + 1, output.steps[index])}, "# ");
@@ -298,7 +310,7 @@ void print_removed(const setup_command& command, const control::setup_output& ou
 
 void print_end(const setup_command& command, const plan_facts& input, unsigned link,
                const control::setup_output& output) {
-    print_lines(output.notes, "! ");
+    print_notes(output, "! ");
     const auto name = input.node.value_or(corosync::conf_node()).name;
     if (output.state == "waiting") {
         auto next = command;
@@ -317,7 +329,7 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
         const auto config = read_host_config(command.config);
         cluster_state state;
         // The watches and agents have only just started.
-        wait_while(std::chrono::seconds(output.changed && input.running.links ? 10 : 0), false,
+        wait_while(std::chrono::seconds(output.changed && input.running.links ? 15 : 0), false,
                    [&] {
                        state = survey_protection(config, command.socket);
                        return state.level == protection::full ? "" : state.reason;
@@ -476,10 +488,8 @@ void add_volume_options(CLI::App& command, setup_command& options) {
         .add_option("--receive", options.receive,
                     "two sites: this site's copy of the other site's volume")
         ->needs(volume);
-    command
-        .add_option("--quorum-volume", options.quorum_volume,
-                    "a volume of its own for the quorum disk")
-        ->needs(volume);
+    command.add_option("--quorum-volume", options.quorum_volume,
+                       "a volume of its own for the quorum disk");
 }
 
 }  // namespace
@@ -531,14 +541,7 @@ verb add_setup(CLI::App& app) {
     remove->excludes("--check", "--copy-to", "--receive", "--quorum-volume", "--interface",
                      "--link", "--network", "--quorum", "--no-agents", "--no-peers", "--relay",
                      "--no-relay");
-    return {command, [options] {
-                if (!options->volumes.empty()) {
-                    options->volume = options->volumes.front();
-                    options->more_volumes.assign(options->volumes.begin() + 1,
-                                                 options->volumes.end());
-                }
-                return run_setup(*options);
-            }};
+    return {command, [options] { return run_setup(*options); }};
 }
 
 }  // namespace diskhb::cli

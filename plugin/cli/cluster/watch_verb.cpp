@@ -2,7 +2,6 @@
 // diskhb watch: reports within a fraction of a second whether the cluster is running on its network
 // or on a ring.
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/watch/standby_keeper.hpp"
 #include "plugin/watch/watcher.hpp"
 
 namespace diskhb::cli {
@@ -32,15 +31,7 @@ verb add_watch(CLI::App& app) {
         ->needs(serve);
     add_socket_option(*command, options->socket);
     command->add_flag("--json", options->json, "print one line of JSON for each event");
-    // Only for ocf:diskhb:ring.
-    auto keeper = std::make_shared<watch::keeper_command>();
-    command->add_option("--standby", keeper->lock)
-        ->group("")
-        ->needs(command->add_option("--pacemaker", keeper->pacemaker)->group(""));
-    return {command, [options, keeper] {
-                keeper->socket = options->socket;
-                return keeper->lock.empty() ? run_watch(*options) : watch::keep_standby(*keeper);
-            }};
+    return {command, [options] { return run_watch(*options); }};
 }
 
 }  // namespace diskhb::cli

@@ -323,11 +323,21 @@ void add_ring(const sampler& out, const control::ring_status& ring) {
 void add_relay(const sampler& out, const control::relay_status& relay) {
     out.gauge("ready", "Whether nothing keeps the relay off on this node.", relay.problems.empty());
     for (const auto& port : relay.ports) {
-        out.with_node(port)
-            .with("neighbour", port.neighbour_name)
-            .with("interface", port.interface)
-            .gauge("addresses", "Addresses of the node for which the neighbour answers now.",
-                   port.addresses.size());
+        const auto relayed = out.with_node(port)
+                                 .with("neighbour", port.neighbour_name)
+                                 .with("interface", port.interface);
+        relayed.gauge("addresses", "Addresses of the node for which the neighbour answers now.",
+                      port.addresses.size());
+        if (port.proven) {
+            relayed.gauge("proven",
+                          "Whether a ping from each address is answered through the relay.",
+                          *port.proven);
+        }
+    }
+    for (const auto& each : relay.interfaces) {
+        out.with("interface", each.name)
+            .gauge("covered", "Whether the relay would take over from this interface.",
+                   each.covered);
     }
     out.total("packets_sent", "Relayed packets sent over the ring.", relay.packets_sent);
     out.total("bytes_sent", "Relayed bytes sent over the ring.", relay.bytes_sent);

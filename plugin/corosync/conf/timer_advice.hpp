@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Recommends knet and totem timers for a ring over a volume, and checks the timers in a
-// corosync.conf. diskhb/doc/admin/timers.md explains the formulas. Pure functions; thread-safe.
+// corosync.conf. diskhb/doc/admin/suitable-storage.md explains the formulas. Pure functions;
+// thread-safe.
 #pragma once
 
 #include <algorithm>

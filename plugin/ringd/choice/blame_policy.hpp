@@ -7,8 +7,9 @@
 #include <map>
 
 #include "plugin/ringd/choice/fault_term.hpp"
+#include "plugin/ringd/choice/relay_grace.hpp"
+#include "plugin/ringd/choice/side_ranking.hpp"
 #include "plugin/rules/node_role.hpp"
-#include "plugin/rules/path_rules.hpp"
 
 namespace diskhb::ringd {
 
@@ -20,16 +21,20 @@ struct blame {
     bool is_apart = false;
     bool is_better = false;     // than one of them, for the hold, and worse than none
     std::uint32_t node_id = 0;  // this node if it is worse, or else a worse one; 0: all are equal
-    port_state port = port_state::unknown;  // of that node
+    shortfall cause = shortfall::none;  // of that node
+    bool is_affected = true;            // this node's clients would be lost with Corosync's network
     std::map<std::uint32_t, rules::node_role> roles{};
+    // For the nodes that have given up their services, once their network has returned.
+    std::map<std::uint32_t, std::uint16_t> returns_in_s{};
 };
 
 struct blame_input {
     std::map<std::uint32_t, const path_view*> views;  // ours, and the fresh ones; none is null
     unsigned wait = 0;
     std::map<std::uint32_t, unsigned> lost_for{};  // how long ago the loss of each node began
-    bool is_affected = false;                      // its clients are lost with its network
+    bool is_affected = false;                      // by rules::own_network
     bool is_drill = false;                         // which cuts only Corosync
+    bool is_relayed = false;                       // see rules::own_network
 };
 
 class blame_policy {
@@ -45,6 +50,7 @@ class blame_policy {
 
   private:
     bool has_waited(bool is_worse, unsigned lost_for, unsigned wait) noexcept;
+    void follow_relay(bool is_relayed, bool is_worse, shortfall cause) noexcept;
 
     std::uint64_t steps_ = 0;
     std::uint64_t worse_at_ = 0;
@@ -54,6 +60,7 @@ class blame_policy {
     unsigned better_for_ = 0;
     bool gives_up_ = false;
     fault_term term_;
+    relay_grace relay_;
 };
 
 }  // namespace diskhb::ringd

@@ -23,6 +23,9 @@ class fault_term {
         end_ = now + length_;
     }
     bool is_over(std::uint64_t now) const noexcept { return now >= end_; }
+    unsigned left(std::uint64_t now) const noexcept {
+        return is_over(now) ? 0 : static_cast<unsigned>(end_ - now);
+    }
 
   private:
     unsigned length_ = least;

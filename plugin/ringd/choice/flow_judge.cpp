@@ -8,6 +8,11 @@
 
 namespace diskhb::ringd {
 
+const char* name_of(network_fault fault) noexcept {
+    constexpr std::array names{"", "loss", "size", "delay", "flapping"};
+    return names[static_cast<std::size_t>(fault)];
+}
+
 unsigned flow_verdict::loss_percent() const noexcept {
     return loss_share == 0 ? 0 : static_cast<unsigned>(std::max(1L, std::lround(100 * loss_share)));
 }

@@ -11,6 +11,9 @@
 
 namespace diskhb::ringd {
 
+enum class network_fault { none, loss, size, delay, flapping };
+const char* name_of(network_fault fault) noexcept;
+
 struct flow_verdict {
     // Lasts for a fault_term. The share and the figure are those of its last sign.
     network_fault fault = network_fault::none;

@@ -32,14 +32,17 @@ bool would_win_ballot(const network_side& side, const path_rules& settings,
 }
 
 // Whether that side would have quorum, and ours none, if the ring did not join them.
-bool would_go_on(const network_side& side, const path_rules& settings, const leave_input& input) {
+bool would_go_on(const network_side& side, const path_rules& settings, const leave_input& input,
+                 bool is_unfenced) {
     const network_side& own = input.map.own_side();
     if (side == own || input.blamed.is_better || !is_quorate(side, settings, input)) {
         return false;
     }
-    // With two_node, both would go on, and race to fence. But a new Corosync waits for the other.
+    // With two_node, both would go on, and race to fence. But a new Corosync waits for the other,
+    // and without STONITH there is no race.
     if (settings.votes_of(own) >= input.votes.needed) {
-        return !input.votes.is_quorate && input.map.count(side, &path_view::takes_over) != 0;
+        return (!input.votes.is_quorate || is_unfenced) &&
+               input.map.count(side, &path_view::takes_over) != 0;
     }
     return settings.votes_of(side) >= input.votes.needed || would_win_ballot(side, settings, input);
 }
@@ -94,8 +97,12 @@ void leave_policy::step(const path_rules& settings, const leave_input& input, ti
     } else if (now - had_corosync_at_ < first_answer) {
         return;
     }
+    // A node that has left is not let in again just because its stops have ended.
+    is_unfenced_ =
+        input.manager == manager_state::pacemaker_unfenced || (is_unfenced_ && stay_ == stay::left);
     follow_others(settings, input, now);
     const bool is_busy = input.manager == manager_state::pacemaker_busy ||
+                         input.manager == manager_state::pacemaker_unfenced ||
                          input.manager == manager_state::pacemaker_silent;
     busy_for_ = is_busy && must_give_up_now(settings, input) ? busy_for_ + passed : time{0};
     if (is_joined(settings, input) || input.is_drill || !settings.may_leave()) {
@@ -123,7 +130,7 @@ void leave_policy::follow_others(const path_rules& settings, const leave_input& 
     for (const network_side& side : input.map.sides()) {
         is_any_quorate |=
             side != network_side{settings.node_id} && is_quorate(side, settings, input);
-        if (would_go_on(side, settings, input)) {
+        if (would_go_on(side, settings, input, is_unfenced_)) {
             others_would_win_at_ = now;
         }
     }
@@ -146,7 +153,8 @@ void leave_policy::follow_arrival(const path_rules& settings, const leave_input&
         waited_ = {};
     } else if (stay_ == stay::arriving) {
         waited_ += passed;
-        const bool is_exempt = !settings.on_ring_most && !input.is_affected;
+        const bool is_exempt =
+            !settings.on_ring_most && !input.blamed.is_affected && waited_ >= first_evidence;
         if (is_exempt || waited_ >= forming_tokens * settings.token) {
             stay_ = would_have_to_go(settings, input) ? stay::left : stay::admitted;
         }
@@ -161,8 +169,8 @@ bool leave_policy::is_overdue(const path_rules& settings, const leave_input& inp
     if (input.manager == manager_state::proxmox) {
         return must_give_up_now(settings, input);
     }
-    // The better side fences first.
-    return busy_for_ >= settings.stop_deadline + settings.token;
+    // The better side fences first, if it can.
+    return busy_for_ >= settings.stop_deadline + (is_unfenced_ ? time{0} : settings.token);
 }
 
 }  // namespace diskhb::ringd

@@ -17,7 +17,6 @@ struct leave_input {
     bool has_network = false;  // to any node
     bool hears_others = false;
     bool has_lost_qnetd = false;
-    bool is_affected = false;
     bool is_drill = false;
 };
 
@@ -31,6 +30,9 @@ class leave_policy {
     static constexpr int forming_tokens = 3;
     // A diskhbd that has just started has asked Corosync after this time.
     static constexpr std::chrono::milliseconds first_answer{1500};
+
+    // By then, the witnesses of a node that has just started have had their time.
+    static constexpr std::chrono::milliseconds first_evidence{2000};
 
     enum class stay {
         arriving,  // it is no member, and does not know yet whether it would have to leave
@@ -58,6 +60,7 @@ class leave_policy {
     time others_inquorate_at_{0};
     time waited_{0};    // for the views of the others, while arriving
     time busy_for_{0};  // cut off, and not known to be empty
+    bool is_unfenced_ = false;
 };
 
 }  // namespace diskhb::ringd

@@ -10,14 +10,10 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
-#include <string>
 
 #include "plugin/ringd/choice/fault_term.hpp"
 
 namespace diskhb::ringd {
-
-enum class network_fault { none, loss, size, delay, flapping };
-const char* name_of(network_fault fault) noexcept;
 
 struct network_verdict {
     bool is_proven = false;  // a probe has been answered, so no firewall drops them all
@@ -25,22 +21,17 @@ struct network_verdict {
     unsigned answered = 0;   // small probes that were answered in a row
     unsigned lag = 0;        // probe intervals that the last of them took
     double loss_share = 0;   // of the recent small probes; an outage counts as a few
-    // Lasts until the network has been steady. The figure is the one that began it: percent of
-    // loss, bytes, milliseconds of delay, or seconds between two outages.
-    network_fault fault = network_fault::none;
-    double figure = 0;
+    bool flaps = false;      // it lasts until the network has been steady
     // Of the last small probe, and the shortest of the last 10 to 20 minutes.
     std::chrono::nanoseconds round_trip{0};
     std::chrono::nanoseconds usual_round_trip{0};
-    // The size of the large probes while only small ones pass, whatever fault came first; or 0.
+    // The size of the large probes while only small ones pass; or 0.
     std::uint32_t dropped_bytes = 0;
 
     bool is_lost() const noexcept;
     // Whether more than this share is lost now. From a third on, TCP makes almost no progress.
     bool is_lossy(double share = 1.0 / 3) const noexcept;
 };
-// The fault and its figure, e.g. "loses 12 % of the probes".
-std::string fault_text(const network_verdict& verdict);
 
 struct probe_reply {
     std::uint64_t round = 0;  // of the probe
@@ -55,19 +46,14 @@ class network_judge {
     // All other times are numbers of probe intervals.
     static constexpr unsigned lost_after = 7;
     static constexpr unsigned loss_window = 200;
-    static constexpr unsigned steady = 32;  // replies in a row that end a loss
-    // A gap in the replies counts as one or two losses, so that two short outages are no fault.
-    static constexpr unsigned losses_most = 7;
-    static constexpr unsigned size_after = 8;
+    static constexpr unsigned steady = 32;              // replies in a row that end a loss
     static constexpr unsigned size_certain_after = 20;  // too long a run for random loss
-    static constexpr unsigned delay_after = 10;
     static constexpr unsigned flap_window = 300;
     static constexpr unsigned forget_after = fault_term::forget_after;
 
     struct surroundings {
         bool is_down_for_knet = false;
         std::uint32_t large_bytes = 0;  // of the next large probe
-        std::chrono::nanoseconds delay_most{0};
     };
 
     // Begins the next round: a small probe, and in every second round a large one. Returns its
@@ -82,13 +68,11 @@ class network_judge {
   private:
     void follow_silence();
     void take_small(const probe_reply& reply);
-    void count_gap(std::uint64_t lost, unsigned weight);
-    void accuse(network_fault fault, double figure);
+    void count_gap(std::uint64_t lost);
 
     struct gap {
         std::uint64_t round = 0;
         std::uint64_t lost = 0;
-        unsigned weight = 0;
     };
 
     network_verdict verdict_;
@@ -99,11 +83,10 @@ class network_judge {
     std::deque<gap> gaps_;
     std::uint32_t proven_bytes_ = 0;
     unsigned small_only_ = 0;  // small replies in a row since the last large one
-    unsigned slow_ = 0;        // rounds with only slow replies, in a row
-    std::uint64_t timed_in_ = 0;
+    std::uint64_t dropped_until_ = 0;
     std::uint64_t confirmed_until_ = 0;  // a silence that ends by this round was an outage
     std::uint64_t outage_end_ = 0;
-    fault_term term_;
+    fault_term flapping_;
     std::chrono::nanoseconds shortest_{0};  // round trip since the last multiple of forget_after
 };
 

@@ -8,10 +8,6 @@ namespace diskhb::ringd {
 
 namespace {
 
-bool is_beating(const peer_sight& peer) noexcept {
-    return peer.silent_for && *peer.silent_for < path_policy::falter;
-}
-
 // What the other node says about us.
 const path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
     return peer.view ? peer.view->find(own_id) : nullptr;
@@ -22,6 +18,10 @@ unsigned steps_in(std::chrono::nanoseconds time) noexcept {
 }
 
 }  // namespace
+
+bool peer_sight::is_beating() const noexcept {
+    return silent_for && *silent_for < path_policy::falter;
+}
 
 void path_policy::resume(const lonely_time& former, const blame& blamed, time now) noexcept {
     leave_.resume(former.since, former.has_left, now);
@@ -86,7 +86,7 @@ void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_s
     const time token = at.rules.token;
     const time silent = peer.silent_for.value_or(time{0});
     const bool has_no_network = at.needs_ring(state);
-    if (is_beating(peer)) {
+    if (peer.is_beating()) {
         state.without_view = peer.view ? time{0} : state.without_view + at.passed;
     }
     const bool was_needed = has_no_network && state.without_view == time{0};
@@ -125,7 +125,6 @@ void path_policy::follow_leaving(const moment& at, const cluster_map& map) {
                       .manager = at.input.manager,
                       .has_corosync = at.input.has_corosync,
                       .has_lost_qnetd = at.input.network.has_lost_qnetd,
-                      .is_affected = at.is_affected(),
                       .is_drill = at.input.is_drill};
     for (const auto& [node_id, state] : states_) {
         input.has_network |= state.has_network;
@@ -146,8 +145,11 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
         would_leave && at.rules.moves_services() ? at.rules.token : at.rules.cut_off_wait();
     blame_input input{.views = {{at.rules.node_id, &view}},
                       .wait = steps_in(wait),
-                      .is_affected = at.is_affected(),
-                      .is_drill = at.input.is_drill};
+                      .is_affected = at.input.network.is_affected(at.rules.services),
+                      .is_drill = at.input.is_drill,
+                      // Proxmox VE may start a guest here at any time.
+                      .is_relayed = at.input.network.is_relayed &&
+                                    at.input.manager != rules::manager_state::proxmox};
     bool does_another_give_up = false;
     for (const peer_sight& peer : at.input.peers) {
         // A view from before a fault would look better than ours.
@@ -164,8 +166,13 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
     }
     view.gives_up = decision_.blamed.gives_up;
     view.has_lost_other_network = at.input.network.has_lost_other_network;
+    view.report = at.input.network.report;
     decision_.blamed = blame_.step(at.rules, input);
     view.gives_up = decision_.blamed.gives_up;
+    if (const auto& ends = decision_.blamed.returns_in_s;
+        view.report && ends.contains(at.rules.node_id)) {
+        view.report->returns_in_s = ends.at(at.rules.node_id);
+    }
 
     const bool has_manager = at.input.manager != rules::manager_state::none;
     // During a ballot, quorum may be missing for a moment.
@@ -176,7 +183,7 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
 
 ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
     peer_state& state = states_.at(peer.node_id);
-    if (is_ring_needed_ && is_beating(peer)) {
+    if (is_ring_needed_ && peer.is_beating()) {
         state.is_distrusted = false;
     }
     if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token) && !has_left()) {
@@ -221,7 +228,7 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
     const bool seems_dead = peer.silent_for >= dead_after(at.rules.token);
     if (choice.stands_back == stand_back::no || seems_dead) {
         state.seen_apart = {};
-    } else if (is_beating(peer)) {
+    } else if (peer.is_beating()) {
         state.seen_apart += choice.stands_back == stand_back::unsteady ? at.passed : arrival;
     }
     state.seen_apart = std::min<time>(state.seen_apart, arrival);
@@ -235,13 +242,15 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     const path_entry* const back = entry_of(peer, at.rules.node_id);
     // All packets to a node that sends no receipts would be copied for ever.
     const bool have_receipts = at.input.has_tap && back != nullptr && peer.view->acknowledges;
-    choice.may_copy = have_receipts && is_beating(peer) && choice.stands_back == stand_back::no;
+    choice.may_copy = have_receipts && peer.is_beating() && choice.stands_back == stand_back::no;
     const bool is_carried = choice.may_copy && peer.is_ring_sound;
     choice.avoided = is_carried ? static_cast<link_set>(entry.faulty | back->faulty) : link_set{0};
     choice.their_loss_percent = is_carried ? back->loss_percent : std::uint8_t{0};
 
     // A service moves only for a loss that could have made Corosync alone give the node up.
-    const unsigned working = peer.up | peer.answering;
+    // The few answers on a lossy link that knet has given up do not bring it back.
+    const unsigned answering = peer.answering & (peer.up | ~peer.lossy);
+    const unsigned working = peer.up | answering;
     const unsigned lossy = choice.avoided & peer.lossy;
     time& lossy_for = states_.at(peer.node_id).lossy_for;
     if ((working & ~lossy) != 0 || peer.unanswered_for > at.rules.token) {
@@ -249,8 +258,10 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     } else if (lossy != 0) {
         lossy_for += at.passed;
     }
-    entry.is_reached = at.input.network.port != port_state::no_carrier && working != 0 &&
-                       lossy_for < at.rules.token + at.rules.consensus;
+    // knet takes seconds to notice a lost carrier. Answers are fresh, and may come by another port.
+    const bool has_carrier = at.input.network.port != port_state::no_carrier;
+    const bool is_heard = has_carrier ? working != 0 : answering != 0;
+    entry.is_reached = is_heard && lossy_for < at.rules.token + at.rules.consensus;
 }
 
 }  // namespace diskhb::ringd

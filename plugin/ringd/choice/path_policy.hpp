@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "plugin/ringd/choice/leave_policy.hpp"
-#include "plugin/rules/path_rules.hpp"
+#include "plugin/rules/own_network.hpp"
 
 namespace diskhb::ringd {
 
@@ -29,19 +29,8 @@ struct peer_sight {
     std::uint8_t loss_percent = 0;
     link_set lossy = 0;                          // they lose over a quarter of the packets
     std::chrono::nanoseconds unanswered_for{0};  // on all of them; 0 if no probe has ever passed
-};
 
-// What this node can tell without another one.
-struct own_network {
-    port_state port = port_state::unknown;
-    bool serves_nodes_alone = false;  // Corosync's ports are known to carry no clients
-    bool has_lost_other_network = false;
-    bool has_lost_qnetd = false;
-
-    // Whether the clients would be lost with Corosync's network.
-    bool is_affected(service_rule rule) const noexcept {
-        return rule == service_rule::move || !serves_nodes_alone || has_lost_other_network;
-    }
+    bool is_beating() const noexcept;  // on a ring
 };
 
 struct path_input {
@@ -49,7 +38,7 @@ struct path_input {
     bool has_tap = false;       // this node sees knet's packets, and acknowledges them
     vote_count votes;
     std::vector<peer_sight> peers;
-    own_network network{};
+    rules::own_network network{};
     bool is_drill = false;
     rules::manager_state manager = rules::manager_state::none;
 };
@@ -148,7 +137,6 @@ class path_policy {
         bool needs_ring(const peer_state& to) const {
             return input.has_corosync && !to.has_network;
         }
-        bool is_affected() const { return input.network.is_affected(rules.services); }
     };
 
     void follow_ring(const moment& at, const peer_sight& peer, peer_state& state);

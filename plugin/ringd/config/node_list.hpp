@@ -40,6 +40,7 @@ struct node_list_change {
     // Empty if there is no such difference. If even the new nodes require a restart, `nodes` is
     // empty and `config` is the running configuration.
     std::string needs_restart;
+    bool has_read_paths = false;  // `config` has the new [paths]
 };
 node_list_change take_nodes(const daemon_config& running, const daemon_config& read);
 

@@ -4,11 +4,11 @@
 #pragma once
 
 #include "plugin/config/ring_config.hpp"
-#include "plugin/net/netlink.hpp"
+#include "plugin/ringd/kernel/wish.hpp"
 
 namespace diskhb::ringd {
 
-// Call again and again: a network manager may delete rules. remove_all_carried() takes it back.
-void keep_last_resort(const daemon_config& config, net::netlink& kernel);
+// `ring_index`: the interface of any ring.
+kernel_wish last_resort(const daemon_config& config, int ring_index);
 
 }  // namespace diskhb::ringd

@@ -43,6 +43,7 @@ class ring_interface {
     // device replaces the old one behind the same descriptor in one step, even while threads use
     // it.
     int fd() const noexcept { return fd_.get(); }
+    int index() const noexcept { return index_; }
 
     // Repairs the interface. If an administrator has taken the interface down, leaves it down, and
     // repairs only the guard routes and the queue discipline.

@@ -3,11 +3,13 @@
 
 #include <spdlog/logger.h>
 
+#include <algorithm>
 #include <mutex>
 #include <utility>
 
 #include "base/clock.hpp"
 #include "base/priority_mutex.hpp"
+#include "format/features.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/ringd/copy/copy_message.hpp"
@@ -79,7 +81,7 @@ running_ring::running_ring(const ring_config& config, const daemon_config& whole
       changes_(config) {
     report_ = interface_.check();
     if (!table_.empty() || whole.peers.ring == config.interface) {
-        routed_ = std::make_unique<route_tunnel>(config, table_, peers_, kernel);
+        routed_ = std::make_unique<route_tunnel>(config, table_, peers_, kernel, routed_way());
     }
     tunnel_.set_foreign([this, on_message = std::move(on_message)](
                             std::uint32_t from, std::span<const std::byte> packet) {
@@ -87,16 +89,17 @@ running_ring::running_ring(const ring_config& config, const daemon_config& whole
             on_message(from, *topic, packet);
             return true;
         }
+        const ring_datagram datagram = without_merged_head(packet);
         if (const auto& relay = (home_ != nullptr ? home_ : this)->relay_;
-            relay && relay(from, packet)) {
+            relay && relay(from, datagram)) {
             return true;
         }
-        if (home_ != nullptr && (!routed_ || home_->peers_.decide_inbound(from, packet))) {
-            home_->routed_->deliver(from, packet);
+        if (home_ != nullptr && (!routed_ || home_->peers_.decide_inbound(from, datagram.bytes))) {
+            home_->routed_->deliver(from, datagram);
             return true;
         }
         if (routed_) {
-            routed_->deliver(from, packet);
+            routed_->deliver(from, datagram);
         }
         return routed_ != nullptr;
     });
@@ -104,22 +107,26 @@ running_ring::running_ring(const ring_config& config, const daemon_config& whole
 
 void running_ring::set_way(std::uint32_t node_id, running_ring& ring) {
     const std::lock_guard guard(ways_lock_);
-    ways_[node_id] = &ring.engine_;
+    ways_[node_id] = &ring;
 }
 
-node& running_ring::way_to(std::uint32_t node_id) {
+running_ring& running_ring::ring_to(std::uint32_t node_id) {
     const std::lock_guard guard(ways_lock_);
     const auto found = ways_.find(node_id);
-    return found == ways_.end() ? engine_ : *found->second;
+    return found == ways_.end() ? *this : *found->second;
+}
+
+packet_way running_ring::routed_way() {
+    return {[this](std::uint32_t to, std::span<const std::byte> datagram) {
+                return way_to(to).submit(to, packet_type::routed, datagram);
+            },
+            [this](std::uint32_t by) { return way_to(by).unread_by(by); },
+            [this](std::uint32_t node_id) { return ring_to(node_id).are_merged_taken_.load(); }};
 }
 
 void running_ring::start() {
     if (routed_) {
-        routed_->start(
-            [this](std::uint32_t to, packet_type type, std::span<const std::byte> payload) {
-                return way_to(to).submit(to, type, payload);
-            },
-            [this](std::uint32_t node_id) { return way_to(node_id).unread_by(node_id); });
+        routed_->start();
     }
     tunnel_.start(
         [this](std::uint32_t to, packet_type type, std::span<const std::byte> payload) {
@@ -162,6 +169,10 @@ ring_snapshot running_ring::snapshot() const {
 
 std::string running_ring::log_changes() {
     const auto now = engine_.statistics();
+    are_merged_taken_ = std::ranges::all_of(now.peers, [](const peer_status& each) {
+        return !is_living(each.state) ||
+               (each.features & format::bit_of(format::node_feature::merged_packets)) != 0;
+    });
     const auto clock = std::chrono::nanoseconds(steady_ns());
     for (const auto& line : changes_.observe(now, clock)) {
         daemon::log_event(log_, level_of(line.level), line.text, line.message_id);

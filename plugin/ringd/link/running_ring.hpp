@@ -46,10 +46,12 @@ class running_ring {
     node& engine() noexcept { return engine_; }
     ring_snapshot snapshot() const;
 
-    // Logs changes since the last call; returns a status line for systemd.
+    // Follows the nodes' features, and logs changes since the last call; returns a status line for
+    // systemd.
     std::string log_changes();
     // Checks and repairs the interface. Logs all repairs, but a persistent error only once.
     void check_interface();
+    int interface_index() const noexcept { return interface_.index(); }
 
     // Switches to the nodes in `fresh`, without interrupting traffic with nodes already known.
     // `fresh` must have the same volumes. If this function returns an error, nothing has changed:
@@ -76,14 +78,15 @@ class running_ring {
     // all rings before one is destroyed.
     void deliver_peers_to(running_ring& home) noexcept { home_ = &home; }
     // Each returns whether it took the packet. Call before start(), on the ring with `peers`.
-    using datagram_function = std::function<bool(std::uint32_t from, std::span<const std::byte>)>;
+    using datagram_function = std::function<bool(std::uint32_t from, ring_datagram)>;
     void set_relay(route_tunnel::relay_function from_host, datagram_function from_ring) {
         routed_->set_relay(std::move(from_host));
         relay_ = std::move(from_ring);
     }
     // Which ring carries the packets of this ring's route interface to a node. Thread-safe.
     void set_way(std::uint32_t node_id, running_ring& ring);
-    node& way_to(std::uint32_t node_id);
+    node& way_to(std::uint32_t node_id) { return ring_to(node_id).engine_; }
+    packet_way routed_way();
 
     // For path_service, on its threads. See node_options::note.
     void set_note(const node_note& note) noexcept;
@@ -95,6 +98,7 @@ class running_ring {
 
     // Checks and repairs the interface; logs whether it went down or came up, and new errors.
     void follow_interface();
+    running_ring& ring_to(std::uint32_t node_id);
 
     const ring_config& config_;
     spdlog::logger& log_;
@@ -104,7 +108,8 @@ class running_ring {
     running_ring* home_ = nullptr;
     datagram_function relay_;
     std::mutex ways_lock_;
-    std::map<std::uint32_t, node*> ways_;
+    std::map<std::uint32_t, running_ring*> ways_;
+    std::atomic<bool> are_merged_taken_{false};  // by all live nodes
     std::unique_ptr<route_tunnel> routed_;  // null if neither a route nor `peers` uses the ring
     std::shared_ptr<shared_note> note_;
     tunnel tunnel_;

@@ -3,7 +3,7 @@
 // seen. Not thread-safe.
 #pragma once
 
-#include "plugin/ringd/path/network_watch.hpp"
+#include "plugin/ringd/sense/network_watch.hpp"
 #include "plugin/ringd/tap/packet_tap.hpp"
 
 namespace diskhb::ringd {

@@ -4,8 +4,11 @@
 #include <filesystem>
 #include <thread>
 
+#include "diskhb/error.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/daemon/control_reply.hpp"
 #include "plugin/host/network_record.hpp"
+#include "plugin/rules/silence.hpp"
 
 namespace diskhb::ringd {
 namespace {
@@ -23,20 +26,78 @@ std::optional<bool> has_ha_guests() {
     return std::nullopt;
 }
 
+bool should_unit_run() {
+    std::error_code error;
+    return std::filesystem::exists(daemon::standby_memory_path, error);
+}
+
+std::optional<rules::manager_state> word_in(const std::string& request) {
+    using enum rules::manager_state;
+    const auto told = control::json::parse(request, nullptr, false);
+    for (const auto word : {none, pacemaker_busy, pacemaker_settled, pacemaker_unfenced}) {
+        if (told.contains("manager") && told["manager"] == static_cast<unsigned>(word)) {
+            return word;
+        }
+    }
+    return std::nullopt;
+}
+
+std::string reply_of(const rules::network_outlook& outlook) {
+    control::json reply{
+        {"ok", true}, {"cut_off", outlook.is_cut_off}, {"nodes_on_ring", outlook.nodes_on_ring}};
+    if (outlook.roles) {
+        reply["node"] = outlook.roles->own_id;
+        reply["deadline_s"] = outlook.roles->deadline.count();
+        auto& roles = reply["roles"] = control::json::object();
+        for (const auto& [node_id, role] : outlook.roles->roles) {
+            roles[std::to_string(node_id)] = static_cast<unsigned>(role);
+        }
+    }
+    return daemon::to_line(reply);
+}
+
 }  // namespace
 
-void manager_watch::start(const std::string& socket) {
-    std::thread([socket, shared = std::weak_ptr(state_)] {
-        using rules::manager_state;
+void manager_watch::start() {
+    state_->should_unit_run = should_unit_run();
+    word_ = state_->should_unit_run ? rules::manager_state::pacemaker_busy : word_;
+    word_at_ = clock::now();
+    std::thread([shared = std::weak_ptr(state_)] {
         while (const auto state = shared.lock()) {
-            if (has_ha_guests().value_or(*state == manager_state::proxmox)) {
-                *state = manager_state::proxmox;
-            } else {
-                *state = daemon::read_pacemaker_state(socket);
-            }
-            std::this_thread::sleep_for(daemon::roles_renewal);
+            state->has_ha_guests = has_ha_guests().value_or(state->has_ha_guests);
+            state->should_unit_run = should_unit_run();
+            std::this_thread::sleep_for(std::chrono::seconds(1));
         }
     }).detach();
+}
+
+rules::manager_state manager_watch::latest() const noexcept {
+    if (state_->has_ha_guests) {
+        return rules::manager_state::proxmox;
+    }
+    const std::lock_guard lock(mutex_);
+    return rules::without_unit(word_, clock::now() - word_at_, state_->should_unit_run);
+}
+
+void manager_watch::publish(const rules::network_outlook& outlook) {
+    const std::lock_guard lock(mutex_);
+    outlook_ = outlook;
+    outlook_at_ = clock::now();
+}
+
+std::string manager_watch::answer(const std::string& request) {
+    const auto word = word_in(request);
+    std::unique_lock lock(mutex_);
+    const auto now = clock::now();
+    if (word) {
+        word_ = *word;
+        word_at_ = now;
+    }
+    const auto outlook = now - outlook_at_ < outlook_lasts ? outlook_ : std::nullopt;
+    lock.unlock();
+    return outlook
+               ? reply_of(*outlook)
+               : daemon::error_reply("the network has not been judged yet; ask again", exit_failed);
 }
 
 }  // namespace diskhb::ringd

@@ -21,11 +21,25 @@ namespace diskhb::ringd {
 
 namespace {
 
-// Null if the port shows no fault.
-const char* port_fault_text(port_state port) {
-    return port == port_state::no_carrier     ? "has no carrier"
-           : port == port_state::gateway_lost ? "no longer reaches its gateway"
-                                              : nullptr;
+// Null if only the sizes of the sides tell them apart.
+const char* shortfall_text(shortfall cause) {
+    switch (cause) {
+        case shortfall::no_carrier:
+            return "has no carrier";
+        case shortfall::silent:
+            return "no longer reaches its gateway or any other host";
+        case shortfall::filtered:
+            return "gets answers to ARP, but no longer to pings, as behind a firewall";
+        case shortfall::gateway:
+            return "no longer reaches its gateway";
+        case shortfall::lossy:
+            return "loses many packets to hosts outside the cluster";
+        case shortfall::quorum_device:
+            return "no longer reaches the quorum device";
+        case shortfall::none:
+            break;
+    }
+    return nullptr;
 }
 
 double seconds_of(std::chrono::nanoseconds time) {
@@ -105,7 +119,7 @@ path_event mark_event(const blame& now) {
     if (!now.is_cut_off) {
         return {false, "services may use this node again", daemon::message_id::node_reachable};
     }
-    const char* const fault = port_fault_text(now.port);
+    const char* const fault = shortfall_text(now.cause);
     return {true,
             fmt::format("this node is cut off: it {}",
                         fault != nullptr ? fault : "reaches less than other nodes do"),
@@ -116,12 +130,15 @@ std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::s
     if (now.is_apart && now.node_id == 0) {
         return "diskhb cannot tell whose network has failed, so no service moves";
     }
-    const char* const fault = port_fault_text(now.port);
+    const char* const fault = shortfall_text(now.cause);
     std::string text = fault == nullptr ? "" : fmt::format("{} {}", names.at(now.node_id), fault);
     for (const auto& [node_id, role] : now.roles) {
         if (rules::gives_up(role) && names.contains(node_id)) {
             text += fmt::format("{}services avoid {} until its network is steady",
                                 text.empty() ? "" : "; ", names.at(node_id));
+            if (const auto end = now.returns_in_s.find(node_id); end != now.returns_in_s.end()) {
+                text += fmt::format(", which is in {} s", end->second);
+            }
         }
     }
     return text;

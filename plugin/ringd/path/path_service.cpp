@@ -13,6 +13,10 @@
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/drill_mark.hpp"
+#include "plugin/ringd/choice/ring_choice.hpp"
+#include "plugin/ringd/path/nodes_on_ring.hpp"
+#include "plugin/ringd/path/services_report.hpp"
+#include "plugin/ringd/sense/cluster_doubt.hpp"
 
 namespace diskhb::ringd {
 
@@ -25,10 +29,6 @@ static_assert(path_policy::step_interval == network_judge::probe_interval);
 // Corosync is asked every so many steps. It logs each connection that it refuses.
 constexpr unsigned steps_per_query = 4;
 constexpr unsigned steps_per_refused_query = 600;
-// A ring that takes longer to be read, such as one between sites, is the last choice for copies.
-constexpr auto ring_lag_most = 150ms;
-// A network is slow if a round trip takes this much longer than eight writes and reads of the ring.
-constexpr auto delay_least = 50ms;
 
 constexpr link_set bit_of(unsigned link) noexcept { return static_cast<link_set>(1U << link); }
 
@@ -54,9 +54,22 @@ bool has_corosync(const link_monitor::answer& answer) noexcept {
     return answer.links.local_node_id != 0;
 }
 
-// knet takes seconds to give a link up, and the evidence should be ready by then.
-bool is_falling_silent(const peer_sight& peer) noexcept {
-    return peer.unanswered_for >= 300ms && peer.silent_for && peer.silent_for < path_policy::falter;
+// Adds the addresses of this node from which it misses a living one.
+host_input doubts_of(const path_input& input, const network_findings& findings,
+                     const blame& blamed) {
+    host_input found = host_input_of(input.peers, blamed);
+    for (const auto& [address, each] : findings) {
+        const auto peer = std::ranges::find(input.peers, each.path.node_id, &peer_sight::node_id);
+        if (peer == input.peers.end() || !peer->is_beating()) {
+            continue;
+        }
+        const bool is_down =
+            input.has_corosync && each.path.link && (peer->up & bit_of(*each.path.link)) == 0;
+        if (each.verdict.is_proven ? each.verdict.missed >= port_signs::doubt_after : is_down) {
+            found.doubted.insert(each.path.source);
+        }
+    }
+    return found;
 }
 
 // A probe has two ways to get lost, and the flow's figure may be that of a past burst.
@@ -105,17 +118,16 @@ path_config with_nodes(path_config config, const std::vector<corosync::listed_no
 bool is_avoided(const network_finding& found, const path_decision& decision) {
     const auto choice = decision.peers.find(found.path.node_id);
     // Only the probes can tell an outage from a burst of loss, and only the flow from a drill.
-    const bool flaps = found.flow.fault == network_fault::flapping &&
-                       found.verdict.fault == network_fault::flapping;
+    const bool flaps = found.flow.fault == network_fault::flapping && found.verdict.flaps;
     return choice != decision.peers.end() && choice->second.may_copy &&
            (flaps || found.flow.fault == network_fault::size || found.verdict.dropped_bytes != 0);
 }
 
 }  // namespace
 
-path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rings,
+path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rings, sensor& network,
                            spdlog::logger& log, network_watch::firewall_listener on_firewall_test)
-    : log_(log), watch_(loop_, std::move(on_firewall_test)), flows_(rings) {
+    : sensor_(network), log_(log), watch_(loop_, std::move(on_firewall_test)), flows_(rings) {
     for (const auto& ring : rings) {
         rings_.push_back({ring.get(), ring->config().link});
         ring_links_ |= bit_of(ring->config().link);
@@ -129,8 +141,7 @@ void path_service::start(const daemon_config& config, const daemon::network_reco
     policy_.resume({since.count() == 0 ? std::nullopt : std::optional(since), former.has_left,
                     former.had_network},
                    {former.is_cut_off, former.gives_up}, nanoseconds(system_clock().now_ns()));
-    port_.network.serves_nodes_alone = former.serves_nodes_alone;
-    manager_.start(socket_);
+    manager_.start();
     take_config(config);
     daemon::repeat(loop_, path_policy::step_interval, [this] { step(); });
     thread_ = std::thread([this] {
@@ -159,46 +170,6 @@ control::paths_status path_service::report() const {
     return status_;
 }
 
-void path_service::set_port(port_report port) {
-    const std::lock_guard lock(mutex_);
-    port_ = std::move(port);
-}
-
-port_report path_service::port() const {
-    const std::lock_guard lock(mutex_);
-    return port_;
-}
-
-network_findings path_service::findings() const {
-    const std::lock_guard lock(mutex_);
-    return findings_;
-}
-
-std::optional<unsigned> path_service::missed_from(const std::set<net::ip_address>& own) const {
-    std::optional<unsigned> missed;
-    for (const auto& [address, found] : findings()) {
-        if (found.verdict.is_proven && own.contains(found.path.source)) {
-            missed = std::min(missed.value_or(UINT_MAX), found.verdict.missed);
-        }
-    }
-    if (missed) {
-        return missed;
-    }
-    const auto report = links();
-    for (unsigned link = 0; link < corosync::link_count_max; ++link) {
-        if (std::ranges::none_of(report.local_addresses(static_cast<link_set>(~bit_of(link))),
-                                 [&](const auto& each) { return own.contains(each); })) {
-            continue;
-        }
-        if (std::ranges::any_of(report.others,
-                                [&](const auto& node) { return node.links[link].connected; })) {
-            return 0;
-        }
-        missed = UINT_MAX;
-    }
-    return missed;
-}
-
 std::set<std::uint32_t> path_service::partners() const {
     const std::lock_guard lock(mutex_);
     return partners_;
@@ -214,40 +185,46 @@ void path_service::step() {
         config_.rules.services = service_rule::stay;
     }
     read_rings(now);
-    watch_.probe([&](const peer_path& path) { return surroundings_of(path, answer); });
+    choose_rings(answer, now);
+    watch_.probe([&](const peer_path& path) {
+        return has_corosync(answer) && path.link &&
+               (links_up(answer, path.node_id) & bit_of(*path.link)) == 0;
+    });
     auto findings = watch_.findings();
     const bool is_drill = cli::drilled_node().has_value();
-    is_drill_ = is_drill;
     for (auto& [address, found] : findings) {
         found.is_drilled = is_drill;
     }
     flows_.step(
         config_, watch_.port(),
-        [&](const peer_path& path, unsigned link) {
-            return facts_of(path.node_id, link, answer, now);
-        },
+        [&](const peer_path& path, unsigned link) { return facts_of(path.node_id, link, answer); },
         findings);
 
-    path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}, port().network};
+    const auto own = sensor_.latest().own;
+    path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}, own->summary};
     input.has_corosync &= std::exchange(losses_, answer.losses) == answer.losses;
+    // The relay ends with a main thread that hangs, and its last proof must not outlast it.
+    input.network.is_relayed &= std::chrono::steady_clock::now() - own->taken_at < 700ms;
     input.manager = manager_.latest();
     input.is_drill = is_drill;
     std::vector<std::uint32_t> others;
     for (const auto& [node_id, votes] : config_.rules.votes) {
         if (node_id != config_.rules.node_id) {
             others.push_back(node_id);
-            input.peers.push_back(sight_of(node_id, answer, findings, now));
+            input.peers.push_back(sight_of(node_id, answer, findings));
         }
     }
     decision_ = policy_.step(config_.rules, input, now);
     apply(decision_);
-    keep_record(input.network, now);
-    keep_roles(now);
-    is_in_doubt_ = decision_.blamed.is_apart || std::ranges::any_of(input.peers, is_falling_silent);
+    keep_record(input, now);
+    tell_manager(input);
     for (auto& [address, found] : findings) {
         found.is_avoided = is_avoided(found, decision_);
     }
-    tell(input, answer, std::move(findings));
+    peer_states peers{std::move(findings), answer, is_drill};
+    peers.for_host = doubts_of(input, peers.addresses, decision_.blamed);
+    tell(input, peers, *own);
+    sensor_.publish(std::move(peers));
     if (steps_++ % (answer.is_refused ? steps_per_refused_query : steps_per_query) == 0) {
         corosync_.ask(std::move(others));
     }
@@ -256,6 +233,7 @@ void path_service::step() {
 void path_service::read_rings(nanoseconds now) {
     for (ring_state& each : rings_) {
         each.engine = each.ring->engine().statistics();
+        each.wait = mean_wait(each.wait, each.engine.io_pending);
         const std::uint64_t packets = each.ring->packets().count_of(tunnel_counter::packets_read);
         if (std::exchange(each.packets, packets) != packets) {
             each.used_at = now;
@@ -264,12 +242,12 @@ void path_service::read_rings(nanoseconds now) {
 }
 
 peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::answer& answer,
-                                  const network_findings& findings, nanoseconds now) const {
+                                  const network_findings& findings) const {
     peer_sight sight;
     sight.node_id = node_id;
     const link_set up = links_up(answer, node_id);
     sight.up = up & static_cast<link_set>(~ring_links_);
-    const ring_state* const ring = ring_for_copies(node_id, up, now);
+    const ring_state* const ring = ring_to(node_id);
     sight.is_ring_sound = ring != nullptr && (up & bit_of(ring->link)) != 0;
     for (const ring_state& each : rings_) {
         const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
@@ -284,30 +262,43 @@ peer_sight path_service::sight_of(std::uint32_t node_id, const link_monitor::ans
     return sight;
 }
 
-// knet takes data from a link that is still down, as it is for seconds after a node's start.
-const path_service::ring_state* path_service::ring_for_copies(std::uint32_t node_id, link_set up,
-                                                              nanoseconds now) const {
-    const ring_state* best = nullptr;
-    std::pair<bool, bool> best_rank;
-    for (const ring_state& each : rings_) {
-        const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
-        // knet's pings stop at once if the interface is taken down; its link stays up for a while.
-        if (peer == each.engine.peers.end() || !peer->hears_us ||
-            peer->timely_ago.value_or(nanoseconds::max()) >= path_policy::falter ||
-            now - each.used_at >= config_.links[each.link].ping_gap) {
-            continue;
+void path_service::choose_rings(const link_monitor::answer& answer, nanoseconds now) {
+    for (const auto& [node_id, votes] : config_.rules.votes) {
+        const link_set up = links_up(answer, node_id);
+        std::vector<sound_ring> offers;
+        for (const ring_state& each : rings_) {
+            const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
+            // knet's pings stop at once if the interface is taken down; its link stays up for a
+            // while.
+            if (peer != each.engine.peers.end() && peer->hears_us &&
+                peer->timely_ago.value_or(nanoseconds::max()) < path_policy::falter &&
+                now - each.used_at < config_.links[each.link].ping_gap) {
+                offers.push_back(
+                    {each.link, (up & bit_of(each.link)) != 0, peer->lag_p50, each.wait});
+            }
         }
-        const std::pair rank((up & bit_of(each.link)) != 0, peer->lag_p50 <= ring_lag_most);
-        if (best == nullptr || rank > best_rank) {
-            best = &each;
-            best_rank = rank;
+        chosen_[node_id] = choose_ring(offers, chosen_[node_id]);
+        // Duplicates may try a link that is still down, as it is for seconds after a node's start.
+        // But a firewall may be the reason, so knet's own packets do not.
+        const ring_state* const best = ring_to(node_id);
+        const bool is_proven = best != nullptr && (up & bit_of(best->link)) != 0;
+        for (const ring_state& each : rings_) {
+            each.ring->packets().divert(
+                node_id, is_proven && best != &each ? &best->ring->packets() : nullptr);
         }
     }
-    return best;
+}
+
+const path_service::ring_state* path_service::ring_to(std::uint32_t node_id) const {
+    const auto link = chosen_.find(node_id);
+    const auto ring = std::ranges::find_if(rings_, [&](const ring_state& each) {
+        return link != chosen_.end() && link->second == each.link;
+    });
+    return ring == rings_.end() ? nullptr : &*ring;
 }
 
 flow_facts path_service::facts_of(std::uint32_t node_id, unsigned link,
-                                  const link_monitor::answer& answer, nanoseconds now) const {
+                                  const link_monitor::answer& answer) const {
     flow_facts facts;
     const auto& others = answer.links.others;
     if (const auto node = std::ranges::find(others, node_id, &corosync::node_links::node_id);
@@ -316,7 +307,7 @@ flow_facts path_service::facts_of(std::uint32_t node_id, unsigned link,
         facts.data_mtu = node->links[link].data_mtu;
     }
     const auto choice = decision_.peers.find(node_id);
-    const ring_state* const ring = ring_for_copies(node_id, links_up(answer, node_id), now);
+    const ring_state* const ring = ring_to(node_id);
     if (ring != nullptr && choice != decision_.peers.end() && choice->second.may_copy) {
         facts.ring = ring->ring;
         facts.batch_interval =
@@ -324,18 +315,6 @@ flow_facts path_service::facts_of(std::uint32_t node_id, unsigned link,
                                       ring->engine.write_latency_p50);
     }
     return facts;
-}
-
-network_judge::surroundings path_service::surroundings_of(
-    const peer_path& path, const link_monitor::answer& answer) const {
-    nanoseconds ring_time{0};
-    for (const ring_state& each : rings_) {
-        ring_time =
-            std::max(ring_time, each.engine.write_latency_p50 + each.engine.read_latency_p50);
-    }
-    const bool is_down = has_corosync(answer) && path.link &&
-                         (links_up(answer, path.node_id) & bit_of(*path.link)) == 0;
-    return {is_down, 0, delay_least + 8 * ring_time};
 }
 
 void path_service::apply(const path_decision& decision) {
@@ -350,7 +329,8 @@ void path_service::apply(const path_decision& decision) {
     }
 }
 
-void path_service::keep_record(const own_network& network, nanoseconds now) {
+void path_service::keep_record(const path_input& input, nanoseconds now) {
+    const rules::own_network& network = input.network;
     const auto alone = policy_.alone();
     const daemon::network_record record{
         decision_.blamed.is_cut_off,
@@ -370,40 +350,19 @@ void path_service::keep_record(const own_network& network, nanoseconds now) {
     }
 }
 
-void path_service::keep_roles(nanoseconds now) {
-    std::optional<rules::node_roles> roles;
+void path_service::tell_manager(const path_input& input) {
+    rules::network_outlook outlook{
+        {}, decision_.blamed.is_cut_off, nodes_on_ring(input, decision_, config_.rules)};
     if (config_.rules.moves_services()) {
-        roles = {config_.rules.node_id, config_.rules.stop_deadline, decision_.blamed.roles};
+        outlook.roles = {config_.rules.node_id, config_.rules.stop_deadline,
+                         decision_.blamed.roles};
     }
-    if (std::exchange(roles_, roles) != roles || now >= renew_roles_at_) {
-        (void)daemon::write_roles(socket_, roles);  // the record beside it fails alike
-        renew_roles_at_ = now + daemon::roles_renewal;
-    }
+    manager_.publish(outlook);
 }
 
-control::services_status path_service::services(rules::manager_state manager) const {
-    using enum rules::manager_state;
-    const port_report found = port();
-    const path_rules& settings = config_.rules;
-    control::services_status status{
-        .rule = name_of(config_.host_services.value_or(settings.services)),
-        .reason = found.reason,
-        .would_move = settings.moves_services() && found.network.is_affected(settings.services),
-        .gives_up = decision_.blamed.gives_up,
-        .has_standby_process = manager == pacemaker_busy || manager == pacemaker_settled,
-        .has_ha_guests = manager == proxmox,
-        .has_time_limit = settings.on_ring_most.has_value()};
-    if (found.users != net::port_users::unknown) {
-        status.has_clients = found.users == net::port_users::clients;
-    }
-    if (found.network.has_lost_other_network) {
-        status.reason += ", which has failed";
-    }
-    return status;
-}
-
-void path_service::tell(const path_input& input, const link_monitor::answer& answer,
-                        network_findings findings) {
+void path_service::tell(const path_input& input, const peer_states& peers, const own_states& own) {
+    const link_monitor::answer& answer = peers.corosync;
+    const network_findings& findings = peers.addresses;
     words_.keep_only(decision_);
     for (const auto& [node_id, choice] : decision_.peers) {
         const link_set up = links_up(answer, node_id);
@@ -421,7 +380,13 @@ void path_service::tell(const path_input& input, const link_monitor::answer& ans
         name_of(input.network.port),
         decision_.blamed.is_cut_off,
         input.is_drill ? "" : evidence_text(decision_.blamed, config_.names),
-        services(input.manager)};
+        services_report(config_, decision_.blamed, input.manager, own)};
+    if (!config_.has_host_list()) {
+        for (const std::string& each : lost_client_networks(own.networks)) {
+            status.failures.push_back(each);
+            status.problems.push_back(each);
+        }
+    }
     if (!record_error_.empty()) {
         status.failures.push_back("services cannot follow the network: " + record_error_);
         status.problems.push_back(status.failures.back());
@@ -434,7 +399,6 @@ void path_service::tell(const path_input& input, const link_monitor::answer& ans
     }
     const std::lock_guard lock(mutex_);
     status_ = std::move(status);
-    findings_ = std::move(findings);
     partners_.clear();
     for (const std::uint32_t node_id : answer.members) {
         if (decision_.peers.contains(node_id) && !decision_.closes_ring_to(node_id)) {

@@ -6,18 +6,26 @@
 
 namespace diskhb::ringd {
 
-void host_watch::look(port_watch& ports, const own_network& network, network_findings findings) {
-    findings_ = std::move(findings);
-    roll_call_.step(ports, findings_);
+namespace {
+
+// False only on evidence, and a little before the probes call the network lost: the note should
+// have reached the others by then.
+bool is_reached(const network_verdict& verdict, const host_signs& signs) {
+    return !signs.is_absent() && (signs.shows_network() || !verdict.is_proven ||
+                                  verdict.missed < network_judge::lost_after - 1);
+}
+
+}  // namespace
+
+node_note host_watch::compare(snapshot seen, const std::map<std::uint32_t, node_note>& notes,
+                              const std::set<net::ip_address>& confirmed) {
+    seen_ = std::move(seen);
+    const network_findings& findings = seen_.peers->addresses;
     const auto answers = [](const auto& each) {
         return each.second.verdict.answered >= network_judge::steady;
     };
-    own_.port = gateway_.step(network.port, std::ranges::all_of(findings_, answers));
-    own_.has_lost_other_network = network.has_lost_other_network;
-}
-
-node_note host_watch::compare(const std::map<std::uint32_t, node_note>& notes,
-                              const std::set<net::ip_address>& confirmed) {
+    own_.port = gateway_.step(seen_.own->summary.port, std::ranges::all_of(findings, answers));
+    own_.has_lost_other_network = seen_.own->summary.has_lost_other_network;
     // A sealed volume hides a late note, so the last one stands.
     std::erase_if(others_, [&](const auto& each) { return !notes.contains(each.first); });
     for (const auto& [node_id, note] : notes) {
@@ -28,11 +36,10 @@ node_note host_watch::compare(const std::map<std::uint32_t, node_note>& notes,
     std::size_t reached = config_.nodes.size();
     bool would_join_all = others_.size() + 1 == config_.nodes.size();
     unsigned silent_for = network_judge::forget_after;
-    for (const peer_path& path : config_.peers.paths) {
-        const network_finding& found = findings_[path.address];
-        if (path.link && !roll_call_.is_reached(found)) {
+    for (const auto& [address, found] : findings) {
+        if (found.path.link && !is_reached(found.verdict, seen_.signs_of(address))) {
             --reached;
-            would_join_all &= confirmed.contains(path.address);
+            would_join_all &= confirmed.contains(address);
             silent_for = std::min(silent_for, found.verdict.missed);
         }
     }
@@ -47,7 +54,7 @@ node_note host_watch::compare(const std::map<std::uint32_t, node_note>& notes,
 }
 
 void host_watch::add_facts(const net::ip_address& address, peer_facts& facts) const {
-    const host_signs signs = roll_call_.signs_of(address);
+    const host_signs signs = seen_.signs_of(address);
     if (signs.is_absent()) {
         facts.link = link_view::down;
     }

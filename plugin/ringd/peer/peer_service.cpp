@@ -15,6 +15,7 @@
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/net/udp_packet.hpp"
+#include "plugin/ringd/choice/path_policy.hpp"
 
 namespace diskhb::ringd {
 
@@ -46,9 +47,8 @@ std::string loss_text(const peer_policy& policy, const flow_verdict& flow) {
                                100 * verdict.loss_share);
         case unfitness::avoided:
             if (verdict.dropped_bytes != 0) {
-                const network_verdict size{.fault = network_fault::size,
-                                           .figure = static_cast<double>(verdict.dropped_bytes)};
-                return fmt::format("{}, which {}", unreliable, fault_text(size));
+                return fmt::format("{}, which drops packets of {} bytes, but not small ones",
+                                   unreliable, verdict.dropped_bytes);
             }
             return fmt::format("{}, which {}", unreliable, fault_text(flow));
         case unfitness::none:
@@ -63,7 +63,7 @@ std::string peer_text(const peer_path& path) {
 }
 
 std::string route_error_text(const peer_path& path, int error) {
-    if (error == peer_routes::bypassed) {
+    if (error == reconciler::bypassed) {
         return fmt::format(
             "a routing rule of another program takes precedence; see ip rule and ip -6 rule, and "
             "give it a priority number greater than {}",
@@ -81,15 +81,15 @@ peer_service::path_state::path_state(const peer_path& chosen)
     : path(chosen), first_token(random_incarnation() % (firewall_test_bit / 2)) {}
 
 peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& config,
-                           running_ring& ring, const path_service& watch, detours& shared,
+                           running_ring& ring, const sensor& network, reconciler& shared,
                            net::netlink& kernel, spdlog::logger& log)
     : loop_(loop),
       config_(config),
       ring_(ring),
       log_(log),
       routes_(kernel),
-      detours_(shared),
-      watch_(watch),
+      reconciler_(shared),
+      sensor_(network),
       inbox_(loop, peer_messages_most,
              [this](std::uint32_t from, auto bytes) { on_ring_probe(from, bytes); }) {}
 
@@ -110,11 +110,8 @@ void peer_service::take_paths() {
     for (const auto& path : paths) {
         paths_.try_emplace(path.address, path);
     }
-    keep_routes();
-}
-
-void peer_service::call_hosts(port_watch& ports, const own_network& network) {
-    hosts_.look(ports, network, watch_.findings());
+    want_routes();
+    follow_routes();
 }
 
 // By way of path_service, each note would be up to two steps older.
@@ -125,14 +122,15 @@ void peer_service::compare_hosts() {
             confirmed.insert(address);
         }
     }
-    const node_note note = hosts_.compare(notes_, confirmed);
+    const node_note note = hosts_.compare(sensor_.latest(), notes_, confirmed);
     for (running_ring* const ring : rings_) {
         ring->set_note(note);
     }
 }
 
 void peer_service::tick() {
-    auto findings = watch_.findings();
+    const auto seen = sensor_.latest().peers;
+    auto findings = seen->addresses;
     std::set<std::uint32_t> blocked;
     for (auto& [address, state] : paths_) {
         const network_finding former = std::exchange(state.found, std::move(findings[address]));
@@ -146,7 +144,7 @@ void peer_service::tick() {
     if (config_.paths.has_host_list()) {
         compare_hosts();
     }
-    const auto links = watch_.corosync().links;
+    const auto& links = seen->corosync.links;
     for (auto& [address, state] : paths_) {
         const peer_path& path = state.path;
         peer_facts facts{state.found.verdict, state.found.is_avoided, on_ring[path.node_id],
@@ -164,14 +162,17 @@ void peer_service::tick() {
         facts.are_others_blocked = !path.link && blocked.contains(path.node_id);
         step(state, facts);
     }
+    if (has_to_route_) {
+        reconciler_.doubt(reconciler::owner::peers);
+    }
     if (++ticks_ % upkeep_ticks == 0) {
         ring_.check_route_interface();
         has_to_route_ = true;
     }
     if (has_to_route_) {
-        keep_routes();
+        want_routes();
     }
-    renew_routes();
+    follow_routes();
 }
 
 // The engine's statistics are costly, and matter only if a network is in doubt, or for host_watch.
@@ -288,20 +289,19 @@ void peer_service::take_ring_probe(path_state& state, const peer_probe& probe) {
 void peer_service::send_over_ring(const peer_path& path, const peer_probe& probe) {
     const auto head = encode(probe);
     std::vector<std::byte> message(head.begin(), head.end());
-    append_claim(floating_of(floating_, path.source), message);
+    append_claim(floating_of(routes_.floating(), path.source), message);
     (void)ring_.way_to(path.node_id)
         .submit_daemon_message(path.node_id, packet_type::control, daemon_topic::peers, message);
 }
 
-void peer_service::keep_routes() {
+void peer_service::want_routes() {
     has_to_route_ = false;
-    peer_routes::wish wanted{config_.peers.paths,
+    peer_routes::need wanted{config_.peers.paths,
                              {},
                              config_.peers.network_ports,
                              ring_.route_interface_index(),
                              ring_.config().mtu_bytes};
-    wanted.relayed = relayed_;
-    wanted.network_ports.merge(watch_.corosync().ports);
+    wanted.network_ports.merge(std::set(sensor_.latest().peers->corosync.ports));
     wanted.floating =
         claims_.granted(wanted.all, config_.cluster_addresses, nanoseconds(steady_ns()));
     for (const auto& [address, state] : paths_) {
@@ -309,11 +309,18 @@ void peer_service::keep_routes() {
             wanted.on_ring.push_back(state.path);
         }
     }
-    auto [errors, floating] = routes_.keep(wanted);
-    floating_ = std::move(floating);
-    ring_.peers().set(wanted.all, wanted.network_ports, floating_);
+    auto wish = routes_.wish_for(wanted);
+    if (!wanted.on_ring.empty()) {
+        wish.routed = {ring_.config().route_interface};
+    }
+    reconciler_.want(reconciler::owner::peers, std::move(wish));
+    ring_.peers().set(wanted.all, wanted.network_ports, routes_.floating());
+}
+
+void peer_service::follow_routes() {
     for (auto& [address, state] : paths_) {
-        const int error = errors[address];
+        const int error =
+            reconciler_.error_of({address, address.host_prefix_bits()}, net::peer_table_id);
         const bool is_on_ring = state.wants_ring && error == 0;
         const bool is_new_error = std::exchange(state.route_error, error) != error && error != 0;
         const bool has_changed = std::exchange(state.is_on_ring, is_on_ring) != is_on_ring;
@@ -324,23 +331,6 @@ void peer_service::keep_routes() {
         if (has_changed || is_new_error) {
             log_change(state);
         }
-    }
-}
-
-// Routes that are no longer wanted, but that the kernel has not removed yet, expire.
-void peer_service::renew_routes() {
-    const bool wants_ring =
-        std::ranges::any_of(paths_, [](const auto& each) { return each.second.wants_ring; });
-    detour wanted;
-    if (wants_ring || !routes_.is_empty()) {
-        wanted.routed[ring_.config().route_interface] = wants_ring;
-    }
-    detours_.set(detours::user::peers, std::move(wanted));
-}
-
-void peer_service::hold(const std::set<net::ip_address>& addresses) {
-    if (std::exchange(relayed_, addresses) != addresses) {
-        keep_routes();
     }
 }
 
@@ -409,7 +399,7 @@ std::string peer_service::error_of(const path_state& state) const {
             "same diskhb.toml on all hosts, and reload diskhbd",
             peer_text(state.path));
     }
-    return state.found.error.empty() ? detours_.error() : state.found.error;
+    return state.found.error.empty() ? reconciler_.table_error() : state.found.error;
 }
 
 control::peers_status peer_service::report() const {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Runs `peers`: lets a policy decide for each address of another node, by what path_service has
-// found out about its network, asks and answers the other nodes over the ring, and changes the
-// kernel's routes accordingly. Runs on the main loop's thread, except on_ring_message().
+// Runs `peers`: lets a policy decide for each address of another node, by what the sensor has
+// found out about its network, asks and answers the other nodes over the ring, and tells the
+// reconciler which routes it wants. Runs on the main loop's thread, except on_ring_message().
 #pragma once
 
 #include <array>
@@ -13,13 +13,13 @@
 
 #include "control/ring_status.hpp"
 #include "plugin/net/datagram_inbox.hpp"
+#include "plugin/ringd/kernel/reconciler.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
-#include "plugin/ringd/path/detours.hpp"
-#include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/peer/host_watch.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
+#include "plugin/ringd/sense/sensor.hpp"
 
 namespace diskhb::ringd {
 
@@ -27,7 +27,7 @@ class peer_service {
   public:
     // `ring` is the one that config.peers names. All arguments must outlive the use of the service.
     peer_service(boost::asio::io_context& loop, const daemon_config& config, running_ring& ring,
-                 const path_service& watch, detours& shared, net::netlink& kernel,
+                 const sensor& network, reconciler& shared, net::netlink& kernel,
                  spdlog::logger& log);
 
     // A further ring, for when the first does not reach a node. Call before either starts.
@@ -35,10 +35,6 @@ class peer_service {
     void start();
     // Applies a changed config.peers. Addresses that remain keep their state.
     void take_paths();
-    // For hosts without Corosync; see host_watch::look().
-    void call_hosts(port_watch& ports, const own_network& network);
-    // Keeps these addresses of this node on the host, also if their port loses them.
-    void hold(const std::set<net::ip_address>& addresses);
 
     // Handles a daemon message with the topic `peers`. Called on the engine's threads.
     void on_ring_message(std::uint32_t from, std::span<const std::byte> bytes) noexcept {
@@ -78,8 +74,8 @@ class peer_service {
     void on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes);
     void take_ring_probe(path_state& state, const peer_probe& probe);
     void send_over_ring(const peer_path& path, const peer_probe& probe);
-    void keep_routes();
-    void renew_routes();
+    void want_routes();
+    void follow_routes();
     std::string why_off_ring(const path_state& state) const;
     std::string error_of(const path_state& state) const;
     void log_change(const path_state& state);
@@ -90,13 +86,11 @@ class peer_service {
     std::vector<running_ring*> rings_{&ring_};
     spdlog::logger& log_;
     peer_routes routes_;
-    detours& detours_;
-    std::set<net::ip_address> relayed_;
+    reconciler& reconciler_;
     floating_claims claims_;
     host_watch hosts_{config_};
     std::map<std::uint32_t, node_note> notes_;  // from the chosen rings
-    floating_map floating_;                     // of all nodes, as the kernel has them
-    const path_service& watch_;
+    const sensor& sensor_;
     std::map<net::ip_address, path_state> paths_;  // by the peer's address
     bool has_to_route_ = false;
     unsigned ticks_ = 0;

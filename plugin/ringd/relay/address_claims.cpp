@@ -9,6 +9,9 @@ using namespace std::chrono_literals;
 constexpr unsigned announcements = 3;
 constexpr auto announcement_interval = 1s;
 constexpr auto answer_interval = 800ms;
+constexpr auto question_lasts = 3s;
+constexpr auto crowd_interval = 400ms;
+constexpr std::size_t askers_most = 1024;
 constexpr auto first_check_time = 40ms;
 // A holder that has spoken is asked again and again, and must miss several questions.
 constexpr auto check_interval = 1s;
@@ -23,9 +26,9 @@ constexpr std::size_t claims_most = 1024;
 }  // namespace
 
 net::neighbour_message port_surroundings::question_for(const net::ip_address& address) const {
-    const auto own = std::ranges::find(addresses, address.family, &net::ip_address::family);
+    const auto own = senders.asking_for(index, address);
     net::ip_address source{address.family};
-    if (own != addresses.end()) {
+    if (own) {
         source = *own;
     } else if (address.family == net::ip_family::v6) {
         // Without a source, it would be a probe for duplicates, and could disable the address.
@@ -57,8 +60,15 @@ void address_claims::take(std::uint32_t node_id, const relay_message& request, t
         }
         const auto found = claims_.find(address);
         if (found == claims_.end() || !found->second.is_wanted(now)) {
+            // After a short stall of the ring, the budget is needed for the announcements.
+            const bool goes_on = found != claims_.end() && found->second.was_claimed &&
+                                 found->second.holder == request.mac &&
+                                 now < found->second.until + hand_back_time;
             begin(address,
                   {.node_id = node_id, .owner = request.mac, .until = now + relay_lifetime});
+            if (goes_on) {
+                found->second.state = phase::claimed;
+            }
         } else if (found->second.node_id == node_id) {
             found->second.until = now + relay_lifetime;
         }
@@ -102,6 +112,9 @@ void address_claims::hear(const net::neighbour_message& message, time now) {
     const auto found = message.asks_for ? claims_.find(*message.asks_for) : claims_.end();
     const bool is_node = port_.filter.nodes.contains(asker.address) ||
                          port_.node_macs.contains(asker.mac) || asker.mac == port_.mac;
+    if (found != claims_.end() && is_node && asker.mac != found->second.owner) {
+        found->second.is_asked_by_node = true;
+    }
     if (found != claims_.end() && found->second.is_relayed(now) &&
         found->second.state == phase::claimed && !is_node && asker.mac != found->second.owner) {
         answer(asker, found->first, now);
@@ -110,16 +123,38 @@ void address_claims::hear(const net::neighbour_message& message, time now) {
 
 // No host may use up the budget. An announcement, or an answer to a gateway, serves many.
 void address_claims::answer(const net::station& asker, const net::ip_address& address, time now) {
-    std::erase_if(answered_at_,
-                  [&](const auto& each) { return now - each.second >= answer_interval; });
-    const bool can_wait = !port_.reserved.contains(asker.address) &&
-                          std::ranges::any_of(claims_, [&](const auto& each) {
-                              return each.second.is_relayed(now) && each.second.announced == 0;
-                          });
+    std::erase_if(asked_at_, [&](const auto& each) { return now - each.second >= question_lasts; });
+    const auto former = asked_at_.find({asker.mac, address});
+    const bool is_repeated = former != asked_at_.end();
+    if (is_repeated && now - former->second < answer_interval) {
+        return;
+    }
+    const bool is_gateway = port_.reserved.contains(asker.address);
+    const bool has_company = std::ranges::any_of(asked_at_, [&](const auto& each) {
+        return each.first.second == address && now - each.second < answer_interval;
+    });
+    const bool can_wait = !is_gateway && std::ranges::any_of(claims_, [&](const auto& each) {
+        return each.second.is_relayed(now) && (each.second.announced == 0 || each.second.has_crowd);
+    });
     using enum speech_budget::urgency;
-    if (!answered_at_.contains({asker.mac, address}) &&
-        budget_.say({{address, port_.mac}, {}, asker}, can_wait ? later : at_once, now)) {
-        answered_at_[{asker.mac, address}] = now;
+    // A host that asks again may ignore announcements.
+    const bool is_answered =
+        (is_gateway || is_repeated || !has_company) &&
+        budget_.say({{address, port_.mac}, {}, asker}, can_wait ? later : at_once, now);
+    if (is_answered || (!is_repeated && asked_at_.size() < askers_most)) {
+        asked_at_[{asker.mac, address}] = now;
+    }
+    claim& asked_for = claims_.at(address);
+    asked_for.has_crowd |= !is_answered;
+    answer_crowd(address, asked_for, now);
+}
+
+void address_claims::answer_crowd(const net::ip_address& address, claim& each, time now) {
+    each.has_crowd &= each.is_relayed(now) && each.state == phase::claimed;
+    if (each.has_crowd && now >= each.crowd_due &&
+        budget_.say({{address, port_.mac}}, speech_budget::urgency::at_once, now)) {
+        each.has_crowd = false;
+        each.crowd_due = now + crowd_interval;
     }
 }
 
@@ -142,13 +177,15 @@ void address_claims::step(time now) {
     for (auto& [address, each] : claims_) {
         // Its diskhbd may be dead, and would then not announce it when the port returns.
         if (each.state != phase::released && now >= each.until) {
-            each.announced = each.state == phase::claimed ? 0 : announcements;
+            each.was_claimed = each.state == phase::claimed;
+            each.announced = each.was_claimed ? 0 : announcements;
             each.state = phase::released;
             each.due = now;
         }
         if (now >= each.due && now < each.until + hand_back_time) {
             advance(address, each, now);
         }
+        answer_crowd(address, each, now);
     }
 }
 
@@ -207,6 +244,16 @@ std::map<std::uint32_t, std::vector<net::ip_address>> address_claims::claimed(ti
     for (const auto& [address, each] : claims_) {
         if (each.is_relayed(now)) {
             all[each.node_id].push_back(address);
+        }
+    }
+    return all;
+}
+
+std::vector<net::ip_address> address_claims::asked_by_nodes(std::uint32_t node_id) const {
+    std::vector<net::ip_address> all;
+    for (const auto& [address, each] : claims_) {
+        if (each.node_id == node_id && each.is_asked_by_node && each.state != phase::released) {
+            all.push_back(address);
         }
     }
     return all;

@@ -6,6 +6,7 @@
 
 #include <map>
 
+#include "plugin/net/probe_senders.hpp"
 #include "plugin/ringd/relay/relay_policy.hpp"
 #include "plugin/ringd/relay/speech_budget.hpp"
 
@@ -17,6 +18,10 @@ struct port_surroundings {
     std::set<net::ip_address> reserved{};      // all of this host's, and its gateways
     std::set<net::mac_address> node_macs{};
     relay_filter filter{};
+    int index = 0;
+    net::probe_senders senders{};
+    std::vector<net::station> gateways{};  // as the kernel knows them
+    std::uint32_t mtu_bytes = 0;
 
     net::neighbour_message question_for(const net::ip_address& address) const;
 };
@@ -48,6 +53,8 @@ class address_claims {
     bool may_send(std::uint32_t node_id, const net::ip_address& source, time now) const;
 
     std::map<std::uint32_t, std::vector<net::ip_address>> claimed(time now) const;
+    // Those of this node's addresses for which another node has asked in vain.
+    std::vector<net::ip_address> asked_by_nodes(std::uint32_t node_id) const;
     std::set<net::ip_address> taken() const;  // packets may come for these
     bool is_idle() const noexcept { return claims_.empty(); }
 
@@ -62,6 +69,10 @@ class address_claims {
         time due{0};
         time used_at{0};
         unsigned announced = 0;
+        bool was_claimed = false;  // when the requests stopped
+        bool is_asked_by_node = false;
+        bool has_crowd = false;  // hosts have asked, and wait for one announcement to all
+        time crowd_due{0};
 
         bool is_wanted(time now) const noexcept { return state != phase::released && now < until; }
         bool is_relayed(time now) const noexcept {
@@ -72,13 +83,14 @@ class address_claims {
     void begin(const net::ip_address& address, claim fresh);
     void follow_speaker(const net::station& speaker, time now);
     void answer(const net::station& asker, const net::ip_address& address, time now);
+    void answer_crowd(const net::ip_address& address, claim& each, time now);
     void advance(const net::ip_address& address, claim& each, time now);
     bool is_over(const net::ip_address& address, const claim& each, time now) const;
 
     const port_surroundings& port_;
     speech_budget& budget_;
     std::map<net::ip_address, claim> claims_;
-    std::map<std::pair<net::mac_address, net::ip_address>, time> answered_at_;
+    std::map<std::pair<net::mac_address, net::ip_address>, time> asked_at_;
 };
 
 }  // namespace diskhb::ringd

@@ -25,8 +25,11 @@ class cut_ports {
 
     void set(int index, cut_port port);
     // Both return false if that is not relayed. `datagram` is of the kind `inbound`.
-    bool send(std::span<const std::byte> packet);
-    bool deliver(std::uint32_t from, std::span<const std::byte> datagram);
+    bool send(const net::offloaded_packet& packet);
+    bool deliver(std::uint32_t from, ring_datagram datagram);
+    // Of the IPv6 hosts for which a router has reported one, in bytes; forget_paths() ends that.
+    std::map<net::ip_address, std::uint32_t> path_mtus();
+    void forget_paths();
 
   private:
     struct match {
@@ -36,13 +39,14 @@ class cut_ports {
     };
     match find(relay_kind way, std::span<const std::byte> bytes);
 
+    void note_path_mtu(std::span<const std::byte> packet, const net::ip_packet& parsed);
+
     relay_link& ring_;
     const port_inlet& inlet_;
     priority_mutex lock_;
     std::map<int, std::shared_ptr<const cut_port>> ports_;  // guarded by lock_
-    std::vector<std::byte> datagram_{outbound_head_bytes + net::mtu_bytes_max,
-                                     static_cast<std::byte>(relay_kind::outbound)};
-    route_window window_;
+    std::map<net::ip_address, std::uint32_t> path_mtus_;    // likewise
+    packet_sender sender_ = ring_.make_sender();
 };
 
 }  // namespace diskhb::ringd

@@ -7,7 +7,7 @@
 
 namespace diskhb::ringd {
 
-// Names one such filter, whatever its rules say; empty if there is none.
+// Names one such filter that may drop a packet of this port; empty if there is none.
 std::string evaded_filter(net::netlink& kernel, const net::host_ports& host, int port_index);
 
 }  // namespace diskhb::ringd

@@ -6,7 +6,6 @@
 #include <net/ethernet.h>
 #include <netinet/icmp6.h>
 #include <netpacket/packet.h>
-#include <sys/uio.h>
 
 #include <boost/asio/post.hpp>
 #include <cstring>
@@ -14,6 +13,7 @@
 
 #include "base/bytes.hpp"
 #include "plugin/net/offload.hpp"
+#include "plugin/ringd/tunnel/tun_device.hpp"
 
 namespace diskhb::ringd {
 namespace {
@@ -64,10 +64,12 @@ socket_filter data_filter(const std::set<net::ip_address>& addresses) {
     return code;
 }
 
-// The socket also sees the frames of VLANs on the port, which are other networks.
+// The socket also sees the frames of VLANs on the port, which are other networks. The id 0 only
+// gives a frame a priority.
 bool set_filter(const owned_fd& socket, socket_filter code) {
-    code.insert(code.begin(), {fetch(BPF_W, SKF_AD_OFF + SKF_AD_VLAN_TAG_PRESENT), skip_by(0, 1, 0),
-                               leave_frame});
+    code.insert(code.begin(), {fetch(BPF_W, SKF_AD_OFF + SKF_AD_VLAN_TAG_PRESENT), skip_by(0, 3, 0),
+                               fetch(BPF_W, SKF_AD_OFF + SKF_AD_VLAN_TAG),
+                               BPF_JUMP(BPF_JMP | BPF_JSET, 0xfff, 0, 1), leave_frame});
     const sock_fprog program{static_cast<std::uint16_t>(code.size()), code.data()};
     return setsockopt(socket.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
 }
@@ -115,8 +117,8 @@ lent_port::lent_port(const net::link_info& link, relay_link& ring, boost::asio::
       slow_(slow),
       speech_(open_port(link, speech_filter(), {})),
       data_(open_port(link, data_filter({}), {PACKET_VNET_HDR, PACKET_IGNORE_OUTGOING})),
-      datagram_(inbound_head_bytes + net::mtu_bytes_max,
-                static_cast<std::byte>(relay_kind::inbound)),
+      stray_(net::mtu_bytes_max),
+      sender_(ring.make_sender()),
       speech_reader_("arp:" + link.name, speech_.get()),
       data_reader_(link.name, data_.get()) {
     speech_reader_.start({[this](auto frame) { on_speech(frame); }, [] {}}, {.niceness = 1});
@@ -162,12 +164,11 @@ void lent_port::speak() {
     }
 }
 
-void lent_port::transmit(const net::mac_address& to, std::span<const std::byte> packet) const {
-    auto header =
+void lent_port::transmit(const net::mac_address& to, std::span<const std::byte> packet,
+                         const net::offload_header& offloads) const {
+    const auto header =
         net::ethernet_header(to, port_.mac, static_cast<net::ip_family>(packet.front() >> 4));
-    const std::array<iovec, 2> parts{
-        {{header.data(), header.size()}, {const_cast<std::byte*>(packet.data()), packet.size()}}};
-    [[maybe_unused]] const auto written = writev(speech_.get(), parts.data(), parts.size());
+    (void)write_offloaded(data_, offloads, {header, packet});
 }
 
 void lent_port::on_speech(std::span<const std::byte> frame) {
@@ -193,34 +194,38 @@ void lent_port::on_frame(std::span<const std::byte> bytes) {
     }
     std::memcpy(&offloads, bytes.data(), sizeof offloads);
     const net::station sender{parsed->source, net::mac_at(frame, ETH_ALEN)};
-    const auto room = std::span(datagram_).subspan(inbound_head_bytes);
     std::unique_lock guard(lock_);
     const auto way = claims_.way_to(parsed->destination, sender.mac, relay_now());
     if (way.stray_to && !port_.filter.nodes.contains(sender.address)) {
-        net::undo_offloads(offloads, packet, room, [&, to = *way.stray_to](std::size_t size) {
-            transmit(to, room.first(size));
+        net::undo_offloads(offloads, packet, stray_, [&, to = *way.stray_to](std::size_t size) {
+            transmit(to, std::span(stray_).first(size));
         });
     } else if (way.node_id != 0 && port_.filter.pass(relay_kind::inbound, packet)) {
         hops_.guess(sender, relay_now());
         guard.unlock();
-        store_bytes(datagram_, 1, std::as_bytes(std::span(sender.mac)));
-        net::undo_offloads(offloads, packet, room, [&](std::size_t size) {
-            ring_.send(way.node_id, std::span(datagram_).first(inbound_head_bytes + size), window_);
-        });
+        std::array<std::byte, inbound_head_bytes> head{static_cast<std::byte>(relay_kind::inbound)};
+        store_bytes(head, 1, std::as_bytes(std::span(sender.mac)));
+        ring_.send(sender_, way.node_id, head, {offloads, packet});
     }
 }
 
-bool lent_port::send(std::uint32_t from, std::span<const std::byte> datagram) {
-    const auto bytes = datagram.subspan(outbound_head_bytes);
+bool lent_port::send(std::uint32_t from, ring_datagram datagram) {
+    const auto bytes = datagram.bytes.subspan(outbound_head_bytes);
+    const auto offloads = net::offloads_for(bytes, datagram.segment_bytes, ETH_HLEN);
     const auto now = relay_now();
     const std::lock_guard guard(lock_);
     const auto packet = port_.filter.pass(relay_kind::outbound, bytes);
-    if (!packet || !claims_.may_send(from, packet->source, now)) {
+    if (!packet || !offloads || !claims_.may_send(from, packet->source, now)) {
         return false;
     }
-    if (const auto to =
-            hops_.find(net::address_at(datagram, 1, packet->source.family), bytes, now)) {
-        transmit(*to, bytes);
+    // The kernel does not hold merged segments against the MTU. They wait for no next hop either:
+    // TCP repeats a single one.
+    const bool fits = std::uint32_t{offloads->header_bytes} + offloads->segment_bytes <=
+                      ETH_HLEN + port_.mtu_bytes;
+    const auto to = hops_.find(net::address_at(datagram.bytes, 1, packet->source.family),
+                               datagram.segment_bytes == 0 ? bytes : bytes.first(0), now);
+    if (to && fits) {
+        transmit(*to, bytes, *offloads);
     }
     speak();
     return true;

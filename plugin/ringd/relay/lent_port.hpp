@@ -28,14 +28,15 @@ class lent_port {
     // Lets `action` change or read the claims, and then does what they ask for.
     void with_claims(const std::function<void(address_claims&)>& action);
     // A datagram of the kind `outbound`. Returns false if it is not for this port.
-    bool send(std::uint32_t from, std::span<const std::byte> datagram);
+    bool send(std::uint32_t from, ring_datagram datagram);
 
   private:
     void take_addresses(const std::set<net::ip_address>& addresses);
     void on_speech(std::span<const std::byte> frame);
     void on_frame(std::span<const std::byte> bytes);
     void speak();
-    void transmit(const net::mac_address& to, std::span<const std::byte> packet) const;
+    void transmit(const net::mac_address& to, std::span<const std::byte> packet,
+                  const net::offload_header& offloads = {}) const;
 
     const int index_;
     relay_link& ring_;
@@ -52,8 +53,8 @@ class lent_port {
     address_claims claims_{port_, budget_};
     next_hops hops_{port_, budget_};
 
-    std::vector<std::byte> datagram_;  // these two belong to data_reader_
-    route_window window_;
+    std::vector<std::byte> stray_;  // these two belong to data_reader_
+    packet_sender sender_;
     tun_reader speech_reader_;
     tun_reader data_reader_;
 };

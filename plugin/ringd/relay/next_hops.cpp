@@ -38,7 +38,7 @@ std::optional<net::mac_address> next_hops::find(const net::ip_address& hop,
     ask(hop, *found, now);
     if (found->mac) {
         found->used_at = now;
-    } else if (found->waiting.size() < packets_waiting_most) {
+    } else if (!packet.empty() && found->waiting.size() < packets_waiting_most) {
         found->waiting.emplace_back(packet.begin(), packet.end());
     }
     return found->mac;
@@ -66,6 +66,9 @@ void next_hops::step(time now) {
     std::erase_if(hosts_, [&](const auto& each) {
         return now - each.second.used_at > (each.second.mac ? hop_lifetime : 2 * hop_retry);
     });
+    for (const net::station& each : port_.gateways) {
+        guess(each, now);
+    }
     for (auto& [address, each] : hosts_) {
         if (each.mac) {
             each.waiting.clear();

@@ -16,7 +16,7 @@ class next_hops {
     next_hops(const port_surroundings& port, speech_budget& budget)
         : port_(port), budget_(budget) {}
 
-    // If it is not known, this asks, and keeps the packet for hear().
+    // If it is not known, this asks, and keeps the packet for hear(), unless that is empty.
     std::optional<net::mac_address> find(const net::ip_address& hop,
                                          std::span<const std::byte> packet, time now);
     // The sender of a packet, which serves until the host itself has spoken.

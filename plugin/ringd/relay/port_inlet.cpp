@@ -6,7 +6,6 @@
 #include <linux/capability.h>
 #include <netinet/in.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <cstring>
@@ -73,7 +72,7 @@ void port_inlet::set_up() {
                         "CAP_BPF, which a container must allow too",
                         std::generic_category().message(errno)));
     }
-    tap_ = open_tun(name_, false, tun_layer::ethernet);
+    tap_ = open_tun(name_, false, tun_layer::offloaded_ethernet);
     net::netlink kernel;
     net::link_info link;
     (void)kernel.find_link(name_, link);
@@ -91,13 +90,12 @@ void port_inlet::set_up() {
 
 // Without the program, the kernel drops the frame, since it is not for the TAP's own address.
 void port_inlet::deliver(int port_index, const net::mac_address& to, const net::mac_address& from,
-                         std::span<const std::byte> packet) const noexcept {
-    auto header = net::ethernet_header(to, from, static_cast<net::ip_family>(packet.front() >> 4));
-    std::uint32_t port = htonl(static_cast<std::uint32_t>(port_index));
-    const std::array<iovec, 3> parts{{{header.data(), header.size()},
-                                      {const_cast<std::byte*>(packet.data()), packet.size()},
-                                      {&port, sizeof port}}};
-    [[maybe_unused]] const auto written = writev(tap_.get(), parts.data(), parts.size());
+                         const net::offloaded_packet& packet) const noexcept {
+    const auto header =
+        net::ethernet_header(to, from, static_cast<net::ip_family>(packet.bytes.front() >> 4));
+    const std::uint32_t port = htonl(static_cast<std::uint32_t>(port_index));
+    (void)write_offloaded(tap_, packet.offloads,
+                          {header, packet.bytes, std::as_bytes(std::span(&port, 1))});
 }
 
 std::string port_inlet::obstacle(net::netlink& kernel, const net::host_ports& host,
@@ -111,9 +109,6 @@ std::string port_inlet::obstacle(net::netlink& kernel, const net::host_ports& ho
     const net::link_info port = host.link(port_index);
     if (!port.up) {
         return "it was taken down; set it up";
-    }
-    if (!port.mac) {
-        return "it is no Ethernet with ARP; run diskhb setup --no-relay --apply";
     }
     const auto filter = evaded_filter(kernel, host, port_index);
     return filter.empty()

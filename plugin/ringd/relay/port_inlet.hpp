@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/owned_fd.hpp"
+#include "plugin/net/offload.hpp"
 #include "plugin/net/ports.hpp"
 
 namespace diskhb::ringd {
@@ -17,7 +18,7 @@ class port_inlet {
 
     // Thread-safe. `packet` is a valid IP packet.
     void deliver(int port_index, const net::mac_address& to, const net::mac_address& from,
-                 std::span<const std::byte> packet) const noexcept;
+                 const net::offloaded_packet& packet) const noexcept;
     // Why a packet would not fare as on the port itself, with the remedy; usually empty.
     std::string obstacle(net::netlink& kernel, const net::host_ports& host, int port_index) const;
     // See route_tunnel::release().

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The relay's way into the ring, and its counters. Thread-safe, if each thread has its own window.
+// The relay's way into the ring, and its counters. Thread-safe, if each thread has its own sender.
 #pragma once
 
 #include "base/clock.hpp"
@@ -23,15 +23,23 @@ struct relay_link {
     void tell(std::uint32_t to, const relay_message& message) const {
         (void)ring.way_to(to).submit(to, packet_type::control, encode(message));
     }
-    void send(std::uint32_t to, std::span<const std::byte> datagram, route_window& window) {
-        node& engine = ring.way_to(to);
-        const auto unread = [&](std::uint32_t by) { return engine.unread_by(by) + window_kept; };
-        if (window.may_send(to, relay_now(), unread) && !engine.submit_relayed(to, datagram)) {
-            window.on_sent();
-            traffic.sent.add(datagram.size());
-        } else {
-            dropped.fetch_add(1, std::memory_order_relaxed);
-        }
+    packet_sender make_sender() {
+        packet_way way = ring.routed_way();
+        way.submit = [this](std::uint32_t to, std::span<const std::byte> datagram) {
+            return ring.way_to(to).submit_relayed(to, datagram);
+        };
+        way.window_kept = window_kept;
+        return packet_sender(std::move(way));
+    }
+    void send(packet_sender& sender, std::uint32_t to, std::span<const std::byte> head,
+              const net::offloaded_packet& packet) {
+        sender.send(to, head, packet, [this](packet_sender::outcome result, std::size_t bytes) {
+            if (result == packet_sender::outcome::sent) {
+                traffic.sent.add(bytes);
+            } else {
+                dropped.fetch_add(1, std::memory_order_relaxed);
+            }
+        });
     }
 };
 

@@ -26,11 +26,15 @@ struct relay_message {
     static constexpr std::size_t addresses_most = 64;
 
     relay_kind kind = relay_kind::request;
-    net::ip_address port;  // the cut node's address in the cluster there
+    net::ip_address port;  // the cut node's address in the cluster there, or else its first one
     relay_offer offer = relay_offer::none;
     net::mac_address mac{};  // of the sender's port
     // Those that the neighbour shall claim; in an offer, those that it does.
     std::vector<net::ip_address> addresses{};
+    // Version 0.4.0 tells none of these. The first is for a request, and the others for an offer.
+    std::optional<bool> is_proven{};
+    bool has_node_as_client = false;
+    std::uint16_t mtu_bytes = 0;
     bool operator==(const relay_message&) const = default;
 };
 std::vector<std::byte> encode(const relay_message& message);
@@ -46,8 +50,7 @@ struct relay_filter {
                                        std::span<const std::byte> bytes) const noexcept;
     bool operator==(const relay_filter&) const = default;
 };
-// Those of iSCSI, Ceph's monitors, NVMe over TCP and RoCE, and NBD.
-inline constexpr std::array<std::uint16_t, 7> storage_ports{3260, 3300, 6789, 4420,
-                                                            4791, 8009, 10809};
+// Those of iSCSI, NVMe over TCP and RoCE, Ceph's monitors, and NBD.
+inline constexpr std::array<std::uint16_t, 5> storage_ports{3260, 4420, 4791, 6789, 10809};
 
 }  // namespace diskhb::ringd

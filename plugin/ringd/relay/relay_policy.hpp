@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "plugin/ringd/choice/port_judge.hpp"
+#include "plugin/ringd/choice/port_policy.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
 
 namespace diskhb::ringd {

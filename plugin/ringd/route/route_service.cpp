@@ -3,11 +3,9 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <net/if.h>
 #include <spdlog/logger.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <optional>
@@ -18,6 +16,7 @@
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/ringd/kernel/detour_table.hpp"
 
 namespace diskhb::ringd {
 
@@ -99,25 +98,53 @@ const net::prefix_route* best_of(const std::vector<net::prefix_route>& routes,
     return best;
 }
 
+// The table counts only if the host has no route. Marked packets never take the ring.
+void add_spare(const net::prefix_route& route, kernel_wish& all) {
+    all.routes.push_back(route);
+    all.rules.push_back({.family = route.destination.address.family,
+                         .priority = route.table_id,
+                         .what = net::routing_rule::action::look_up,
+                         .table_id = route.table_id});
+    if (route.table_id == net::spare_ring_table_id) {
+        all.rules.back().mark = 0;
+    }
+}
+
+// Makes the kernel forward replies for `user` into the ring. This host's own packets take that way
+// only if the main table has no route.
+void add_carried(const net::ip_address& user, int ring_index, kernel_wish& all) {
+    using action = net::routing_rule::action;
+    const net::ip_prefix host{user, user.host_prefix_bits()};
+    all.routes.push_back({host, {}, ring_index, {}, 0, best_metric(host), net::carried_table});
+    for (const auto& [priority, what] : {std::pair(net::own_packets_priority, action::prefer_main),
+                                         std::pair(net::carried_priority, action::look_up_all)}) {
+        all.rules.push_back({.family = user.family,
+                             .priority = priority,
+                             .what = what,
+                             .table_id = net::carried_table,
+                             .destination = user});
+    }
+}
+
 }  // namespace
 
-route_service::used_route::used_route(asio::io_context& loop, const route_config& route,
-                                      std::size_t position, const route_user& user,
-                                      running_ring& over)
+route_service::used_route::used_route(const route_config& route, std::size_t position,
+                                      const route_user& user, running_ring& over)
     : config(&route),
       index(position),
       source(user.source),
       ring(&over),
       policy(policy_options(route, user.node_id)),
-      probe(loop, route.probe, route.probe != route.gateway),
       interface(route.gateway_interface) {}
 
 route_service::route_service(asio::io_context& loop, const daemon_config& config,
                              const std::vector<std::unique_ptr<running_ring>>& rings,
-                             detours& shared, net::netlink& kernel, spdlog::logger& log)
+                             const sensor& network, reconciler& shared, net::netlink& kernel,
+                             spdlog::logger& log)
     : config_(config),
       rings_(rings),
-      detours_(shared),
+      sensor_(network),
+      reconciler_(shared),
       kernel_(kernel),
       log_(log),
       timer_(loop),
@@ -126,7 +153,7 @@ route_service::route_service(asio::io_context& loop, const daemon_config& config
         const auto& route = config.routes[index];
         auto* ring = ring_of(rings, route.ring);
         if (const auto* user = route.user(config.node_id); user != nullptr) {
-            used_.push_back(std::make_unique<used_route>(loop, route, index, *user, *ring));
+            used_.push_back(std::make_unique<used_route>(route, index, *user, *ring));
         }
         if (route.is_carrier(config.node_id)) {
             for (const auto& user : route.users) {
@@ -138,13 +165,13 @@ route_service::route_service(asio::io_context& loop, const daemon_config& config
     }
 }
 
-void route_service::start(port_evidence& evidence) {
-    evidence_ = &evidence;
+void route_service::start() {
+    seen_ = sensor_.latest();
     check_forwarding();
     for (auto& route : used_) {
-        find_gateway_interface(*route);
-        keep_gateway_route(*route);
+        look_at_host(*route);
     }
+    want_routes();
     if (!used_.empty() || !carried_.empty()) {
         wait_for_tick();
     }
@@ -156,7 +183,6 @@ void route_service::stop() {
     for (auto& route : used_) {
         route->ring->set_carrier(route->index, 0);
     }
-    remove_all_carried(kernel_);
     send_messages();
 }
 
@@ -170,42 +196,35 @@ void route_service::wait_for_tick() {
 }
 
 void route_service::tick() {
+    seen_ = sensor_.latest();
     const auto now = clock_now();
-    detour wanted;
     for (auto& route : used_) {
         step(*route, now);
-        add_detour(*route, wanted);
     }
-    detours_.set(detours::user::routes, std::move(wanted));
     check_carried(now);
+    want_routes();
     if (now >= next_upkeep_) {
         next_upkeep_ = now + upkeep_interval;
         check_forwarding();
-        check_interfaces();
-        for (auto& route : used_) {
-            find_gateway_interface(*route);
-            keep_gateway_route(*route);
+        for (const auto& ring : rings_) {
+            ring->check_route_interface();
         }
-        keep_carried();
+        for (auto& route : used_) {
+            look_at_host(*route);
+        }
+        want_routes();
+        log_errors();
         send_messages();
     }
 }
 
 void route_service::step(used_route& route, nanoseconds now) {
     route_policy::input seen;
-    if (now >= route.next_probe) {
-        route.next_probe = now + route.config->probe_interval;
-        seen.probe = route.probe.ask(route.interface);
-        route.has_lost_probe = seen.probe == false;
-    }
-    route.by_arp = {};
-    if (route.has_lost_probe) {
-        evidence_->doubt(route.interface);
-        route.by_arp = evidence_->ask(route.interface, route.config->gateway);
-    }
-    // A router may ignore pings, and forward all the same.
-    if (seen.probe && route.by_arp.answers() && route.config->probe == route.config->gateway) {
-        seen.probe = true;
+    const route_state& sensed = seen_.own->routes.at(route.index);
+    if (std::exchange(route.sensed, sensed).probes != sensed.probes) {
+        // A router may ignore pings, and forward all the same.
+        seen.probe = sensed.was_answered || (sensed.gateway == rules::network_state::answers &&
+                                             route.config->probe == route.config->gateway);
     }
     const auto before = route.policy.current();
     // The carriers matter only while the gateway is not responding.
@@ -222,9 +241,7 @@ void route_service::step(used_route& route, nanoseconds now) {
 void route_service::apply(used_route& route, const route_policy::action& before) {
     const auto& now = route.policy.current();
     if (now.gateway_answers) {
-        keep_gateway_route(route);
-    } else {
-        next_upkeep_ = {};  // it removes that route, after the spare ones are set
+        look_at_host(route);  // the port may have just come up
     }
     if (now.carrier == before.carrier) {
         return;
@@ -280,41 +297,19 @@ std::vector<std::uint32_t> route_service::usable_carriers(const used_route& rout
     return usable;
 }
 
-bool route_service::is_source_carried(const net::ip_address& source) const {
-    return std::ranges::any_of(carried_, [&](const carried_route& each) {
-        return each.is_carried && each.user.source == source;
-    });
-}
-
 void route_service::check_carried(nanoseconds now) {
-    bool has_changed = false;
     for (auto& each : carried_) {
         const bool wanted = each.wanted.holds(now) && can_carry(*each.config);
         if (wanted == each.is_carried) {
             continue;
         }
         each.is_carried = wanted;
-        has_changed = true;
         daemon::log_event(
             log_, spdlog::level::info,
             fmt::format("route {}: {} for node {} ({}) to {}", each.config->name,
                         wanted ? "carrying packets" : "no longer carrying packets",
                         each.user.node_id, name_of(each.user.node_id), prefixes_text(*each.config)),
             wanted ? daemon::message_id::route_carrying : daemon::message_id::route_not_carrying);
-    }
-    if (has_changed) {
-        keep_carried();
-    }
-}
-
-void route_service::check_interfaces() {
-    for (const auto& ring : rings_) {
-        ring->check_route_interface();
-    }
-    for (auto& route : used_) {
-        if (route->policy.current().carrier != 0) {
-            accept_packets(kernel_, route->ring->route_interface_index());
-        }
     }
 }
 
@@ -373,6 +368,7 @@ void route_service::on_message(std::uint32_t from, std::span<const std::byte> by
         }
     }
     check_carried(now);
+    want_routes();
 }
 
 void route_service::send_messages() {
@@ -471,72 +467,75 @@ void route_service::add_use(control::route_status& report, const used_route& use
     report.carriers_ready = usable_carriers(used, now);
 }
 
-// --- Routes and rules in the kernel.
+// --- What the kernel shall have.
 
-void route_service::find_gateway_interface(used_route& route) {
-    if (!route.config->gateway_interface.empty()) {
-        return;
+void route_service::look_at_host(used_route& route) {
+    if (const auto* const network =
+            seen_.network(seen_.own->routes.at(route.index).interface_index)) {
+        route.interface = network->link.name;
     }
-    net::way_to way;
-    std::array<char, IF_NAMESIZE> name{};
-    // Require a direct path to the gateway: if packets to the gateway go through another gateway,
-    // the interface to the gateway's own network is down at the moment.
-    if (kernel_.find_way(route.config->gateway, way) == 0 && way.on_link &&
-        way.interface_index != route.ring->route_interface_index() &&
-        if_indextoname(static_cast<unsigned>(way.interface_index), name.data()) != nullptr) {
-        route.interface = name.data();
+    auto ways = cluster_ways(route);
+    net::link_info link;
+    const bool is_up =
+        !route.interface.empty() && kernel_.find_link(route.interface, link) == 0 && link.up;
+    if (!kernel_.stall()) {  // in which the answers are incomplete
+        route.cluster_ways = std::move(ways);
+        route.interface_index = is_up ? link.index : 0;
     }
 }
 
-void route_service::keep_gateway_route(used_route& route) {
-    keep_cluster_ways(route);
-    net::link_info link;
-    if (route.interface.empty() || kernel_.find_link(route.interface, link) != 0 || !link.up) {
-        return;
+void route_service::want_routes() {
+    kernel_wish all;
+    for (const auto& route : used_) {
+        std::ranges::copy(route->cluster_ways, std::back_inserter(all.routes));
+        for (const auto& prefix : route->config->prefixes) {
+            if (route->policy.current().gateway_answers && route->interface_index != 0) {
+                all.routes.push_back({prefix, route->config->gateway, route->interface_index,
+                                      route->source, 0, gateway_metric});
+            }
+        }
+        add_detour(*route, all);
     }
-    for (const auto& prefix : route.config->prefixes) {
-        const net::prefix_route wanted{prefix, route.config->gateway, link.index, route.source,
-                                       0,      gateway_metric};
-        if (route.policy.current().gateway_answers) {
-            note(route,
-                 fmt::format("{} via gateway {}", net::to_string(prefix),
-                             net::to_string(route.config->gateway)),
-                 kernel_.add_prefix_route(wanted));
-        } else {
-            (void)kernel_.remove_prefix_route(wanted);
+    for (const auto& each : carried_) {
+        if (each.is_carried) {
+            add_carried(each.user.source, each.ring->route_interface_index(), all);
         }
     }
+    reconciler_.want(reconciler::owner::routes, std::move(all));
 }
 
 // The ring gets the packets for which the host has no route of its own, and those whose route is
 // proven dead. Lost pings are no such proof.
-void route_service::add_detour(const used_route& route, detour& all) const {
+void route_service::add_detour(const used_route& route, kernel_wish& all) const {
     const auto& current = route.policy.current();
     if (current.gateway_answers) {
         return;
     }
-    const auto found = evidence_->ports().find(route.interface);
-    const port_facts port = found == evidence_->ports().end() ? port_facts() : found->second;
+    const network_facts* const network = seen_.network(route.interface);
+    const net::link_info port = network == nullptr ? net::link_info() : network->link;
+    const bool is_port_lost = network != nullptr && is_lost(seen_.verdict_on(*network));
     const ring_config& ring = route.ring->config();
     const int ring_index = route.ring->route_interface_index();
     // With the MTU of the network, connections do not notice the change of path.
-    const std::uint32_t mtu_bytes = std::min(port.link.mtu_bytes, ring.mtu_bytes);
+    const std::uint32_t mtu_bytes = std::min(port.mtu_bytes, ring.mtu_bytes);
     for (const auto& prefix : route.config->prefixes) {
-        if (port.link.up) {
-            all.spare.push_back({prefix, route.config->gateway, port.link.index, route.source, 0,
-                                 gateway_metric, net::spare_port_table_id});
+        if (port.up) {
+            add_spare({prefix, route.config->gateway, port.index, route.source, 0, gateway_metric,
+                       net::spare_port_table_id},
+                      all);
         }
         if (current.carrier != 0) {
-            all.spare.push_back(
-                {prefix, {}, ring_index, route.source, mtu_bytes, 1, net::spare_ring_table_id});
-            all.routed[ring.route_interface] = true;
+            add_spare(
+                {prefix, {}, ring_index, route.source, mtu_bytes, 1, net::spare_ring_table_id},
+                all);
+            all.routed.insert(ring.route_interface);
+            all.accepting.insert(ring_index);
         }
     }
-    if (current.carrier == 0 || (!is_lost(port.verdict) && !route.by_arp.is_silent())) {
+    if (current.carrier == 0 || (!is_port_lost && !is_lost(route.sensed.gateway))) {
         return;
     }
-    const auto hop =
-        is_lost(port.verdict) ? "" : "rt " + address_match("nexthop", route.config->gateway);
+    const auto hop = is_port_lost ? "" : "rt " + address_match("nexthop", route.config->gateway);
     for (const auto& prefix : route.config->prefixes) {
         const auto match = fmt::format("{} {}/{} {}", address_match("saddr", route.source),
                                        address_match("daddr", prefix.address), prefix.bits, hop);
@@ -548,23 +547,6 @@ void route_service::add_detour(const used_route& route, detour& all) const {
 // works, and its gateway may not forward them. Usually the more specific route of a connected
 // network ensures this. Where there is no such route, each of Corosync's addresses gets a host
 // route along the path that its packets would take without [[route]], for as long as it is needed.
-void route_service::keep_cluster_ways(used_route& route) {
-    const auto wanted = cluster_ways(route);
-    if (kernel_.stall()) {
-        return;  // `wanted` is incomplete
-    }
-    for (const auto& old : route.cluster_ways) {
-        if (std::find(wanted.begin(), wanted.end(), old) == wanted.end()) {
-            (void)kernel_.remove_prefix_route(old);
-        }
-    }
-    for (const auto& way : wanted) {
-        note(route, fmt::format("Corosync's route to {}", net::to_string(way.destination.address)),
-             kernel_.add_prefix_route(way));
-    }
-    route.cluster_ways = wanted;
-}
-
 std::vector<net::prefix_route> route_service::cluster_ways(const used_route& route) {
     std::vector<net::prefix_route> ways;
     // The host's routes that do not belong to [[route]]. Read only when needed, because there may
@@ -593,44 +575,48 @@ std::vector<net::prefix_route> route_service::cluster_ways(const used_route& rou
     return ways;
 }
 
-// Logs each error once, until it is resolved.
-void route_service::note(used_route& route, const std::string& what, int error) {
-    if (error == 0 || error == EEXIST) {
-        route.errors.erase(what);
+// Logs each error once, until it is resolved. The daemon reports a stall.
+void route_service::log_errors() {
+    if (kernel_.stall()) {
         return;
     }
-    if (route.errors.insert(what).second) {
-        log_.error(
-            "route {}: {} cannot be set: {}{}", route.config->name, what, std::strerror(error),
-            error == EINVAL
-                ? fmt::format("; is {} an address of this host?", net::to_string(route.source))
-                : std::string());
-    }
-}
-
-// Makes the kernel forward replies from outside into the ring, for the nodes whose packets we are
-// currently relaying.
-void route_service::keep_carried() {
-    for (const auto& each : carried_) {
-        const auto& source = each.user.source;
-        net::prefix_route way;
-        way.destination = {source, source.host_prefix_bits()};
-        way.interface_index = each.ring->route_interface_index();
-        way.metric = best_metric(way.destination);
-        way.table_id = net::carried_table;
-        if (is_source_carried(source)) {
-            const int error = kernel_.add_prefix_route(way);
-            const int rule_error = kernel_.add_carry_rules(source);
-            for (const int one : {error, rule_error}) {
-                if (one != 0 && one != EEXIST && !kernel_.stall()) {
-                    log_.error("route {}: packets for {} cannot be routed into the ring: {}",
-                               each.config->name, net::to_string(source), std::strerror(one));
-                }
+    const auto logged = std::exchange(errors_, {});
+    const auto note = [&](const route_config& route, const std::string& what, int error,
+                          const std::string& hint) {
+        const auto text = fmt::format("route {}: {}: {}{}", route.name, what, std::strerror(error),
+                                      error == EINVAL ? hint : "");
+        if (error != ETIMEDOUT && errors_.insert(text).second && !logged.contains(text)) {
+            log_.error("{}", text);
+        }
+    };
+    for (const auto& route : used_) {
+        const route_config& config = *route->config;
+        const auto hint =
+            fmt::format("; is {} an address of this host?", net::to_string(route->source));
+        for (const auto& way : route->cluster_ways) {
+            if (const int error = reconciler_.error_of(way.destination); error != 0) {
+                note(config,
+                     fmt::format("Corosync's route to {} cannot be set",
+                                 net::to_string(way.destination.address)),
+                     error, hint);
             }
-            rules_.insert(source);
-        } else if (rules_.erase(source) != 0) {
-            (void)kernel_.remove_carry_rules(source);
-            (void)kernel_.remove_prefix_route(way);
+        }
+        for (const auto& prefix : config.prefixes) {
+            if (const int error = reconciler_.error_of(prefix); error != 0) {
+                note(config,
+                     fmt::format("{} via gateway {} cannot be set", net::to_string(prefix),
+                                 net::to_string(config.gateway)),
+                     error, hint);
+            }
+        }
+    }
+    for (const auto& each : carried_) {
+        const net::ip_prefix user{each.user.source, each.user.source.host_prefix_bits()};
+        if (const int error = reconciler_.error_of(user, net::carried_table); error != 0) {
+            note(*each.config,
+                 fmt::format("packets for {} cannot be routed into the ring",
+                             net::to_string(user.address)),
+                 error, "");
         }
     }
 }

@@ -61,10 +61,15 @@ packet_tap::report packet_tap::exchange(std::vector<flow_order> orders) {
     lock.unlock();
 
     if (group) {
-        table_.keep(tap_rules(own, receipt_port, *group));
+        table_.keep(tap_table(own, receipt_port, *group));
         const auto table = table_.latest();
         found.is_working = table.was_made;
-        found.error = table.error;
+        if (!table.problem.empty() && !own.empty()) {
+            found.error = fmt::format(
+                "the table inet diskhb_tap cannot be made: {}; install the package nftables, and "
+                "run modprobe nft_log",
+                table.problem);
+        }
     } else if (error != 0 && !own.empty()) {
         found.error = log_error_text(error);
     }

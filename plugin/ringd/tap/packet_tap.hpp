@@ -39,7 +39,7 @@ class packet_tap {
     void wait(time now);
 
     const std::vector<running_ring*> rings_;
-    tap_table table_;
+    table_keeper table_{"diskhb_tap"};
 
     // Used only by the thread.
     packet_log log_;

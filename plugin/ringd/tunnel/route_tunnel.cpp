@@ -6,11 +6,8 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <chrono>
 #include <cstring>
 #include <utility>
-
-#include "base/clock.hpp"
 
 namespace diskhb::ringd {
 
@@ -44,15 +41,28 @@ fault_counters counters_of(route_fault fault) noexcept {
     return {route_counter::dropped_malformed, route_counter::refused_malformed};
 }
 
+route_counter counter_of(packet_sender::outcome result) noexcept {
+    switch (result) {
+        case packet_sender::outcome::unread:
+            return route_counter::dropped_unread;
+        case packet_sender::outcome::refused:
+            return route_counter::dropped_by_engine;
+        case packet_sender::outcome::sent:
+            break;
+    }
+    return route_counter::packets_sent;
+}
+
 }  // namespace
 
 route_tunnel::route_tunnel(const ring_config& ring, const route_table& table,
-                           const peer_table& peers, net::netlink& kernel)
+                           const peer_table& peers, net::netlink& kernel, packet_way way)
     : ring_(ring),
       table_(table),
       peers_(peers),
       kernel_(kernel),
-      fd_(open_tun(ring.route_interface, false)),
+      fd_(open_tun(ring.route_interface, false, tun_layer::offloaded_ip)),
+      sender_(std::move(way)),
       reader_(ring.route_interface, fd_.get()) {
     set_up();
 }
@@ -86,7 +96,7 @@ bool route_tunnel::check() {
     if ((kernel_.find_link(interface(), link) == 0 && link.index == index_) || kernel_.stall()) {
         return false;
     }
-    const auto fresh = open_tun(interface(), false);
+    const auto fresh = open_tun(interface(), false, tun_layer::offloaded_ip);
     if (dup3(fresh.get(), fd_.get(), O_CLOEXEC) < 0) {
         throw setup_error(exit_failed, fmt::format("interface {} cannot be replaced: {}",
                                                    interface(), std::strerror(errno)));
@@ -95,56 +105,49 @@ bool route_tunnel::check() {
     return true;
 }
 
-void route_tunnel::start(tunnel::submit_function submit, unread_function unread) {
-    submit_ = std::move(submit);
-    unread_ = std::move(unread);
-    reader_.start({[this](std::span<const std::byte> packet) { handle(packet); },
-                   [this] { count(route_counter::read_errors); }},
-                  {.niceness = reader_niceness});
+void route_tunnel::start() {
+    reader_.start(
+        {[this](std::span<const std::byte> bytes) { handle(net::packet_from_tun(bytes)); },
+         [this] { count(route_counter::read_errors); }},
+        {.niceness = reader_niceness});
 }
 
 void route_tunnel::stop() { reader_.stop(); }
 
 void route_tunnel::release() noexcept { release_tun(fd_); }
 
-void route_tunnel::handle(std::span<const std::byte> packet) noexcept {
+void route_tunnel::handle(const net::offloaded_packet& packet) noexcept {
     count(route_counter::packets_read);
-    count(route_counter::bytes_read, packet.size());
-    const auto of_peers = peers_.decide_outbound(packet);
+    count(route_counter::bytes_read, packet.bytes.size());
+    const auto of_peers = peers_.decide_outbound(packet.bytes);
     if (!of_peers && relay_ && relay_(packet)) {
         return;
     }
-    const auto decision = of_peers ? route_decision(*of_peers) : table_.decide_outbound(packet);
+    const auto decision =
+        of_peers ? route_decision(*of_peers) : table_.decide_outbound(packet.bytes);
     if (decision.fault != route_fault::none) {
         count(counters_of(decision.fault).dropped);
         return;
     }
-    const auto now = std::chrono::nanoseconds(steady_ns());
-    if (!window_.may_send(decision.node_id, now, unread_)) {
-        count(route_counter::dropped_unread);
-        return;
-    }
-    const auto error = submit_(decision.node_id, packet_type::routed, packet);
-    if (error) {
-        count(route_counter::dropped_by_engine);
-        return;
-    }
-    window_.on_sent();
-    count(route_counter::packets_sent);
-    if (of_peers) {
-        of_peers->count->add(packet.size());
-    }
+    sender_.send(decision.node_id, {}, packet,
+                 [&](packet_sender::outcome result, std::size_t bytes) {
+                     count(counter_of(result));
+                     if (of_peers && result == packet_sender::outcome::sent) {
+                         of_peers->count->add(bytes);
+                     }
+                 });
 }
 
-void route_tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet) noexcept {
+void route_tunnel::deliver(std::uint32_t from, ring_datagram datagram) noexcept {
+    const auto packet = datagram.bytes;
     const auto of_peers = peers_.decide_inbound(from, packet);
     const auto fault = of_peers ? of_peers->fault : table_.decide_inbound(from, packet);
-    if (fault != route_fault::none) {
-        count(counters_of(fault).refused);
+    const auto offloads = net::offloads_for(packet, datagram.segment_bytes, 0);
+    if (fault != route_fault::none || !offloads) {
+        count(offloads ? counters_of(fault).refused : route_counter::refused_malformed);
         return;
     }
-    const auto written = write(fd_.get(), packet.data(), packet.size());
-    if (written != static_cast<ssize_t>(packet.size())) {
+    if (!write_offloaded(fd_, *offloads, {packet})) {
         count(route_counter::write_errors);
         return;
     }
@@ -156,7 +159,7 @@ void route_tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet
 }
 
 void route_tunnel::inject(std::span<const std::byte> packet) const noexcept {
-    [[maybe_unused]] const auto written = write(fd_.get(), packet.data(), packet.size());
+    (void)write_offloaded(fd_, {}, {packet});
 }
 
 route_statistics route_tunnel::statistics() const noexcept {

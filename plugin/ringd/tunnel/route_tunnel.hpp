@@ -15,9 +15,10 @@
 
 #include "plugin/config/ring_config.hpp"
 #include "plugin/net/netlink.hpp"
+#include "plugin/ringd/tunnel/merged_datagram.hpp"
+#include "plugin/ringd/tunnel/packet_sender.hpp"
 #include "plugin/ringd/tunnel/peer_table.hpp"
 #include "plugin/ringd/tunnel/route_table.hpp"
-#include "plugin/ringd/tunnel/route_window.hpp"
 #include "plugin/ringd/tunnel/tun_reader.hpp"
 #include "plugin/ringd/tunnel/tunnel.hpp"
 
@@ -53,16 +54,14 @@ class route_tunnel {
   public:
     // Creates the interface. All arguments must outlive the tunnel. Throws setup_error.
     route_tunnel(const ring_config& ring, const route_table& table, const peer_table& peers,
-                 net::netlink& kernel);
+                 net::netlink& kernel, packet_way way);
 
-    // Returns how many packets a node has not read yet.
-    using unread_function = std::function<std::uint64_t(std::uint32_t node_id)>;
-    // Starts reading. Both functions are called on the reader's thread. Call once.
-    void start(tunnel::submit_function submit, unread_function unread);
+    // Starts reading. Call once.
+    void start();
     void stop();
     // Is offered each packet that is not for `peers`; returns whether it took it. Set before
     // start().
-    using relay_function = std::function<bool(std::span<const std::byte>)>;
+    using relay_function = std::function<bool(const net::offloaded_packet&)>;
     void set_relay(relay_function take) { relay_ = std::move(take); }
     // Detaches from the TUN, so that the interface disappears even if a hanging thread keeps our
     // descriptors open.
@@ -75,7 +74,7 @@ class route_tunnel {
     int interface_index() const noexcept { return index_; }
 
     // Checks a node's packet that is not for a ring address, then writes it to the TUN.
-    void deliver(std::uint32_t from, std::span<const std::byte> packet) noexcept;
+    void deliver(std::uint32_t from, ring_datagram datagram) noexcept;
     // Writes a packet of this daemon to the TUN, unchecked and uncounted. It may be lost.
     void inject(std::span<const std::byte> packet) const noexcept;
 
@@ -83,7 +82,7 @@ class route_tunnel {
 
   private:
     void set_up();
-    void handle(std::span<const std::byte> packet) noexcept;
+    void handle(const net::offloaded_packet& packet) noexcept;
     void count(route_counter which, std::uint64_t amount = 1) noexcept;
 
     const ring_config& ring_;
@@ -92,10 +91,8 @@ class route_tunnel {
     net::netlink& kernel_;
     owned_fd fd_;
     int index_ = 0;
-    tunnel::submit_function submit_;
-    unread_function unread_;
     relay_function relay_;
-    route_window window_;  // used on the reader's thread only
+    packet_sender sender_;  // used on the reader's thread only
     std::array<std::atomic<std::uint64_t>, route_counter_count> counters_{};
     tun_reader reader_;
 };

@@ -6,6 +6,7 @@
 #include <linux/if_tun.h>
 #include <net/if.h>
 #include <sys/ioctl.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -71,6 +72,16 @@ void release_tun(const owned_fd& fd) noexcept {
     }
 }
 
+bool write_offloaded(const owned_fd& fd, const net::offload_header& offloads,
+                     const std::array<std::span<const std::byte>, 3>& parts) noexcept {
+    const auto vector_of = [](std::span<const std::byte> part) {
+        return iovec{const_cast<std::byte*>(part.data()), part.size()};
+    };
+    const std::array all{vector_of(std::as_bytes(std::span(&offloads, 1))), vector_of(parts[0]),
+                         vector_of(parts[1]), vector_of(parts[2])};
+    return writev(fd.get(), all.data(), all.size()) >= 0;
+}
+
 owned_fd open_tun(const std::string& interface, bool persistent, tun_layer layer) {
     owned_fd fd(open(tun_path, O_RDWR | O_NONBLOCK | O_CLOEXEC));
     if (!fd) {
@@ -78,13 +89,16 @@ owned_fd open_tun(const std::string& interface, bool persistent, tun_layer layer
     }
     ifreq wanted{};
     std::strncpy(wanted.ifr_name, interface.c_str(), IFNAMSIZ - 1);
-    wanted.ifr_flags = layer == tun_layer::ip ? IFF_TUN | IFF_NO_PI : IFF_TAP | IFF_NO_PI;
+    const bool has_offloads = layer != tun_layer::ip;
+    wanted.ifr_flags =
+        static_cast<short>((layer == tun_layer::offloaded_ethernet ? IFF_TAP : IFF_TUN) |
+                           IFF_NO_PI | (has_offloads ? IFF_VNET_HDR : 0));
     if (ioctl(fd.get(), TUNSETIFF, &wanted) != 0) {
         throw_attach_error(interface, errno);
     }
-    // Disable offloads that an earlier owner may have enabled: we need complete packets and
-    // checksums.
-    if (ioctl(fd.get(), TUNSETOFFLOAD, 0UL) != 0 || !set_owner(fd.get()) ||
+    // An earlier owner may have enabled other offloads.
+    const unsigned long offloads = has_offloads ? TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6 : 0;
+    if (ioctl(fd.get(), TUNSETOFFLOAD, offloads) != 0 || !set_owner(fd.get()) ||
         ioctl(fd.get(), TUNSETPERSIST, persistent ? 1UL : 0UL) != 0) {
         throw_attach_error(interface, errno);
     }

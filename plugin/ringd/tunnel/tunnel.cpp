@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "plugin/net/udp_packet.hpp"
@@ -86,8 +87,49 @@ void tunnel::handle(std::span<const std::byte> packet) noexcept {
         count(tunnel_counter::dropped_standing_back);
         return;
     }
+    if (decision.type == packet_type::cluster && send_diverted(decision.node_id, packet)) {
+        count(tunnel_counter::packets_cluster);
+        return;
+    }
     const auto error = submit_(decision.node_id, decision.type, packet);
     count(error ? tunnel_counter::dropped_by_engine : counter_of(decision.type));
+}
+
+void tunnel::divert(std::uint32_t node_id, tunnel* other) noexcept {
+    auto* entry = std::ranges::find(others_, other);
+    if (entry == others_.end()) {
+        entry = std::find(others_.begin() + 1, others_.end(), nullptr);
+        if (entry == others_.end()) {
+            return;
+        }
+        *entry = other;
+    }
+    if (node_id < diversions_.size()) {
+        diversions_[node_id].store(static_cast<std::uint8_t>(entry - others_.begin()),
+                                   std::memory_order_release);
+    }
+}
+
+// knet takes data from any of its links, so the packet gets the addresses of the other ring.
+bool tunnel::send_diverted(std::uint32_t to, std::span<const std::byte> packet) noexcept {
+    tunnel* const other = to < diversions_.size()
+                              ? others_[diversions_[to].load(std::memory_order_acquire)]
+                              : nullptr;
+    const auto udp = other != nullptr ? net::parse_udp_start(packet) : std::nullopt;
+    if (!udp || udp->payload.size() != udp->payload_bytes ||
+        net::role_of(packet, knet_) == datagram_role::keepalive) {
+        return false;
+    }
+    const net::address_table& addresses = other->addresses_.get();
+    const auto* const address = addresses.address_of(to);
+    if (address == nullptr) {
+        return false;
+    }
+    const std::uint16_t port = other->knet_.port;
+    const auto written =
+        net::write_udp_packet(diverted_, {addresses.own(), *address, port, port}, udp->payload);
+    return !written.empty() && written.size() <= other->knet_.mtu_bytes &&
+           !other->submit_(to, packet_type::cluster, written);
 }
 
 void tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet) noexcept {

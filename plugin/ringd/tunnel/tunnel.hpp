@@ -81,6 +81,10 @@ class tunnel {
     // While set, knet's packets and ICMP are dropped to and from that node. One thread only.
     void stand_back_from(std::uint32_t node_id, bool is_so) noexcept;
 
+    // Sends knet's data for that node through `other`, which has started and is stopped before
+    // either is destroyed; null ends that. Pings stay, since they test this ring. One thread only.
+    void divert(std::uint32_t node_id, tunnel* other) noexcept;
+
     // Starts reading. `submit` is called on the reader's thread. Call once.
     // `realtime_priority`: see realtime_thread.
     void start(submit_function submit, int realtime_priority = 0);
@@ -107,6 +111,7 @@ class tunnel {
 
   private:
     void handle(std::span<const std::byte> packet) noexcept;
+    bool send_diverted(std::uint32_t to, std::span<const std::byte> packet) noexcept;
     bool is_needless_copy(std::span<const std::byte> packet) noexcept;
     bool stands_back_from(std::uint32_t node_id) const noexcept;
     void count(tunnel_counter which, std::uint64_t amount = 1) noexcept;
@@ -124,6 +129,12 @@ class tunnel {
     // A mark that another displaces only lets a double through, which knet drops.
     std::array<std::atomic<packet_mark>, 16384> originals_{};
     std::vector<std::byte> copy_ = std::vector<std::byte>(knet_.mtu_bytes);
+    // For each node id of knet, an index of `others_`. The release in divert() pairs with the
+    // acquire in send_diverted(), which then sees that entry. Entries never change; the first stays
+    // null.
+    std::array<std::atomic<std::uint8_t>, 1 << 16> diversions_{};
+    std::array<tunnel*, 8> others_{};
+    std::vector<std::byte> diverted_ = std::vector<std::byte>(knet_.mtu_bytes);
     tun_reader reader_;
 };
 

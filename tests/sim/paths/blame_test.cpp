@@ -33,20 +33,29 @@ class blamed_pair : public testing::Test {
     path_world world_{2};
 };
 
+ids marked_of_halves(ringd::port_state first, ringd::port_state second, const ids& older) {
+    path_world halves(4);
+    halves.without_report = older;
+    halves.network = graph(0b100001);
+    halves.ports = {{1, first}, {2, first}, {3, second}, {4, second}};
+    halves.run(3s);
+    return halves.marked();
+}
+
+// Beside version 0.4.0, silence counts only against an answer.
 TEST(blame, never_marks_all_nodes_and_needs_positive_evidence) {
-    for (const auto first : {unknown, no_carrier, gateway_lost, gateway_answers}) {
-        for (const auto second : {unknown, no_carrier, gateway_lost, gateway_answers}) {
-            const auto is_worse = [](auto one, auto other) {
-                return one == no_carrier ? other != one
-                                         : one == gateway_lost && other == gateway_answers;
-            };
-            path_world halves(4);
-            halves.network = graph(0b100001);
-            halves.ports = {{1, first}, {2, first}, {3, second}, {4, second}};
-            halves.run(3s);
-            EXPECT_EQ(halves.marked(), is_worse(first, second)   ? ids({1, 2})
-                                       : is_worse(second, first) ? ids({3, 4})
-                                                                 : ids());
+    for (const ids& older : {ids(), ids{1}, ids({3, 4})}) {
+        const auto is_worse = [&](auto one, auto other) {
+            const bool is_heard = other == gateway_answers || (other == unknown && older.empty());
+            return one == no_carrier ? other != one : one == gateway_lost && is_heard;
+        };
+        for (const auto first : {unknown, no_carrier, gateway_lost, gateway_answers}) {
+            for (const auto second : {unknown, no_carrier, gateway_lost, gateway_answers}) {
+                EXPECT_EQ(marked_of_halves(first, second, older),
+                          is_worse(first, second)   ? ids({1, 2})
+                          : is_worse(second, first) ? ids({3, 4})
+                                                    : ids());
+            }
         }
     }
 }

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "plugin/ringd/choice/network_judge.hpp"
+#include "plugin/ringd/choice/flow_judge.hpp"
 #include "support/sim_random.hpp"
 
 namespace diskhb::paths_sim {
@@ -18,11 +18,11 @@ class judged_network : public testing::Test {
   protected:
     void SetUp() override { ASSERT_EQ(run(5s), network_fault::none); }
 
-    // Returns the first fault that is found, at once.
+    // Returns at once when a fault is found.
     network_fault run(std::chrono::milliseconds duration) {
         const network_fault before = fault();
         for (; duration > 0ms; duration -= network_judge::probe_interval) {
-            const std::uint64_t round = judge_.begin_round({is_down_for_knet_, mtu_, 50ms});
+            const std::uint64_t round = judge_.begin_round({is_down_for_knet_, mtu_});
             for (const bool is_large : {false, true}) {
                 const bool is_sent = !is_large || network_judge::has_large_probe(round);
                 if (is_sent && !random_.chance(loss_) && (!is_large || mtu_ <= limit_)) {
@@ -47,7 +47,12 @@ class judged_network : public testing::Test {
         is_down_for_knet_ = false;
         return found;
     }
-    network_fault fault() const { return judge_.verdict().fault; }
+    network_fault fault() const {
+        if (judge_.verdict().flaps) {
+            return network_fault::flapping;
+        }
+        return judge_.verdict().dropped_bytes != 0 ? network_fault::size : network_fault::none;
+    }
 
     network_judge judge_;
     test::sim_random random_{1};
@@ -62,15 +67,16 @@ class judged_network : public testing::Test {
 };
 
 TEST_F(judged_network, loses_probes) {
-    for (const auto& [loss, within] : {std::pair(0.05, 20s), {0.1, 10s}, {0.3, 4s}}) {
+    for (const double loss : {0.05, 0.1, 0.3}) {
         loss_ = loss;
-        EXPECT_EQ(run(within), network_fault::loss) << loss;
-        EXPECT_NEAR(judge_.verdict().figure, 100 * loss, 75 * loss);
+        run(20s);
         for (int second = 0; second < 600; ++second) {
-            ASSERT_EQ(run(1s), network_fault::loss) << loss;
+            ASSERT_EQ(run(1s), network_fault::none) << loss;
+            ASSERT_NEAR(judge_.verdict().loss_share, loss, 0.13);
         }
         loss_ = 0;
-        ASSERT_EQ(run(1h), network_fault::none);
+        run(21s);
+        EXPECT_EQ(judge_.verdict().loss_share, 0);
     }
 }
 
@@ -81,14 +87,13 @@ TEST_F(judged_network, may_lose_a_probe_now_and_then) {
 
 TEST_F(judged_network, drops_large_packets) {
     limit_ = 1000;
-    EXPECT_EQ(run(1s), network_fault::size);
-    EXPECT_EQ(fault_text(judge_.verdict()), "drops packets of 1472 bytes, but not small ones");
+    EXPECT_EQ(run(2200ms), network_fault::size);
     EXPECT_EQ(run(1h), network_fault::size);
 }
 
 TEST_F(judged_network, tells_a_size_limit_from_random_loss_that_came_first) {
     loss_ = 0.3;
-    ASSERT_EQ(run(4s), network_fault::loss);
+    run(4s);
     loss_ = 0.1;
     for (int round = 0; round < 360'000; ++round) {
         run(100ms);
@@ -96,7 +101,7 @@ TEST_F(judged_network, tells_a_size_limit_from_random_loss_that_came_first) {
     }
     loss_ = 0;
     limit_ = 1000;
-    EXPECT_EQ(run(3s), network_fault::loss);
+    EXPECT_EQ(run(3s), network_fault::size);
     EXPECT_EQ(judge_.verdict().dropped_bytes, mtu_);
     limit_ = mtu_;
     run(200ms);
@@ -106,15 +111,6 @@ TEST_F(judged_network, tells_a_size_limit_from_random_loss_that_came_first) {
 TEST_F(judged_network, may_drop_a_size_that_never_passed) {
     mtu_ = 8972;
     EXPECT_EQ(run(1h), network_fault::none);
-}
-
-TEST_F(judged_network, is_slow) {
-    round_trip_ = 800ms;
-    EXPECT_EQ(run(900ms), network_fault::none);
-    round_trip_ = 1ms;
-    EXPECT_EQ(run(100ms), network_fault::none);
-    round_trip_ = 800ms;
-    EXPECT_EQ(run(1s), network_fault::delay);
 }
 
 TEST_F(judged_network, may_deliver_the_probes_of_an_outage_late) {
@@ -128,8 +124,15 @@ TEST_F(judged_network, may_deliver_the_probes_of_an_outage_late) {
 TEST_F(judged_network, flaps) {
     EXPECT_EQ(outage(5s, true), network_fault::none);
     EXPECT_EQ(run(3s), network_fault::none);
-    EXPECT_EQ(outage(700ms, false), network_fault::flapping);
-    EXPECT_NEAR(judge_.verdict().figure, 3, 0.2);
+    EXPECT_EQ(outage(800ms, false), network_fault::flapping);
+}
+
+TEST_F(judged_network, flaps_also_after_a_time_of_loss) {
+    loss_ = 0.3;
+    run(10s);
+    EXPECT_EQ(outage(5s, true), network_fault::none);
+    run(3s);
+    EXPECT_EQ(outage(800ms, false), network_fault::flapping);
 }
 
 TEST_F(judged_network, may_fail_cleanly_now_and_then) {
@@ -170,10 +173,10 @@ TEST_F(judged_network, may_lead_to_a_node_that_stalls_or_restarts) {
 
 TEST_F(judged_network, must_be_steady_for_longer_each_time) {
     for (const auto steady : {30s, 60s, 120s}) {
-        limit_ = 1000;
-        ASSERT_EQ(run(2s), network_fault::size);
-        limit_ = mtu_;
-        EXPECT_EQ(run(steady - 1s), network_fault::size);
+        outage(5s, true);
+        run(1s);
+        ASSERT_EQ(outage(1s, true), network_fault::flapping);
+        EXPECT_EQ(run(steady - 1s), network_fault::flapping);
         EXPECT_EQ(run(2s), network_fault::none);
     }
 }

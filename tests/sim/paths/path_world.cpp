@@ -2,6 +2,26 @@
 #include "path_world.hpp"
 
 namespace diskhb::paths_sim {
+namespace {
+
+// What a sensor would report with this summary.
+diskhb::rules::network_report report_of(const diskhb::rules::own_network& summary) {
+    using enum diskhb::rules::network_state;
+    using net::client_sign;
+    constexpr std::array states{unknown, no_carrier, silent, answers};
+    diskhb::rules::network_report report{
+        {{{1},
+          summary.serves_nodes_alone ? client_sign::none : client_sign::possible,
+          states.at(static_cast<std::size_t>(summary.port))}},
+        summary.has_lost_qnetd ? silent : unknown};
+    if (summary.serves_nodes_alone) {
+        report.networks.push_back(
+            {{100}, client_sign::possible, summary.has_lost_other_network ? silent : answers});
+    }
+    return report;
+}
+
+}  // namespace
 
 void graph::set_all_of(unsigned node, unsigned nodes, bool is_so) {
     for (unsigned other = 1; other <= nodes; ++other) {
@@ -98,14 +118,25 @@ void path_world::step(unsigned id) {
         sight.is_ring_sound = is_ring_sound && sight.silent_for && *sight.silent_for < 4s;
         if (network.has(id, other)) {
             own.answered_at[other] = now_;
-            sight.answering = 1;
+            sight.answering = without_answers.contains(id) ? 0 : 1;
         }
         if (const auto last = own.answered_at.find(other); last != own.answered_at.end()) {
             sight.unanswered_for = std::max(0ms, now_ - last->second - 100ms);
             sight.up = now_ - last->second <= knet_delay ? 1 : 0;
         }
+        if (without_link.contains(id) || without_link.contains(other)) {
+            sight.up = 0;
+        }
         sight.faulty = faulty.contains({id, other}) ? 1 : 0;
         sight.lossy = lossy.contains({id, other}) ? 1 : 0;
+    }
+    if (sense) {
+        sense(id, input);
+    } else {
+        input.network.report = report_of(input.network);
+    }
+    if (without_report.contains(id)) {
+        input.network.report.reset();
     }
     const ringd::path_decision& decision = own.policy.step(own.rules, input, now_);
     for (const auto& [other, now] : decision.peers) {

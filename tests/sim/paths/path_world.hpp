@@ -3,6 +3,7 @@
 // volume, one step after they were made. Node ids begin at 1.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <vector>
 
@@ -69,8 +70,13 @@ class path_world {
     std::set<ringd::node_pair> lossy;   // likewise, and it loses many probes
     std::set<unsigned> without_corosync;
     std::set<unsigned> without_tap;
+    std::set<unsigned> without_answers;  // to their probes, although knet has a link
+    std::set<unsigned> without_link;     // the opposite
     std::map<unsigned, ringd::port_state> ports;
-    std::map<unsigned, ringd::own_network> hosts;  // but for the port
+    std::map<unsigned, diskhb::rules::own_network> hosts;  // but for the port and the report
+    std::set<unsigned> without_report;                     // as version 0.4.0
+    // Replaces those three by a sensor.
+    std::function<void(unsigned node, ringd::path_input&)> sense;
     std::map<unsigned, diskhb::rules::manager_state> managers;
     milliseconds knet_delay{0};  // until it gives a silent link up
     bool waits_for_all = false;  // a new Corosync

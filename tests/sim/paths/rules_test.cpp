@@ -334,5 +334,26 @@ TEST(path_view, has_the_documented_bytes_and_refuses_others) {
     EXPECT_TRUE(encode(large).bytes().empty());
 }
 
+TEST(path_view, ends_with_as_much_of_the_report_as_fits) {
+    using namespace diskhb::rules;
+    const told_witness gateway{{net::ip_family::v4, {10, 0, 0, 254}}, witness_proof::ping, true};
+    const network_view network{
+        {1, 0x0203, true}, net::client_sign::certain, network_state::filtered, 40, {gateway}};
+    ringd::path_view view;
+    view.report = {{network}, network_state::answers, 27};
+    const std::array<std::uint8_t, 23> expected{'v', '1', 0, 0,    'n', 5, 1, 27, 0, 1, 0,  0,
+                                                0,   3,   2, 0x32, 40,  1, 6, 10, 0, 0, 254};
+    const node_note note = encode(view);
+    EXPECT_TRUE(std::ranges::equal(note.bytes(), std::as_bytes(std::span(expected))));
+    EXPECT_EQ(ringd::parse_path_view(note.bytes()), view);
+    for (std::size_t size = 4; size < expected.size(); ++size) {
+        EXPECT_EQ(ringd::parse_path_view(note.bytes().first(size)), ringd::path_view()) << size;
+    }
+    view.report->networks.resize(64, network);
+    const auto shortened = ringd::parse_path_view(encode(view).bytes());
+    view.report->networks.resize(16);
+    EXPECT_EQ(shortened, view);
+}
+
 }  // namespace
 }  // namespace diskhb::paths_sim

@@ -39,6 +39,15 @@ TEST(standby, begins_when_corosync_would_have_lost_the_node) {
     }
 }
 
+TEST(standby, begins_as_soon_for_a_lossy_link_that_knet_has_given_up) {
+    service_world world(3);
+    world.without_link = {1};
+    world.lossy = {{1, 2}, {2, 1}, {1, 3}, {3, 1}};
+    expect_nothing_for(world, wait - 200ms);
+    world.live(500ms);
+    EXPECT_EQ(world.in_standby(), id_set{1});
+}
+
 TEST(standby, ignores_short_outages_and_a_drill) {
     service_world world(3);
     for (int round = 0; round < 5; ++round) {
@@ -182,29 +191,40 @@ TEST(standby, outlasts_maintenance_and_a_restart_of_pacemaker) {
     EXPECT_EQ(world.in_standby(), id_set{1});
 }
 
-TEST(standby, fences_no_node_whose_network_has_returned) {
+TEST(standby, becomes_a_fencing_although_the_network_has_returned) {
     service_world world(2);
     world.hanging = {1};
     world.pull(1);
     world.live(wait + deadline - 1s);
     world.plug(1);
-    world.live(60s);
-    EXPECT_EQ(world.fenced, id_set());
+    world.live(2s);
+    EXPECT_EQ(world.fenced, id_set{1});
 }
 
 TEST(standby, fences_no_node_on_its_own_word) {
     service_world world(2);
     world.hanging = {1};
     world.ports[1] = port_state::no_carrier;
+    world.without_answers = {1};
     world.live(60s);
     EXPECT_EQ(world.fenced, id_set());
+}
+
+TEST(standby, spares_a_node_without_a_carrier_whose_probes_are_answered) {
+    for (const unsigned nodes : {2U, 3U}) {
+        service_world world(nodes);
+        world.ports[1] = port_state::no_carrier;
+        world.live(60s);
+        EXPECT_EQ(world.marked(), id_set());
+        EXPECT_EQ(world.orders, 0U);
+    }
 }
 
 TEST(leaving, replaces_a_fencing_but_not_with_two_node) {
     for (const unsigned nodes : {2U, 3U}) {
         for (const auto fault : {&service_world::hanging, &service_world::without_keeper}) {
             service_world world(nodes);
-            world.cluster.can_fence = false;
+            world.cluster.fence_attempts = 0;
             world.*fault = {1};
             world.pull(1);
             world.live(wait + deadline);
@@ -212,6 +232,26 @@ TEST(leaving, replaces_a_fencing_but_not_with_two_node) {
             world.live(token + 1s);
             EXPECT_EQ(world.out(), nodes == 2 ? id_set() : id_set{1});
         }
+    }
+}
+
+TEST(leaving, ends_the_outage_without_stonith_also_with_two_node) {
+    for (const unsigned nodes : {2U, 3U}) {
+        service_world world(nodes, true);
+        for (unsigned id = 1; id <= nodes; ++id) {
+            world.managers[id] = diskhb::rules::manager_state::pacemaker_unfenced;
+        }
+        world.pull(1);
+        world.live(wait + deadline - 200ms);
+        EXPECT_EQ(world.out(), id_set());
+        world.live(600ms);
+        EXPECT_EQ(world.out(), id_set{1});
+        world.managers[1] = diskhb::rules::manager_state::pacemaker_settled;
+        world.live(60s);
+        EXPECT_EQ(world.out(), id_set{1});
+        world.plug(1);
+        world.live(300ms);
+        EXPECT_EQ(world.out(), id_set());
     }
 }
 

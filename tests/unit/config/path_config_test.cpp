@@ -54,11 +54,11 @@ class path_config_test : public testing::Test {
         cli::plan_facts input;
         input.conf_text = conf_text(false);
         input.conf = corosync::parse_corosync_conf(input.conf_text, "/etc/corosync/corosync.conf");
-        input.wish.volume = "/dev/x";
+        input.wish.volumes = {"/dev/x"};
         return input;
     }
     static daemon_config after_setup(const cli::plan_facts& input) {
-        const auto plan = cli::plan_setup(input);
+        const auto plan = cli::plan_for(input);
         return read(plan.new_config, plan.new_conf);
     }
 
@@ -181,7 +181,7 @@ TEST_F(path_config_test, gets_a_free_port_from_setup_also_without_peers) {
     auto input = before_setup();
     input.wish.without_peers = true;
     EXPECT_EQ(after_setup(input).peers.port, 5403);
-    EXPECT_THAT(cli::plan_setup(input).price, testing::Contains(HasSubstr("5403")));
+    EXPECT_THAT(cli::plan_for(input).price, testing::Contains(HasSubstr("5403")));
 }
 
 TEST_F(path_config_test, is_added_by_a_first_setup_to_a_file_that_does_not_decide_it) {
@@ -190,7 +190,7 @@ TEST_F(path_config_test, is_added_by_a_first_setup_to_a_file_that_does_not_decid
     EXPECT_TRUE(after_setup(input).paths.avoids_faulty_network);
     input.config = cli::parse_host_config(
         input.config.text.value_or("") + "[paths]\navoid_faulty_network = false\n", "d.toml");
-    EXPECT_EQ(cli::plan_setup(input).new_config, input.config.text);
+    EXPECT_EQ(cli::plan_for(input).new_config, input.config.text);
 }
 
 }  // namespace

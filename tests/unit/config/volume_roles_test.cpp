@@ -117,9 +117,19 @@ TEST(volume_roles, refuses_a_peer_without_receive_volume) {
     EXPECT_THAT(error_with("shared_with = [1, 2]", ""), HasSubstr("node 2 has no receive volume"));
 }
 
-TEST(volume_roles, refuses_duplicate_unknown_or_local_nodes) {
+TEST(volume_roles, ignores_listed_nodes_that_have_left_the_cluster) {
+    const std::string start = "send_volume = '/dev/ours'\ncopy = 'storage'\n";
+    const std::string receive = "[[receive]]\nvolume = '/dev/theirs'\n";
+    EXPECT_THAT(parse(start + "shared_with = [2, 6]\n" + receive + "nodes = [3, 4, 5]\n")
+                    .receive_from.at(0)
+                    .nodes,
+                testing::ElementsAre(3, 4));
+    EXPECT_TRUE(parse(start + "shared_with = [2, 3, 4]\n" + receive + "nodes = [5]\n")
+                    .receive_from.empty());
+}
+
+TEST(volume_roles, refuses_duplicate_or_local_nodes) {
     EXPECT_THAT(error_with("[3, 4]", "[3, 4, 2]"), HasSubstr("node 2 is listed twice"));
-    EXPECT_THAT(error_with("[3, 4]", "[3, 4, 5]"), HasSubstr("node 5 is not in corosync.conf"));
     EXPECT_THAT(error_with("[3, 4]", "[3, 4, 1]"), HasSubstr("node 1 is this node"));
     EXPECT_THAT(error_with("[3, 4]", "[]"), HasSubstr("needs nodes"));
     EXPECT_THAT(error_with("nodes = [3, 4]", ""), HasSubstr("needs nodes"));

@@ -147,8 +147,13 @@ TEST_P(node_test, changes_peers_at_run_time_without_loss) {
     std::atomic<bool> is_over{false};
     std::uint64_t sent = 0;
     std::thread sender([&] {
+        // A writer never waits for a reader: a pause of node 2 must not let it lap the log of 1
+        // MiB.
+        constexpr std::uint64_t unread_most = 64;
         while (!is_over.load()) {
-            sent += one.submit(2, packet_type::cluster, payload(3000, 1)) ? 0 : 1;
+            if (sent - got.load() < unread_most) {
+                sent += one.submit(2, packet_type::cluster, payload(3000, 1)) ? 0 : 1;
+            }
             std::this_thread::sleep_for(1ms);
         }
     });

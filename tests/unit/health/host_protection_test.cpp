@@ -61,5 +61,20 @@ TEST(host_protection, names_first_the_host_that_keeps_the_ring_off) {
     EXPECT_THAT(three.reason(), StartsWith("n3 is not reached in time over a volume"));
 }
 
+TEST(host_protection, blames_this_host_for_its_own_volume_and_address) {
+    listed_hosts hosts(3);
+    hosts.status.rings.front().volume = "/dev/q";
+    hosts.status.rings.front().io_pending_ms = 5000;
+    hosts.status.rings.front().peers.clear();
+    EXPECT_THAT(hosts.reason(),
+                EndsWith("/dev/q does not respond on this host; check the storage"));
+    hosts.conf.nodes.front().ring_address[0] = "192.0.2.1";
+    ring_answer answer;
+    answer.status = hosts.status;
+    const auto other = net::parse_ip_address("192.0.2.9").value_or(net::ip_address());
+    EXPECT_THAT(judge_hosts(hosts.conf, answer, {other}).reason,
+                StartsWith("this host lacks 192.0.2.1"));
+}
+
 }  // namespace
 }  // namespace diskhb::cli::host_protection_tests

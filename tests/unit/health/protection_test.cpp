@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 
 #include "plugin/health/cluster_check.hpp"
+#include "plugin/health/findings.hpp"
+#include "plugin/health/stonith_check.hpp"
 #include "plugin/text/table.hpp"
 
 namespace diskhb::cli::protection_tests {
@@ -54,6 +56,13 @@ class protection_test : public testing::Test {
         for (auto& [id, view] : picture_.views) {
             std::erase(view.heard, node_id);
         }
+    }
+    void set_properties(const std::string& pairs) {
+        const auto found =
+            health::check_stonith("<cib><configuration><crm_config><cluster_property_set>" + pairs +
+                                  "</cluster_property_set></crm_config></configuration></cib>");
+        picture_.notes[1].check.emplace().findings =
+            output_of(found ? std::vector{*found} : std::vector<finding>()).findings;
     }
     void stop_watches() {
         std::erase_if(picture_.views, [](const auto& each) { return each.first != 1; });
@@ -276,6 +285,23 @@ TEST_F(protection_test, names_a_finding_of_several_nodes_once) {
     EXPECT_THAT(to_text(checked(), false), StartsWith("advice  n2, n3, n5: takes 2252 ms\nsafe: "));
 }
 
+TEST_F(protection_test, tells_that_stonith_is_disabled_and_stays_protected) {
+    for (const char* const pairs : {"", "<nvpair name='stonith-enabled' value='true'/>",
+                                    "<nvpair name='stonith-enabled' value='false'/>"
+                                    "<nvpair name='fencing-enabled' value='true'/>"}) {
+        set_properties(pairs);
+        EXPECT_THAT(text(), Not(HasSubstr("STONITH"))) << pairs;
+    }
+    for (const std::string name : {"stonith-enabled", "fencing-enabled"}) {
+        set_properties("<nvpair name='" + name + "' value='Off'/>");
+        const auto advice =
+            "split brain as without diskhb; add a fence device, and set " + name + "=true\n";
+        EXPECT_THAT(text(), testing::AllOf(StartsWith("protected: "), HasSubstr(advice)));
+        EXPECT_THAT(to_text(checked(), false), HasSubstr(advice + "safe: "));
+        EXPECT_EQ(nagios(), 0);
+    }
+}
+
 TEST_F(protection_test, fits_24_lines_of_80_columns_when_all_is_broken) {
     votes_.voters.clear();
     votes_.needed = 5;
@@ -283,9 +309,12 @@ TEST_F(protection_test, fits_24_lines_of_80_columns_when_all_is_broken) {
         silence(id);
         picture_.views[id].rings[0] = {1, false, 0, "dhb0", std::string(150, 'x')};
     }
-    const auto shown = folded(text(), 80);
-    EXPECT_LE(std::ranges::count(shown, '\n'), 23) << shown;
-    EXPECT_THAT(shown, HasSubstr("stop no node"));
+    for (const char* const pairs : {"", "<nvpair name='stonith-enabled' value='false'/>"}) {
+        set_properties(pairs);
+        const auto shown = folded(text(), 80);
+        EXPECT_LE(std::ranges::count(shown, '\n'), 23) << shown;
+        EXPECT_THAT(shown, HasSubstr("stop no node"));
+    }
 }
 
 }  // namespace

@@ -184,6 +184,20 @@ TEST(verdict, blames_no_other_node_for_its_own_volume) {
               "no other node is reachable: the state of the network is unknown");
 }
 
+TEST(verdict, knows_by_a_working_ring_that_a_node_is_not_heard) {
+    const view seen{.peers = {well, silent}};
+    auto status = seen.status();
+    auto& lost = status.rings.emplace_back(status.rings[0]);
+    lost.interface = "dhb1";
+    lost.state = "waiting";
+    for (auto& peer : lost.peers) {
+        peer.state = "unseen";
+    }
+    const auto peers = facts_of(status, seen.links(), "").peers;
+    EXPECT_EQ(std::ranges::count(peers, true, &peer_facts::unseen), 0);
+    EXPECT_EQ(std::ranges::count(peers, true, &peer_facts::heard), 1);
+}
+
 control::node_path_status given_up(std::uint32_t node_id) {
     return {node_id, fmt::format("n{}", node_id), "none", true, {}, "partial", "a gap", 1};
 }
@@ -417,6 +431,36 @@ cluster_check judged_whole(const setup_check_facts& input) {
     return judge_all(picture, false);
 }
 
+TEST(one_judgement, misses_no_link_of_a_second_ring) {
+    auto input = good_setup();
+    auto& rings = input.status->rings;
+    rings.push_back(rings.front());
+    rings.back().link = 2;
+    rings.back().interface = "dhb1";
+    const auto config = parse_host_config(
+        "ring = [{link = 1, volume = '/a'}, {link = 2, volume = '/b', interface = 'dhb1'}]", "t");
+    rings.front().volume = "/a";
+    rings.back().volume = "/b";
+    for (auto& node : input.conf.nodes) {
+        node.ring_address[2] = "10.9.2.1";
+    }
+    const auto reason_with = [&](bool is_loaded, bool is_connected) {
+        auto& links = input.links->others.front().links;
+        links[1].enabled = true;
+        links[2].enabled = is_loaded;
+        links[2].connected = is_connected;
+        input.gaps =
+            health::compare(health::layout_in(config),
+                            health::state_of(config, input.conf, {},
+                                             health::running_in(input.status, input.links)));
+        const auto state = judged_whole(input).state;
+        return state.level == protection::full ? "" : state.reason;
+    };
+    EXPECT_EQ(reason_with(true, true), "");
+    EXPECT_NE(reason_with(true, false).find("over the ring dhb1"), std::string::npos);
+    EXPECT_NE(reason_with(false, false).find("Corosync lacks link 2"), std::string::npos);
+}
+
 TEST(one_judgement, status_check_nagios_and_verdict_agree_on_generated_facts) {
     std::set<protection> seen;
     for (unsigned seed = 0; seed < 5000; ++seed) {
@@ -436,10 +480,10 @@ TEST(one_judgement, status_check_nagios_and_verdict_agree_on_generated_facts) {
             is_one_down |= !other.links[0].connected && !other.links[1].connected;
         }
         input.refusals.resize(rarely() ? 1 : 0, "a daemon would not start");
-        input.volumes["link 1"].is_in_force = rarely() ? answer::no : answer::yes;
+        input.gaps.all.resize(rarely() ? 1 : 0, {health::gap_kind::ring_moved, 1});
         input.unseen.resize(rarely() ? 1 : 0, "/dev/x");
-        const bool would_return = input.refusals.empty() && input.unseen.empty() &&
-                                  input.volumes["link 1"].is_in_force == answer::yes;
+        const bool would_return =
+            input.refusals.empty() && input.unseen.empty() && input.gaps.all.empty();
 
         const auto now = judge_cluster(picture_of(input));
         const auto check = judged_whole(input);
@@ -546,7 +590,7 @@ TEST(setup_check, reports_unsafe_settings) {
     EXPECT_NE(first_error(input).find("node 4 was added"), std::string::npos);
 
     input = good_setup();
-    input.disabled_units = {"diskhbd"};
+    input.gaps.all = {{health::gap_kind::unit_off, 0, "diskhbd"}};
     EXPECT_NE(first_error(input).find("systemctl enable diskhbd"), std::string::npos);
 
     input = good_setup();
@@ -563,12 +607,12 @@ TEST(setup_check, reports_unsafe_settings) {
 
     input = good_setup();
     input.conf.items.push_back({"quorum.device.model", "disk", 1});
-    input.disabled_units = {"diskhb-quorumd"};
+    input.gaps.all = {{health::gap_kind::unit_off, 0, "diskhb-quorumd"}};
     EXPECT_NE(first_error(input).find("systemctl enable diskhb-quorumd"), std::string::npos);
 
     // Without diskhb-qdevice-shim, `pcs cluster start` does not start Pacemaker. Beside crmsh,
     // pcs may be unused.
-    input.disabled_units.clear();
+    input.gaps = {};
     input.has_pcs = true;
     EXPECT_NE(first_error(input).find("diskhb-qdevice-shim"), std::string::npos);
     input.has_crmsh = true;

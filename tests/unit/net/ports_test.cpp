@@ -3,7 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include "plugin/net/neighbour_packet.hpp"
 #include "plugin/net/network_use.hpp"
+#include "plugin/net/probe_senders.hpp"
 
 namespace diskhb::net::ports_tests {
 namespace {
@@ -45,7 +47,10 @@ struct two_networks : host_network {
         links.push_back({index, true, true, 1500, 0, kind, "", master, parent, {{2, index}}});
         return index;
     }
-    network_use use() const { return judge_network_use(*this, {ip("10.1.0.1")}, {ip("10.1.0.2")}); }
+    std::vector<attached_network> networks() const {
+        return networks_of(*this, {{0, ip("10.1.0.1")}}, {ip("10.1.0.2")});
+    }
+    network_use use() const { return use_of(networks()); }
 };
 
 TEST(network_use, is_for_the_nodes_alone_only_without_any_other_sign) {
@@ -53,8 +58,12 @@ TEST(network_use, is_for_the_nodes_alone_only_without_any_other_sign) {
     std::vector<two_networks> hosts(8);
     hosts[0].gateways.push_back({{}, ip("10.1.0.254"), 1, {}});
     hosts[1].addresses.push_back({1, "", ip("10.1.0.100"), 24});
-    hosts[2].links[1].parent = 1;  // a VLAN on the same port
-    hosts[3].add("vlan", hosts[3].add("bridge"), 1);
+    const int vlan = hosts[2].add("vlan", 0, 1);  // on the same port, and without a gateway
+    hosts[2].addresses.push_back({vlan, "", ip("10.3.0.1"), 24});
+    hosts[2].addresses.push_back({vlan, "", ip("10.3.0.100"), 24});
+    const int bridge = hosts[3].add("bridge");
+    hosts[3].add("vlan", bridge, 1);
+    hosts[3].add("tun", bridge);
     hosts[4].forwarding = {{1, {}, {4}, 0, true}};
     hosts[5].links[0].kind = "openvswitch";
     hosts[6].gateways.clear();
@@ -63,6 +72,32 @@ TEST(network_use, is_for_the_nodes_alone_only_without_any_other_sign) {
         EXPECT_EQ(hosts[index].use().users, index < 5 ? port_users::clients : port_users::unknown)
             << index;
     }
+}
+
+TEST(network_use, counts_no_bare_bridge_no_storage_and_no_address_that_ipv6_has_chosen) {
+    two_networks host;
+    host.links[0].kind = "bridge";
+    host.add("", 1);
+    host.addresses.push_back({1, "", ip("fd00::1234"), 64, true});
+    host.addresses.push_back({host.add(""), "", ip("10.4.0.1"), 24});
+    for (const attached_network& each : host.networks()) {
+        EXPECT_EQ(each.clients, each.link.index == 2 ? client_sign::possible : client_sign::none);
+    }
+    host.add("tun", 1);
+    EXPECT_EQ(host.networks().front().clients, client_sign::certain);
+}
+
+TEST(host_ports, takes_the_carrier_from_any_port_of_a_mesh) {
+    two_networks host;
+    const ip_address own = ip("10.1.0.1");
+    const int second = host.add("");
+    host.addresses.push_back({second, "", own, 24});
+    host.links.front().has_carrier = false;
+    EXPECT_TRUE(host.has_carrier(own));
+    host.links.back().has_carrier = false;
+    EXPECT_FALSE(host.has_carrier(own));
+    host.addresses.push_back({second, "", ip("10.1.0.100"), 24});
+    EXPECT_EQ(host.use().users, port_users::clients);
 }
 
 TEST(network_use, takes_neither_a_guest_nor_a_node_for_a_witness) {
@@ -74,8 +109,38 @@ TEST(network_use, takes_neither_a_guest_nor_a_node_for_a_witness) {
                        {1, ip("10.1.0.2"), {6}},
                        {1, ip("10.1.0.100"), {6}},
                        {1, ip("10.1.0.9"), {8}}};
-    const witness client{1, ip("10.1.0.9"), {ip("10.1.0.1"), {2, 1}}};
-    EXPECT_EQ(host.use().witnesses, std::vector{client});
+    EXPECT_TRUE(host.networks().front().gateways.empty());
+    EXPECT_EQ(host.networks().front().hosts, std::vector{ip("10.1.0.9")});
+}
+
+TEST(probe_senders, are_fixed_although_a_virtual_ip_comes_first_or_is_left_alone) {
+    for (const std::string net : {"10.1.0.", "fd00::"}) {
+        const auto at = [&](const char* end) { return ip((net + end).c_str()); };
+        const interface_address floating{1, "", at("100"), 24};
+        probe_senders senders;
+        senders.take({floating, {1, "", at("1"), 24}}, {at("1")});
+        EXPECT_EQ(senders.toward(1, at("254")), at("1"));
+        EXPECT_EQ(senders.asking_for(1, at("254")), at("1"));
+        senders.take({floating}, {at("1")});
+        EXPECT_EQ(senders.asking_for(1, at("254")), at("1"));
+    }
+}
+
+TEST(probe_senders, are_otherwise_what_the_interface_has_now) {
+    probe_senders senders;
+    const interface_address own{1, "", ip("10.1.0.1"), 24};
+    senders.take({own, {1, "", ip("10.2.0.100"), 24}, {2, "", ip("10.3.0.100"), 24}},
+                 {own.address});
+    EXPECT_EQ(senders.asking_for(1, ip("10.2.0.254")), ip("10.2.0.100"));
+    senders.take({own}, {own.address});
+    EXPECT_EQ(senders.asking_for(1, ip("10.2.0.254")), own.address);
+    EXPECT_EQ(senders.asking_for(2, ip("10.3.0.254")), std::nullopt);
+}
+
+TEST(probe_senders, are_link_local_for_neighbour_discovery) {
+    probe_senders senders;
+    senders.take({{1, "", ip("fd00::100"), 64}, {1, "", ip("fe80::1"), 64}}, {});
+    EXPECT_EQ(senders.asking_for(1, ip("fd00::254")), ip("fe80::1"));
 }
 
 TEST(neighbour_packet, is_an_answer_only_if_it_is_whole) {

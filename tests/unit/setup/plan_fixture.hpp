@@ -39,7 +39,7 @@ inline plan_facts plain_cluster(unsigned nodes, const std::string& totem = "") {
     input.host.addresses.back().interface = "eth0";
     input.running.links = {{0}};
     input.host.programs = {"systemctl", "corosync", "corosync-cfgtool", "ip", "ocf:diskhb"};
-    input.wish.volume = "/dev/q";
+    input.wish.volumes = {"/dev/q"};
     input.wish.with_quorum = true;
     input.volumes.slots = 16;
     return input;
@@ -56,11 +56,19 @@ inline plan_facts after(plan_facts input, const setup_plan& plan) {
     for (const auto& volume : input.wish.all_volumes()) {
         input.volumes.uuids[volume] = "uuid of " + volume;
     }
-    input.host.active_units = {"diskhbd", "diskhb-quorumd", "diskhb-watch"};
+    input.host.running_units =
+        input.host.active_units = {"diskhbd", "diskhb-quorumd", "diskhb-watch"};
     if (input.master) {
         input.master->items = input.conf.items;
     }
     return input;
+}
+
+// diskhbd runs with the present diskhb.toml.
+inline void serve_rings(plan_facts& input) {
+    for (const auto& ring : health::layout_in(input.config).rings) {
+        input.running.rings[ring.link] = {ring};
+    }
 }
 
 // All actions in their order, a line each.

@@ -14,12 +14,12 @@ using testing::HasSubstr;
 using testing::Not;
 
 corosync::corosync_conf planned_conf(const plan_facts& input) {
-    return corosync::parse_corosync_conf(plan_setup(input).new_conf, "planned");
+    return corosync::parse_corosync_conf(plan_for(input).new_conf, "planned");
 }
 
 std::string refusal_of(const plan_facts& input) {
     try {
-        const auto obstacles = plan_setup(input).obstacles;
+        const auto obstacles = plan_for(input).obstacles;
         return obstacles.empty()
                    ? ""
                    : fmt::format("{} {}", obstacles.front().exit_code(), obstacles.front().what());
@@ -31,7 +31,7 @@ std::string refusal_of(const plan_facts& input) {
 TEST(setup_plan, reloads_only_when_all_nodes_vote_and_creates_the_agents_last) {
     auto input = plain_cluster(3);
     input.pacemaker.runs = true;
-    const auto plan = plan_setup(input);
+    const auto plan = plan_for(input);
     EXPECT_TRUE(plan.needs_all);
     EXPECT_THAT(
         actions_of(plan),
@@ -45,10 +45,27 @@ TEST(setup_plan, reloads_only_when_all_nodes_vote_and_creates_the_agents_last) {
     EXPECT_EQ(plan.steps.back().needs, precondition::protecting);
 }
 
+TEST(setup_plan, starts_the_standby_unit_for_the_agents_but_never_unmasks_it) {
+    auto input = plain_cluster(3);
+    input.host.standby_unit = unit_state::stopped;
+    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("standby")));
+    input.pacemaker.runs = true;
+    EXPECT_THAT(actions_of(plan_for(input)),
+                HasSubstr("systemctl start diskhb-standby.service\ncibadmin"));
+    input.wish.without_agents = true;
+    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("standby")));
+    input.wish.without_agents = false;
+    for (const auto state : {unit_state::running, unit_state::absent, unit_state::masked}) {
+        input.host.standby_unit = state;
+        EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("standby")));
+    }
+    EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("systemctl unmask")));
+}
+
 // A reboot puts the file in force, as a reload does.
 TEST(setup_plan, writes_the_device_only_when_all_nodes_vote) {
     const auto input = plain_cluster(3);
-    const auto plan = plan_setup(input);
+    const auto plan = plan_for(input);
     const auto writes = std::ranges::find_if(plan.steps, [&](const auto& step) {
         return std::ranges::count(step.actions, input.conf.path, &setup_action::file) != 0;
     });
@@ -59,10 +76,10 @@ TEST(setup_plan, writes_the_device_only_when_all_nodes_vote) {
 TEST(setup_plan, makes_the_key_before_it_seals_the_volume_and_requires_the_seal) {
     auto input = plain_cluster(3);
     input.volumes.uuids.clear();
-    EXPECT_THAT(plan_setup(input).new_config, testing::Not(HasSubstr("[seal]")));
+    EXPECT_THAT(plan_for(input).new_config, testing::Not(HasSubstr("[seal]")));
     input.seal.is_used = true;
     input.seal.authkey = "/etc/corosync/authkey";
-    const auto plan = plan_setup(input);
+    const auto plan = plan_for(input);
     ASSERT_EQ(plan.format.size(), 1U);
     EXPECT_EQ(plan.format[0].authkey, input.seal.authkey);
     EXPECT_EQ(plan.format[0].command.back(), "--key=/etc/diskhb/key");
@@ -80,7 +97,7 @@ TEST(setup_plan, is_refused_while_a_node_is_no_member) {
 }
 
 TEST(setup_plan, is_refused_at_once_while_any_node_is_in_maintenance) {
-    auto input = after(plain_cluster(3), plan_setup(plain_cluster(3)));
+    auto input = after(plain_cluster(3), plan_for(plain_cluster(3)));
     input.cluster.in_maintenance = {3};
     EXPECT_THAT(refusal_of(input), HasSubstr("10 a node is in maintenance"));
 }
@@ -90,30 +107,30 @@ TEST(setup_plan, lets_a_shell_copy_a_link_but_never_the_device) {
     input.pacemaker.runs = true;
     input.wish.shell = "crm";
     input.host.programs.insert("crm");
-    EXPECT_TRUE(plan_setup(input).needs_all);
+    EXPECT_TRUE(plan_for(input).needs_all);
     input.wish.with_quorum = false;
-    EXPECT_FALSE(plan_setup(input).needs_all);
-    EXPECT_THAT(actions_of(plan_setup(input)), HasSubstr("crm corosync push"));
+    EXPECT_FALSE(plan_for(input).needs_all);
+    EXPECT_THAT(actions_of(plan_for(input)), HasSubstr("crm corosync push"));
     input.pacemaker.runs = false;  // crmsh then fails to find the nodes
-    EXPECT_TRUE(plan_setup(input).needs_all);
+    EXPECT_TRUE(plan_for(input).needs_all);
 }
 
 TEST(setup_plan, changes_nothing_the_second_time) {
     const auto input = plain_cluster(3, "    config_version: 7\n");
-    const auto done = after(input, plan_setup(input));
+    const auto done = after(input, plan_for(input));
     EXPECT_EQ(version_of(done.conf), 8U);
-    EXPECT_FALSE(plan_setup(done).changes_anything()) << actions_of(plan_setup(done));
+    EXPECT_FALSE(plan_for(done).changes_anything()) << actions_of(plan_for(done));
     auto unloaded = done;
     unloaded.cluster.votes = input.cluster.votes;
-    EXPECT_TRUE(plan_setup(unloaded).needs_all);
-    EXPECT_GT(plan_setup(unloaded).rank, plan_setup(input).rank);
+    EXPECT_TRUE(plan_for(unloaded).needs_all);
+    EXPECT_GT(plan_for(unloaded).rank, plan_for(input).rank);
 }
 
 TEST(setup_plan, finds_link_and_device_on_a_node_that_has_only_corosync_conf) {
-    auto input = after(plain_cluster(3), plan_setup(plain_cluster(3)));
+    auto input = after(plain_cluster(3), plan_for(plain_cluster(3)));
     input.config = {};
     input.wish.with_quorum = false;
-    const auto plan = plan_setup(input);
+    const auto plan = plan_for(input);
     EXPECT_EQ(plan.link, 1U);
     EXPECT_FALSE(plan.needs_all);
     EXPECT_THAT(plan.new_config, HasSubstr("[quorum]"));
@@ -121,11 +138,11 @@ TEST(setup_plan, finds_link_and_device_on_a_node_that_has_only_corosync_conf) {
 
 TEST(setup_plan, writes_no_timer_of_totem_or_of_a_network_for_a_fast_volume) {
     auto input = plain_cluster(3, "    token: 1000\n    consensus: 1700\n");
-    const auto unmeasured = plan_setup(input).new_conf;
+    const auto unmeasured = plan_for(input).new_conf;
     input.volumes.measured = {60'000, 700'000};
     EXPECT_FALSE(corosync::is_slow_volume(13'000, *input.volumes.measured));
     EXPECT_TRUE(corosync::is_slow_volume(30'000, *input.volumes.measured));
-    EXPECT_EQ(plan_setup(input).new_conf, unmeasured);
+    EXPECT_EQ(plan_for(input).new_conf, unmeasured);
     for (const auto& item : planned_conf(input).items) {
         if (input.conf.find(item.path) != item.value) {
             EXPECT_THAT(item.path,
@@ -148,7 +165,7 @@ TEST(setup_plan, raises_a_token_that_is_too_short_for_the_volume) {
     auto slow = plain_cluster(3);
     slow.volumes.measured = {100'000, 900'000};
     slow.volumes.is_slow = true;
-    EXPECT_THAT(plan_setup(slow).price, testing::Contains(HasSubstr("timers change")));
+    EXPECT_THAT(plan_for(slow).price, testing::Contains(HasSubstr("timers change")));
     EXPECT_GT(planned_conf(slow).totem.token_ms, 1000U + 4 * 900);
     EXPECT_TRUE(
         limits_of(planned_conf(plain_cluster(2, "    token: 1000\n")), {1}, true).leave_room());
@@ -166,7 +183,7 @@ TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
         plain_cluster(3, "    config_version: 3\n    interface {\n        linknumber: 0\n    }\n");
     input.master = input.conf;
     input.master->path = corosync::proxmox_master_path;
-    const auto plan = plan_setup(input);
+    const auto plan = plan_for(input);
     EXPECT_THAT(actions_of(plan), HasSubstr(" /etc/pve/corosync.conf 3\ncorosync-cfgtool -R\n"));
     EXPECT_EQ(version_of(planned_conf(input)), 4U);
     EXPECT_EQ(planned_conf(input).links[0].ping_timeout_ms, input.conf.links[0].ping_timeout_ms);
@@ -175,7 +192,7 @@ TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
     auto by_hand = after(input, plan);
     by_hand.master = input.master;
     set_conf(by_hand, with_version(by_hand.conf_text, "copy", 3));
-    EXPECT_TRUE(plan_setup(by_hand).needs_all);
+    EXPECT_TRUE(plan_for(by_hand).needs_all);
     EXPECT_EQ(version_of(planned_conf(by_hand)), 4U);
 
     input.master->items.push_back({"logging.debug", "on"});
@@ -185,10 +202,10 @@ TEST(setup_plan, writes_the_master_of_proxmox_before_the_reload) {
 
 TEST(setup_plan, takes_no_text_of_another_node_that_changes_other_keys) {
     auto input = plain_cluster(3);
-    const auto offered = plan_setup(plain_cluster(3, "    token: 9000\n")).new_conf;
+    const auto offered = plan_for(plain_cluster(3, "    token: 9000\n")).new_conf;
     input.others.agreed = "# Theirs.\n" + offered;
     EXPECT_EQ(planned_conf(input).values(), corosync::parse_corosync_conf(offered, "").values());
-    EXPECT_THAT(plan_setup(input).new_conf, Not(HasSubstr("Theirs")));
+    EXPECT_THAT(plan_for(input).new_conf, Not(HasSubstr("Theirs")));
     for (const char* const stray : {"expected_votes: 1", "two_node: 1", "last_man_standing: 1",
                                     "device {\nheuristics {\nexec_x: 1\n}\n}"}) {
         input.others.agreed = fmt::format("{}quorum {{\n{}\n}}\n", offered, stray);
@@ -213,17 +230,17 @@ TEST(setup_plan, explains_only_the_differences_of_an_unfinished_run) {
                                  with("uidgid {\nuid: nobody\nuid: root\n}\n"), {1}),
               "uidgid.uid");
     const auto* const port = "totem {\ninterface {\nlinknumber: 1\nmcastport: 6000\n}\n}\n";
-    const auto with_port = corosync::parse_corosync_conf(plan_setup(input).new_conf + port, "");
+    const auto with_port = corosync::parse_corosync_conf(plan_for(input).new_conf + port, "");
     EXPECT_EQ(foreign_difference(with_port, input.conf, {1}), "") << "a removal has taken it";
     EXPECT_EQ(foreign_difference(with_port, planned_conf(input), {1}),
               "totem.interface.1.mcastport");
     // A node that has joined later takes the former values from one that has a record.
-    EXPECT_EQ(with_values_of(input.conf, plan_setup(input).new_conf, {1}), input.conf_text);
+    EXPECT_EQ(with_values_of(input.conf, plan_for(input).new_conf, {1}), input.conf_text);
 }
 
 plan_facts mending(unsigned nodes) {
-    auto input = after(plain_cluster(nodes), plan_setup(plain_cluster(nodes)));
-    input.typed.emplace();
+    auto input = after(plain_cluster(nodes), plan_for(plain_cluster(nodes)));
+    input.wish.volumes.clear();
     input.wish.with_quorum = false;
     input.pacemaker.runs = true;
     return input;
@@ -243,7 +260,7 @@ TEST(mending, adds_nothing_unasked_and_never_formats) {
 TEST(mending, keeps_the_relay_until_it_is_turned_off) {
     auto input = mending(3);
     const auto before = input.config.text;
-    input.running.volumes[1] = input.wish.volume;
+    serve_rings(input);
     input.wish.relay = true;
     EXPECT_THAT(plan_for(input).price, testing::Contains(HasSubstr("crosses the SAN")));
     input.config = parse_host_config(plan_for(input).new_config, input.config.path);
@@ -253,6 +270,24 @@ TEST(mending, keeps_the_relay_until_it_is_turned_off) {
     EXPECT_EQ(actions_of(plan_for(input)), "");
     input.wish.relay = false;
     EXPECT_EQ(plan_for(input).new_config, before);
+}
+
+TEST(mending, admits_the_agents_to_the_nodes_of_an_opt_in_cluster) {
+    auto input = mending(2);
+    input.cluster.notes[1].knows_services = input.cluster.notes[2].knows_services = true;
+    const auto actions_with = [&](const std::string& symmetric, const std::string& constraint) {
+        input.pacemaker.cib =
+            R"(<configuration><crm_config><set><nvpair name="symmetric-cluster" value=")" +
+            symmetric +
+            R"("/></set></crm_config><resources><primitive id="r" provider="diskhb" type="ring"/>
+            </resources><constraints><rsc_location id=")" +
+            constraint + R"("/></constraints></configuration>)";
+        return actions_of(plan_for(input));
+    };
+    EXPECT_THAT(actions_with("false", "other"), HasSubstr("diskhb-admitted-nodes"));
+    EXPECT_THAT(actions_with("true", "other"), Not(HasSubstr("diskhb-admitted-nodes")));
+    EXPECT_THAT(actions_with("false", "diskhb-admitted-nodes"),
+                Not(HasSubstr("diskhb-admitted-nodes")));
 }
 
 TEST(mending, replaces_former_rules_once_all_nodes_can_and_if_nothing_moves) {
@@ -306,16 +341,17 @@ TEST(setup_plan, takes_no_other_product_for_ours) {
             "quorum {\n device {\n model: disk\n votes: 1\n disk {\n device: wwn:1\n }\n }\n}\n");
     EXPECT_THAT(refusal_of(input), HasSubstr("(model disk) of another product"));
     input.wish.with_quorum = false;
-    auto done = after(input, plan_setup(input));
+    auto done = after(input, plan_for(input));
     EXPECT_THAT(done.config.text.value_or(""), Not(HasSubstr("[quorum]")));
     done.wish.remove = true;
-    done.wish.volume.clear();
-    EXPECT_EQ(plan_removal(done).new_conf, input.conf_text);
+    done.wish.volumes.clear();
+    EXPECT_EQ(plan_for(done).new_conf, input.conf_text);
 }
 
 TEST(setup_plan, refuses_a_volume_that_diskhb_toml_does_not_name) {
     auto input = plain_cluster(2);
     input.config = parse_host_config("[[ring]]\nlink = 1\nvolume = \"/dev/other\"\n", "d.toml");
+    input.volumes.uuids["/dev/other"] = "it works";
     EXPECT_THAT(refusal_of(input),
                 HasSubstr("3 d.toml: the ring dhb0 has the volume /dev/other, not /dev/q"));
 }
@@ -328,13 +364,13 @@ TEST(setup_plan, avoids_the_networks_of_the_other_nodes) {
 
 TEST(setup_plan, lets_services_move_only_with_a_manager_and_agents) {
     auto input = plain_cluster(3);
-    EXPECT_THAT(plan_setup(input).new_config, Not(HasSubstr("services")));
+    EXPECT_THAT(plan_for(input).new_config, Not(HasSubstr("services")));
     input.pacemaker.runs = true;
-    EXPECT_THAT(plan_setup(input).new_config, HasSubstr("services = \"auto\""));
-    EXPECT_THAT(plan_setup(input).price, testing::Contains(HasSubstr("up to 20 s later")));
-    EXPECT_THAT(actions_of(plan_setup(input)), ContainsRegex("#kind.*<clone"));
+    EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"auto\""));
+    EXPECT_THAT(plan_for(input).price, testing::Contains(HasSubstr("about 20 s later")));
+    EXPECT_THAT(actions_of(plan_for(input)), ContainsRegex("#kind.*<clone"));
     input.wish.without_agents = true;
-    EXPECT_THAT(plan_setup(input).new_config, HasSubstr("services = \"stay\""));
+    EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"stay\""));
 }
 
 }  // namespace

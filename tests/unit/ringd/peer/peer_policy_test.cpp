@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "plugin/ringd/path/peer_probe.hpp"
+#include "plugin/ringd/sense/peer_probe.hpp"
 
 namespace diskhb::ringd::peer_policy_tests {
 namespace {
@@ -14,7 +14,7 @@ class peer_policy_test : public testing::Test {
     // One interval: a probe, a step, and the replies that the surroundings give. Returns use_ring.
     bool tick() {
         now_ += peer_policy::step_interval;
-        round_ = judge_.begin_round({link_ == link_view::down, 0, std::chrono::hours(1)});
+        round_ = judge_.begin_round({link_ == link_view::down, 0});
         actions_ = policy_.step({judge_.verdict(), is_avoided_, ring_, link_, knet_delay_,
                                  depends_on_ring_, are_others_blocked_, ban_},
                                 now_);
@@ -289,7 +289,7 @@ TEST_F(peer_policy_test, stays_on_a_network_that_loses_one_probe_in_four) {
         network_answers_ = probe % 4 != 3;
         ASSERT_FALSE(tick());
     }
-    EXPECT_EQ(judge_.verdict().fault, network_fault::loss);
+    EXPECT_NEAR(judge_.verdict().loss_share, 0.25, 0.02);
 }
 
 TEST_F(peer_policy_test, follows_corosync_off_an_avoided_network_and_back) {

@@ -118,7 +118,7 @@ TEST(peer_rules_test, exempt_the_ports_of_knet_before_anything_looks_into_the_ta
     std::map<net::ip_family, std::set<std::uint16_t>> exempt;
     std::set<net::ip_family> served;
     for (const auto& rule : rules_for(peers.paths, peers.network_ports)) {
-        if (rule.what == net::peer_rule::action::look_up) {
+        if (rule.what == net::routing_rule::action::look_up) {
             EXPECT_THAT(exempt[rule.family], testing::IsSupersetOf({5404, 5405, 5412, 6000}));
             EXPECT_GT(rule.priority, net::peer_priority_first);
             EXPECT_NE(rule.protocol, 0) << "the reverse path of ARP would lead into the ring";

@@ -7,6 +7,7 @@
 #include "plugin/net/offload.hpp"
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/ringd/relay/next_hops.hpp"
+#include "plugin/ringd/sense/inquiry.hpp"
 
 namespace diskhb::ringd::of_relay_test {
 
@@ -28,6 +29,11 @@ constexpr net::ip_address floating = host(100).address;
 
 class relay_claims : public testing::Test {
   protected:
+    relay_claims() {
+        port_.senders.take({{0, "", host(101).address, 24}, {0, "", here.address, 24}},
+                           port_.filter.nodes);
+    }
+
     // The cut node asks in each step, unless `wanted` is unset.
     std::vector<neighbour_message> run(
         std::chrono::nanoseconds time,
@@ -79,6 +85,20 @@ TEST_F(relay_claims, answer_others_beside_a_host_that_keeps_asking) {
     EXPECT_TRUE(answers(host(254)));
 }
 
+TEST_F(relay_claims, answer_a_crowd_by_announcements) {
+    run(5s);
+    for (std::uint8_t number = 120; number < 160; ++number) {
+        claims_.hear({host(number), floating}, now_);
+    }
+    const neighbour_message to_all{{floating, here.mac}};
+    EXPECT_THAT(run(900ms),
+                ElementsAre(neighbour_message{to_all.speaker, {}, host(120)}, to_all, to_all));
+    run(1s);
+    claims_.hear({host(159), floating}, now_);
+    EXPECT_THAT(run(1s), ElementsAre(neighbour_message{to_all.speaker, {}, host(159)}))
+        << "it may ignore announcements";
+}
+
 TEST_F(relay_claims, serve_no_other_node) {
     run(1s);
     EXPECT_FALSE(answers(third));
@@ -116,6 +136,15 @@ TEST_F(relay_claims, expire_and_hand_the_address_back) {
     now_ += 800ms;
     EXPECT_FALSE(answers()) << "also if the main loop hangs";
     EXPECT_THAT(run(100ms, std::nullopt), ElementsAre(neighbour_message{{floating, cut.mac}}));
+}
+
+TEST_F(relay_claims, go_on_without_a_question_after_a_short_stall) {
+    run(5s);
+    run(900ms, std::nullopt);
+    EXPECT_THAT(run(100ms), ElementsAre(neighbour_message{{floating, here.mac}}));
+    run(5s);
+    run(3s, std::nullopt);
+    EXPECT_THAT(run(100ms), ElementsAre(neighbour_message{here, floating})) << "it may have moved";
 }
 
 TEST_F(relay_claims, say_nothing_after_a_freeze) {
@@ -194,21 +223,30 @@ TEST(relay_choice, tells_the_former_neighbour_and_announces_when_the_port_works)
 
 // Steps of 100 ms until the port counts as silent; 0: not within an hour.
 unsigned steps_until_silent(double nodes_loss, double gateway_loss, bool is_drill = false,
-                            std::uint32_t bytes = 0) {
+                            bool is_busy = false) {
     std::seed_seq seed{1};
     std::mt19937 random(seed);
     const auto passes = [&](double loss) {
         return std::bernoulli_distribution((1 - loss) * (1 - loss))(random);
     };
-    port_signs signs{true, 0, {}, is_drill};
+    port_signs signs{.is_busy = is_busy, .is_drill = is_drill};
+    const net::ip_address gateway = client.address;
+    inquiry outside(inquiry::role::gateways);
+    outside.take({gateway}, {}, false);
+    question_list questions;
+    std::vector<answer> answers;
     for (unsigned step = 1, missed = 0; step < 36000; ++step) {
         missed = passes(nodes_loss) ? 1 : missed + 1;
         signs.nodes_missed = missed;
-        signs.take_traffic(bytes);
-        signs.outside.step(missed % 4 == 0 && passes(gateway_loss));
-        if (missed < port_signs::doubt_after) {
-            signs.outside = {};
+        questions.begin_step();
+        outside.step({1, true, missed >= port_signs::doubt_after}, std::exchange(answers, {}),
+                     questions);
+        for (const question& each : questions.take()) {
+            if (passes(gateway_loss)) {
+                answers.push_back({each.kind, 1, gateway});
+            }
         }
+        signs.state = outside.state();
         if (is_lost(signs.verdict())) {
             return step;
         }
@@ -222,7 +260,7 @@ TEST(relay_choice, takes_only_total_silence_for_a_lost_port) {
     EXPECT_EQ(steps_until_silent(1, 0), 0U);
     EXPECT_EQ(steps_until_silent(0, 1), 0U);
     EXPECT_EQ(steps_until_silent(1, 1, true), 0U);
-    EXPECT_EQ(steps_until_silent(1, 1, false, 50000), 30U) << "it may only be full";
+    EXPECT_EQ(steps_until_silent(1, 1, false, true), 30U) << "it may only be full";
 }
 
 TEST(relay_packets, are_never_those_of_the_cluster_or_its_storage) {
@@ -237,6 +275,23 @@ TEST(relay_packets, are_never_those_of_the_cluster_or_its_storage) {
     EXPECT_FALSE(passes(relay_kind::outbound, cut, client, 3260));
     EXPECT_FALSE(passes(relay_kind::outbound, cut, third, 5405));
     EXPECT_FALSE(passes(relay_kind::inbound, third, cut, 5405));
+}
+
+TEST(relay_packets, are_the_pings_of_clients_but_not_those_of_the_node) {
+    const auto passes = [](relay_kind way, const net::ip_address& address, std::uint8_t type) {
+        const bool is_v4 = address.family == net::ip_family::v4;
+        auto bytes = net::make_udp_packet(address, address, 0, {});
+        bytes.at(is_v4 ? 9 : 6) = is_v4 ? std::byte{IPPROTO_ICMP} : std::byte{IPPROTO_ICMPV6};
+        bytes.at(is_v4 ? 20 : 40) = std::byte{type};
+        return relay_filter().pass(way, bytes).has_value();
+    };
+    const net::ip_address in_v6{net::ip_family::v6, {0xfd}};
+    EXPECT_FALSE(passes(relay_kind::outbound, client.address, 8));
+    EXPECT_FALSE(passes(relay_kind::outbound, in_v6, 128));
+    EXPECT_TRUE(passes(relay_kind::inbound, client.address, 8));
+    EXPECT_TRUE(passes(relay_kind::inbound, in_v6, 128));
+    EXPECT_TRUE(passes(relay_kind::outbound, client.address, 0));
+    EXPECT_TRUE(passes(relay_kind::outbound, in_v6, 129));
 }
 
 TEST(relay_packets, are_split_as_their_sender_made_them) {

@@ -43,6 +43,50 @@ TEST_F(route_window_test, opens_again_when_the_node_has_read) {
     EXPECT_TRUE(send());
 }
 
+TEST_F(route_window_test, grows_only_by_what_the_node_reads_in_a_short_time) {
+    // Returns the largest backlog in the last half of a second of a flood.
+    const auto flood = [this](std::uint64_t read_in_a_millisecond) {
+        std::uint64_t most = 0;
+        for (int step = 0; step < 1000; ++step) {
+            now_ += 1ms;
+            unread_ -= std::min(unread_, read_in_a_millisecond);
+            while (send()) {
+                ++unread_;
+            }
+            most = step < 500 ? 0 : std::max(most, unread_);
+        }
+        return most;
+    };
+    EXPECT_EQ(flood(0), route_window::unread_most);
+    EXPECT_EQ(flood(25), route_window::unread_most + 2000);
+    EXPECT_EQ(flood(500), route_window::unread_most + route_window::earned_most);
+    EXPECT_EQ(flood(10), route_window::unread_most + 800);
+}
+
+TEST_F(route_window_test, forgets_merged_packets_once_they_are_read) {
+    ASSERT_TRUE(send());
+    window_.on_sent(route_window::unread_most);
+    unread_ = 1;
+    now_ += 1ms;
+    EXPECT_FALSE(send());
+    unread_ = 0;
+    now_ += 1ms;
+    EXPECT_TRUE(send());
+    unread_ = 20;  // of Corosync
+    now_ += 1ms;
+    EXPECT_TRUE(send());
+}
+
+TEST_F(route_window_test, is_not_closed_for_good_by_a_small_backlog_of_others) {
+    ASSERT_TRUE(send());
+    window_.on_sent(2 * route_window::unread_most);
+    unread_ = 20;
+    now_ += route_window::remembered_for - 1ms;
+    EXPECT_FALSE(send());
+    now_ += 1ms;
+    EXPECT_TRUE(send());
+}
+
 TEST_F(route_window_test, rechecks_the_backlog_for_another_node) {
     unread_ = route_window::unread_most;
     EXPECT_FALSE(send(2));

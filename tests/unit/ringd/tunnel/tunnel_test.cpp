@@ -14,6 +14,9 @@
 #include <mutex>
 #include <vector>
 
+#include "plugin/net/udp_packet.hpp"
+#include "plugin/ringd/choice/ring_choice.hpp"
+
 namespace diskhb::ringd::tunnel_tests {
 namespace {
 
@@ -95,6 +98,49 @@ TEST_F(tunnel_test, submits_packets_to_the_node_of_their_destination) {
     EXPECT_TRUE(wait_for_counter(tunnel_counter::packets_control, 1));
     EXPECT_EQ(count(tunnel_counter::packets_read), 1U);
     EXPECT_EQ(count(tunnel_counter::bytes_read), 28U);
+}
+
+TEST_F(tunnel_test, takes_the_data_of_a_slow_ring_but_never_its_pings) {
+    start();
+    std::array ends{-1, -1};
+    ASSERT_EQ(socketpair(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+    const owned_fd host(ends[0]);
+    const owned_fd tun(ends[1]);
+    const net::knet_traits knet{5407, true, true, 32, 1500};
+    std::atomic<unsigned> kept = 0;
+    tunnel slow("dhb1", tun.get(),
+                net::address_table(address("10.9.2.1"), {{address("10.9.2.2"), 2}}), knet);
+    slow.start([&](auto...) {
+        ++kept;
+        return boost::system::error_code();
+    });
+    slow.divert(2, tunnel_.get());
+    for (const std::size_t size : {net::ping_bytes_most(knet), std::size_t{600}}) {
+        bytes buffer(1500);
+        const auto made = net::write_udp_packet(
+            buffer, {address("10.9.2.1"), address("10.9.2.2"), 5407, 5407}, bytes(size));
+        ASSERT_GT(write(host.get(), made.data(), made.size()), 0);
+    }
+    ASSERT_TRUE(wait_for_submitted(1));
+    const auto sent = net::parse_udp_start(last_.second).value_or(net::udp_view());
+    EXPECT_EQ(sent.head.destination, address("10.9.1.2"));
+    EXPECT_EQ(sent.head.destination_port, 5406);
+    EXPECT_EQ(sent.payload_bytes, 600);
+    EXPECT_EQ(kept, 1U);
+}
+
+TEST(ring_choice, leaves_a_slow_ring_only_for_one_that_is_up_and_clearly_faster) {
+    const auto chosen = [](auto first, auto second, bool is_up = true, unsigned former = 1) {
+        return choose_ring(
+            std::array{sound_ring{1, true, 9ms, first}, sound_ring{2, is_up, 9ms, second}}, former);
+    };
+    EXPECT_EQ(chosen(100ms, 0ms), 2U);
+    EXPECT_EQ(chosen(100ms, 0ms, false), 1U);
+    EXPECT_EQ(chosen(100ms, 60ms), 1U);
+    EXPECT_EQ(chosen(6ms, 0ms), 1U);
+    EXPECT_EQ(chosen(6ms, 0ms, true, 2), 2U);
+    EXPECT_EQ(chosen(1ms, 0ms, true, 2), 1U);
+    EXPECT_FALSE(choose_ring({}, 1));
 }
 
 TEST_F(tunnel_test, sends_a_copy_in_a_lower_class_unless_it_is_too_large_or_stands_back) {

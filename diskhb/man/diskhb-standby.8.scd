@@ -1,0 +1,65 @@
+diskhb-standby(8)
+
+# NAME
+
+diskhb-standby - move Pacemaker's services off a node that has lost its network
+
+# SYNOPSIS
+
+*systemctl status diskhb-standby*
+
+*/usr/libexec/diskhb/diskhb-standby* [*--help*] [*--version*]
+
+# DESCRIPTION
+
+The unit diskhb-standby.service starts and stops with Pacemaker, and need not be enabled. It asks diskhbd(8) which nodes are
+cut off, and follows the CIB. While the cluster has a resource ocf_diskhb_ring(7), it
+
+- puts a node that is cut off into a transient standby with the value _Y_, and ends that when the network is steady again;
+- asks for the STONITH of such a node if it is not empty after *stop_deadline_s*;
+- has diskhb's agents report before the standby, and keeps their attributes and the copy between sites going while the standby has stopped them;
+- deletes a managed virtual IP that has neither a carrier nor a route, once Pacemaker has given it up or the node is cut off: IPaddr2 without _nic_ would leave it on an interface that is down;
+- cleans up what has failed during an outage, and clears the degraded results of diskhb's agents.
+
+Each event is one line of *journalctl -u diskhb-standby*. _services.md_ of the documentation has the rule.
+
+# TURNING IT OFF
+
+Set *services* = "stay" in diskhb.toml(5) on all nodes, and reload diskhbd. That ends a standby and cancels its deadline, and services then stay on a node without network.
+
+A stop of the resource diskhb-ring only ends its reports. A stop of the unit leaves its work to those of the other nodes, and
+a restart or a crash keeps the standby and its deadline.
+
+# FENCING
+
+At the deadline, the unit asks only if a node that is not worse off can take over, nothing is in maintenance, and a managed resource is still there.
+
+The request obeys the cluster properties _stonith-enabled_, _stonith-action_, _stonith-timeout_ and _stonith-max-attempts_, or
+their _fencing-_ names since Pacemaker 3.0.2. Each node counts its own attempts. The request skips _pcmk\_delay\_base_,
+_pcmk\_delay\_max_ and _priority-fencing-delay_, because the other node does not fence back.
+
+# FAILED STARTS AND STOPS
+
+A start that fails bans its resource from the node. While the ring replaces the network, Pacemaker tries starts that it would not
+try without the ring. So when the network returns between this node and another, or that node dies, the unit runs *crm_resource --cleanup* for each start
+that has failed here since the outage began. That includes starts that begin within 10 s of the return, however long they run: addresses may come back later than the carrier.
+
+A resource that runs nowhere is freed at once, first on the node that had it, and every 2 s during those 10 s. Where that suffices, only its fail count goes then, which needs no probe. One that runs elsewhere may move back, so it is cleaned up only
+once, at the end. Without STONITH, failed stops are cleaned up too. Failures from before the outage stay, and so do the fail counts of other operations.
+
+# EXIT STATUS
+
+0 if an upgrade has replaced the program, 1 after an error, 2 for a wrong command line, and 9 if it does not run as root.
+systemd starts it again.
+
+# FILES
+
+_/run/diskhb-standby/memory_
+	The deadlines and the last outage, for the next process. While the file exists, diskhbd expects to hear from the unit.
+
+_/run/resource-agents/diskhb-\*.call_
+	How to call each of diskhb's agents; the agent writes it.
+
+# SEE ALSO
+
+diskhbd(8), diskhb.toml(5), ocf_diskhb_ring(7), stonith_admin(8), crm_resource(8)

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The local CIB, through Pacemaker's library, with a subscription to its changes. A process has one
+// of these, on its main thread, since the library's callback carries no pointer.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+namespace diskhb::pacemaker {
+
+class cib_connection {
+  public:
+    cib_connection();
+    ~cib_connection() { close(); }
+    cib_connection(const cib_connection&) = delete;
+    cib_connection& operator=(const cib_connection&) = delete;
+
+    // Takes the notifications. Returns early after a new one.
+    static void wait(std::chrono::milliseconds most);
+    // Since the last query; also if the connection is lost.
+    bool has_changed() const;
+    // Connects if necessary. Unset if Pacemaker does not answer.
+    std::optional<std::string> query();
+    // These return the problem, if any. It is none if the XPath finds nothing.
+    std::string modify_status(const std::string& xml);
+    std::string remove(const std::string& xpath);
+
+  private:
+    bool is_open() const;
+    bool open();
+    void close();
+
+    void* cib_ = nullptr;  // a cib_t, whose headers would bring many macros
+};
+
+}  // namespace diskhb::pacemaker

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// diskhb-standby: tells Pacemaker what diskhbd has found about the network. See diskhb-standby(8).
+#include <spdlog/logger.h>
+
+#include <csignal>
+#include <filesystem>
+
+#include "base/content_of.hpp"
+#include "diskhb/error.hpp"
+#include "plugin/daemon/process.hpp"
+#include "plugin/host/file.hpp"
+#include "plugin/host/network_record.hpp"
+#include "plugin/pacemaker/address_sweeper.hpp"
+#include "plugin/pacemaker/agent_caller.hpp"
+#include "plugin/pacemaker/result_cleaner.hpp"
+#include "plugin/pacemaker/standby_keeper.hpp"
+#include "plugin/pacemaker/unit_memory.hpp"
+#include "plugin/rules/report_schedule.hpp"
+
+namespace diskhb::pacemaker {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr const char* usage =
+    "Puts a Pacemaker node that has lost its network into standby, and has it fenced if its\n"
+    "services do not stop in time. systemd starts it with Pacemaker; see diskhb-standby(8).\n"
+    "To turn it off, set services = \"stay\" in diskhb.toml, and reload diskhbd.\n"
+    "Usage: diskhb-standby [OPTIONS]\n\n"
+    "Options:\n"
+    "  -h,--help                   Print this help message and exit\n"
+    "  --version                   Display program version information and exit\n";
+
+class standby_unit {
+  public:
+    standby_unit(spdlog::logger& log, const unit_memory& former)
+        : log_(log),
+          keeper_(loop_, log, view_, former.deadlines),
+          cleaner_(loop_, log, former.outage),
+          addresses_(log) {}
+
+    // Returns when another program has taken the place of this one, and that is safe.
+    void run() {
+        const auto work = boost::asio::make_work_guard(loop_);
+        for (moment check_at{0};; cib_connection::wait(pause())) {
+            loop_.poll();
+            step();
+            if (this_moment() >= check_at) {
+                check_at = this_moment() + 5s;
+                daemon::notify_watchdog();
+                // An older version would end no standby.
+                if (is_calm() &&
+                    std::filesystem::read_symlink("/proc/self/exe") != daemon::own_program()) {
+                    log_.info("ending, since the program has been replaced");
+                    return;
+                }
+            }
+        }
+    }
+
+  private:
+    void step() {
+        const bool has_cib_changed = view_.connection().has_changed();
+        if (!view_.follow(is_calm() ? 1000ms : 500ms)) {
+            return;  // diskhbd notices the silence
+        }
+        follow_configuration();
+        agents_.step(view_.latest().in_our_standby.contains(view_.own_id()));
+        if (diskhbd_) {
+            follow_network(*diskhbd_, has_cib_changed);
+        } else {
+            keeper_.retire();
+        }
+        cleaner_.step(view_, outlook_.nodes_on_ring, is_calm());
+        remember();
+    }
+
+    void follow_configuration() {
+        if (std::exchange(socket_, view_.latest().ring_socket) == view_.latest().ring_socket) {
+            return;
+        }
+        diskhbd_.reset();
+        outlook_ = {};
+        if (socket_) {
+            diskhbd_.emplace(log_, *socket_, view_.own_id());
+        }
+        daemon::notify_status(socket_ ? "following the network"
+                                      : "the cluster has no ocf:diskhb:ring");
+    }
+
+    void follow_network(diskhbd_link& diskhbd, bool has_cib_changed) {
+        diskhbd.ask(word_);
+        outlook_ = diskhbd.outlook();
+        if (diskhbd.has_own_keeper()) {
+            return;
+        }
+        if (const auto lasting =
+                diskhbd.answers()
+                    ? schedule_.step(outlook_, view_.latest().in_our_standby, this_moment())
+                    : std::nullopt) {
+            (void)view_.follow({});
+            agents_.report(*lasting, model::attribute_lines(view_.latest().cib, view_.own_id()));
+        }
+        if (has_cib_changed || outlook_.is_cut_off || addresses_.is_watching()) {
+            addresses_.step(view_, outlook_.is_cut_off);
+        }
+        // What was decided without diskhbd would mislead the next one.
+        if (const auto word = keeper_.step(diskhbd, agents_.is_reporting()); diskhbd.answers()) {
+            word_ = word;
+        }
+    }
+
+    void remember() {
+        const auto text = diskhbd_
+                              ? text_of({cleaner_.policy().current(), keeper_.policy().deadlines()},
+                                        this_moment())
+                              : "";
+        if (std::exchange(remembered_, text) == text) {
+            return;
+        }
+        std::error_code error;
+        if (text.empty()) {
+            std::filesystem::remove(daemon::standby_memory_path, error);
+        } else if (const auto problem = cli::write_record(daemon::standby_memory_path, text);
+                   std::exchange(memory_problem_, problem) != problem && !problem.empty()) {
+            log_.error("a restart of this unit would begin each deadline anew: {}", problem);
+        }
+    }
+
+    bool is_calm() const {
+        return outlook_.nodes_on_ring == 0 && !outlook_.is_cut_off && !cleaner_.is_working() &&
+               view_.latest().in_our_standby.empty();
+    }
+
+    std::chrono::milliseconds pause() const {
+        return agents_.is_reporting() ? 20ms : is_calm() ? 400ms : 100ms;
+    }
+
+    spdlog::logger& log_;
+    boost::asio::io_context loop_;  // only collects the programs that have ended
+    pacemaker_view view_;
+    standby_keeper keeper_;
+    result_cleaner cleaner_;
+    address_sweeper addresses_;
+    agent_caller agents_{loop_};
+    rules::report_schedule schedule_;
+    std::optional<std::string> socket_;
+    std::optional<diskhbd_link> diskhbd_;  // while the cluster has the resource
+    rules::network_outlook outlook_;
+    std::optional<rules::manager_state> word_;
+    std::optional<std::string> remembered_;
+    std::string memory_problem_;
+};
+
+}  // namespace
+}  // namespace diskhb::pacemaker
+
+// SIGTERM just ends it: a stop must keep the standby, since a restart may follow.
+int main(int argc, char** argv) try {
+    using namespace diskhb;
+    const std::string option = argc > 1 ? argv[argc - 1] : "";
+    if (argc == 2 && (option == "--help" || option == "-h" || option == "--version")) {
+        fmt::print(
+            "{}", option == "--version" ? "diskhb-standby " DISKHB_VERSION "\n" : pacemaker::usage);
+        return exit_ok;
+    }
+    if (argc > 1) {
+        throw setup_error(
+            exit_usage, fmt::format("unexpected argument {} (see diskhb-standby --help)", option));
+    }
+    if (geteuid() != 0) {
+        throw setup_error(exit_permission,
+                          "the resource agents need root: run systemctl start diskhb-standby");
+    }
+    (void)std::signal(SIGPIPE, SIG_IGN);
+    const auto log = daemon::make_logger("diskhb-standby");
+    pacemaker::standby_unit unit(*log, pacemaker::memory_in(content_of(daemon::standby_memory_path),
+                                                            pacemaker::this_moment()));
+    daemon::notify_ready("waiting for a resource ocf:diskhb:ring");
+    unit.run();
+    return exit_ok;
+} catch (const std::exception& problem) {
+    const auto* const known = dynamic_cast<const diskhb::setup_error*>(&problem);
+    (void)std::fprintf(stderr, "diskhb-standby: %s\n", problem.what());
+    return known != nullptr ? known->exit_code() : diskhb::exit_failed;
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Takes diskhb's agents and rules out of Pacemaker's configuration. Pure; thread-safe.
+#pragma once
+
+#include "plugin/setup/setup_plan.hpp"
+
+namespace diskhb::cli {
+
+// All of them, or only the agent of the quorum disk. Throws setup_error(exit_unsafe) if a resource
+// of the owner's depends on one.
+std::vector<setup_action> delete_agents(const plan_facts& input, bool is_all);
+
+}  // namespace diskhb::cli

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Looks at all volumes that a plan can concern, and changes nothing. Not thread-safe.
+#pragma once
+
+#include "plugin/setup/plan_facts.hpp"
+
+namespace diskhb::cli {
+
+// Sets `volumes` and `seal`; needs `running`. Throws setup_error if a volume that the command
+// names, or the only one, is closed to this user or belongs to another cluster.
+void survey_volumes(plan_facts& input);
+
+// Measures the volumes of new rings, if they are formatted.
+void measure_for_plan(plan_facts& input);
+
+}  // namespace diskhb::cli

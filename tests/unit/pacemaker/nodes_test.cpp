@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "plugin/model/pacemaker_nodes.hpp"
+
+namespace diskhb::model::nodes_tests {
+namespace {
+
+xml_node state_with(const char* options) {
+    return xml_node(fmt::format(R"(<r><summary><current_dc with_quorum="true"/>
+      <cluster_options stonith-enabled="true" maintenance-mode="false" {}/></summary><nodes>
+      <node name="a" id="1" type="member" online="true" standby="true"/>
+      <node name="b" id="7" type="member" online="true" standby="true"/>
+      <node name="c" id="8" type="member" online="false" expected_up="true"/>
+      <node name="far" id="far" type="remote" online="true"/></nodes><resources>
+      <resource resource_agent="stonith:x" managed="true"><node id="1"/></resource>
+      <resource resource_agent="ocf:diskhb:ring" managed="true"><node id="1"/></resource>
+      <resource resource_agent="ocf:x:y" managed="false" failed="true"><node id="1"/></resource>
+      <group><resource managed="true"><node id="7"/></resource></group></resources></r>)",
+                                options));
+}
+
+// `operation` is in the history of node 1.
+xml_node cib_with(const char* operation, const char* properties = "") {
+    return xml_node(fmt::format(R"(<cib><configuration><crm_config>{}</crm_config></configuration>
+      <status><node_state id="1"><lrm><lrm_resources><lrm_resource><lrm_rsc_op {}/></lrm_resource>
+      </lrm_resources></lrm></node_state><node_state id="7"><transient_attributes id="7">
+      <instance_attributes id="s"><nvpair id="p" name="standby" value="Y"/>
+      <nvpair name="#health-x" value="red"/><nvpair name="fail-count-x#start_0" value="1"/>
+      </instance_attributes></transient_attributes></node_state></status></cib>)",
+                                properties, operation));
+}
+
+pacemaker_nodes nodes_of(const xml_node& cib, const char* options = "") {
+    return pacemaker_nodes_in(state_with(options), cib).value_or(pacemaker_nodes());
+}
+
+TEST(pacemaker_nodes, count_only_services_that_stonith_would_free) {
+    const auto found = nodes_of(cib_with("")).cluster;
+    ASSERT_EQ(found.nodes.size(), 3U);
+    EXPECT_TRUE(found.can_fence && found.has_quorum && found.nodes[2].is_lost);
+    EXPECT_FALSE(found.nodes[0].runs_services || found.nodes[0].has_our_standby);
+    EXPECT_TRUE(found.nodes[1].runs_services && found.nodes[1].has_our_standby);
+    // The operation, whether the node is busy, and whether it is stopping.
+    const std::vector<std::tuple<const char*, bool, bool>> cases{
+        {"id='x_last_0' operation='stop' op-status='-1' rc-code='193'", true, true},
+        {"id='x_last_0' operation='start' op-status='-1' rc-code='193'", true, false},
+        {"id='x_last_0' operation='stop' op-status='2' rc-code='1'", true, false},
+        {"id='x_last_0' operation='stop' op-status='0' rc-code='0'", false, false},
+        {"id='x_last_0' operation='monitor' op-status='-1' rc-code='193'", false, false},
+        {"id='x_last_failure_0' operation='stop' op-status='2' rc-code='1'", false, false}};
+    for (const auto& [operation, is_busy, is_stopping] : cases) {
+        const auto node = nodes_of(cib_with(operation)).cluster.nodes.at(0);
+        EXPECT_EQ(node.runs_services, is_busy) << operation;
+        EXPECT_EQ(node.is_stopping, is_stopping) << operation;
+    }
+    EXPECT_FALSE(pacemaker_nodes_in(xml_node("<r/>"), cib_with("")));
+}
+
+TEST(pacemaker_nodes, have_the_fencing_properties_by_the_names_of_their_version) {
+    const auto usual = nodes_of(cib_with(""));
+    EXPECT_FALSE(usual.fences_off);
+    EXPECT_EQ(usual.cluster.fence_attempts, 10U);
+    const auto cib = cib_with("", R"(<set><nvpair name="stonith-max-attempts" value="4"/></set>
+        <set id="cib-bootstrap-options"><nvpair name="stonith-action" value="poweroff"/>
+        <nvpair name="fencing-action" value="reboot"/><nvpair name="stonith-max-attempts" value="2"/></set>)");
+    const auto older = nodes_of(cib, "stonith-timeout-ms='144000'");
+    EXPECT_TRUE(older.fences_off);
+    EXPECT_EQ(older.fence_timeout.count(), 144);
+    EXPECT_EQ(older.cluster.fence_attempts, 2U);
+    const auto newer = nodes_of(cib, "fencing-enabled='true' fencing-timeout-ms='30000'");
+    EXPECT_FALSE(newer.fences_off);
+    EXPECT_EQ(newer.fence_timeout.count(), 30);
+    EXPECT_EQ(newer.cluster.fence_attempts, 2U);
+}
+
+TEST(pacemaker_nodes, have_one_standby_among_their_attributes) {
+    const auto cib = cib_with("");
+    EXPECT_TRUE(xml_node(standby_update(cib, 7)).has("//*[@id='s']/nvpair[@id='p']"));
+    EXPECT_TRUE(cib.has(our_standby_xpath(7)));
+    EXPECT_FALSE(cib.has(our_standby_xpath(1)));
+    EXPECT_EQ(attribute_lines(cib, 7), "standby=Y\n#health-x=red\n");
+}
+
+}  // namespace
+}  // namespace diskhb::model::nodes_tests

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The deadline of a standby, as one node runs it. tests/sim/paths has the standby of whole
+// clusters.
+#include "plugin/rules/standby_policy.hpp"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+
+#include "plugin/rules/report_schedule.hpp"
+#include "plugin/rules/silence.hpp"
+
+namespace diskhb::rules::standby_policy_tests {
+namespace {
+
+using namespace std::chrono_literals;
+using enum node_role;
+
+// Node 1 has gone into standby, and its services do not stop. Node 2 runs the policy.
+class standby_deadline : public testing::Test {
+  protected:
+    standby_deadline() { cut().is_standby = cut().has_our_standby = true; }
+
+    void live(std::chrono::milliseconds duration) {
+        for (const auto end = now + duration; now < end; now += 100ms) {
+            const auto decision = policy.step(seen, cluster, now);
+            own = decision.own;
+            for (const auto& [action, node_id] : decision.orders) {
+                ASSERT_EQ(node_id, 1U);
+                if (action == standby_action::fence) {
+                    ++fencings;
+                } else {
+                    cut().is_standby = cut().has_our_standby = action == standby_action::begin;
+                }
+            }
+        }
+    }
+    managed_node& cut() { return cluster.nodes.at(0); }
+    managed_node& other() { return cluster.nodes.at(1); }
+
+    // As node 1 sees it when it has withdrawn the ring.
+    void withdraw() {
+        seen.own_id = 1;
+        cluster.can_fence = false;
+        live(10s);
+        other() = {.node_id = 2, .is_lost = true};
+    }
+
+    standby_policy policy;
+    node_roles seen{2, 10s, {{1, cut_off}, {2, sound}}};
+    managed_cluster cluster{
+        true,
+        {{.node_id = 1, .is_online = true, .runs_services = true, .is_stopping = true},
+         {.node_id = 2, .is_online = true}}};
+    standby_policy::time now = 100s;
+    unsigned fencings = 0;
+    manager_state own = manager_state::none;
+};
+
+TEST_F(standby_deadline, runs_on_when_the_network_returns_or_flaps) {
+    for (const node_role role : {cut_off, recovering, cut_off, unknown, recovering}) {
+        seen.roles[1] = role;
+        live(2s);
+    }
+    EXPECT_EQ(fencings, 0U);
+    live(100ms);
+    EXPECT_EQ(fencings, 1U);
+}
+
+TEST_F(standby_deadline, outlasts_the_role_while_a_stop_runs) {
+    seen.deadline = 120s;
+    live(5s);
+    seen.roles[1] = sound;
+    live(116s);
+    EXPECT_EQ(fencings, 1U);
+    cut().is_stopping = false;
+    live(3s);
+    EXPECT_FALSE(cut().has_our_standby);
+}
+
+TEST_F(standby_deadline, does_not_begin_on_the_word_of_the_node) {
+    seen.roles[1] = recovering;
+    live(60s);
+    EXPECT_EQ(fencings, 0U);
+}
+
+TEST_F(standby_deadline, ends_when_the_node_is_empty) {
+    live(9900ms);
+    cut().runs_services = false;
+    live(60s);
+    EXPECT_EQ(fencings, 0U);
+    EXPECT_TRUE(policy.deadlines().empty());
+}
+
+TEST_F(standby_deadline, ends_when_the_administrator_takes_the_standby_over) {
+    live(5s);
+    seen.roles[1] = recovering;
+    cut().has_our_standby = false;
+    live(60s);
+    EXPECT_EQ(fencings, 0U);
+}
+
+TEST_F(standby_deadline, outlasts_the_process) {
+    live(6s);
+    policy = standby_policy(policy.deadlines());
+    seen.roles[1] = recovering;
+    live(4100ms);
+    EXPECT_EQ(fencings, 1U);
+}
+
+TEST_F(standby_deadline, checks_each_guard_at_the_last_moment) {
+    live(9900ms);
+    const auto before = std::tuple(policy, seen, cluster, now);
+    const std::vector<std::function<void()>> changes{
+        [&] { other().is_standby = true; },  [&] { other().is_in_maintenance = true; },
+        [&] { other().is_joining = true; },  [&] { cut().is_in_maintenance = true; },
+        [&] { seen.roles[2] = apart; },      [&] { seen.roles[1] = unknown; },
+        [&] { cluster.has_quorum = false; }, [&] { cluster.can_fence = false; }};
+    for (std::size_t index = 0; index < changes.size(); ++index) {
+        std::tie(policy, seen, cluster, now) = before;
+        changes[index]();
+        live(30s);
+        EXPECT_EQ(std::exchange(fencings, 0), 0U) << "change " << index;
+    }
+}
+
+TEST_F(standby_deadline, begins_anew_after_maintenance) {
+    live(9s);
+    cut().is_in_maintenance = true;
+    live(60s);
+    cut().is_in_maintenance = false;
+    live(10s);
+    EXPECT_EQ(fencings, 0U);
+    live(100ms);
+    EXPECT_EQ(fencings, 1U);
+}
+
+TEST_F(standby_deadline, asks_for_one_fencing_at_a_time_and_only_so_often) {
+    cluster.fence_attempts = 3;
+    live(60s);
+    EXPECT_EQ(fencings, 1U);
+    for (const unsigned expected : {2U, 3U, 3U}) {
+        policy.end_fencing(1, false, now);
+        live(standby_policy::fence_again_after + 100ms);
+        EXPECT_EQ(fencings, expected);
+    }
+}
+
+TEST_F(standby_deadline, tells_diskhbd_whether_anybody_will_fence) {
+    seen.own_id = 1;
+    live(1s);
+    EXPECT_EQ(own, manager_state::pacemaker_busy);
+    cluster.can_fence = false;
+    live(1s);
+    EXPECT_EQ(own, manager_state::pacemaker_unfenced);
+    cut().runs_services = false;
+    live(1s);
+    EXPECT_EQ(own, manager_state::pacemaker_settled);
+}
+
+TEST_F(standby_deadline, keeps_the_standby_of_a_withdrawn_node_while_the_other_lives) {
+    withdraw();
+    for (const auto& [role, duration] : {std::pair(sound, 60s), {unknown, 3s}, {sound, 1s}}) {
+        seen.roles[2] = role;
+        live(duration);
+        ASSERT_TRUE(cut().has_our_standby);
+    }
+    EXPECT_EQ(own, manager_state::pacemaker_unfenced);
+    seen.roles[2] = unknown;
+    live(standby_policy::role_lasts + 100ms);
+    EXPECT_FALSE(cut().has_our_standby);
+}
+
+TEST_F(standby_deadline, ends_that_standby_when_the_other_has_shut_down) {
+    withdraw();
+    other().is_lost = false;
+    live(100ms);
+    EXPECT_FALSE(cut().has_our_standby);
+}
+
+TEST(silence, of_diskhbd_fences_nobody_and_keeps_the_standby_for_a_minute) {
+    const network_outlook better{node_roles{2, 10s, {{1, cut_off}, {2, sound}}}, false, 1};
+    EXPECT_EQ(without_daemon(better, 0s),
+              (network_outlook{node_roles{2, 10s, {{2, apart}}}, false, 1}));
+    const network_outlook worse{node_roles{1, 10s, {{1, cut_off}, {2, sound}}}, true, 1};
+    EXPECT_EQ(without_daemon(worse, 59s),
+              (network_outlook{node_roles{1, 10s, {{1, recovering}}}, true, 1}));
+    EXPECT_EQ(without_daemon(worse, 60s), (network_outlook{node_roles{1, 10s, {{1, apart}}}}));
+    EXPECT_EQ(without_daemon({}, 1s), network_outlook());
+}
+
+TEST(silence, of_the_unit_differs_from_its_stop) {
+    using enum manager_state;
+    EXPECT_EQ(without_unit(pacemaker_settled, 19s, true), pacemaker_settled);
+    EXPECT_EQ(without_unit(pacemaker_settled, 20s, true), pacemaker_silent);
+    EXPECT_EQ(without_unit(pacemaker_unfenced, 1h, true), pacemaker_unfenced);
+    EXPECT_EQ(without_unit(none, 1h, true), none);
+    EXPECT_EQ(without_unit(pacemaker_busy, 1s, false), pacemaker_busy);
+    EXPECT_EQ(without_unit(pacemaker_unfenced, 2s, false), none);
+}
+
+network_outlook with_role(node_role role) {
+    return {node_roles{2, 10s, {{1, role}, {2, sound}}}, false, 1};
+}
+
+TEST(report_schedule, reports_before_the_standby_and_not_during_it) {
+    report_schedule schedule;
+    EXPECT_FALSE(schedule.step(with_role(sound), {}, 0s));
+    EXPECT_FALSE(schedule.step(with_role(apart), {}, 4s));
+    EXPECT_EQ(schedule.step(with_role(apart), {}, 5s), report_schedule::early);
+    EXPECT_FALSE(schedule.step(with_role(apart), {}, 6s));
+    EXPECT_EQ(schedule.step(with_role(cut_off), {}, 7s), report_schedule::undampened);
+    EXPECT_FALSE(schedule.step(with_role(recovering), {1}, 8s));
+    EXPECT_FALSE(schedule.step(with_role(cut_off), {}, 9s));
+    EXPECT_FALSE(report_schedule().step(with_role(cut_off), {1}, 9s));
+}
+
+TEST(report_schedule, reports_only_the_mark_if_no_standby_is_near) {
+    report_schedule schedule;
+    EXPECT_FALSE(schedule.step({{}, false, 1}, {}, 0s));
+    EXPECT_FALSE(schedule.step({{}, false, 1}, {}, 6s));
+    EXPECT_EQ(schedule.step({{}, true, 1}, {}, 7s), 0s);
+    EXPECT_EQ(schedule.step({}, {}, 50s), 0s);
+}
+
+}  // namespace
+}  // namespace diskhb::rules::standby_policy_tests
