@@ -1,12 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# For Fedora 42, RHEL 10 and SLES 16; not installed on such a system yet. How to build:
-# diskhb/doc/admin/packages.md. It uses only macros of rpm itself, so that tests/admin/rpm
+# For RHEL 9 and 10, SLES 16 and Fedora; diskhb/doc/admin/packages.md says what is tested.
+# ha-configs/build-packages builds it. It uses only macros of rpm itself, so that tests/admin/rpm
 # runs the same scriptlets as these systems.
 
 # --define "prebuilt FOLDER" packages a finished CMake build instead of compiling.
 %global build_folder %{?prebuilt}%{!?prebuilt:build/product}
 # The static library must also link with another version of the compiler.
 %global _lto_cflags %{nil}
+
+# The Boost of RHEL 9 is too old. EPEL has a later one, in a folder of its own.
+%if 0%{?rhel} == 9
+%global boost boost1.78-devel
+%global boost_option -DBOOST_INCLUDEDIR=%{_includedir}/boost1.78
+%else
+%global boost boost-devel >= 1.78
+%endif
 
 # Units, agents and messages name these folders, so they are the same on every distribution.
 %global programs %{_prefix}/sbin
@@ -20,7 +28,7 @@
 %global reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 Name:           diskhb
-Version:        0.4.0
+Version:        0.5.0
 Release:        1%{?dist}
 Summary:        Corosync links and a quorum device over a shared disk
 License:        BSD-3-Clause
@@ -35,13 +43,14 @@ BuildRequires:  ninja
 %else
 BuildRequires:  ninja-build
 %endif
-BuildRequires:  boost-devel >= 1.81
+BuildRequires:  %{boost}
 BuildRequires:  cmake(CLI11)
 BuildRequires:  cmake(fmt)
 BuildRequires:  cmake(nlohmann_json)
 BuildRequires:  cmake(spdlog)
 BuildRequires:  cmake(tomlplusplus)
 BuildRequires:  pkgconfig(blkid)
+BuildRequires:  pkgconfig(glib-2.0)
 BuildRequires:  pkgconfig(libcfg)
 BuildRequires:  pkgconfig(libcmap)
 BuildRequires:  pkgconfig(libcorosync_common)
@@ -60,9 +69,12 @@ BuildRequires:  pkgconfig(pacemaker-cib)
 BuildRequires:  pkgconfig(pacemaker-fencing)
 
 Requires:       coreutils grep sed systemd
-Requires(post): coreutils systemd /usr/bin/systemd-sysusers
+Requires(pre):  /usr/bin/systemd-sysusers
+Requires(post): coreutils systemd
 Requires(preun): coreutils gawk grep systemd
 Requires(postun): systemd
+# Their ring agent runs "diskhb watch --standby". Without that, no node would go into standby.
+Conflicts:      diskhb-resource-agents < 0.5.0
 Recommends:     corosync >= 3.1.7
 Recommends:     diskhb-resource-agents
 Recommends:     (iproute or iproute2)
@@ -72,21 +84,26 @@ Suggests:       openssh-clients
 %description
 diskhb gives an unmodified Corosync a second knet link that runs through
 buffers on a shared block volume. When the network fails, all cluster
-traffic goes over the volume until the network is back: no node leaves the
-membership or is fenced. A quorum device on shared volumes decides which
-partition of a split cluster stays quorate.
+traffic goes over the volume until the network is back, and the cluster keeps
+its members. A node that has lost the network of its clients gives up its
+services, and is fenced if they do not stop in time. A quorum device on shared
+volumes decides which partition of a split cluster stays quorate.
 
 %package resource-agents
 Summary:        Pacemaker resource agents and alert agent of diskhb
 Requires:       diskhb >= %{version}
 Requires:       pacemaker-cli
 Requires:       resource-agents
-Requires(preun): coreutils diskhb gawk pacemaker-cli /usr/bin/pidof
+Requires(post): diskhb systemd
+Requires(preun): coreutils diskhb findutils gawk pacemaker-cli systemd /usr/bin/pidof
+Requires(postun): systemd
 
 %description resource-agents
 The resource agents publish the state of a diskhb ring and quorum device as
 node attributes, and run the replication of a ring between two sites. The
-alert agent reports the loss of a network or a spare ring.
+alert agent reports the loss of a network or a spare ring. The unit
+diskhb-standby puts a node that is cut off into standby, and has it fenced if
+its resources do not stop in time.
 
 %package qdevice-shim
 Summary:        Quorum device of diskhb under the name that pcs expects
@@ -102,7 +119,7 @@ stops diskhb-quorumd.
 %package devel
 Summary:        Messages between nodes over a shared disk: headers and library
 Provides:       diskhb-static = %{version}-%{release}
-Requires:       boost-devel >= 1.81
+Requires:       %{boost}
 
 %description devel
 Headers and a static library for programs that send datagrams or messages
@@ -114,7 +131,7 @@ over a shared block volume.
 %build
 %if %{undefined prebuilt}
 %set_build_flags
-cmake --preset product -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_LIBDIR:PATH=%{_lib}
+cmake --preset product -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_LIBDIR:PATH=%{_lib} %{?boost_option}
 cmake --build --preset product %{?_smp_mflags}
 %endif
 
@@ -126,9 +143,13 @@ rm -r %{buildroot}%{documents}-* %{buildroot}%{documents}/changelog.gz %{buildro
 mkdir -p %{buildroot}%{units}-preset
 printf 'enable %%s\n' %{daemons} >%{buildroot}%{units}-preset/80-diskhb.preset
 
+%pre
+# Corosync does not start while a file in uidgid.d names an unknown user.
+echo 'u diskhb - "diskhb daemons" /run/diskhb' | systemd-sysusers --replace=%{_prefix}/lib/sysusers.d/diskhb.conf -
+
 # In a scriptlet, $1 is the number of versions of the package that are installed after this step.
 %post
-%{helpers}/package-hook add-account
+%{helpers}/package-hook admit-account
 %{reload_units}
 if [ "$1" -eq 1 ]; then
     systemctl --quiet --no-reload preset %{daemons} || :
@@ -160,9 +181,22 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %postun
 %{reload_units}
 
+%post resource-agents
+%{reload_units}
+[ ! -d /run/systemd/system ] || %{helpers}/package-hook restart-standby || :
+
 %preun resource-agents
-[ "$1" -ne 0 ] || %{helpers}/package-hook check-unused || exit 1
-[ "$1" -ne 0 ] || %{helpers}/check-agents-removal
+[ "$1" -eq 0 ] || exit 0
+%{helpers}/package-hook check-unused || exit 1
+%{helpers}/check-agents-removal || exit 1
+[ ! -d /run/systemd/system ] || %{helpers}/package-hook end-standby || :
+
+%postun resource-agents
+# After a downgrade to a version without the unit.
+if [ "$1" -ne 0 ] && [ -d /run/systemd/system ] && [ ! -e %{units}/diskhb-standby.service ]; then
+    systemctl stop diskhb-standby.service || :
+fi
+%{reload_units}
 
 %post qdevice-shim
 # Not enabled here: pcs enables the unit if corosync.conf has a quorum device.
@@ -190,6 +224,7 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %{helpers}/package-hook
 %{helpers}/trigger-volumes
 %{units}/diskhb*
+%exclude %{units}/diskhb-standby.service
 %{units}-preset/80-diskhb.preset
 %{_prefix}/lib/sysusers.d/diskhb.conf
 %{_prefix}/lib/udev/rules.d/66-diskhb.rules
@@ -209,9 +244,13 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %{programs}/diskhb-alert
 %dir %{helpers}
 %{helpers}/check-agents-removal
+%{helpers}/diskhb-standby
 %{helpers}/pacemaker-state
+%{units}/diskhb-standby.service
+%{units}/pacemaker.service.wants
 %{_mandir}/man7/ocf_diskhb_*.7*
 %{_mandir}/man8/diskhb-alert.8*
+%{_mandir}/man8/diskhb-standby.8*
 
 %files qdevice-shim
 %{programs}/corosync-qdevice-tool
@@ -228,6 +267,9 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %doc %{documents}/examples/talk.cpp
 
 %changelog
+* Sun Jan 03 2027 diskhb maintainers <diskhb@example.org> - 0.5.0-1
+- See CHANGELOG.md in the manual.
+
 * Fri Jan 01 2027 diskhb maintainers <diskhb@example.org> - 0.4.0-1
 - See CHANGELOG.md in the manual.
 
