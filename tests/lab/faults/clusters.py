@@ -18,11 +18,11 @@ START_APART_S = 2
 class Cluster:
     """One run of measure.py. Afterwards it has a `result`, or else the `output` tells why not."""
 
-    def __init__(self, row, seconds, variant=(), script="faults/measure.py"):
+    def __init__(self, row, seconds, variant=()):
         self.name = " ".join([row.name, *variant])
         self.result = None
         self.output = ""
-        self._argv = [os.path.join(HERE, "../run"), script, row.name, str(seconds), *variant]
+        self._argv = [os.path.join(HERE, "../run"), "faults/measure.py", row.name, str(seconds), *variant]
         self._child = self._file = None
 
     def start(self):

@@ -15,6 +15,7 @@ UPGRADE_BUILD = os.path.join(HERE, "../ring/upgrade_build")
 ECHO_STREAM = os.path.join(HERE, "echo_stream")
 AVOID = "avoid_faulty_network = true\n"
 LAST_RELEASE = "0.2.0"
+PING_BYTES = 88  # of knet, with the UDP header, AES and SHA-256
 
 
 def reference_build(*commit):

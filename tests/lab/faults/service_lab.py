@@ -6,7 +6,6 @@ import pathlib
 import re
 import threading
 import time
-from xml.etree import ElementTree
 
 from installed import DefaultLab
 from meter import gaps
@@ -35,14 +34,12 @@ def wait_status(node, pattern, timeout_s=30):
 
 
 class ServiceLab(DefaultLab):
-    """With `own_network`, the client and the address are on a second network that Corosync does not use."""
     processes, kill = PlainLab.processes, PlainLab.kill
     has_pacemaker = True
 
-    def __init__(self, name, own_network=False, **options):
+    def __init__(self, name, **options):
         super().__init__(name, **options)
-        self.own_network = own_network
-        self.address, self.gateway = (f"10.77.{2 if own_network else 0}.{host}" for host in (100, 254))
+        self.address, self.gateway = "10.77.0.100", "10.77.0.254"
         self.pacemaker = Pacemaker(self)
         self.fenced, self.places = [], []  # names; where the address has been, in order
         self.client = None
@@ -53,9 +50,7 @@ class ServiceLab(DefaultLab):
 
     def start(self):
         super().start()
-        if self.own_network:
-            self.add_second_network()
-        self.hub_run(["ip", "address", "add", f"{self.gateway}/24", "dev", "switch1" if self.own_network else "switch"])
+        self.hub_run(["ip", "address", "add", f"{self.gateway}/24", "dev", "switch"])
         for node in self.nodes:
             node.run(["ip", "route", "add", "default", "via", self.gateway])
         self.pacemaker.start(fencing=f'ping -c 1 -W 1 {self.gateway} >/dev/null && echo "$(uname -n) $node" >>RECORD || exit 1; '
@@ -87,8 +82,7 @@ class ServiceLab(DefaultLab):
         return next(node for node in self.nodes if node is not self.active())
 
     def standbys(self):
-        status = ElementTree.fromstring(self.pacemaker.any_node().run(["cibadmin", "--query", "--scope", "status"]).stdout)
-        return {node.get("uname"): pair.get("value") for node in status for pair in node.findall(".//nvpair[@name='standby'][@value]")}
+        return self.pacemaker.standbys()
 
     def unserved_s(self, since):
         return sum(end - begin for begin, end in self.outages(since, time.time()))

@@ -8,7 +8,7 @@ DISKHB_BUILD names another).
 In a pause, a node gets none of its own messages back. Standstill is the sum of those above 0.25 s.
 The median is that of the delivery times in the second half of the fault.
 
-The rows client-... have Pacemaker, fencing, and a client that asks a floating address ten times a second.
+tests/situations shows what the clients of a cluster with Pacemaker see.
 
 With an option of "stories", it plays random stories instead; --list then shows them.
 
@@ -26,13 +26,11 @@ import sys
 import campaign
 import known
 import law
-import service_table
 from clusters import Cluster, run_all
 from measure import CARD_MODES, CONTROL
 from meter import PAUSE_S
 from rows import BREACHES, ROWS, plain_control
 from rules import ACTS
-from service_rows import SERVICE_ROWS
 
 SECONDS_MIN = 20
 COLUMNS = {CONTROL: "control", **{mode: f"card, {mode}" for mode in CARD_MODES}, "diskhb": "diskhb"}
@@ -54,7 +52,7 @@ def parse_arguments():
     if arguments.jobs is None:
         arguments.jobs = (2 if arguments.stories else 3) * len(os.sched_getaffinity(0))
     for name in arguments.rows:
-        if name not in ROWS and name not in SERVICE_ROWS:
+        if name not in ROWS:
             parser.error(f"there is no row '{name}'; --list shows them")
     if arguments.seconds < SECONDS_MIN:
         parser.error(f"--seconds {arguments.seconds} ends before Corosync has given a node up; use {SECONDS_MIN} or more")
@@ -164,11 +162,11 @@ def exit_code(verdicts):
 
 def main():
     arguments = parse_arguments()
-    rows, services = ([kind[name] for name in dict.fromkeys(arguments.rows or kind) if name in kind] for kind in (ROWS, SERVICE_ROWS))
+    rows = [ROWS[name] for name in dict.fromkeys(arguments.rows or ROWS)]
     if arguments.list and arguments.stories:
         return campaign.list_stories(arguments.stories, arguments.json)
     if arguments.list:
-        listed = [*map(describe, rows), *map(service_table.describe, services)]
+        listed = list(map(describe, rows))
         if arguments.json:
             print(json.dumps({"rows": listed}, indent=1))
         else:
@@ -181,17 +179,13 @@ def main():
     try:
         if arguments.stories:
             return campaign.run(arguments.stories, arguments)
-        verdicts = run_rows(rows, arguments) if rows else []
-        served = service_table.run_rows(services, arguments)
+        verdicts = run_rows(rows, arguments)
     except law.Breach:
         return law.EXIT_CODE
     except KeyboardInterrupt:
         return 130
     if arguments.json:
-        print(json.dumps({"seconds": arguments.seconds, "rows": verdicts, "service_rows": served}, indent=1))
-    if verdicts and not arguments.json:
+        print(json.dumps({"seconds": arguments.seconds, "rows": verdicts}, indent=1))
+    else:
         print_verdicts(verdicts, arguments.seconds)
-    if served and not arguments.json:
-        print("\nThe client's seconds without service, and the nodes that were fenced. A + marks a service that is still down.\n")
-        print_table(service_table.lines(served))
-    return exit_code(verdicts + served)
+    return exit_code(verdicts)

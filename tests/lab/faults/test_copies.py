@@ -14,7 +14,7 @@ import sys
 import time
 
 import config
-from fault_lab import DefaultFaultLab, FaultLab, causes, paths, wait_for_receipts
+from fault_lab import PING_BYTES, DefaultFaultLab, FaultLab, causes, paths, wait_for_receipts
 from meter import Meter
 from plain_lab import diskhb
 from sandbox import wait_until
@@ -58,7 +58,8 @@ def finish(report, meter):
 def told(lab, report):
     first = lab.nodes[0]
     report.step("one packet is lost")
-    lab.drop("n1", "udp dport 5405 numgen inc mod 1000000 == 0", ["out"])
+    # For one lost ping, knet itself may give the link up.
+    lab.drop("n1", f"udp dport 5405 udp length > {PING_BYTES} numgen inc mod 1000000 == 0", ["out"])
     wait_until(lambda: count(first, "packets_lost") == 1, 10, "the loss to be counted")
     time.sleep(1)
     report.check(status(first).startswith("protected") and not causes(lab.nodes), status(first))

@@ -6,6 +6,7 @@ import os
 import re
 import xml.etree.ElementTree as xml
 
+import standby_unit
 from lab import SOURCE
 from sandbox import wait_until
 
@@ -13,6 +14,7 @@ LOG = "/var/log/pacemaker/pacemaker.log"
 FENCED = "fenced"
 ALERTS = "alerts"
 # Fencing is enabled, but by default the fence device only records which nodes it was asked to fence.
+ONLY_RECORD = 'echo "$action $node" >>RECORD'
 FENCE_AGENT = """#!/bin/sh
 while read -r line; do
     case $line in
@@ -74,8 +76,14 @@ class Pacemaker:
         self.record = os.path.join(lab.dir, "shared", FENCED)
         self.alert_file = os.path.join(lab.dir, "shared", ALERTS)
 
-    def start(self, fencing='echo "$action $node" >>RECORD'):
+    def start(self, fencing=ONLY_RECORD):
         """Starts Pacemaker and returns when all nodes are online. `fencing` is what the fence agent does."""
+        self.install(fencing)
+        for node in self.lab.nodes:
+            self.start_on(node)
+        wait_until(self.all_online, 90, "Pacemaker with all nodes online", 0.5)
+
+    def install(self, fencing=ONLY_RECORD):
         # Alerts run as the user hacluster, who must be able to write to this file.
         self.lab.hub_run(["install", "-m", "666", "/dev/null", self.alert_file])
         for node in self.lab.nodes:
@@ -86,13 +94,13 @@ class Pacemaker:
             with open(node.holder.path("/usr/sbin/fence_lab"), "w", encoding="utf-8") as file:
                 file.write(agent)
                 os.fchmod(file.fileno(), 0o755)
-            self.start_on(node)
-        wait_until(self.all_online, 90, "Pacemaker with all nodes online", 0.5)
+            if self.lab.ring:
+                standby_unit.install(node)
 
-    @staticmethod
-    def start_on(node):
+    def start_on(self, node):
         words = [f"{key}={value}" for key, value in ENVIRONMENT.items()]
         node.start_process("pacemakerd", ["env", *words, "pacemakerd", "-f"])
+        standby_unit.start(node)
 
     def any_node(self):
         """A node for queries."""
@@ -115,13 +123,20 @@ class Pacemaker:
                   and each.get("pending") == "false"]
         return len(online) == len(self.lab.nodes)
 
+    def is_idle(self, state):
+        """Whether the DC that a result of state() names has finished its actions."""
+        dc = None if state is None else state.find("summary/current_dc[@present='true']")
+        return dc is not None and "S_IDLE" in self.any_node().run(["crmadmin", "--status", dc.get("name"), "--timeout", "3000"], check=False).stdout
+
     def wait_idle(self):
         """Waits for the end of the current transition. An action takes effect before Pacemaker has its result."""
-        def is_idle():
-            state = self.state()
-            dc = None if state is None else state.find("summary/current_dc[@present='true']")
-            return dc is not None and "S_IDLE" in self.any_node().run(["crmadmin", "--status", dc.get("name")], check=False).stdout
-        wait_until(is_idle, 60, "Pacemaker to finish its actions", 0.3)
+        wait_until(lambda: self.is_idle(self.state()), 60, "Pacemaker to finish its actions", 0.3)
+
+    def standbys(self, node=None, check=True):
+        """{node: value} of the standbys that end with a reboot, as diskhb's does. Without `check`, a failed query finds none."""
+        done = (node or self.any_node()).run(["cibadmin", "--query", "--scope", "status"], check=check)
+        return {each.get("uname"): pair.get("value") for each in (xml.fromstring(done.stdout) if done.returncode == 0 else ())
+                for pair in each.findall(".//nvpair[@name='standby'][@value]")}
 
     def configure(self, *lines):
         """Applies configuration lines with crmsh in one step."""

@@ -6,6 +6,7 @@ import signal
 
 import config
 import shells
+import standby_unit
 from lab import SOURCE, Lab
 from sandbox import is_running, wait_until
 
@@ -18,7 +19,7 @@ WITHOUT_PACEMAKER = """
 mkdir -p /run/sbin/upper /run/sbin/work
 mount -t overlay -o lowerdir=/usr/sbin,upperdir=/run/sbin/upper,workdir=/run/sbin/work overlay /usr/sbin
 rm -f /usr/sbin/pcs /usr/sbin/crm* /usr/sbin/cibadmin
-ln -sf {build}/bin/diskhb /usr/sbin/diskhb
+ln -sf {diskhb} /usr/sbin/diskhb
 """
 
 # The real sshd, with one key for all nodes and for root. /etc is the node's own.
@@ -118,8 +119,11 @@ def install_programs(lab, has_pacemaker=False):
     """Gives the nodes the programs and units of the packages, and a stand-in for systemctl."""
     if not has_pacemaker:
         for node in lab.nodes:
-            node.run(["sh", "-ec", WITHOUT_PACEMAKER.format(build=lab.build())])
+            node.run(["sh", "-ec", WITHOUT_PACEMAKER.format(diskhb=lab.binary("bin/diskhb"))])
     shells.prepare(lab, stand_ins=("systemctl",))
+    if has_pacemaker and not lab.has_earlier_daemons:
+        for node in lab.nodes:
+            standby_unit.install(node)
 
 
 def diskhb(node, *words):

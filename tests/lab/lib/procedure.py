@@ -11,9 +11,9 @@ TIE_BREAKER = "--quorum=tie-breaker"  # what the README adds for an even cluster
 
 
 def setup_words(volume):
-    """The arguments of the README's first `diskhb setup`, for this volume."""
+    """The arguments of the README's first `diskhb setup --apply`, for this volume."""
     with open(README, encoding="utf-8") as file:
-        words = shlex.split(re.search(r"^ {4}diskhb (setup .*)", file.read(), re.M)[1], comments=True)
+        words = shlex.split(re.search(r"^ {4}diskhb (setup .*--apply.*)", file.read(), re.M)[1], comments=True)
     words[words.index("--volume") + 1] = volume
     return words
 

@@ -41,6 +41,7 @@ start() {
             systemctl is-active $1 && return
             detach $1 diskhb watch --serve
             ;;
+        diskhb-standby) [ ! -x /usr/sbin/lab-unit ] || lab-unit start ;;
         corosync-qdevice) start diskhb-quorumd ;;
         corosync | pacemaker) echo "$1" >>STARTED ;;  # they run
     esac
@@ -54,6 +55,7 @@ stop() {
             while [ -e /proc/$pid/exe ]; do sleep 0.1; done
             rm /run/$1.pid
             ;;
+        diskhb-standby) [ ! -x /usr/sbin/lab-unit ] || lab-unit stop ;;
     esac
 }
 case $verb in
@@ -68,7 +70,7 @@ case $verb in
         mkdir -p /etc/systemd/system/$1.wants
         ln -sf /lib/systemd/system/$2.service /etc/systemd/system/$1.wants/
         ;;
-    restart) stop $units && start $units ;;
+    restart) if [ "$units" = " diskhb-standby" ]; then lab-unit restart; else stop $units && start $units; fi ;;
     reload) kill -HUP $(cat /run/${units# }.pid) ;;
     try-restart) ! systemctl is-active $units || systemctl restart $units ;;
     list-unit-files) ls /etc/systemd/system /lib/systemd/system | grep '\\.service$' | sed 's/$/ disabled enabled/' ;;
@@ -111,8 +113,10 @@ for program in {stand_ins}; do
 done
 # An overlay, since a minimal machine has no such programs to mount over.
 mount -t overlay -o lowerdir=/run/bin:/usr/bin overlay /usr/bin
+install -D {units}/../package-hook /run/libexec/diskhb/package-hook
+mount -t overlay -o lowerdir=/run/libexec:/usr/libexec overlay /usr/libexec
 mkdir -p /run/systemd/system /etc/systemd/system
-for unit in diskhbd diskhb-quorumd diskhb-copyd diskhb-watch; do
+for unit in diskhbd diskhb-quorumd diskhb-copyd diskhb-watch diskhb-standby; do
     install -m 644 {units}/$unit.service /etc/systemd/system/
 done
 ln -sf {diskhbd} /usr/sbin/diskhbd

@@ -1,0 +1,194 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Plays situations on real Pacemaker clusters, with diskhb as the README sets it up and without, and prints for each
+whether its clients are better off, the same, or worse. tests/lab/situations/README.md has the keys and the rules.
+Needs root and a build (tests/build release; DISKHB_BUILD names another).
+
+    tests/situations                                  the fixed set; about half an hour, and less once the controls are kept
+    tests/situations cable 'host=nm fault=switch'     one of its lines, and one of your own
+    tests/situations --seed 1 --count 30              drawn lines
+
+Exit code: 0 if no line is worse, and each keeps the lead that its key `must` names; 99 after a breach of the law; 1 if a line
+fails otherwise, or cannot be played; 2 for wrong arguments; 77 without root.
+"""
+import argparse
+import collections
+import dataclasses
+import json
+import os
+import pathlib
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+
+import law
+from fault_lab import UPGRADE_BUILD
+from hosts import HOSTS
+from judgement import Verdict, judge, lost_lead
+from lab import SOURCE
+from players import Players
+from sandbox import LabError
+from situation import draw, fixed, parse
+from table import print_table
+
+
+@dataclasses.dataclass
+class Line:
+    situation: object
+    ours: object = None
+    controls: list = dataclasses.field(default_factory=list)
+    verdict: Verdict | None = None  # None if a cluster has failed
+    findings: list = dataclasses.field(default_factory=list)
+    gains: list = dataclasses.field(default_factory=list)
+    failure: str = ""
+
+    @property
+    def lost_lead(self):
+        return self.verdict and lost_lead(self.situation, self.ours, self.verdict, self.gains)
+
+    def breaches(self):
+        return [each.text for each in self.findings if each.is_breach]
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(prog="tests/situations", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("lines", nargs="*", metavar="LINE", help="a name from --list, or KEY=VALUE words in quotes")
+    parser.add_argument("--list", action="store_true", help="show the lines, and run nothing")
+    parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
+    parser.add_argument("--seed", type=int, metavar="N", help="draw the lines of the seeds from N on")
+    parser.add_argument("--count", type=int, metavar="N", help="how many lines to draw (default: 1)")
+    parser.add_argument("--programs", metavar="RELEASE", help="judge a release, such as 0.4.0, or a commit; `none` judges a second control")
+    parser.add_argument("--new-controls", action="store_true", help="play the controls again, although their results are kept")
+    parser.add_argument("--busy", action="store_true", help="other tests share the machine: a time that is barely missed is SLOW, and fails nothing")
+    parser.add_argument("--jobs", type=int, default=3 * len(os.sched_getaffinity(0)), metavar="N", help="clusters side by side (default: 3 for each processor)")
+    arguments = parser.parse_args()
+    if arguments.count is not None and (arguments.seed is None or arguments.count < 1):
+        parser.error(f"--count {arguments.count} needs --seed, and must be at least 1")
+    if arguments.jobs < 1:
+        parser.error(f"--jobs {arguments.jobs} would run nothing; give at least 1")
+    try:
+        arguments.situations = chosen(arguments)
+    except ValueError as error:
+        parser.error(str(error))
+    return arguments
+
+
+def chosen(arguments):
+    known = fixed()
+    for word in arguments.lines:
+        if "=" not in word and word not in known:
+            raise ValueError(f"there is no line '{word}'; --list shows them")
+    found = [known.get(word) or parse(word if "=" not in word.split()[0] else f"typed-{number} {word}") for number, word in enumerate(arguments.lines, 1)]
+    if arguments.seed is not None:
+        found += map(draw, range(arguments.seed, arguments.seed + (arguments.count or 1)))
+    found = list(dict.fromkeys(found or known.values()))
+    if twice := [name for name, count in collections.Counter(each.name for each in found).items() if count > 1]:
+        raise ValueError(f"two lines have the name '{twice[0]}', and would overwrite each other's logs")
+    return found
+
+
+def install_programs(situations):
+    needed = {program for each in situations for program in (*HOSTS[each.host].needs, *["corosync-qnetd", "corosync-qdevice"] * each.has_qnetd)}
+    basic = ("pacemakerd", "nft", *["nbdkit"] * any("lun" in each.fault + each.then for each in situations))
+    sessions = ["nginx", "pg_ctlcluster"] * any(each.clients == "sessions" for each in situations)
+    for option, programs in (("--quick", basic), ("--situations", needed), ("--sessions", sessions)):
+        if not all(map(shutil.which, programs)):
+            subprocess.run([f"{SOURCE}/tests/install-packages", option], stdout=sys.stderr, check=True)
+
+
+def unpack(release, root):
+    """Unpacks the packages of a release, so that `root` can also stand for a build folder."""
+    cache = subprocess.run([UPGRADE_BUILD, release], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+    for package in pathlib.Path(cache, "packages").glob("*.deb"):
+        subprocess.run(["dpkg-deb", "--extract", package, root], check=True)
+    os.symlink("usr/sbin", f"{root}/bin")
+
+
+def play(arguments, root):
+    words, environment = ["diskhb"], None
+    if arguments.programs == "none":
+        words = ["control"]
+    elif arguments.programs:
+        unpack(arguments.programs, root)
+        words, environment = ["diskhb", root], {**os.environ, "DISKHB_BUILD": root}
+    with Players(arguments.jobs, not arguments.new_controls, environment) as players:
+        futures = [(each, players.controls(each), players.play(each, *words)) for each in arguments.situations]
+        return [judged(*each) for each in futures]
+
+
+def judged(situation, controls, ours):
+    try:
+        line = Line(situation, ours.result(), controls.result())
+    except LabError as error:
+        return Line(situation, failure=str(error))
+    line.verdict, line.findings, line.gains = judge(situation, line.ours, line.controls)
+    print(f"{situation.name}: {line.verdict.value}", file=sys.stderr, flush=True)
+    return line
+
+
+def cell(run):
+    phase = run.fault
+    return (f"{phase.longest_s():.1f}" + "+" * bool(phase.down) + " moved" * bool(phase.moved()) + " twice" * bool(phase.twice)
+            + (" broken" if phase.broken() else f" ({max(phase.sessions.values()):.1f})" if phase.sessions else "")
+            + "".join(f" {name}!" for name in phase.fenced) + f"; {run.failover.longest_s():.1f}" + "+" * bool(run.failover.down))
+
+
+def print_lines(lines, arguments):
+    print("The longest time that a client is without service, in seconds: by the fault; by the next failover.\n"
+          "A + marks a service that stays down, and a ! a node that is fenced. In brackets is the longest pause of a session.\n")
+    print_table([["line", "control", "diskhb", "verdict", ""]] + [
+        [line.situation.name, " or ".join(map(cell, line.controls)), cell(line.ours), line.verdict.value, ", ".join(line.gains) * (line.verdict is Verdict.BETTER)] if line.verdict
+        else [line.situation.name, "", "", "FAILED", ""] for line in lines])
+    print("\n" + ", ".join(f"{sum(line.verdict is each for line in lines)} {each.value}" for each in Verdict))
+    for line in (each for each in lines if each.failure or each.findings or each.lost_lead):
+        name = line.situation.name
+        print(f"\n{name}: {line.situation}")
+        for finding in line.findings:
+            print(f"  {'SLOW' if arguments.busy and not finding.is_breach else 'WRONG'}: {name}: {finding.text}")
+        if line.lost_lead:
+            print(f"  WRONG: {name}: {line.lost_lead}")
+        print(f"  {name}: FAILED: a cluster could not be played\n{line.failure}" if line.failure else f"  logs: {line.ours.logs}")
+        word = name if fixed().get(name) == line.situation else f"{name} {line.situation}"
+        print("  again:", shlex.join(["tests/situations", word, *["--programs", arguments.programs] * bool(arguments.programs)]))
+
+
+def as_json(line):
+    return {**dataclasses.asdict(line), "line": str(line.situation), "verdict": line.verdict and line.verdict.value, "lost_lead": line.lost_lead}
+
+
+def exit_code(lines, is_busy):
+    if breached := [line.situation.name for line in lines if line.breaches()]:
+        print(f"{law.MARK}worse than the control: {', '.join(breached)}", file=sys.stderr)
+        return law.EXIT_CODE
+    return int(any(line.failure or line.lost_lead or line.findings and not is_busy for line in lines))
+
+
+def main():
+    arguments = parse_arguments()
+    if arguments.list:
+        if arguments.json:
+            print(json.dumps({"lines": list(map(dataclasses.asdict, arguments.situations))}, indent=1))
+        else:
+            print_table([[each.name, str(each)] for each in arguments.situations])
+        return 0
+    if os.geteuid() != 0:
+        print("tests/situations needs root, because it makes namespaces; run it with sudo", file=sys.stderr)
+        return 77
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    try:
+        install_programs(arguments.situations)
+        with tempfile.TemporaryDirectory(dir="/var/tmp") as root:
+            lines = play(arguments, root)
+    except subprocess.CalledProcessError as error:
+        print(f"tests/situations: {error}", file=sys.stderr)
+        return 1
+    except KeyboardInterrupt:
+        return 130
+    if arguments.json:
+        print(json.dumps({"lines": list(map(as_json, lines))}, indent=1))
+    else:
+        print_lines(lines, arguments)
+    sys.stdout.flush()
+    return exit_code(lines, arguments.busy)

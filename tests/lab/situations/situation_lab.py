@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The cluster of a situation. Its nodes can be switched off, and then boot with a new kernel's network and an empty /run."""
+import contextlib
+import os
+import pathlib
+import re
+import shutil
+import signal
+import threading
+
+import config
+import resources
+from hosts import HOSTS, write
+from installed import DefaultLab
+from pacemaker import Pacemaker
+from plain_lab import CONF, PlainLab, add_shim, diskhb
+from power import Power
+from procedure import TIE_BREAKER
+from sandbox import Holder, LabError, wait_until
+from situation import RAISED_TOKEN_MS
+from wiring import TOOLS, Wiring
+
+HERE = pathlib.Path(__file__).parent
+MONITORED = "/run/lab-monitored"
+INSTALL = f"""
+install -D {HERE}/member /usr/lib/ocf/resource.d/lab/member
+install {HERE}/fence_device /usr/sbin/fence_device
+install {HERE}/endpoint /usr/sbin/lab-endpoint
+sed -i '1a [ "$1" != monitor ] || : >{MONITORED}' /usr/lib/ocf/resource.d/$1
+"""
+BOOT = "hostname {}; mount -t sysfs sysfs /sys; ip link set lo up"
+# The lab keeps the node's disk in /run too, so only this goes at a boot.
+FORGET = "cd /run; rm -rf /dev/shm/* *.pid diskhb* crm/* resource-agents/* lock/* corosync-qdevice dbus NetworkManager firewalld"
+DEVICE = "device {{\n model: net\n votes: 1\n net {{\n host: {}\n algorithm: ffsplit\n tls: off\n }}\n }}"
+IN_CONTAINER = """echo started; until ip link set eth0 up 2>/dev/null; do sleep 0.1; done
+ip address add 172.17.0.2/16 dev eth0; ip route add default via 172.17.0.1; exec "$1" serve "$2"
+"""
+PUBLISH = """ip link add docker0 up type bridge; ip address add 172.17.0.1/16 dev docker0
+ip link add box up master docker0 type veth peer name eth0 netns "$1"; echo 1 >/proc/sys/net/ipv4/ip_forward
+nft "table ip docker { chain in { type nat hook prerouting priority -100; fib daddr type local tcp dport $2 dnat to 172.17.0.2; }; }"
+"""
+# As long as network-online.target waits for a NIC without carrier.
+ONLINE_S = 5
+
+
+class SituationLab(DefaultLab):
+    """`root` has the unpacked packages of an earlier release, whose agents are then used."""
+    processes = PlainLab.processes
+    has_pacemaker = True
+
+    def __init__(self, name, situation, root=None, **options):
+        super().__init__(name, nodes=situation.nodes, volume="nbd" if "lun" in situation.fault + situation.then else "file", **options)
+        self.situation, self.root = situation, root
+        self.has_earlier_daemons = bool(root)
+        self.wiring = Wiring(self, situation)
+        self.endpoints = resources.endpoints(situation, self.wiring)
+        self.pacemaker = Pacemaker(self)
+        self.pacemaker.any_node = lambda: self.node(min(self.running, default="n1"))
+        self.power = Power(self)
+        self.hosts = {}
+        self.running = frozenset(node.name for node in self.nodes)
+        self.uses_qnetd = situation.cluster == "qnetd"
+        self._locks = {node.name: threading.RLock() for node in self.nodes}
+        self._saving = threading.Lock()
+        self._switching = threading.Lock()
+
+    def save(self):
+        with self._saving:
+            super().save()
+
+    def write_configs(self):
+        self.wiring.build()
+        links = self.situation.layout.links
+        conf = re.sub(r"(ring(\d)_addr: )\S+\.(\d+)", lambda found: found[1] + self.wiring.address(links[int(found[2])], found[3]),
+                      config.default_conf([node.id for node in self.nodes], len(links)))
+        for node in self.nodes:
+            pathlib.Path(node.dir, CONF[1:]).write_text(self._with_qnetd(conf) if self.uses_qnetd else conf)
+            node.run(["ip", "link", "delete", "eth0"])
+            self.wiring.plug_in(node)
+            host = self.hosts[node.name] = HOSTS[self.situation.host](node, self.wiring.nics[node.name])
+            host.install()
+            host.boot()
+            self._start_container(node)
+        if self.situation.switch == "guarding":
+            self.wiring.guard_sources()
+        wait_until(lambda: all(host.has_addresses(host.nics) for host in self.hosts.values()), 60, "the addresses of all nodes", 0.3)
+
+    def start(self):
+        super().start()
+        if self.situation.has_qnetd:
+            self.wiring.start("tools", ["sh", "-c", "mkdir /run/corosync-qnetd; exec corosync-qnetd -f -s off"], os.path.join(self.dir, "hub.log"))
+        self.pacemaker.install()
+        for node in self.nodes:
+            node.run(["sh", "-ec", INSTALL, "sh", "pacemaker/ping" if self.situation.rule == "ping" else "heartbeat/IPaddr2"])
+            if self.root:
+                node.run(["cp", "-r", f"{self.root}/usr/lib/ocf", "/usr/lib/"])
+            if self.uses_qnetd:
+                self._start_qdevice(node)
+        # So the active node is the DC in each run.
+        self.pacemaker.start_on(self.nodes[0])
+        self.pacemaker.wait_idle()
+        for node in self.nodes[1:]:
+            self.pacemaker.start_on(node)
+        wait_until(self.pacemaker.all_online, 90, "Pacemaker with all nodes online", 0.5)
+        self.power.start()
+        self.nodes[0].run(["cibadmin", "--modify", "--xml-text", resources.configuration(self.situation, self.wiring, self.power.requests)])
+        return self
+
+    def stop(self):
+        self.power.stop()
+        super().stop()
+
+    def set_up(self, say=print, options=()):
+        if self.situation.cluster == "tie-breaker":
+            add_shim(self)
+            options = [*options, TIE_BREAKER]
+        super().set_up(say, [*options, *["--relay"] * (self.situation.relay == "yes")])
+
+    def change(self):
+        """Changes corosync.conf as its manual says, without a word to diskhb."""
+        if self.situation.change == "none":
+            return
+        for node in self.nodes:
+            text = node.log_text(CONF)
+            write(node, CONF, self._with_qnetd(text) if self.situation.change == "qnetd" else text.replace("totem {", f"totem {{\n    token: {RAISED_TOKEN_MS}"))
+        self.nodes[0].run(["corosync-cfgtool", "-R"])
+        if self.situation.change == "qnetd":
+            self.uses_qnetd = True
+            for node in self.nodes:
+                self._start_qdevice(node)
+
+    def begin_timing(self):
+        if self.uses_qnetd:
+            wait_until(lambda: all(node.device().votes for node in self.nodes), 60, "the vote of qnetd", 0.5)
+        for node in self.nodes:
+            node.run(["touch", "/etc/lab-is-timed"])
+
+    def last_monitor(self, node):
+        """When the monitor that can notice a fault has last begun, in time.time()."""
+        return os.stat(node.holder.path(MONITORED)).st_mtime
+
+    def status(self, node):
+        """The first line of `diskhb status`."""
+        return diskhb(node, "status").stdout.partition("\n")[0]
+
+    def switch_off(self, node):
+        """No process may notice that its NICs go, and no last packet may leave."""
+        with self._locks[node.name]:
+            if node.name not in self.running:
+                return
+            self._signal_all(node, signal.SIGSTOP)
+            self._set_running(node, False)
+            if node.is_up("container"):
+                node.end_process("container", signal.SIGKILL)
+            self.wiring.unplug(node)
+            wait_until(lambda: not self._signal_all(node, signal.SIGKILL), 30, f"the end of all processes of {node.name}", 0.02)
+            node.pids.clear()
+
+    def shut_down(self, node):
+        node.end_process("pacemakerd", timeout_s=120)
+        if node.is_up("qdevice"):
+            node.end_process("qdevice")
+        super().shut_down(node)
+        self.switch_off(node)
+
+    def boot(self, node):
+        """The fence device may switch the node off again between two steps."""
+        host = self.hosts[node.name]
+        with self._locks[node.name]:
+            former, node.holder = node.holder, Holder.start(self.dir, False, BOOT.format(node.name), "nmui", inside=node.holder)
+            os.kill(former.pid, signal.SIGKILL)
+            node.run(["sh", "-ec", FORGET])
+            self.wiring.plug_in(node)
+            self._set_running(node, True)
+            host.boot()
+            self._start_container(node)
+        with contextlib.suppress(LabError):
+            wait_until(lambda: host.has_addresses(host.nics), ONLINE_S, "the addresses", 0.3)
+        with self._locks[node.name]:
+            if node.name in self.running:
+                self.start_cluster(node)
+
+    def start_cluster(self, node):
+        """Starts the units in their order. Corosync ends at once if the node lacks its address."""
+        if self.ring:
+            self.start_diskhbd(node)
+            with contextlib.suppress(LabError):
+                wait_until(node.daemon_status, 10, "diskhbd", 0.2)
+        if not node.is_up("corosync"):
+            node.start_corosync()
+            wait_until(lambda: node.members() or not node.is_up("corosync"), 60, f"Corosync on {node.name}", 0.2)
+        if not node.is_up("corosync"):
+            return
+        if self.ring:
+            node.run(["sh", "-c", "! systemctl is-enabled diskhb-quorumd || systemctl start diskhb-quorumd; systemctl start diskhb-watch"])
+        if self.uses_qnetd and not node.is_up("qdevice"):
+            self._start_qdevice(node)
+        self.pacemaker.start_on(node)
+
+    def keep_logs(self, where):
+        super().keep_logs(where)
+        for log in pathlib.Path(self.dir).glob("*.log"):
+            shutil.copy(log, where)
+
+    def _start_container(self, node):
+        """It serves on each node, and gets the clients where the virtual IP is."""
+        if self.situation.server != "container":
+            return
+        port = str(self.endpoints[0][2])
+        node.run(["rm", "-f", "/var/log/container.log"])
+        node.start_process("container", ["unshare", "--net", "sh", "-ec", IN_CONTAINER, "sh", str(HERE / "endpoint"), port])
+        wait_until(lambda: "started" in node.log_text("/var/log/container.log"), 10, "the container")
+        node.run(["sh", "-ec", PUBLISH, "sh", str(node.pids["container"]), port])
+
+    def _set_running(self, node, is_running):
+        with self._switching:
+            self.running = self.running | {node.name} if is_running else self.running - {node.name}
+
+    def _signal_all(self, node, number):
+        """Spares nbdfuse, which stands for the node's HBA."""
+        pids = [pid for pid, line in self.processes(node).items() if not line.startswith("nbdfuse")]
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+        return pids
+
+    def _with_qnetd(self, conf):
+        return conf.replace("two_node: 1", DEVICE.format(self.wiring.address(self.wiring.tools_network, TOOLS)))
+
+    @staticmethod
+    def _start_qdevice(node):
+        node.start_process("qdevice", ["sh", "-c", "mkdir -p /run/corosync-qdevice; exec corosync-qdevice -f"])

@@ -1,0 +1,179 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The networks of a situation: switches and cables in the lab's hub, and the hosts that are no nodes."""
+import collections
+import itertools
+import re
+import threading
+from dataclasses import dataclass
+
+from sandbox import Holder, spawn
+
+SUBNETS = {"clients": 0, "cluster": 2, "management": 3, "storage": 4, "far": 9}
+NEAR, TOOLS, ROUTER = 99, 253, 254  # host numbers; TOOLS is the fence device and qnetd
+FIRST_SERVICE = 100
+ROUTER_MAC = "02:00:00:00:00:fe"
+# The test for a duplicate address begins after a random delay, which would make IPaddr2's start vary by 2 s.
+STEADY_DAD = "cd /proc/sys/net/ipv6; echo 0 >conf/eth0/router_solicitation_delay; echo 500 >neigh/eth0/retrans_time_ms"
+
+
+@dataclass(frozen=True)
+class Nic:
+    name: str
+    network: str
+    port: str  # the other end of its cable, in the hub
+    addresses: tuple
+    routes: tuple = ()  # of (prefix, gateway or None)
+    bridge: str = ""  # the bridge that has it as a port, and then has the addresses
+
+    @property
+    def device(self):
+        return self.bridge or self.name
+
+
+class Wiring:
+    """A NIC whose node is off waits in the hub. Its port stays, and so do the faults of that port."""
+
+    def __init__(self, lab, situation):
+        self.lab, self.situation, self.layout = lab, situation, situation.layout
+        self.is_ipv6 = situation.networks == "ipv6"
+        self.bits = 64 if self.is_ipv6 else 24
+        self.tools_network = "management" if "management" in self.layout.networks else "clients"
+        self.nics = {}  # by the name of a node
+        self.ports = collections.defaultdict(list)  # by network
+        self.outsiders = {}
+        self._far_end = {}  # of a port that stands for a direct cable
+        self._reasons = collections.defaultdict(set)  # why a port is down
+        self._lock = threading.Lock()
+
+    def address(self, network, host):
+        return f"fd77:{SUBNETS[network] + 16:x}::{host}" if self.is_ipv6 else f"10.77.{SUBNETS[network]}.{host}"
+
+    def prefix(self, network, host):
+        return f"{self.address(network, host)}/{self.bits}"
+
+    def default_route(self, network):
+        return "::/0" if self.is_ipv6 else "0.0.0.0/0", self.address(network, ROUTER)
+
+    def build(self):
+        for network in self.layout.networks:
+            self._hub(f"link add {network} up type bridge mcast_snooping 0")
+        if self.situation.networks == "rooms":
+            self._build_room()
+        for node in self.lab.nodes:
+            self.nics[node.name] = []
+            for network in self.layout.networks:
+                if (self.situation.networks, network) == ("mesh", "cluster"):
+                    self._add_mesh_nics(node)
+                else:
+                    self._add_nic(node, network)
+        self._add_outsider("near", "clients", NEAR)
+        self._add_outsider("tools", self.tools_network, TOOLS)
+        if self.layout.gateway:
+            self._add_outsider("router", self.layout.gateway, ROUTER, ROUTER_MAC)
+        if self.layout.gateway == "clients":
+            self._add_far_client()
+
+    def plug_in(self, node):
+        self._hub(*(f"link set {nic.port}x netns {node.holder.pid} name {nic.name}" for nic in self.nics[node.name]))
+        if self.is_ipv6:
+            node.run(["sh", "-ec", STEADY_DAD])
+        self.set_ports(self._direct_ports(node), f"{node.name} is off", True)
+
+    def unplug(self, node):
+        node.run(["sh", "-ec", "; ".join(f"ip link set {nic.name} netns {self.lab.hub.pid} name {nic.port}x" for nic in self.nics[node.name])])
+        self.set_ports(self._direct_ports(node), f"{node.name} is off", False)
+
+    def nics_on(self, node, network):
+        return [nic for nic in self.nics[node.name] if nic.network == network]
+
+    def ports_of(self, node, network):
+        """Those that go down with a node's cables."""
+        if network == "uplink":
+            return ["uplink"]
+        ports = [nic.port for nic in self.nics_on(node, network)]
+        return ports + [self._far_end[port] for port in ports if port in self._far_end]
+
+    def set_ports(self, ports, reason, is_up):
+        with self._lock:
+            for port in ports:
+                (self._reasons[port].discard if is_up else self._reasons[port].add)(reason)
+            self._hub(*(f"link set {port} {'down' if self._reasons[port] else 'up'}" for port in ports))
+
+    def guard_sources(self):
+        """The switch drops what a node sends from the fixed address of another."""
+        fixed = {nic.port: nic.addresses[0].partition("/")[0] for nics in self.nics.values() for nic in nics if nic.network == "clients"}
+        chains = "".join(f'chain {port} {{ type filter hook ingress device "{port}" priority 0; '
+                         + "".join(f"ip saddr {each} drop; arp saddr ip {each} drop; " for each in fixed.values() if each != own) + "}; "
+                         for port, own in fixed.items())
+        self.lab.hub_run(["nft", f"table netdev guard {{ {chains} }}"])
+
+    def heartbeat_age_s(self, node):
+        """For how long qnetd has heard nothing from a node."""
+        shown = self._inside("tools", f"ss -Hnti state established 'dst [{self.address(self.tools_network, node.name[1:])}]'")
+        return min(map(int, re.findall(r"lastrcv:(\d+)", shown)), default=0) / 1000
+
+    def start(self, outsider, argv, log):
+        with open(log, "ab") as file:
+            return spawn(self.outsiders[outsider].enter() + list(argv), self.lab.dir, stdout=file, stderr=file)
+
+    def _hub(self, *commands):
+        if commands:
+            self.lab.hub_run(["sh", "-c", 'printf "%s\\n" "$@" | ip -batch -', "sh", *commands])
+
+    def _inside(self, outsider, script):
+        return self.lab.hub_run([*self.outsiders[outsider].enter("n"), "sh", "-ec", script])
+
+    def _direct_ports(self, node):
+        return [self._far_end[nic.port] for nic in self.nics[node.name] if nic.port in self._far_end]
+
+    def _add_nic(self, node, network):
+        name, port = f"eth{len(self.nics[node.name])}", f"{node.name}-{network}"
+        switch = "room" if self.situation.networks == "rooms" and node.name == "n1" else network
+        self._hub(f"link add {port} master {switch} up type veth peer name {port}x")
+        self.ports[network].append(port)
+        self.nics[node.name].append(Nic(name, network, port, (self.prefix(network, node.name[1:]),),
+                                        (self.default_route(network),) * (network == self.layout.gateway),
+                                        "br0" if self.situation.networks == "bridge" else ""))
+
+    def _add_mesh_nics(self, node):
+        """Both NICs have the node's addresses, and each has a route to the node at its other end."""
+        for pair in itertools.combinations((each.name for each in self.lab.nodes), 2):
+            if node.name not in pair:
+                continue
+            peer = pair[pair[0] == node.name]
+            port, cable = f"{node.name}-{peer}", "".join(pair)
+            if node.name == pair[0]:
+                self._hub(f"link add {cable} up type bridge")
+            self._hub(f"link add {port} master {cable} up type veth peer name {port}x")
+            self._far_end[port] = f"{peer}-{node.name}"
+            subnets = ("cluster", "storage")
+            self.nics[node.name].append(Nic(f"to{peer}", "cluster", port, tuple(self.prefix(each, node.name[1:]) for each in subnets),
+                                            tuple((f"{self.address(each, peer[1:])}/32", None) for each in subnets)))
+
+    def _build_room(self):
+        """n1 has a switch of its own, and a spare router that waits to take the gateway's address."""
+        self._hub("link add room up type bridge", "link add uplink master room up type veth peer name uplink-x",
+                  "link set uplink-x master clients up")
+        self._add_outsider("spare", "clients", ROUTER, ROUTER_MAC, "room")
+        self.set_ports(["spare"], "it waits", False)
+
+    def _start_outsider(self, name):
+        self.outsiders[name] = Holder.start(self.lab.dir, False, "mount -t tmpfs tmpfs /run; ip link set lo up", "nm", inside=self.lab.hub)
+        return self.outsiders[name].pid
+
+    def _give_address(self, outsider, device, network, host):
+        self._inside(outsider, f"ip address add {self.prefix(network, host)} dev {device} {'nodad' * self.is_ipv6}; ip link set {device} up")
+
+    def _add_outsider(self, name, network, host, mac="", switch=""):
+        self._hub(f"link add {name} master {switch or network} type veth peer name eth0 {mac and 'address ' + mac} netns {self._start_outsider(name)}")
+        self._give_address(name, "eth0", network, host)
+        if not switch:
+            self.ports[network].append(name)
+            self.set_ports([name], "", True)
+
+    def _add_far_client(self):
+        self._inside("router", f"ip link add eth1 type veth peer name eth0 netns {self._start_outsider('far')}; "
+                               "echo 1 | tee /proc/sys/net/ipv4/ip_forward /proc/sys/net/ipv6/conf/all/forwarding")
+        self._give_address("router", "eth1", "far", ROUTER)
+        self._give_address("far", "eth0", "far", NEAR)
+        self._inside("far", "ip route add {} via {}".format(*self.default_route("far")))
