@@ -27,6 +27,12 @@ def answers(host, address):
     return "bytes from" in output(host, "ping", "-n", "-c", "1", "-W", "0.5", address)
 
 
+def connect(host, address, port=7007):
+    """'open', 'refused' or 'silent'."""
+    said = output(host, "sh", "-c", f"timeout 1.5 bash -c 'exec 3<>/dev/tcp/{address}/{port} && echo open' 2>&1")
+    return next((word for word in ("open", "refused") if word in said), "silent")
+
+
 def mac_of(node):
     return json.loads(output(node, "ip", "-json", "link", "show", "eth0"))[0]["address"]
 

@@ -4,7 +4,7 @@
     test_cuts.py NODES [control | hardened | speed]
 
 control: the same faults without diskhb; it only measures. hardened: on the hosts of lib/hardened.py, with offloads off.
-speed: the rate through the relay beside that between two nodes, and the cost on a healthy network.
+speed: the rate through the relay beside that between two nodes and that of the volume, and the cost on a healthy network.
 """
 import hashlib
 import json
@@ -17,16 +17,17 @@ import sys
 import time
 
 import config
-from campus import FAR, NEAR, ROUTER, relayed
+from campus import FAR, FLOATING, NEAR, ROUTER, relayed
 from hardened import harden, start_networkd
 from meter import Meter
 from outside import NAME
 from plain_lab import SSHD, diskhb
 from relay_lab import OWN, RelayLab, expect_flow, output
-from sandbox import wait_until
+from sandbox import LabError, wait_until
 from scenario import run, settle, wait_link
 
 DROP_IN = "/etc/systemd/system/diskhbd.service.d/relay.conf"
+KEEP_ADDRESSES = "mkdir -p /run/systemd/network/10.network.d; printf '[Network]\\nIgnoreCarrierLoss=yes\\n' >/run/systemd/network/10.network.d/keep.conf"
 
 
 def flap(lab):
@@ -59,10 +60,10 @@ def serve(lab):
 def check_new_connections(lab, report):
     far = lab.campus.far
     wanted = hashlib.sha256(pathlib.Path(far.folder, "blob").read_bytes()).hexdigest()
-    for version in ("-4", "-6"):
+    for version, own in zip(("-4", "-6"), FLOATING):
         done = lab.first.run(["sh", "-c", f"curl -sS {version} --noproxy '*' -m 25 --cacert {far.certificate} https://{NAME}/blob | sha256sum"])
         report.check(done.stdout.startswith(wanted), f"curl {version}: {done.stderr}")
-        report.check("bytes from" in output(lab.first, "ping", version, "-nc", "1", "-s", "4000", NAME), f"no fragments pass with {version}")
+        report.check("bytes from" in output(far, "ping", "-nc", "1", "-s", "4000", own), f"no fragments pass with {version}")
     page = lab.first.run([shutil.which("chromium-headless-shell") or "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server",
                           "--disable-dev-shm-usage", "--ignore-certificate-errors", f"--user-data-dir={lab.dir}/profile", "--dump-dom",
                           f"https://{NAME}/"], check=False, timeout_s=120)
@@ -118,6 +119,7 @@ def plain(lab, report):
 def prepare(lab):
     harden(lab)
     for node in lab.nodes:
+        node.run(["sh", "-ec", KEEP_ADDRESSES])
         start_networkd(node, ROUTER[0])
 
 
@@ -129,8 +131,8 @@ def hardened(lab, report):
     settle(lab)
     expect_flow(report, streams, "a port that drops all", lambda: lab.drop("n1", ""))
     expect_flow(report, streams, "its return", lab.stop_dropping)
-    expect_flow(report, streams, "a pulled cable, which takes the address", lambda: lab.cut("n1"))
-    report.check(f"{OWN}/24" not in output(lab.first, "ip", "address"), "networkd has left the address")
+    expect_flow(report, streams, "a pulled cable", lambda: lab.cut("n1"))
+    report.check(f"{OWN}/24" in output(lab.first, "ip", "address"), "networkd has taken the address")
     expect_flow(report, streams, "its return", lab.heal)
     report.check(not streams.stop(), "connections have broken")
     report.check("InCsumErrors" not in output(lab.first, "nstat", "-as"), "packets were damaged")
@@ -155,7 +157,20 @@ def idle_rates(lab):
     return [round((now - then) / 30, 1) for then, now in zip(before, counts())]
 
 
+def volume_rate(lab):
+    """In MB/s, while n1 writes and n2 reads the volume, 1 MiB at a time. Call it before the set-up."""
+    began, count = time.monotonic(), 200
+    copies = [node.popen(["dd", *words, "bs=1M", f"count={count}", "conv=notrunc", "status=none"]) for node, words in (
+        (lab.first, ["if=/dev/zero", f"of={lab.volume.path(lab.first)}", "oflag=direct"]),
+        (lab.nodes[1], [f"if={lab.volume.path(lab.nodes[1])}", "of=/dev/null", "iflag=direct"]))]
+    if any(each.wait() for each in copies):
+        raise LabError("dd has failed on the volume")
+    return count * 2**20 / 1e6 / (time.monotonic() - began)
+
+
 def speed(lab, report):
+    of_volume = statistics.median(volume_rate(lab) for _ in range(3))
+    report.measured("the volume, with one writer and one reader [MB/s]", f"{of_volume:.1f}")
     lab.set_up(say=lambda _: None)
     report.measured("healthy: packets and requests a second, without the relay", idle_rates(lab))
     lab.change("--relay")
@@ -168,10 +183,10 @@ def speed(lab, report):
     wait_link(lab, 0, False, 20, [lab.first])
     began = time.monotonic()
     for what, options in (("to n1", ["--reverse"]), ("from n1", [])):
-        rates = [[json.loads(output(lab.first, "iperf3", "--json", "-t", "4", "-c", address, *options))["end"]["sum_received"]["bits_per_second"] / 8e6
+        rates = [[json.loads(output(lab.first, "iperf3", "--json", "-t", "6", "-c", address, *options))["end"]["sum_received"]["bits_per_second"] / 8e6
                   for address in (FAR[0], config.network_address(2))] for _ in range(3)]
         relay, peers = map(statistics.median, zip(*rates))
-        report.measured(f"{what}: relay, between nodes [MB/s], ratio", f"{relay:.1f}, {peers:.1f}, {relay / peers:.2f}")
+        report.measured(f"{what}: relay, between nodes [MB/s]; relay / volume", f"{relay:.1f}, {peers:.1f}; {relay / of_volume:.2f}")
     report.measured("longest pause of Corosync [s]", f"{meter.longest_s(lab.first, began, time.monotonic()):.2f}")
     meter.check_unshaken(report)
 

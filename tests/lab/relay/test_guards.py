@@ -1,15 +1,17 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The relay lets nobody in, takes no address from its holder, and does not begin without need.
 
-    test_guards.py firewall | addresses | restraint | bridge
+    test_guards.py firewall | addresses | restraint | bridge | withdrawn
 """
+import pathlib
+import re
 import sys
 import time
 
 from campus import FAR, FLOATING, NEAR, ROUTER, addresses, default_routes, relayed
 from fault_lab import ECHO_STREAM
 from plain_lab import diskhb
-from relay_lab import OWN, RelayLab, answers, mac_of, output
+from relay_lab import OWN, RelayLab, answers, connect, mac_of, output
 from sandbox import wait_until
 from scenario import run, settle, wait_link
 from service_lab import wait_status
@@ -22,12 +24,6 @@ EVADED = ("table inet shut { chain out { type filter hook postrouting priority 0
           "table arp shut { chain in { type filter hook input priority 0; policy drop; }; }")
 REJECTS = "table inet own { chain on { type filter hook forward priority 0; counter reject; }; }"
 MANY = [f"10.77.0.{number}" for number in range(110, 122)]
-
-
-def connect(host, address, port=7007):
-    """'open', 'refused' or 'silent'."""
-    said = output(host, "sh", "-c", f"timeout 1.5 bash -c 'exec 3<>/dev/tcp/{address}/{port} && echo open' 2>&1")
-    return next((word for word in ("open", "refused") if word in said), "silent")
 
 
 def firewall(lab, report):
@@ -131,10 +127,43 @@ def bridge(lab, report):
         first.run(["nft", f"delete table {family} shut"])
 
 
+def withdrawn(lab, report):
+    def change(verb, address):
+        first.run(["ip", "address", verb, f"{address}/24", "dev", "eth0"])
+
+    first, far = lab.first, lab.campus.far
+    first.run(["sysctl", "-qw", "net.ipv4.conf.eth0.promote_secondaries=1"])
+    change("delete", OWN)
+    change("add", OWN)  # the virtual IP comes first now, as after networkd has lost the carrier once
+    settle(lab)
+    lab.cut("n1")
+    wait_link(lab, 0, False, 20)
+    wait_until(lambda: all(answers(far, address) for address in (OWN, *FLOATING)), 15, "the relay")
+    for address in FAR:
+        report.check(connect(first, address) == "refused", f"n1 does not reach {address}")
+        report.check_law(not answers(first, address), "a ping rule would not see that the port is lost")
+
+    report.step("the host withdraws its address, which `peers` holds for the nodes")
+    change("delete", OWN)
+    time.sleep(2)
+    report.check_law(not answers(far, OWN), "a withdrawn address is relayed")
+    report.check(answers(lab.nodes[1], OWN) and answers(far, FLOATING[0]), "more than the withdrawn address is lost")
+
+    report.step("the virtual IP has left n1 when the cable returns")
+    change("add", OWN)
+    change("delete", FLOATING[0])
+    lab.capture_arp()
+    time.sleep(1)
+    lab.heal()
+    time.sleep(4)
+    senders = set(re.findall(rf"{mac_of(first)} > .* tell ([\d.]+)", pathlib.Path(lab.dir, "arp").read_text("ascii")))
+    report.check_law(senders == {OWN}, f"n1 has asked in the name of {senders}")
+
+
 def body(lab, report):
     lab.set_up(lambda _: None, ["--relay"])
     time.sleep(3)
-    {"firewall": firewall, "addresses": addresses_move, "restraint": restraint, "bridge": bridge}[sys.argv[1]](lab, report)
+    {"firewall": firewall, "addresses": addresses_move, "restraint": restraint, "bridge": bridge, "withdrawn": withdrawn}[sys.argv[1]](lab, report)
 
 
 run(f"relay_{sys.argv[1]}", body, kind=RelayLab, nodes=3 if sys.argv[1] == "addresses" else 2)
