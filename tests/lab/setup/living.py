@@ -6,6 +6,7 @@ import re
 import config
 from plain_lab import CONF, PlainLab, diskhb
 from sandbox import LabError, wait_until
+from volume import Volume
 
 LUN, TOML, KEY, AUTHKEY = "/run/lun", "/etc/diskhb/diskhb.toml", "/etc/diskhb/key", "/etc/corosync/authkey"
 
@@ -50,6 +51,16 @@ def without_node(text, name):
 
 def quorum_losses(node):
     return node.log_text().count("non-primary component")
+
+
+def add_volume(lab, name, kind):
+    """Gives all nodes an empty /run/NAME. Returns a function that gives it a fault on all."""
+    volume = Volume(lab, kind, 64 << 20, name)
+    volume.create()
+    for node in lab.nodes:
+        volume.attach(node)
+        node.run(["ln", "-s", volume.path(node), f"/run/{name}"])
+    return lambda fault: [volume.fault(node, fault) for node in lab.nodes]
 
 
 class LivingLab(PlainLab):

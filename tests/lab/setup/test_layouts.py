@@ -2,11 +2,13 @@
 """The layouts of two-sites.md, set up by its commands on a cluster with Corosync's defaults.
 
     test_layouts.py luns      two LUNs: the network and one array fail in either order; replace, drop and add a LUN
+    test_layouts.py third     two LUNs get a tie-breaker only on a third; the check tells a cluster that has it on one, and its fix works
     test_layouts.py sites     wrong volumes; a tie-breaker at a third site; a stopped copy; a lost site beside the control
     test_layouts.py arrays    the arrays copy, and a virtual IP leaves a cut node
     test_layouts.py rooms     the same with two LUNs; then a node and an array stop together
 """
 import os
+import re
 import signal
 import sys
 import time
@@ -14,12 +16,12 @@ import time
 import config
 from fault_lab import ECHO_STREAM, wait_for_receipts
 from installed import DefaultLab, DefaultSites
+from living import add_volume
 from meter import Meter
 from plain_lab import CONF, PlainLab, diskhb, install_programs
 from sandbox import wait_until
 from scenario import run, settle
 from service_lab import ServiceLab, wait_status
-from volume import Volume
 
 
 def set_up(lab, report, words, expected="protected: ", nodes=None):
@@ -31,6 +33,11 @@ def set_up(lab, report, words, expected="protected: ", nodes=None):
     report.check(expected in said and "not protected" not in said, f"the set-up does not say '{expected}'")
 
 
+def kill_all(lab, node, command):
+    for pid in (pid for pid, line in PlainLab.processes(lab, node).items() if command in line):
+        node.run(["kill", "-KILL", str(pid)], check=False)
+
+
 def interrupt(lab, words, sign):
     """Kills all set-up processes as soon as diskhb.toml has this text."""
     last = lab.nodes[-1]
@@ -39,8 +46,7 @@ def interrupt(lab, words, sign):
     last.start_process("setup", ["diskhb", "setup", *words, "--apply"])
     wait_until(lambda: sign in last.log_text("/etc/diskhb/diskhb.toml"), 120, "the set-up to write diskhb.toml", 0.01)
     for node in lab.nodes:
-        for pid in (pid for pid, line in PlainLab.processes(lab, node).items() if "diskhb setup" in line):
-            node.run(["kill", "-KILL", str(pid)], check=False)
+        kill_all(lab, node, "diskhb setup")
 
 
 def pause_ms(meter, fault, seconds):
@@ -59,15 +65,6 @@ def check_removal(lab, report, before):
     set_up(lab, report, ["--remove"], "removed from all nodes")
     after = [node.log_text(CONF) for node in lab.nodes]
     report.check(after == before, f"the removal has not restored corosync.conf: {after}")
-
-
-def add_volume(lab, name, kind):
-    volume = Volume(lab, kind, 64 << 20, name)
-    volume.create()
-    for node in lab.nodes:
-        volume.attach(node)
-        node.run(["ln", "-s", volume.path(node), f"/run/{name}"])
-    return lambda fault: [volume.fault(node, fault) for node in lab.nodes]
 
 
 def options(names):
@@ -116,6 +113,29 @@ def luns(lab, report):
     meter.check_unshaken(report)
 
 
+def third(lab, report):
+    first, second = lab.nodes
+    install_programs(lab)
+    array, *_ = (add_volume(lab, name, "nbd" if name == "a" else "file") for name in "abc")
+    set_up(lab, report, [*options("ab"), "--quorum=tie-breaker"], "--quorum-volume", [first])
+    report.check(diskhb(first, "info", "/run/a").returncode != 0, "the refused set-up has formatted a volume")
+    set_up(lab, report, [*options("a"), "--quorum=tie-breaker"])
+    set_up(lab, report, options("ab"), "the quorum disk lies only on /run/a")
+    set_up(lab, report, [], "Nothing was changed", [first])
+    told = " ".join(diskhb(second, "check").stdout.split())
+    fixes = re.findall(r"diskhb setup (.*?) --apply", told.partition("the quorum disk lies only on /run/a")[2])
+    report.check(len(fixes) == 2, f"the check does not name the quorum disk in one room: {told}")
+    for fix in fixes:
+        set_up(lab, report, fix.replace("/dev/disk/by-id/THIRD-LUN", "/run/c").split())
+    told = diskhb(second, "check")
+    report.check(told.returncode == 0 and "lies only" not in told.stdout, f"the fix has not worked: {told.stdout}")
+    array("hang")
+    first.end_process("corosync", signal.SIGKILL)
+    kill_all(lab, first, "diskhb-quorumd")
+    wait_until(lambda: second.members() == [second.id] and second.is_quorate(), 45, "the second room to have quorum alone")
+    array("heal")
+
+
 def lose_site_ms(lab):
     def send(number):
         for node in lab.nodes_of(1):
@@ -140,9 +160,10 @@ def sites(lab, report):
     set_up(lab, report, [*words, "--quorum"], "--quorum-volume", [first])
     first.run(["sh", "-ec", f"truncate -s 32M {lab.dir}/used; mkswap {lab.dir}/used"])
     set_up(lab, report, [*words[:3], f"{lab.dir}/used", *words[4:]], "name an empty volume", [first])
+    set_up(lab, report, [*words[:3], words[5], words[4], words[3]], "--copy-to and --receive are swapped", [first])
     first.run(["diskhb", "format", words[1], "--cluster", config.CLUSTER, "--seal"])  # as a run that ended before the copy
     set_up(lab, report, words, "is ready", lab.nodes[:-1])
-    set_up(lab, report, [*words[:3], words[5], words[4], words[3]], f"of {last.name} are swapped", [last])
+    set_up(lab, report, [*words[:3], words[5], words[4], words[3], "--seconds", "0"], f"of {last.name} are swapped", [last])
     report.check(not any(os.path.exists(node.holder.path("/etc/diskhb/diskhb.toml")) for node in lab.nodes), "a file was written")
     interrupt(lab, words, "shared_with")
     set_up(lab, report, words)
@@ -215,6 +236,8 @@ if sys.argv[1] == "rooms":
     run("layouts_rooms", rooms, kind=ServiceRooms, nodes=2)
 elif sys.argv[1] == "arrays":
     run("layouts_arrays", arrays, kind=ServiceSites, nodes=2)
+elif sys.argv[1] == "third":
+    run("layouts_third", third, kind=DefaultLab, nodes=2)
 elif sys.argv[1] == "luns":
     run("layouts_luns", luns, kind=DefaultLab, nodes=2)
 else:
