@@ -40,6 +40,9 @@ add_admin_test(from_clone 3600)
 add_admin_test(machines 1500)
 add_admin_test(first_setup 1500 pcs)
 add_admin_test(first_setup 1500 crm)
+add_admin_test(standby 1800 faults)
+add_admin_test(standby 3600 upgrade)
+add_admin_test(upgrade 1800)
 add_admin_test(life 3000 ring)
 add_admin_test(life 3000 tie-breaker)
 
@@ -50,7 +53,7 @@ set_tests_properties(admin.setup_files_Apply PROPERTIES ${DISKHB_WAITS})
 set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
 # Clusters in containers.
 set(clusters admin.from_clone admin.machines admin.first_setup_pcs admin.first_setup_crm
-    admin.life_ring admin.life_tie-breaker)
+    admin.life_ring admin.life_tie-breaker admin.standby_faults admin.standby_upgrade admin.upgrade)
 set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
 set_property(TEST admin.rootless admin.setup_files_Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
@@ -62,13 +65,11 @@ tests_need("namespaces ip nft" admin.routes)
 
 # CI has all that neither build packages nor need a Debian root.
 quick_tests(admin.units admin.documents admin.tools admin.cluster_status admin.routes admin.alerts)
-foreach(part tools mixed)
-    slow_tests(${part} admin.agents admin.setup admin.setup_files_Shapes admin.setup_files_Apply)
-endforeach()
-foreach(part ring quorum tools mixed)
+slow_tests(tools admin.agents admin.setup admin.setup_files_Shapes admin.setup_files_Apply)
+foreach(part ring quorum tools)
     slow_tests(${part} admin.rootless ${daemons})
 endforeach()
 
 # What tests/run --full also runs on the other Debian suite.
 set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages
-    admin.first_setup_pcs admin.first_setup_crm APPEND PROPERTY LABELS smoke)
+    admin.first_setup_pcs admin.first_setup_crm admin.standby_faults APPEND PROPERTY LABELS smoke)

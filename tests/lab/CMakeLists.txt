@@ -120,6 +120,7 @@ add_lab_test(node_death 300 ring/test_node_death.py)
 add_lab_test(daemon_restart 400 ring/test_daemon_restart.py)
 add_lab_test(node_list 600 ring/test_node_list.py)
 add_lab_test(forgotten_reload 400 ring/test_forgotten_reload.py)
+add_lab_test(corosync_reload 200 ring/test_corosync_reload.py)
 add_lab_test(refused_requests 120 ring/test_refused_requests.py)
 add_lab_test(volume_faults 400 ring/test_volume_faults.py)
 add_lab_test(upgrade 900 ring/test_upgrade.py feature)
@@ -139,7 +140,7 @@ add_lab_test(drill_ipv6 300 ring/test_drill_ipv6.py)
 add_lab_test(drill_timer 300 ring/test_drill_timer.py)
 add_lab_test(report 400 ring/test_report.py)
 add_lab_test(network_users 120 ring/test_network_users.py)
-side_by_side(WAITS format_1 without_uring cleanup report network_users spare forgotten_reload
+side_by_side(WAITS format_1 without_uring cleanup report network_users spare forgotten_reload corosync_reload
     refused_requests)
 side_by_side(STREAMS drill watch volume_faults node_list daemon_restart cuts_in_a_row without_ring
     node_death ring_stall split drill_timer drill_ipv6)
@@ -151,9 +152,10 @@ add_lab_test(readme_sites 900 setup/test_layouts.py sites)
 add_lab_test(setup_luns 900 setup/test_layouts.py luns)
 add_lab_test(setup_arrays 600 setup/test_layouts.py arrays)
 add_lab_test(setup_rooms 600 setup/test_layouts.py rooms)
+add_lab_test(setup_third 400 setup/test_layouts.py third)
 add_lab_test(without_corosync 300 setup/test_without_corosync.py)
 tests_need("root ${DISKHB_CLUSTER} etcd curl" lab.without_corosync)
-side_by_side(STREAMS setup_luns setup_arrays setup_rooms without_corosync)
+side_by_side(STREAMS setup_luns setup_arrays setup_rooms setup_third without_corosync)
 
 # Tests with a quorum disk.
 add_lab_test(quorum_verdict 60 quorum/test_verdict.py)
@@ -224,7 +226,7 @@ add_lab_test(faults_firewall 300 faults/test_restraint.py firewall)
 add_lab_test(faults_time_limit 400 faults/test_time_limit.py)
 add_lab_test(faults_stuck_sync 300 faults/test_stuck_sync.py)
 foreach(blow kill stop volume flood join)
-    add_lab_test(faults_fail_safe_${blow} 3600 faults/test_fail_safe.py ${blow})
+    add_lab_test(faults_fail_safe_${blow} 400 faults/test_fail_safe.py ${blow})
     side_by_side(STREAMS faults_fail_safe_${blow})
 endforeach()
 foreach(case told blocked slow-link mtu realtime ipv6)
@@ -245,7 +247,6 @@ foreach(row cut loss-10)
     add_lab_test(faults_${row} 300 faults/test_rules.py ${row})
     side_by_side(WAITS faults_${row})
 endforeach()
-add_lab_test(faults_client 400 ../faults --seconds 20 --jobs 4 client-cable-2)
 add_lab_test(services_2 900 pacemaker/test_services.py 2)
 add_lab_test(services_3 900 pacemaker/test_services.py 3)
 add_lab_test(services_odd 900 pacemaker/test_services.py 2 odd)
@@ -254,9 +255,15 @@ add_lab_test(services_standby 900 pacemaker/test_services.py 2 standby)
 add_lab_test(services_owner 900 pacemaker/test_services.py 3 owner)
 add_lab_test(services_removal 900 pacemaker/test_services.py 2 removal)
 add_lab_test(services_upgrade 3600 pacemaker/test_services_upgrade.py)
+add_lab_test(services_upgrade_keeper 3600 pacemaker/test_services_upgrade.py 0.4.0)
+side_by_side(STREAMS services_upgrade_keeper)
+foreach(case crash failing off)
+    add_lab_test(deadline_${case} 600 pacemaker/test_deadline.py ${case})
+    side_by_side(STREAMS deadline_${case})
+endforeach()
 add_lab_test(agents_at_once 600 pacemaker/test_agents_at_once.py)
 add_lab_test(setup_guests 600 setup/test_guests.py)
-side_by_side(LOADED faults_installed faults_client)
+side_by_side(LOADED faults_installed)
 side_by_side(STREAMS services_2 services_3 services_odd services_bounce services_standby services_owner services_upgrade
     services_removal agents_at_once setup_guests)
 add_lab_test(faults_table 7200 ../faults)
@@ -264,6 +271,18 @@ add_lab_test(faults_judging 60 faults/test_judging.py)
 side_by_side(WAITS ${fault_rows} faults_restart faults_only_ring faults_firewall faults_time_limit
     faults_stuck_sync faults_judging)
 long_run_only(faults_table)
+
+# What clients see, each time beside a control. The fixed set has further lines.
+foreach(line cable hanging relay own-cable nm-switch cable-returns token mesh-shutdown)
+    add_lab_test(situation_${line} 900 ../situations --busy --new-controls ${line})
+    side_by_side(STREAMS situation_${line})
+endforeach()
+# The longest of tests/run, though it mostly waits. So it begins first, and the others run beside it.
+set_tests_properties(lab.situation_cable PROPERTIES PROCESSORS 4 COST 5000)
+add_lab_test(situations 7200 ../situations)
+add_lab_test(situations_judge 60 situations/test_judgement.py)
+side_by_side(WAITS situations_judge)
+long_run_only(situations)
 
 # Random stories: four short seeds (the even ones as installed), new ones, and proof that they can fail.
 set(story_seeds 4 29 39 92)
@@ -302,17 +321,24 @@ foreach(gateway carrier router)
     side_by_side(WAITS routes_spare_${gateway})
 endforeach()
 # Tests of the relay, with which a node stays on the network through its neighbour.
-foreach(case firewall addresses restraint bridge)
+foreach(case firewall addresses restraint bridge withdrawn)
     add_lab_test(relay_${case} 300 relay/test_guards.py ${case})
     side_by_side(WAITS relay_${case})
+endforeach()
+foreach(case networks second-nic closed-ports left-out)
+    add_lab_test(relay_${case} 300 relay/test_hosts.py ${case})
+    side_by_side(WAITS relay_${case})
+endforeach()
+foreach(manager nm networkd)
+    add_lab_test(relay_manager_${manager} 300 relay/test_hosts.py manager ${manager})
+    side_by_side(WAITS relay_manager_${manager})
 endforeach()
 add_lab_test(relay_2 600 relay/test_cuts.py 2)
 add_lab_test(relay_3 600 relay/test_cuts.py 3)
 add_lab_test(relay_hardened 300 relay/test_cuts.py 2 hardened)
 add_lab_test(relay_blows 600 relay/test_blows.py 1)
-add_lab_test(relay_client 400 ../faults --seconds 20 client-relay-2)
 add_lab_test(demo_browse 300 ../demo --browse)
-side_by_side(STREAMS relay_blows relay_client demo_browse)
+side_by_side(STREAMS relay_blows demo_browse)
 side_by_side(LOADED relay_2 relay_3 relay_hardened)
 # Tests of `peers`, with which the ring carries the traffic between the nodes' network addresses.
 add_lab_test(peers_cuts 1200 peers/test_cuts.py)
@@ -347,6 +373,11 @@ foreach(part guards status mends slots alone)
     add_lab_test(mending_${part} 900 setup/test_mending.py ${part})
     side_by_side(WAITS mending_${part})
 endforeach()
+foreach(layout lun quorum luns sites)
+    add_lab_test(second_day_${layout} 900 setup/test_second_day.py ${layout})
+    side_by_side(STREAMS second_day_${layout})
+endforeach()
+add_lab_test(slow_array 400 setup/test_slow_array.py)
 add_lab_test(setup_pvecm 900 setup/test_pvecm.py)
 add_lab_test(setup_pvecm_quorum 900 setup/test_pvecm.py --quorum)
 add_lab_test(setup_inherited 1800 setup/test_inherited.py)
@@ -437,40 +468,38 @@ side_by_side(PACEMAKER pacemaker pacemaker_drill pacemaker_last_node pacemaker_c
     pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
 # tests/run has what the README promises, as installed.
-quick_tests(lab.faults_cut lab.faults_loss-10 lab.faults_client lab.quorum_pair lab.demo_two_sites lab.browsing
+quick_tests(lab.faults_cut lab.faults_loss-10 lab.situation_cable lab.quorum_pair lab.demo_two_sites lab.browsing
     lab.setup_plain)
 # Pacemaker and sshd need accounts of their own. The others also run in a user namespace.
 tests_need("namespaces ${DISKHB_CLUSTER}" lab.faults_cut lab.faults_loss-10)
 tests_need("namespaces ${DISKHB_CLUSTER} curl openssl" lab.browsing)
 tests_need("namespaces ${DISKHB_CLUSTER} /dev/fuse nbdkit nbdfuse" lab.quorum_pair lab.demo_two_sites)
-tests_need("root ${DISKHB_CLUSTER} pacemakerd ping pcs" lab.faults_client)
+tests_need("root ${DISKHB_CLUSTER} pacemakerd ping pcs" lab.situation_cable)
 tests_need("root ${DISKHB_CLUSTER} sshd ssh" lab.setup_plain)
 
 # The cluster tests that guard the law, by the part of CI that has them (tests/README.md).
+set(law situation_hanging situation_relay services_standby setup_guests relay_firewall relay_second-nic
+    situations_judge stories_planted_apply)
 set(ring
-    cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_4 story_29 story_39 story_92
-    faults_stutter faults_loss-30 faults_large copies_told copies_slow-link guest channel seal_packets
+    cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_29 story_92
+    faults_stutter faults_large copies_told copies_slow-link guest channel seal_packets
     faults_time_limit)
 set(quorum
     quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
-    quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2 quorum_survivors_3
+    quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
     quorum_succession quorum_tie_breaker ${half_broken} seal_votes)
 set(tools setup_refusals setup_interrupted setup_pcs pacemaker_drill mending_guards mending_status)
-set(mixed
-    cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_92 faults_stutter faults_time_limit
-    quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
-    quorum_last_man seal_votes setup_refusals setup_interrupted setup_pcs mending_guards)
-# The lab can see a breach, and cleans up.
-set(harness
-    quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules
-    stories_judge cleanup)
-foreach(part ring quorum tools mixed harness)
+foreach(part law ring quorum tools)
     list(TRANSFORM ${part} PREPEND lab.)
-    slow_tests(${part} ${${part}} lab.stories_planted_apply)
+    slow_tests(${part} ${${part}})
 endforeach()
-set(DISKHB_SLOW_PROGRAMS always_yes channel_stream cmap_probe PARENT_SCOPE)
+# The lab can see a breach, and cleans up.
+set(harness quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules stories_judge situations_judge cleanup)
+list(TRANSFORM harness PREPEND lab.)
+set_property(TEST ${harness} APPEND PROPERTY LABELS harness)
+set(DISKHB_SLOW_PROGRAMS channel_stream cmap_probe PARENT_SCOPE)
 # No test of these lists needs these programs, so only --full builds them.
-set(DISKHB_FULL_ONLY_PROGRAMS host_faults vote_probe stop_program test_feature diskhbd_with_test_feature
+set(DISKHB_FULL_ONLY_PROGRAMS always_yes host_faults vote_probe stop_program test_feature diskhbd_with_test_feature
     diskhb-quorumd_with_test_feature PARENT_SCOPE)
 
 # What tests/run --full also runs on the other Debian suite.

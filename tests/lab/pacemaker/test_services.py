@@ -13,6 +13,7 @@ import signal
 import sys
 import time
 
+import standby_unit
 from fault_lab import ECHO_STREAM
 from plain_lab import diskhb
 from sandbox import wait_until
@@ -29,8 +30,8 @@ def restart_daemons(node):
     time.sleep(4)
 
 
-def keepers(lab, node):
-    return [pid for pid, line in lab.processes(node).items() if "--standby" in line]
+def agent_files(node):
+    return [name for name in os.listdir(node.holder.path("/run/resource-agents")) if name.startswith("diskhb")]
 
 
 def prefer_active(lab):
@@ -76,6 +77,9 @@ def bounce(lab, report):
         wait()
         home.run(["sh", "-ec", f"ip link set eth0 up; ip route add default via {lab.gateway}"])
 
+    def failed_starts(resource):
+        return sum(name.startswith(f"{resource}_start") for name, _ in lab.pacemaker.failures())
+
     def has_address(node):
         return lab.address in node.run(["ip", "-brief", "address"]).stdout
 
@@ -89,24 +93,31 @@ def bounce(lab, report):
     take_down(lambda: wait_until(lambda: has_address(other), 30, "the failed monitor to move the address"))
     wait_until(lambda: has_address(home) and lab.active() is home and lab.is_served(), 90, "the failed start to be forgotten", 1)
     expect(lab, report, 2, "an outage with a monitor")
-    lab.create("resources", NEEDS_FOLDER)
-    wait_until(lambda: sum(name.startswith("late_start") for name, _ in lab.pacemaker.failures()) == 2, 30, "two failed starts", 1)
-    home.run(["mkdir", "/run/late"])
+    time.sleep(WAIT_S + 2)  # until then, diskhb-standby blames the outage for a failed start
+    lab.create("resources", NEEDS_FOLDER.replace("late", "early"))
+    wait_until(lambda: failed_starts("early") == 2, 30, "two failed starts", 1)
+    time.sleep(4)
     lab.cut(home.name)
     wait_until(lambda: lab.active() is other, 60, "the standby")
+    lab.create("resources", NEEDS_FOLDER)
+    wait_until(lambda: failed_starts("late") == 1, 30, "a failed start", 1)
+    for node in lab.nodes:
+        node.run(["mkdir", "/run/early", "/run/late"])
     lab.heal()
-    wait_until(lambda: lab.pacemaker.where("late") == [home.name], 180, "any failed start to be forgotten after a cut", 1)
+    wait_until(lambda: lab.pacemaker.where("late") == [other.name], 25, "the failed start of the outage to be forgotten", 1)
+    time.sleep(WAIT_S + 2)
+    report.check(failed_starts("early") == 2, "a failure from before the outage was cleaned up")
 
 
 def crash_all(lab, nodes):
     for node in nodes:
         for _ in range(2):
-            os.kill(min(keepers(lab, node)), signal.SIGKILL)
+            os.kill(*standby_unit.pids(lab, node), signal.SIGKILL)
             time.sleep(1)
-            wait_until(lambda node=node: len(keepers(lab, node)) == 2, 20, "a new spare process", 0.5)
-        lab.kill(node, "follow-mark|watch --serve|sbin/diskhbd")
+            wait_until(lambda node=node: standby_unit.pids(lab, node), 20, "a new process of the unit", 0.5)
+        lab.kill(node, "watch --serve|sbin/diskhbd")
         wait_until(lambda node=node: "diskhbd.sock" not in node.run(["ss", "-Hlx"]).stdout, 10, "its last thread, as systemd does")
-        node.run(["sh", "-c", "rm /run/diskhb*.pid; systemctl start diskhbd diskhb-watch"])
+        node.run(["sh", "-c", "rm /run/diskhbd.pid /run/diskhb-watch.pid; systemctl start diskhbd diskhb-watch"])
         time.sleep(4)
 
 
@@ -129,11 +140,13 @@ def standby(lab, report):
     crash_all(lab, lab.nodes)
     expect(lab, report, 1, "kill -9 of each process")
     wait_until(lambda: lab.pacemaker.attributes("diskhb-verdict").get(home.name) == "network-lost", 15, "the attributes to go on", 1)
-    lab.kill(home, "--standby")
+    home.run(["systemctl", "stop", "diskhb-standby"])
     lab.heal()
     wait_for({}, home)
     expect(lab, report, 2, "the other node has ended the standby")
-    wait_until(lambda: keepers(lab, home), 30, "the agent to start the process", 1)
+    wait_status(home, "nothing would put this node into standby")
+    home.run(["systemctl", "start", "diskhb-standby"])
+    wait_status(home, "^protected")
     lab.cut(home.name)
     wait_for({home.name: "Y"}, other)
     lab.heal()  # the fence device needs the network
@@ -180,7 +193,8 @@ def removal(lab, report):
         report.check(done.returncode == 0, done.stdout + done.stderr)
     wait_until(lambda: not lab.standbys(), 20, "the standby to end", 1)
     wait_until(lambda: "1" not in lab.pacemaker.attributes("diskhb-cut-off").values(), 90, "the mark to go", 1)
-    wait_until(lambda: not any("diskhb/ring" in line for line in lab.processes(home).values()), 20, "the agent's processes to end", 1)
+    wait_until(lambda: not agent_files(home), 60, "the agent's files to go", 1)
+    report.check(not any("diskhb/ring" in line for line in lab.processes(home).values()), "the agent has left a process")
     expect(lab, report, 2, "the removal")
 
 
@@ -237,8 +251,8 @@ def body(lab, report):
         done = diskhb(node, "setup", "--remove", "--apply")
         report.check(done.returncode == 0, done.stdout + done.stderr)
     report.check("diskhb" not in home.run(["cibadmin", "--query", "--scope", "constraints"]).stdout, "a rule is left")
-    wait_until(lambda: not keepers(lab, home), 10, "the standby's process to end")
-    report.check(not any("follow-mark" in line for line in lab.processes(home).values()), "the agent has left a process")
+    wait_until(lambda: not os.path.exists(home.holder.path("/run/diskhb-standby")), 10, "the unit to end")
+    report.check(not agent_files(home), f"the agent has left {agent_files(home)}")
     expect(lab, report, 2, "the removal")
 
 

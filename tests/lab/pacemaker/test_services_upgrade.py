@@ -1,11 +1,17 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A Pacemaker cluster that version 0.3.0 has set up, with its rules, is upgraded node by node while a client is served,
-gets the rule about nodes, and goes back: first carelessly, during a standby, and then as the changelog says."""
+gets the rule about nodes, and goes back: first carelessly, during a standby, and then as the changelog says.
+
+    test_services_upgrade.py 0.4.0    the processes of that version work beside the unit of another node, and end with
+                                      the upgrade, also during a standby
+"""
 import glob
 import re
 import subprocess
+import sys
 import time
 
+import standby_unit
 from fault_lab import UPGRADE_BUILD
 from installed import LUN
 from lab import SOURCE
@@ -20,6 +26,7 @@ INSTALL = """cp --remove-destination {0} /usr/sbin/diskhb; cp --remove-destinati
 install {2}/ring /usr/lib/ocf/resource.d/diskhb/; install {3}/diskhb-agent.sh /usr/lib/ocf/lib/diskhb/
 systemctl try-restart diskhbd; systemctl try-restart diskhb-watch"""
 OLD = INSTALL.format(*(f"{EARLIER}/{path}" for path in ("sbin/diskhb", "sbin/diskhbd", "lib/ocf/resource.d/diskhb", "lib/ocf/lib/diskhb")))
+OLD += f"; rm -f {standby_unit.PROGRAM}"  # the old package does not stop the unit
 SPREAD_S = 0.5  # between two cuts with one version
 DELETE_KEY = "sed -i '/^services/d' /etc/diskhb/diskhb.toml"
 
@@ -51,7 +58,7 @@ def repair(lab):
 
 
 def has_keeper(lab):
-    return any("--standby" in line for node in lab.nodes for line in lab.processes(node).values())
+    return any(standby_unit.pids(lab, node) for node in lab.nodes)
 
 
 def go_back_carelessly(lab, report):
@@ -79,21 +86,58 @@ def go_back(lab, report):
     repair(lab)
     lab.active().run(["sh", "-ec", OLD])
     wait_status(lab.active(), "^protected", 60)
-    report.check(not has_keeper(lab), "a process of the later version is left")
+    wait_until(lambda: not has_keeper(lab), 10, "the last process of the later version to end")
 
 
-def body(lab, report):
+def install_new(lab):
     new = INSTALL.format(lab.binary("bin/diskhb"), lab.binary("bin/diskhbd"), *[f"{SOURCE}/resource-agents"] * 2)
-    first, second = lab.active(), lab.passive()
+    return f"{new}; cp --remove-destination {lab.binary('bin/diskhb-standby')} {standby_unit.PROGRAM}; systemctl restart diskhb-standby"
+
+
+def set_up_old(lab, report):
+    first = lab.active()
     first.run(["crm_resource", "-r", RESOURCE, "--meta", "-p", "resource-stickiness", "-v", "1"])
     install_programs(lab, True)
     for node in lab.nodes:
         for package in glob.glob(f"{cache}/packages/diskhb_*.deb") + glob.glob(f"{cache}/packages/diskhb-resource-agents_*.deb"):
             node.run(["dpkg-deb", "--extract", package, "/run/earlier"])
-        node.run(["sh", "-ec", f"ln -s {lab.volume.path(node)} {LUN}; {OLD}"])
+        node.run(["sh", "-ec", f"ln -s {lab.volume.path(node)} {LUN}; {OLD}; systemctl stop diskhb-standby"])
     set_up(lab, report, "--volume", LUN)
     lab.ring = True
     wait_status(first, "^protected")
+
+
+def leftovers(lab, node):
+    return [line for line in lab.processes(node).values() if re.search("--standby|follow-mark|ring linger|monitor link|tail -F", line)]
+
+
+def from_keeper(lab, report):
+    first, second = lab.active(), lab.passive()
+    set_up_old(lab, report)
+    _, control_s = pull(lab, report, "with 0.4.0")
+    repair(lab)
+    second.run(["sh", "-ec", install_new(lab)])
+    wait_until(lambda: not leftovers(lab, second), 20, "the idle processes of 0.4.0 to end", 0.5)
+    for age in ("newer", "older"):
+        repair(lab)
+        _, unserved_s = pull(lab, report, f"when the {age} node is cut")
+        report.expect_within("the outage while versions are mixed", 1000 * unserved_s, 1000 * (control_s + SPREAD_S))
+    report.check(any("--standby" in line for line in leftovers(lab, first)), "0.4.0 has no process for the standby")
+    first.run(["sh", "-ec", install_new(lab)])
+    for _ in range(20):
+        time.sleep(0.5)
+        report.check(lab.standbys() == {first.name: "Y"}, "the upgrade has ended the standby")
+    report.check(not any("--standby" in line for line in leftovers(lab, first)), f"these still run: {leftovers(lab, first)}")
+    repair(lab)
+    wait_until(lambda: not leftovers(lab, first), 30, "the last shell of 0.4.0 to end", 1)
+    wait_status(first, "^protected")
+    report.check(len(lab.places) == 4 and not lab.fenced, f"after three cuts, the address was on {lab.places}; fenced: {lab.fenced}")
+
+
+def body(lab, report):
+    new = install_new(lab)
+    first, second = lab.active(), lab.passive()
+    set_up_old(lab, report)
     _, control_s = pull(lab, report, "with 0.3.0")
     repair(lab)
 
@@ -105,7 +149,9 @@ def body(lab, report):
         report.expect_within("the outage while versions are mixed", 1000 * unserved_s, 1000 * (control_s + SPREAD_S))
         repair(lab)
     second.run(["sh", "-ec", new])
-    wait_status(first, "^degraded: .* run diskhb setup --apply", 60)
+    wait_status(first, "^protected", 60)
+    checked = diskhb(first, "check", "--local", "-v")
+    report.check(checked.returncode == 0 and "run diskhb setup --apply" in checked.stdout, f"after the upgrade alone: {checked.stdout}")
     set_up(lab, report)
     wait_status(first, "^protected")
     report.check(not has_rule(lab), "the former rule is left")
@@ -122,5 +168,5 @@ def body(lab, report):
     report.check(len(lab.places) == 7 and not lab.fenced, f"after six cuts, the address was on {lab.places}; fenced: {lab.fenced}")
 
 
-cache = subprocess.run([UPGRADE_BUILD, "0.3.0"], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-run("services_upgrade", body, kind=ServiceLab, nodes=2)
+cache = subprocess.run([UPGRADE_BUILD, *(sys.argv[1:] or ["0.3.0"])], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+run("_".join(["services_upgrade", *sys.argv[1:]]), from_keeper if sys.argv[1:] else body, kind=ServiceLab, nodes=2)

@@ -27,7 +27,8 @@ from stream import Stream
 
 FEATURE = "test"
 REFERENCE_RING = ["set_datagrams", "daemon_messages"]
-RING = [*REFERENCE_RING, "notes"]
+RELEASE_RING = [*REFERENCE_RING, "notes"]
+RING = [*RELEASE_RING, "merged_packets"]
 QUORUM = ["succession"]
 RELEASE = "0.2.0"
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -199,7 +200,7 @@ if which == "feature":
     parts = "", os.path.join(build_dir(), "test_feature"), ((RING, QUORUM),
                                                             ([*RING, FEATURE], [*QUORUM, FEATURE]))
 else:
-    parts = reference(), build_dir(), ((RING if which == "release" else REFERENCE_RING, []), (RING, QUORUM))
+    parts = reference(), build_dir(), ((RELEASE_RING if which == "release" else REFERENCE_RING, []), (RING, QUORUM))
     if parts[0] is None:
         print("the programs of the reference commit are not in the cache: skipped")
         sys.exit(77)

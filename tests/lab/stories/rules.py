@@ -16,19 +16,19 @@ DAMAGE, LOST_MESSAGES = "damage", "lost messages"
 LOST_QUORUM, NO_QUORUM, STANDSTILL, THROWN_OUT = "lost quorum", "no quorum", "standstill", "thrown out"
 ACTS = (SLOW, NO_DAEMON, PARTIAL, FAULTY) = ("slow storage", "a quorum daemon dies or hangs", "partial network", "faulty network")
 LIMITS = {
-    "stands still": "limits.md: a frozen Corosync or diskhb-quorumd leaves the last report of quorum in place",
-    "sync phase": "limits.md: clients keep their last report of quorum until a sync phase ends; stale_quorum() bounds that time",
-    "no volume, no vote": "limits.md: with last-man-standing, or in place of two_node, a node needs the volume and its daemon",
-    "one fault at a time": "limits.md: with these, each further fault begins the wait for the vote again",
+    "stands still": "quorum-disk.md: a frozen Corosync or diskhb-quorumd leaves the last report of quorum in place",
+    "sync phase": "quorum-disk.md: clients keep their last report of quorum until a sync phase ends; stale_quorum() bounds that time",
+    "no volume, no vote": "quorum-disk.md: with last-man-standing, or in place of two_node, a node needs the volume and its daemon",
+    "one fault at a time": "quorum-disk.md: with these, each further fault begins the wait for the vote again",
     "wait_for_all": "diskhb-quorumd(8): with these and that key, a gap in the vote makes Corosync wait for all nodes",
-    "ran last": "limits.md: the disk votes only for a partition with a node of the last quorate one",
+    "ran last": "quorum-disk.md: the disk votes only for a partition with a node of the last quorate one",
     "two_node": "votequorum(5): with this key, each of two nodes is quorate by itself",
     "no relay": "limits.md: Corosync keeps forming memberships if the network joins only some pairs, and the ring not the others",
     "faulty network": "limits.md: without avoid_faulty_network and a good ring, Corosync uses a network that half works",
     "unsteady ring": "limits.md: a ring that has stalled again stands back for four times as long",
     "back-off": "limits.md: knet notices a failure late within ten seconds after a link went down or began",
     "c227ce85: ring": "limits.md: beside such a node, a partial or unsteady ring does not stand back",
-    "c227ce85: vote": "limits.md: beside such a node a majority may lack the vote when another node dies, cannot write, or has a Corosync that hangs",
+    "c227ce85: vote": "quorum-disk.md: beside such a node a majority may lack the vote when another node dies, cannot write, or has a Corosync that hangs",
 }
 BACKOFF_S = 10
 LINK_UP_S = 5  # knet takes a repaired ring up after three pongs
