@@ -29,5 +29,5 @@ jobs:
       - name: Build and test
         run: .ci/run
         env:
-          # A push to main has no such commit, and runs the fixed set of stages.
+          # A push to main has no such commit, and runs all stages.
           DISKHB_CI_BASE: ${{ github.event.pull_request.base.sha }}

@@ -11,6 +11,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import signal
 import subprocess
 import sys
@@ -25,6 +26,11 @@ import law  # noqa: E402
 from lab import BASE, remove_abandoned  # noqa: E402
 from sandbox import is_running  # noqa: E402
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+# What makes no difference to a test that is started by hand at the root.
+USUAL_SETTINGS = {f"DISKHB_BUILD={ROOT}/build/release", "PYTHONDONTWRITEBYTECODE=1"}
+# What the caller of the runner can set to change a test.
+INHERITED = re.compile(r"DISKHB_(SOAK|CHANGED|\w*SEEDS?|LAB_\w+)|GTEST_\w+")
 TIMED = "^(lab|timed)$"
 # All other tests are deterministic: a second attempt could only hide their failure.
 REPEATABLE = {"lab", "admin"}
@@ -63,6 +69,23 @@ def read_results(path):
     return results
 
 
+def command_of(test):
+    """The shell command that repeats a test of CTest's list, from the root of the checkout."""
+    properties = {each["name"]: each["value"] for each in test.get("properties", [])}
+    settings = [f"{name}={value}" for name, value in os.environ.items() if INHERITED.fullmatch(name)]
+    settings = dict(each.split("=", 1) for each in settings + properties.get("ENVIRONMENT", []) if each not in USUAL_SETTINGS)
+    words = test["command"]
+    if words[0] == f"{ROOT}/tests/support/if-possible" and "namespaces" not in settings.get("DISKHB_NEEDS", "").split():
+        words = words[1:]  # it would only decide whether to skip the test
+        settings.pop("DISKHB_NEEDS", None)
+    # Our scripts find their files from anywhere. Other programs may need those of their folder.
+    stays = words[0].startswith(f"{ROOT}/tests/")
+    if stays:
+        words = [os.path.relpath(words[0], ROOT), *words[1:]]
+    line = " ".join([*(f"{name}={shlex.quote(value)}" for name, value in settings.items()), shlex.join(words)])
+    return line if stays else f"(cd {shlex.quote(properties['WORKING_DIRECTORY'])} && {line})"
+
+
 def group_members(group):
     """The running processes of a process group."""
     found = []
@@ -92,9 +115,9 @@ class Suite:
                       *(["-E", exclude] if exclude else [])]
         self.without = [f"^({without})$"] if without else []
         listed = subprocess.run([*self.command(), "--show-only=json-v1"], stdout=subprocess.PIPE, check=True).stdout
-        self.labels = {test["name"]: {label for each in test.get("properties", []) if each["name"] == "LABELS"
-                                      for label in each["value"]}
-                       for test in json.loads(listed)["tests"]}
+        self.tests = {test["name"]: test for test in json.loads(listed)["tests"]}
+        self.labels = {name: {label for each in test.get("properties", []) if each["name"] == "LABELS" for label in each["value"]}
+                       for name, test in self.tests.items()}
         self.log = folder / "tests.log"
         self.log.write_text("")
 
@@ -102,6 +125,11 @@ class Suite:
         """CTest for the selected tests, without those that have one of these labels."""
         excluded = "|".join([*self.without, *without])
         return [*self.ctest, *(["-LE", excluded] if excluded else [])]
+
+    def how_to_repeat(self, name):
+        """The line of the summary with the command of a test; none if CTest has not found its program."""
+        test = self.tests.get(name, {})
+        return [f"    repeat: {command_of(test)}"] if "command" in test else []
 
     def run(self, argv, shares):
         """Runs CTest; returns its results. Raises law.Breach as soon as a test reports one."""
@@ -139,7 +167,7 @@ class Suite:
                 if is_failure:
                     print(line, end="", flush=True)
                 if line.startswith(law.MARK):
-                    raise law.Breach(f"{name}: {line.removeprefix(law.MARK).strip()}")
+                    raise law.Breach("\n".join([f"{name}: {line.removeprefix(law.MARK).strip()}", *self.how_to_repeat(name)]))
 
     def first_attempts(self):
         """Runs each test once."""
@@ -206,8 +234,9 @@ def judge(suite, skips):
     lines += ["longest: " + ", ".join(f"{each.name} {each.seconds:.0f} s" for each in slowest)]
     lines += [line.strip() for each in first + second for line in each.lines if line.startswith("  SLOW: ")]
     lines += describe_skips(skipped)
-    for word, results in ("PARTLY SKIPPED", partly), ("FLAKY", flaky), ("FAILED", failed):
-        lines += [f"{word}: " + "\n".join(each.describe()) for each in results]
+    lines += ["PARTLY SKIPPED: " + "\n".join(each.describe()) for each in partly]
+    for word, results in ("FLAKY", flaky), ("FAILED", failed):
+        lines += [f"{word}: " + "\n".join(each.describe() + suite.how_to_repeat(each.name)) for each in results]
     lines += [f"FAILED: {name} may not be skipped here; install what it needs, or list it" for name in unlisted]
     return 1 if failed or unlisted else 0, lines
 

@@ -6,6 +6,7 @@
 """
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -15,6 +16,7 @@ import unittest
 import capacity
 
 HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
 BREACH = "echo 'BREACH OF THE LAW: two votes'; exit 99"
 FAILS_ONCE = "test -e failed || { touch failed; echo 'WRONG: too late'; exit 1; }"
 
@@ -44,6 +46,15 @@ class SuiteTest(unittest.TestCase):
         summary = self.printed.rpartition(f"{self.folder}:")[2]
         for text in texts:
             self.assertIn(text, summary)
+
+    def commands(self):
+        """The commands that the summary gives to repeat tests."""
+        return re.findall(r"^    repeat: (.*)", self.printed, re.M)
+
+
+def paste(command):
+    """Runs a command as in a shell at the root of the checkout."""
+    return subprocess.run(["bash", "-c", command], cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)
 
 
 class Rules(SuiteTest):
@@ -81,6 +92,31 @@ class Rules(SuiteTest):
     def test_a_breach_counts_before_a_timeout_and_in_a_second_attempt(self):
         self.add("broken", "admin", FAILS_ONCE + "; echo 'BREACH OF THE LAW: two votes'; exec sleep 100", "TIMEOUT 2")
         self.expect(99, ["broken", "broken"])
+
+    def test_prints_a_command_that_repeats_a_failed_flaky_or_breaching_test(self):
+        shows = 'echo "$WORDS" >shown; '
+        for label, script, code, attempts in (("unit", "exit 1", 1, 1), ("sim", "exit 1", 1, 1), ("admin", "exit 1", 1, 2),
+                                              ("lab", FAILS_ONCE, 0, 2), ("lab", BREACH, 99, 1)):
+            with self.subTest(label=label, code=code):
+                self.text = ""
+                (self.folder / "attempts").write_text("")
+                self.add("good", label, "true")
+                self.add("bad", label, shows + script, """ENVIRONMENT "WORDS=it's two" """)
+                self.expect(code, ["good", *["bad"] * attempts])
+                (self.folder / "shown").unlink()
+                (command,) = self.commands()
+                self.assertEqual(paste(command).returncode, code)
+                self.assertEqual((self.folder / "shown").read_text(), "it's two\n")
+
+    def test_the_command_of_a_script_is_its_file_with_its_arguments(self):
+        self.text = (f"add_test(lab.none {ROOT}/tests/support/if-possible {ROOT}/tests/lab/run --ids 7,9 ring/test_none.py 3)\n"
+                     "set_tests_properties(lab.none PROPERTIES LABELS lab ENVIRONMENT "
+                     f'"DISKHB_BUILD={ROOT}/build/release;DISKHB_NEEDS=sh;DISKHB_LAB_SEALED=1")\n')
+        self.expect(1, [])
+        (command,) = self.commands()
+        self.assertRegex(command, r"^(\w+=\S* )*DISKHB_LAB_SEALED=1 tests/lab/run --ids 7,9 ring/test_none.py 3$")
+        self.assertNotRegex(command, "DISKHB_BUILD|DISKHB_NEEDS")
+        self.assertIn("there is no test", paste(command).stderr)
 
     def test_lists_a_skipped_test_with_its_reason(self):
         self.add("absent", "unit", "echo needs root; exit 77")

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Tests .ci/select against the mutants, and against the tests of the build in DISKHB_BUILD."""
+import itertools
 import os
 import pathlib
 import re
@@ -36,9 +37,16 @@ class Selection(unittest.TestCase):
         parts = set().union(*map(parts_for, ("new/file", "plugin/ringd/x", "plugin/quorumd/x", "plugin/setup/x")))
         self.assertEqual(tests_with("|".join(f"slow_{part}" for part in parts)), tests_with("slow"))
 
-    def test_a_page_selects_nothing_and_files_add_up(self):
-        self.assertEqual(parts_for("diskhb/doc/admin/limits.md"), set())
-        self.assertEqual(parts_for("resource-agents/ring", "plugin/ringd/daemon.cpp"), {"mixed", "asan"})
+    def test_even_a_page_selects_the_dangerous_code(self):
+        self.assertEqual(parts_for("diskhb/doc/admin/limits.md"), {"law"})
+        self.assertLessEqual({"lab.situation_hanging", "lab.services_standby", "lab.setup_guests", "lab.relay_firewall"}, tests_with("slow_law"))
+
+    def test_a_change_selects_all_that_its_files_select(self):
+        files = ("resource-agents/ring", "plugin/ringd/daemon.cpp", "plugin/quorumd/lease/lease.cpp", "plugin/cli/quorum/quorum_verb.cpp",
+                 "plugin/rules/standby_policy.cpp", "diskhb/engine/node.cpp", "README.md", "new/file")
+        for pair in itertools.combinations(files, 2):
+            self.assertEqual(parts_for(*pair), set.union(*map(parts_for, pair)), pair)
+        self.assertLessEqual(parts_for(*files), parts_for("new/file"))
 
 
 if __name__ == "__main__":
