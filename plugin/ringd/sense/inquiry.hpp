@@ -52,6 +52,7 @@ class inquiry {
     bool is_empty() const noexcept { return witnesses_.empty(); }
     // All, those that have answered pings first.
     std::vector<net::ip_address> addresses() const;
+    bool has_proof(rules::witness_proof least) const;
     bool answers_pings_elsewhere() const;
     // The one that answers, or else the first.
     std::optional<rules::told_witness> to_tell() const;
@@ -76,7 +77,6 @@ class inquiry {
     };
 
     bool needs_pings(const moment& now) const;
-    bool has_proof(rules::witness_proof least) const;
     bool hear(const moment& now, std::span<const answer> answers, bool& has_ping);
     void judge(const moment& now, bool has_any, bool has_ping);
     void age(const moment& now);

@@ -263,7 +263,10 @@ network_state sensed_network::state() const {
         return gateway;
     }
     if (host == network_state::answers) {
-        return network_state::without_gateway;
+        // A host that answers only ARP does not disprove a firewall.
+        const bool is_filtered =
+            gateway == network_state::filtered && !hosts_.has_proof(witness_proof::ping);
+        return is_filtered ? gateway : network_state::without_gateway;
     }
     return is_lost(host) ? std::max(gateway, host) : gateway;
 }
