@@ -166,6 +166,9 @@ TEST(clients, of_equal_rank_tie) {
     world.lans[0].nics[1] = world.lans[1].nics[1] = cable;
     world.lans[2].nics[2] = silent;
     EXPECT_EQ(outcome(world), id_set());
+    for (const unsigned node : {1U, 2U}) {
+        EXPECT_FALSE(world.decision(node).blamed.is_cut_off) << node;
+    }
 }
 
 TEST(clients, are_not_moved_for_an_old_fault_of_a_link_without_them) {

@@ -103,16 +103,19 @@ TEST(relayed_services, leave_when_an_address_is_withdrawn) {
 }
 
 TEST(relayed_services, leave_if_the_relay_works_only_now_and_then) {
-    host_world world(2, {shared});
-    pull_cables(world);
-    for (int round = 0; round < 10; ++round) {
-        world.lans[0].relay_loss_percent = 0;
-        world.live(2s);
-        ASSERT_TRUE(round > 1 || world.orders == 0) << "one such gap moves nothing";
-        world.lans[0].relay_loss_percent = 100;
-        world.live(900ms);
+    for (const milliseconds gap : {900ms, 1300ms}) {
+        SCOPED_TRACE(gap.count());
+        host_world world(2, {shared});
+        pull_cables(world);
+        for (int round = 0; round < 10; ++round) {
+            world.lans[0].relay_loss_percent = 0;
+            world.live(2s);
+            ASSERT_TRUE(round > 1 || world.orders == 0) << "one such gap moves nothing";
+            world.lans[0].relay_loss_percent = 100;
+            world.live(gap);
+        }
+        EXPECT_EQ(world.in_standby(), id_set{1});
     }
-    EXPECT_EQ(world.in_standby(), id_set{1});
 }
 
 // In a whole world, the standby comes without this rule too.
