@@ -50,15 +50,6 @@ control::ring_peer_status status_of(const ring_peer& node, const statistics& eng
     return status;
 }
 
-std::vector<format::feature_voice> voices_of(const statistics& engine) {
-    std::vector<format::feature_voice> voices;
-    for (const auto& peer : engine.peers) {
-        voices.push_back(
-            {peer.node_id, is_living(peer.state), peer.program_version, peer.features});
-    }
-    return voices;
-}
-
 control::receive_status status_of(const receive_area_status& area) {
     control::receive_status status;
     status.volume = area.volume;

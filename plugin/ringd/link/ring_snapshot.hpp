@@ -4,9 +4,11 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "control/ring_status.hpp"
 #include "diskhb/statistics.hpp"
+#include "format/features.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/ringd/tunnel/route_tunnel.hpp"
 #include "plugin/ringd/tunnel/tunnel.hpp"
@@ -23,5 +25,14 @@ struct ring_snapshot {
     control::replication_status copy;
     std::optional<route_statistics> routed;  // nullopt if no route uses the ring
 };
+
+inline std::vector<format::feature_voice> voices_of(const statistics& engine) {
+    std::vector<format::feature_voice> voices;
+    for (const auto& peer : engine.peers) {
+        voices.push_back(
+            {peer.node_id, is_living(peer.state), peer.program_version, peer.features});
+    }
+    return voices;
+}
 
 }  // namespace diskhb::ringd

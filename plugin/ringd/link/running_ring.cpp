@@ -3,7 +3,6 @@
 
 #include <spdlog/logger.h>
 
-#include <algorithm>
 #include <mutex>
 #include <utility>
 
@@ -169,10 +168,9 @@ ring_snapshot running_ring::snapshot() const {
 
 std::string running_ring::log_changes() {
     const auto now = engine_.statistics();
-    are_merged_taken_ = std::ranges::all_of(now.peers, [](const peer_status& each) {
-        return !is_living(each.state) ||
-               (each.features & format::bit_of(format::node_feature::merged_packets)) != 0;
-    });
+    are_merged_taken_ =
+        format::usable_features(format::bit_of(format::node_feature::merged_packets),
+                                voices_of(now)) != 0;
     const auto clock = std::chrono::nanoseconds(steady_ns());
     for (const auto& line : changes_.observe(now, clock)) {
         daemon::log_event(log_, level_of(line.level), line.text, line.message_id);
