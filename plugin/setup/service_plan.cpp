@@ -23,26 +23,25 @@ setup_action create_in_cib(const std::string& scope, const std::string& xml,
             .is_done_if = {"cibadmin", "--query", "--xpath", xpath}};
 }
 
-// A pattern lets it exist before the clones, which would fail on a Remote node at once.
-setup_action create_placement() {
-    const auto xml = fmt::format(
-        R"(<rsc_location id="{0}" rsc-pattern="^diskhb-(ring|quorum)-clone$" resource-discovery="never">)"
-        R"(<rule id="{0}-rule" score="-INFINITY">)"
-        R"(<expression id="{0}-kind" attribute="#kind" operation="ne" value="cluster"/>)"
-        R"(</rule></rsc_location>)",
-        placement_id);
-    return create_in_cib("constraints", xml, fmt::format("//rsc_location[@id='{}']", placement_id));
-}
-
 // Pacemaker 3 allows only one rule in a constraint.
-setup_action create_admission() {
+struct clone_location {
+    const char* id;
+    const char* discovery;
+    const char* score;
+    const char* operation;  // compares the kind of a node with "cluster"
+};
+constexpr clone_location off_remote_nodes{placement_id, "never", "-INFINITY", "ne"};
+constexpr clone_location on_cluster_nodes{admission_id, "always", "0", "eq"};
+
+// A pattern lets it exist before the clones, which would fail on a Remote node at once.
+setup_action create_location(const clone_location& where) {
     const auto xml = fmt::format(
-        R"(<rsc_location id="{0}" rsc-pattern="^diskhb-(ring|quorum)-clone$">)"
-        R"(<rule id="{0}-rule" score="0">)"
-        R"(<expression id="{0}-kind" attribute="#kind" operation="eq" value="cluster"/>)"
+        R"(<rsc_location id="{0}" rsc-pattern="^diskhb-(ring|quorum)-clone$" resource-discovery="{1}">)"
+        R"(<rule id="{0}-rule" score="{2}">)"
+        R"(<expression id="{0}-kind" attribute="#kind" operation="{3}" value="cluster"/>)"
         R"(</rule></rsc_location>)",
-        admission_id);
-    return create_in_cib("constraints", xml, fmt::format("//rsc_location[@id='{}']", admission_id));
+        where.id, where.discovery, where.score, where.operation);
+    return create_in_cib("constraints", xml, fmt::format("//rsc_location[@id='{}']", where.id));
 }
 
 // The agents only watch, so a stop that fails is no reason to fence the node.
@@ -134,10 +133,10 @@ setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has
         }
     }
     if (!present.has_placement && (!step.actions.empty() || !new_service_rule(input).empty())) {
-        step.actions.insert(step.actions.begin(), create_placement());
+        step.actions.insert(step.actions.begin(), create_location(off_remote_nodes));
     }
     if (present.is_opt_in && !present.has_admission && !wanted.empty()) {
-        step.actions.push_back(create_admission());
+        step.actions.push_back(create_location(on_cluster_nodes));
     }
     // An agent that has failed to start is not tried again.
     for (const auto& id : has_acted ? present.primitives : word_list()) {
