@@ -40,6 +40,8 @@ class Play:
         services = SERVICES[self.situation.services]
         self.starts_s = max(each.start_s for each in services)
         self.victim = lab.node("n1" if self.situation.node == "active" else "n2")
+        # ocf:pacemaker:ping takes 2 s, which Pacemaker adds to the interval.
+        self.period_s = MONITOR_S + 2 * (self.situation.rule == "ping")
         self.could_be_won_by, self.status = None, ""
 
     def wait(self, seconds, is_done=lambda: False):
@@ -59,7 +61,11 @@ class Play:
             return False
         ready = state.findall("nodes/node[@online='true'][@standby='false'][@pending='false']")
         has_no_gateway = state.find("node_attributes/node/attribute[@name='pingd'][@value='0']") is not None
-        return len(ready) == len(self.lab.nodes) and not has_no_gateway and not stuck(state) and self.lab.pacemaker.is_idle(state)
+        return len(ready) == len(self.lab.nodes) and not has_no_gateway and not stuck(state) and self.lab.pacemaker.is_idle(state) and not self.is_ping_overdue()
+
+    def is_ping_overdue(self):
+        """ocf:pacemaker:ping waits 18 s for lost pings. So it can report a short fault long after the repair."""
+        return self.situation.rule == "ping" and any(time.time() - self.lab.last_monitor(node) > self.period_s + 1 for node in self.lab.nodes)
 
     def settle(self, what):
         if not self.wait(90, self.is_whole) or {places[-1] for places in self.observer.places.values()} != {"n1"}:
@@ -80,10 +86,9 @@ class Play:
         self.status = self.lab.status(self.lab.nodes[0]) if has_diskhb else ""
 
     def await_monitor(self):
-        """ocf:pacemaker:ping takes 2 s, which Pacemaker adds to the interval."""
-        period_s = MONITOR_S + 2 * (self.situation.rule == "ping")
-        since_s = wait_until(lambda: (age := time.time() - self.lab.last_monitor(self.lab.nodes[0])) < period_s - MONITOR_AFTER_S and age, 60, "a monitor")
-        time.sleep(period_s - MONITOR_AFTER_S - since_s)
+        node = self.victim if self.situation.rule == "ping" else self.lab.nodes[0]
+        since_s = wait_until(lambda: (age := time.time() - self.lab.last_monitor(node)) < self.period_s - MONITOR_AFTER_S and age, 60, "a monitor")
+        time.sleep(self.period_s - MONITOR_AFTER_S - since_s)
 
     def is_heartbeat_due(self, node):
         return not self.situation.has_qnetd or HEARTBEAT_DUE_S[0] <= self.lab.wiring.heartbeat_age_s(node) <= HEARTBEAT_DUE_S[1]
