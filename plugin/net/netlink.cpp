@@ -505,7 +505,8 @@ std::vector<interface_address> netlink::addresses() {
         if (address && if_indextoname(fixed.ifa_index, name.data()) != nullptr) {
             found.push_back(
                 {static_cast<int>(fixed.ifa_index), name.data(), *address, fixed.ifa_prefixlen,
-                 fixed.ifa_family == AF_INET6 && (fixed.ifa_flags & IFA_F_PERMANENT) == 0});
+                 fixed.ifa_family == AF_INET6 && (fixed.ifa_flags & IFA_F_PERMANENT) == 0,
+                 (fixed.ifa_flags & IFA_F_TENTATIVE) != 0});
         }
     };
     dump(message.header(), add);

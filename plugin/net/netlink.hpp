@@ -99,7 +99,8 @@ struct interface_address {
     std::string interface;
     ip_address address;
     std::uint8_t prefix_bits = 0;
-    bool is_dynamic = false;  // IPv6 has chosen it by itself, so it is no virtual IP
+    bool is_dynamic = false;    // IPv6 has chosen it by itself, so it is no virtual IP
+    bool is_tentative = false;  // it has not passed IPv6's check for duplicates
 };
 
 struct qdisc_info {

@@ -107,6 +107,9 @@ class network_finder {
 
     void add_address(const interface_address& one, attached_network& network) const {
         network.addresses.push_back(one.address);
+        if (one.is_tentative) {
+            network.tentative.insert(one.address);
+        }
         const prefix_route subnet{
             network_of(one.address, one.prefix_bits), {}, one.interface_index, {}};
         const bool is_second = std::ranges::count(network.routes, subnet) != 0;

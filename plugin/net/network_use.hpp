@@ -35,6 +35,7 @@ struct attached_network {
     std::vector<ip_address> gateways{};  // those of the widest routes first
     std::vector<ip_address> hosts{};     // the most recent first
     bool has_guests = false;
+    std::set<ip_address> tentative{};  // among `addresses`
 };
 
 // This node's address on each link of Corosync that is no ring.

@@ -19,9 +19,12 @@ constexpr int arp_per_witness = 3;
 constexpr int arp_on_return = 3;
 
 // Never one that the host has withdrawn: the firewall's rules for the port may have gone with it.
+// Nor a tentative one: the host would take its announcement for a duplicate, and disable it.
 std::vector<net::ip_address> addresses_to_relay(const network_facts& port) {
     std::vector<net::ip_address> all = port.addresses;
-    std::erase_if(all, [](const auto& each) { return !each.is_routable_unicast(); });
+    std::erase_if(all, [&](const auto& each) {
+        return !each.is_routable_unicast() || port.tentative.contains(each);
+    });
     std::stable_partition(all.begin(), all.end(),
                           [&](const auto& each) { return port.fixed.contains(each); });
     all.resize(std::min(all.size(), relay_message::addresses_most));

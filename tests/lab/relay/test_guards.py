@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The relay lets nobody in, takes no address from its holder, and does not begin without need.
 
-    test_guards.py firewall | addresses | restraint | bridge | withdrawn
+    test_guards.py firewall | addresses | restraint | bridge | withdrawn | tentative
 """
 import pathlib
 import re
@@ -160,10 +160,25 @@ def withdrawn(lab, report):
     report.check_law(senders == {OWN}, f"n1 has asked in the name of {senders}")
 
 
+def tentative(lab, report):
+    """A node also hears its neighbour just after the repair, when a network manager adds the addresses again."""
+    def flags():
+        return output(first, "ip", "-oneline", "address", "show", "to", address).split()
+
+    first, address = lab.first, FLOATING[1] + "1"
+    settle(lab)
+    lab.cut("n1:out")
+    lab.neighbour()
+    first.run(["ip", "address", "add", f"{address}/64", "dev", "eth0"])
+    wait_until(lambda: "tentative" not in flags() or "dadfailed" in flags(), 10, "the check for duplicates")
+    report.check_law("dadfailed" not in flags(), "the relay has disabled a new address")
+    wait_until(lambda: answers(lab.campus.near, address), 15, "the relay of the new address")
+
+
 def body(lab, report):
     lab.set_up(lambda _: None, ["--relay"])
     time.sleep(3)
-    {"firewall": firewall, "addresses": addresses_move, "restraint": restraint, "bridge": bridge, "withdrawn": withdrawn}[sys.argv[1]](lab, report)
+    {"firewall": firewall, "addresses": addresses_move, "restraint": restraint, "bridge": bridge, "withdrawn": withdrawn, "tentative": tentative}[sys.argv[1]](lab, report)
 
 
 run(f"relay_{sys.argv[1]}", body, kind=RelayLab, nodes=3 if sys.argv[1] == "addresses" else 2)
