@@ -46,9 +46,9 @@ void result_cleaner::sweep(pacemaker_view& view, std::chrono::seconds now) {
     if (!nodes) {
         return;
     }
-    for (const auto& order :
-         policy_.sweep(model::open_operations_in(view.state(), cib, view.own_id()),
-                       nodes->cluster.can_fence, now)) {
+    const auto found = model::open_operations_in(view.state(), cib, view.own_id());
+    const bool is_idle = !found.empty() && view.is_idle();
+    for (const auto& order : policy_.sweep(found, nodes->cluster.can_fence, is_idle, now)) {
         constexpr std::array what{"fail count", "start", "stop"};
         log_.info("cleaning up the {} of {}, which has failed without the network",
                   what.at(static_cast<std::size_t>(order.kind)), order.resource);

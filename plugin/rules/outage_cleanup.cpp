@@ -4,6 +4,20 @@
 #include <algorithm>
 
 namespace diskhb::rules {
+namespace {
+
+// Each cleanup interrupts what Pacemaker is doing, and can itself move a resource back. So those
+// for which no client waits go one by one, while it is idle. Returns whether any is put off.
+bool put_off(std::vector<open_operation>& failed, bool is_idle) {
+    const auto can_wait = std::ranges::stable_partition(failed, [](const open_operation& each) {
+        return each.is_stop || (!each.runs_elsewhere && (!each.is_soft || each.has_fail_count));
+    });
+    const std::size_t all = failed.size();
+    failed.resize(std::max(all - can_wait.size(), std::min<std::size_t>(all, is_idle ? 1 : 0)));
+    return failed.size() < all;
+}
+
+}  // namespace
 
 void outage_cleanup::note(unsigned nodes_on_ring, time now) {
     if (!outage_ && nodes_on_ring != 0) {
@@ -17,7 +31,7 @@ void outage_cleanup::note(unsigned nodes_on_ring, time now) {
 }
 
 std::vector<cleanup_order> outage_cleanup::sweep(std::vector<open_operation> found, bool can_fence,
-                                                 time now) {
+                                                 bool is_idle, time now) {
     if (!outage_ || !outage_->eased_at) {
         return {};
     }
@@ -28,11 +42,13 @@ std::vector<cleanup_order> outage_cleanup::sweep(std::vector<open_operation> fou
     });
     const bool is_last =
         now > eased_at + settling && std::ranges::none_of(found, &open_operation::is_pending);
+    std::erase_if(found, [&](const open_operation& each) {
+        return each.is_pending || each.ended < outage_->began;
+    });
+    const bool is_done =
+        is_last && (now > eased_at + settling + patience || !put_off(found, is_idle));
     std::vector<cleanup_order> orders;
     for (const open_operation& each : found) {
-        if (each.is_pending || each.ended < outage_->began) {
-            continue;
-        }
         // A resource that runs elsewhere may move back, so it gets only one attempt, at the end.
         // The node that had a resource goes first, so that it stays there.
         const bool must_wait =
@@ -46,9 +62,9 @@ std::vector<cleanup_order> outage_cleanup::sweep(std::vector<open_operation> fou
         }
     }
     round_at_ = now + round;
-    if (is_last && outage_->nodes == 0) {
+    if (is_done && outage_->nodes == 0) {
         outage_.reset();
-    } else if (is_last) {
+    } else if (is_done) {
         outage_->eased_at.reset();
     }
     return orders;

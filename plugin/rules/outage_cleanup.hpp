@@ -38,6 +38,7 @@ class outage_cleanup {
     // Addresses and routes may return so much later than the other nodes.
     static constexpr time settling{10};
     static constexpr time round{2};
+    static constexpr time patience{120};  // with a Pacemaker that is busy
 
     struct outage {
         time began{0};
@@ -50,7 +51,8 @@ class outage_cleanup {
 
     void note(unsigned nodes_on_ring, time now);
     bool is_round_due(time now) const { return outage_ && outage_->eased_at && now >= round_at_; }
-    std::vector<cleanup_order> sweep(std::vector<open_operation> found, bool can_fence, time now);
+    std::vector<cleanup_order> sweep(std::vector<open_operation> found, bool can_fence,
+                                     bool is_idle, time now);
     const std::optional<outage>& current() const noexcept { return outage_; }
 
   private:

@@ -48,7 +48,7 @@ class failed_starts : public testing::Test {
                 "<r><resources><resource id='{}'><node id='2'/></resource></resources></r>",
                 running));
             for (const auto& each :
-                 policy.sweep(open_operations_in(state, found, 1), can_fence, now)) {
+                 policy.sweep(open_operations_in(state, found, 1), can_fence, is_idle, now)) {
                 cleaned.push_back(
                     fmt::format("{}", fmt::join(cleanup_command(found, each, 1), " ")));
                 attributes.clear();
@@ -83,6 +83,7 @@ class failed_starts : public testing::Test {
     std::string attributes;
     std::string running;  // on node 2
     bool can_fence = true;
+    bool is_idle = true;
     std::vector<std::string> cleaned;
 };
 
@@ -155,6 +156,25 @@ TEST_F(failed_starts, of_a_resource_that_runs_elsewhere_wait_for_the_end) {
     policy = rules::outage_cleanup(policy.current());  // a new process finishes the work
     live(3s);
     EXPECT_FALSE(has("moved"));
+}
+
+TEST_F(failed_starts, interrupt_pacemaker_only_for_a_resource_that_is_down) {
+    add("down");
+    add("moved");
+    add("pardoned", {.code = 1});
+    running = "moved";
+    is_idle = false;
+    policy.note(0, now);
+    live(40s);
+    EXPECT_FALSE(has("down"));
+    EXPECT_EQ(cleaned.size(), 1U);
+    is_idle = true;
+    live(rules::outage_cleanup::round);
+    EXPECT_EQ(cleaned.size(), 2U) << "one at a time";
+    is_idle = false;
+    live(rules::outage_cleanup::patience);
+    EXPECT_EQ(cleaned.size(), 3U);
+    EXPECT_FALSE(policy.current());
 }
 
 TEST_F(failed_starts, go_first_on_the_node_that_had_the_resource) {
