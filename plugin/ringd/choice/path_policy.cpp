@@ -159,7 +159,10 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
         input.views.emplace(peer.node_id, &*peer.view);
         does_another_give_up |= peer.view->gives_up;
         // After a longer silence, it is the better side that is new, as when a switch returns.
-        const time silent = peer.unanswered_for <= at.rules.token ? peer.unanswered_for : time{0};
+        // But knet may have hidden the loss until now: it is slow to give up a link that is new.
+        const bool was_hidden = at.now - states_.at(peer.node_id).reached_at < falter;
+        const time silent_most = (was_hidden ? 3 : 1) * at.rules.token;
+        const time silent = peer.unanswered_for <= silent_most ? peer.unanswered_for : time{0};
         const time lossy =
             (peer.up & peer.answering) != 0 ? states_.at(peer.node_id).lossy_for : time{0};
         input.lost_for[peer.node_id] = steps_in(std::max(silent, lossy));
@@ -262,6 +265,9 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     const bool has_carrier = at.input.network.port != port_state::no_carrier;
     const bool is_heard = has_carrier ? working != 0 : answering != 0;
     entry.is_reached = is_heard && lossy_for < at.rules.token + at.rules.consensus;
+    if (entry.is_reached) {
+        states_.at(peer.node_id).reached_at = at.now;
+    }
 }
 
 }  // namespace diskhb::ringd

@@ -126,6 +126,7 @@ class path_policy {
         stand_back own = stand_back::no;
         time seen_apart{0};
         time lossy_for{0};
+        time reached_at{0};
     };
     struct moment {
         const path_rules& rules;

@@ -42,6 +42,13 @@ TEST(witnesses, show_each_fault_of_a_nic_with_and_without_a_gateway) {
     }
 }
 
+TEST(witnesses, count_from_the_fault_if_knet_notices_it_late) {
+    host_world world(2, {shared});
+    world.knet_delay = 4500ms;
+    world.lans[0].nics[1] = firewall;
+    EXPECT_EQ(outcome(world), id_set{1});
+}
+
 TEST(witnesses, that_have_answered_pings_prove_nothing_by_arp) {
     host_world world(2, {shared});
     world.lans[0].nics[1] = firewall;
