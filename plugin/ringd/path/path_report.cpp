@@ -127,11 +127,11 @@ path_event mark_event(const blame& now) {
 }
 
 std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::string>& names) {
-    if (now.is_apart && now.node_id == 0) {
-        return "diskhb cannot tell whose network has failed, so no service moves";
-    }
     const char* const fault = shortfall_text(now.cause);
     std::string text = fault == nullptr ? "" : fmt::format("{} {}", names.at(now.node_id), fault);
+    if (now.is_apart && now.node_id == 0) {
+        text = "diskhb cannot tell whose network has failed, so no service moves";
+    }
     for (const auto& [node_id, role] : now.roles) {
         if (rules::gives_up(role) && names.contains(node_id)) {
             text += fmt::format("{}services avoid {} until its network is steady",
