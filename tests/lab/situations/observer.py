@@ -15,6 +15,7 @@ LOOK_S = 0.1
 ASK_S = 0.1  # of `endpoint`
 # Five lost connections in a row. Fewer count one by one.
 OUTAGE_S = 0.55
+ALONE_S = 1
 # Asking costs the nodes processor time, so it begins after the shortest outages, and is rare.
 STATUS_AFTER_S, STATUS_EVERY_S = 3, 6
 
@@ -32,6 +33,7 @@ class Observer:
         self._losses = collections.defaultdict(list)
         self._logs = {}
         self._last_holders = {}
+        self._changed_at = {}
         self._reading = threading.Lock()
         self._is_over = threading.Event()
         self._threads = [threading.Thread(target=self._repeat, args=each, daemon=True) for each in ((self._look, LOOK_S), (self._ask_status, 1))]
@@ -99,9 +101,13 @@ class Observer:
             # The nodes are read one after another, so a service that is moving can seem to be on two.
             if any(len(part) > 1 for part in parts) and any(len(one & other) > 1 for one, other in zip(parts, self._holders()[service])):
                 self.doubles.append((time.monotonic(), service))
-            # A start on a second node is a move, and so is the return to the first alone.
+            # A start on a second node is a move, and so is the return to the first alone. A node that is only
+            # the last of two to stop the service has not got it back.
             holders, former = parts[-1], self._last_holders.get(service, set())
-            arrived = holders if len(holders) == 1 else holders - former
+            if holders != former:
+                self._changed_at[service] = time.monotonic()
+            is_left_alone = len(holders) == 1 and time.monotonic() - self._changed_at[service] >= ALONE_S
+            arrived = holders if is_left_alone else holders - former
             self.places[service] += sorted(arrived.difference(self.places[service][-1:]))
             self._last_holders[service] = holders
 
