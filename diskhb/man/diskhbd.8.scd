@@ -221,8 +221,9 @@ A further one replaces the one that has been idle longest; it is refused only if
 *{"verb":"services","manager":1}*
 	The request of diskhb-standby(8). *manager* is optional, and tells the state of this node: 0 if its services do not follow the network,
 	1 if some may have to leave, 2 if none, and 5 if some must leave and STONITH is disabled. Reply:
-	*{"ok":true,"cut_off":false,"nodes_on_ring":1,"node":2,"deadline_s":10,"roles":{"1":3,"2":1}}*. A node's role is 1 if no partition is better than its own,
-	2 if one is, 3 if it must give up its services, and 4 until its network is steady again. The last three members are missing if services stay.
+	*{"ok":true,"cut_off":false,"nodes_on_ring":1,"node":2,"deadline_s":10,"lost_after_s":10,"roles":{"1":3,"2":1}}*. A node's role is 1 if no partition is better than its own,
+	2 if one is, 3 if it must give up its services, and 4 until its network is steady again. A node that is not heard on the volume for
+	*lost_after_s*, but is still a member, has a network. The last four members are missing if services stay.
 
 *{"verb":"version"}*
 	*{"ok":true,"version":"..."}*

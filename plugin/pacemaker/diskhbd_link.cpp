@@ -21,6 +21,7 @@ rules::network_outlook outlook_in(const json& reply) {
         auto& seen = outlook.roles.emplace();
         seen.own_id = reply.at("node");
         seen.deadline = std::chrono::seconds(reply.at("deadline_s").get<std::uint32_t>());
+        seen.lost_after = std::chrono::seconds(reply.at("lost_after_s").get<std::uint32_t>());
         for (const auto& [id, role] : reply.at("roles").items()) {
             const bool is_known = role <= static_cast<unsigned>(rules::node_role::recovering);
             seen.roles[static_cast<std::uint32_t>(std::stoul(id))] =

@@ -24,7 +24,7 @@ manager_state standby_keeper::step(diskhbd_link& diskhbd, bool is_reporting) {
         retire();
         return manager_state::none;
     }
-    if (view_.latest().in_our_standby.empty() &&
+    if (view_.latest().in_our_standby.empty() && policy_.deadlines().empty() &&
         std::ranges::none_of(seen->roles, [](auto each) { return gives_up(each.second); })) {
         policy_ = {};
         if (std::ranges::any_of(seen->roles,

@@ -27,6 +27,8 @@ struct node_roles {
     std::uint32_t own_id = 0;
     std::chrono::seconds deadline{0};  // for a node that is cut off to become empty
     std::map<std::uint32_t, node_role> roles;
+    // Without the ring, Pacemaker has lost a node without network after this time.
+    std::chrono::seconds lost_after{60};
 
     node_role of(std::uint32_t node_id) const {
         const auto found = roles.find(node_id);

@@ -6,12 +6,18 @@
 
 namespace diskhb::rules {
 
-// Nobody is fenced on old news, and the standby of this node outlasts a restart of diskhbd.
+// Nobody is fenced on old news, and the standby of this node outlasts a restart of diskhbd. Once
+// the ring has been away for long, the membership shows that no other member is better off.
 inline network_outlook without_daemon(network_outlook last, std::chrono::nanoseconds silent_for) {
     const bool lasts = silent_for < std::chrono::minutes(1);
     if (auto& seen = last.roles) {
-        const bool has_given_up = lasts && gives_up(seen->of(seen->own_id));
-        seen->roles = {{seen->own_id, has_given_up ? node_role::recovering : node_role::apart}};
+        node_role own = node_role::apart;
+        if (gives_up(seen->of(seen->own_id))) {
+            own = lasts ? node_role::recovering : own;
+        } else if (silent_for >= seen->lost_after) {
+            own = node_role::sound;
+        }
+        seen->roles = {{seen->own_id, own}};
     }
     return lasts ? last : network_outlook{last.roles};
 }

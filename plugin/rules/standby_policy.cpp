@@ -20,12 +20,6 @@ bool can_take_over(const node_roles& seen, const managed_cluster& cluster) {
     });
 }
 
-// A network that returns does not end the outage of a service that is being stopped.
-bool is_still_emptying(node_role role, const managed_cluster& cluster, const managed_node& node) {
-    const bool outlasts_role = role == node_role::sound && node.is_stopping && cluster.can_fence;
-    return node.has_our_standby && (role == node_role::recovering || outlasts_role);
-}
-
 // A diskhbd that restarts makes roles unknown for a moment, and that must move nothing back.
 bool is_fault_over(node_role role, const managed_node& node) {
     return role == node_role::unknown ? !node.is_online : !gives_up(role);
@@ -56,13 +50,18 @@ standby_decision standby_policy::step(const node_roles& seen, const managed_clus
         }
     };
     follow_roles(seen, now);
+    std::erase_if(deadlines_, [&](const auto& each) {
+        return std::ranges::count(cluster.nodes, each.first, &managed_node::node_id) == 0;
+    });
     const bool is_anyone_ready = can_take_over(seen, cluster);
     for (const managed_node& node : cluster.nodes) {
         const node_role role = seen.of(node.node_id);
         const bool is_own = node.node_id == seen.own_id;
         const bool may_empty = is_anyone_ready && !node.is_in_maintenance;
         const bool is_due = may_empty && role == node_role::cut_off;
-        const bool must_empty = is_due || (may_empty && is_still_emptying(role, cluster, node));
+        const bool has_deadline = follow_deadline(node, is_due, now);
+        const bool must_empty =
+            is_due || (may_empty && is_still_emptying(seen, cluster, node, now));
         if (is_due && !node.is_standby) {
             // A start of Pacemaker erases the standby, which must be back before the node joins.
             want({standby_action::begin, node.node_id},
@@ -71,7 +70,7 @@ standby_decision standby_policy::step(const node_roles& seen, const managed_clus
                    (!has_successor(seen, cluster, now) || is_fault_over(role, node))) {
             want({standby_action::end, node.node_id}, is_own);
         }
-        const bool is_busy = follow_deadline(node, is_due, now) && must_empty;
+        const bool is_busy = has_deadline && must_empty;
         if (is_own) {
             decision.own = is_busy ? busy_state(cluster) : manager_state::pacemaker_settled;
         } else if (is_busy && begin_fencing(seen, cluster, deadlines_.at(node.node_id), now)) {
@@ -91,6 +90,7 @@ void standby_policy::follow_roles(const node_roles& seen, time now) {
     for (const auto& [node_id, role] : seen.roles) {
         if (role != node_role::unknown) {
             sound_until_[node_id] = role == node_role::sound ? now + role_lasts : now;
+            heard_at_[node_id] = now;
         }
     }
 }
@@ -106,9 +106,27 @@ bool standby_policy::has_successor(const node_roles& seen, const managed_cluster
     });
 }
 
-// Only the role `cut_off` begins a deadline, since a node's own word is not enough to fence it.
+// A network that returns does not end the outage of a service that is being stopped. A member that
+// has long been without the ring has a network too.
+bool standby_policy::is_still_emptying(const node_roles& seen, const managed_cluster& cluster,
+                                       const managed_node& node, time now) {
+    const node_role role = seen.of(node.node_id);
+    const time unheard_for = now - heard_at_.try_emplace(node.node_id, now).first->second;
+    const bool has_network =
+        role == node_role::sound || (node.is_online && unheard_for > seen.lost_after);
+    const bool outlasts_role = has_network && node.is_stopping && cluster.can_fence;
+    return (node.has_our_standby || deadlines_.contains(node.node_id)) &&
+           (role == node_role::recovering || outlasts_role);
+}
+
+// Only the role `cut_off` begins a deadline, since a node's own word is not enough to fence it. A
+// fault of the successor ends the standby, but not a stop that the standby has begun.
 bool standby_policy::follow_deadline(const managed_node& node, bool is_due, time now) {
-    if (!node.runs_services || node.is_in_maintenance || !(is_due || node.has_our_standby)) {
+    const bool is_same_stop = now < std::exchange(stopping_until_[node.node_id],
+                                                  node.is_stopping ? now + stop_lasts : now);
+    const bool lasts =
+        is_due || node.has_our_standby || (is_same_stop && !node.is_standby && node.is_stopping);
+    if (!node.runs_services || node.is_in_maintenance || !lasts) {
         deadlines_.erase(node.node_id);
     } else if (is_due) {
         deadlines_.try_emplace(node.node_id, deadline{now});

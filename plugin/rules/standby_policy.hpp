@@ -47,6 +47,8 @@ class standby_policy {
     static constexpr std::chrono::seconds fencing_lasts{20};
     // A diskhbd that restarts hears the others again within this time.
     static constexpr std::chrono::seconds role_lasts{4};
+    // After a longer time without news of Pacemaker, a stop may be another one.
+    static constexpr std::chrono::seconds stop_lasts{5};
 
     // Of a node that must become empty.
     struct deadline {
@@ -68,6 +70,8 @@ class standby_policy {
   private:
     void follow_roles(const node_roles& seen, time now);
     bool has_successor(const node_roles& seen, const managed_cluster& cluster, time now) const;
+    bool is_still_emptying(const node_roles& seen, const managed_cluster& cluster,
+                           const managed_node& node, time now);
     // Returns whether one runs.
     bool follow_deadline(const managed_node& node, bool is_due, time now);
     // Returns false if it is not the time for that.
@@ -76,6 +80,8 @@ class standby_policy {
 
     std::map<standby_order, time> wanted_since_;
     std::map<std::uint32_t, time> sound_until_;
+    std::map<std::uint32_t, time> heard_at_;
+    std::map<std::uint32_t, time> stopping_until_;
     deadline_map deadlines_;
 };
 

@@ -48,6 +48,7 @@ std::string reply_of(const rules::network_outlook& outlook) {
     if (outlook.roles) {
         reply["node"] = outlook.roles->own_id;
         reply["deadline_s"] = outlook.roles->deadline.count();
+        reply["lost_after_s"] = outlook.roles->lost_after.count();
         auto& roles = reply["roles"] = control::json::object();
         for (const auto& [node_id, role] : outlook.roles->roles) {
             roles[std::to_string(node_id)] = static_cast<unsigned>(role);

@@ -354,8 +354,11 @@ void path_service::tell_manager(const path_input& input) {
     rules::network_outlook outlook{
         {}, decision_.blamed.is_cut_off, nodes_on_ring(input, decision_, config_.rules)};
     if (config_.rules.moves_services()) {
-        outlook.roles = {config_.rules.node_id, config_.rules.stop_deadline,
-                         decision_.blamed.roles};
+        // Pacemaker needs a moment to show what Corosync has found.
+        const auto lost_after =
+            config_.rules.token + config_.rules.consensus + std::chrono::seconds(3);
+        outlook.roles = {config_.rules.node_id, config_.rules.stop_deadline, decision_.blamed.roles,
+                         std::chrono::ceil<std::chrono::seconds>(lost_after)};
     }
     manager_.publish(outlook);
 }

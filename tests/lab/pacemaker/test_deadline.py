@@ -3,6 +3,8 @@
 
     test_deadline.py crash      the network returns, and diskhb-standby is killed: the node is switched off in time
     test_deadline.py failing    the fence device hangs, and then the network is repaired
+    test_deadline.py successor  the network returns, and the other node loses its cable for a moment
+    test_deadline.py no-ring    the network returns, and diskhbd is stopped on the other node
     test_deadline.py off        services = "stay" is set during the deadline
 """
 import os
@@ -13,7 +15,7 @@ import time
 import standby_unit
 from lab import SOURCE
 from sandbox import wait_until
-from scenario import run, settle
+from scenario import run, settle, wait_link
 from service_lab import RESOURCE, ServiceLab, wait_status
 
 DEADLINE_S = 10
@@ -80,6 +82,30 @@ def failing(lab, report):
         wait_until(lambda node=node: sum("diskhb" in line for line in lab.processes(node).values()) == 3, 20, "only three processes of diskhb", 0.5)
 
 
+def expect_failover(lab, report, home, other):
+    wait_until(lambda: other.log_text(REQUESTS), 2 * DEADLINE_S, "the fencing")
+    wait_until(lambda: lab.active() is other and lab.is_served(), 30, "the address to move")
+    report.check_law(lab.fenced == [home.name], f"fenced: {lab.fenced}")
+
+
+def successor(lab, report):
+    home, other, _ = cut_slow_node(lab, ("stop_s", 200))
+    lab.heal()
+    time.sleep(2)
+    lab.cut(other.name)
+    wait_until(lambda: not lab.standbys(), 5, "the standby to end", 0.2)
+    lab.heal()
+    expect_failover(lab, report, home, other)
+
+
+def no_ring(lab, report):
+    home, other, _ = cut_slow_node(lab, ("stop_s", 200))
+    lab.heal()
+    wait_link(lab, 0, True, 6)
+    other.run(["systemctl", "stop", "diskhbd"])
+    expect_failover(lab, report, home, other)
+
+
 def off(lab, report):
     home, other, _ = cut_slow_node(lab, ("stop_s", 200))
     for node in lab.nodes:
@@ -89,4 +115,4 @@ def off(lab, report):
     report.check_law(not other.log_text(REQUESTS) and not home.log_text(REQUESTS), "a node was fenced although that is turned off")
 
 
-run(f"deadline_{sys.argv[1]}", {"crash": crash, "failing": failing, "off": off}[sys.argv[1]], kind=ServiceLab, nodes=2)
+run(f"deadline_{sys.argv[1]}", {"crash": crash, "failing": failing, "successor": successor, "no-ring": no_ring, "off": off}[sys.argv[1]], kind=ServiceLab, nodes=2)

@@ -78,6 +78,56 @@ TEST_F(standby_deadline, outlasts_the_role_while_a_stop_runs) {
     EXPECT_FALSE(cut().has_our_standby);
 }
 
+TEST_F(standby_deadline, outlasts_a_fault_of_the_successor) {
+    live(4s);
+    seen.roles = {{1, sound}, {2, apart}};
+    live(20s);
+    EXPECT_FALSE(cut().has_our_standby);
+    EXPECT_EQ(fencings, 0U);
+    seen.roles[2] = sound;
+    live(100ms);
+    EXPECT_EQ(fencings, 1U);
+}
+
+TEST_F(standby_deadline, does_not_apply_to_a_stop_after_the_standby) {
+    live(4s);
+    seen.roles = {{1, sound}, {2, apart}};
+    live(3s);
+    seen.roles[2] = sound;
+    const auto before = std::tuple(policy, now);
+    const std::vector<std::function<void()>> gaps{
+        [&] { policy = standby_policy(policy.deadlines()); },
+        [&] { now += standby_policy::stop_lasts; },
+        [&] {
+            cut().is_stopping = false;
+            live(100ms);
+            cut().is_stopping = true;
+        }};
+    for (std::size_t index = 0; index < gaps.size(); ++index) {
+        std::tie(policy, now) = before;
+        gaps[index]();
+        live(30s);
+        EXPECT_EQ(std::exchange(fencings, 0), 0U) << "gap " << index;
+    }
+}
+
+TEST_F(standby_deadline, outlasts_the_ring_if_the_node_stays_a_member) {
+    seen.lost_after = 10s;
+    live(4s);
+    const auto before = std::tuple(policy, seen, now);
+    for (const bool is_own_daemon : {false, true}) {
+        std::tie(policy, seen, now) = before;
+        const network_outlook last{seen};
+        seen.roles.erase(1);
+        for (auto silent_for = 0s; silent_for <= 10s; ++silent_for) {
+            EXPECT_EQ(fencings, 0U) << silent_for.count();
+            seen = is_own_daemon ? without_daemon(last, silent_for).roles.value_or(seen) : seen;
+            live(1s);
+        }
+        EXPECT_EQ(std::exchange(fencings, 0), 1U) << is_own_daemon;
+    }
+}
+
 TEST_F(standby_deadline, does_not_begin_on_the_word_of_the_node) {
     seen.roles[1] = recovering;
     live(60s);
