@@ -116,6 +116,12 @@ mount -t overlay -o lowerdir=/run/bin:/usr/bin overlay /usr/bin
 install -D {units}/../package-hook /run/libexec/diskhb/package-hook
 mount -t overlay -o lowerdir=/run/libexec:/usr/libexec overlay /usr/libexec
 mkdir -p /run/systemd/system /etc/systemd/system
+# The host may have this unit for other tests. pcs and diskhb would take it for the node's.
+if [ -e /lib/systemd/system/corosync-qdevice.service ]; then
+    cp -r /lib/systemd/system /run/host-units
+    rm /run/host-units/corosync-qdevice.service
+    mount --bind /run/host-units /lib/systemd/system
+fi
 for unit in diskhbd diskhb-quorumd diskhb-copyd diskhb-watch diskhb-standby; do
     install -m 644 {units}/$unit.service /etc/systemd/system/
 done
