@@ -44,7 +44,7 @@ TEST(witnesses, show_each_fault_of_a_nic_with_and_without_a_gateway) {
 
 TEST(witnesses, count_from_the_fault_if_knet_notices_it_late) {
     host_world world(2, {shared});
-    world.knet_delay = 4500ms;
+    world.knet_delay = path_world::token * 3 / 2;
     world.lans[0].nics[1] = firewall;
     EXPECT_EQ(outcome(world), id_set{1});
 }
