@@ -9,12 +9,16 @@ namespace {
 // Each cleanup interrupts what Pacemaker is doing, and can itself move a resource back. So those
 // for which no client waits go one by one, while it is idle. Returns whether any is put off.
 bool put_off(std::vector<open_operation>& failed, bool is_idle) {
-    const auto can_wait = std::ranges::stable_partition(failed, [](const open_operation& each) {
+    const auto is_urgent = [](const open_operation& each) {
         return each.is_stop || (!each.runs_elsewhere && (!each.is_soft || each.has_fail_count));
-    });
-    const std::size_t all = failed.size();
-    failed.resize(std::max(all - can_wait.size(), std::min<std::size_t>(all, is_idle ? 1 : 0)));
-    return failed.size() < all;
+    };
+    auto later = std::stable_partition(failed.begin(), failed.end(), is_urgent);
+    if (is_idle && later == failed.begin() && !failed.empty()) {
+        ++later;
+    }
+    const bool has_any = later != failed.end();
+    failed.erase(later, failed.end());
+    return has_any;
 }
 
 }  // namespace
