@@ -219,7 +219,8 @@ void look_at_services(setup_check_facts& input) {
     if (input.status && input.status->paths && input.status->paths->services) {
         const auto& services = *input.status->paths->services;
         const auto found = std::back_inserter(input.of_host);
-        std::ranges::move(health::check_services(services, is_pacemaker_running()), found);
+        const auto agents = services.rule.empty() ? agents_in(stored_cib()) : cib_agents();
+        std::ranges::move(health::check_services(services, is_pacemaker_running(), agents), found);
         std::ranges::move(health::check_older_nodes(services, input.status->rings), found);
         if (const auto off = health::check_stonith(services.would_move ? stored_cib() : "")) {
             input.of_host.push_back(*off);

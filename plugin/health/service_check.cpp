@@ -6,7 +6,20 @@
 
 namespace diskhb::health {
 
-std::vector<finding> check_services(const control::services_status& services, bool has_pacemaker) {
+std::vector<finding> check_services(const control::services_status& services, bool has_pacemaker,
+                                    const cli::cib_agents& agents) {
+    const auto danger = [&](const char* fix) {
+        return finding{finding::severity::advice,
+                       "nothing would put this node into standby if it lost its network", fix,
+                       "network"}
+            .leaving(services.has_clients.value_or(false) ? protection::degraded
+                                                          : protection::full);
+    };
+    // A set-up has replaced the location rules by the key, which this node has lost since.
+    if (services.rule.empty() && has_pacemaker && agents.has_placement &&
+        !agents.has_former_rules) {
+        return {danger("its diskhb.toml lacks the key services: run diskhb setup --apply")};
+    }
     if (services.rule.empty()) {
         // An upgrade leaves the key `services` out. That must not change the state of a cluster.
         const bool strands_guests = services.has_ha_guests && !services.has_time_limit;
@@ -23,11 +36,7 @@ std::vector<finding> check_services(const control::services_status& services, bo
     if (!services.would_move || !has_pacemaker || services.has_standby_process) {
         return {};
     }
-    return {finding{finding::severity::advice,
-                    "nothing would put this node into standby if it lost its network",
-                    "let the resource diskhb-ring run there", "network"}
-                .leaving(services.has_clients.value_or(false) ? protection::degraded
-                                                              : protection::full)};
+    return {danger("let the resource diskhb-ring run there")};
 }
 
 std::vector<finding> check_older_nodes(const control::services_status& services,

@@ -44,6 +44,15 @@ TEST(check_services, only_notes_that_an_upgraded_cluster_lacks_the_rule) {
     EXPECT_TRUE(health::check_services(services, false).empty());
 }
 
+TEST(check_services, degrades_a_node_that_has_neither_the_key_nor_the_former_rules) {
+    const control::services_status services{"", true, ""};
+    cib_agents agents;
+    agents.has_placement = true;
+    EXPECT_EQ(health::check_services(services, true, agents).at(0).level(), protection::degraded);
+    agents.has_former_rules = true;
+    EXPECT_EQ(health::check_services(services, true, agents).at(0).level(), protection::full);
+}
+
 TEST(check_services, degrades_a_cluster_in_which_nothing_would_set_the_standby) {
     control::services_status services{"auto", true, "", true};
     EXPECT_EQ(health::check_services(services, true).at(0).level(), protection::degraded);
