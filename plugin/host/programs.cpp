@@ -75,6 +75,8 @@ std::vector<program_result> run_programs(const std::vector<program_call>& calls,
     for (auto& each : running) {
         results.push_back(each.finish());
     }
+    // Collects those that were killed just now, or they would stay as zombies of a daemon.
+    loop.run_for(std::chrono::seconds(1));
     return results;
 }
 

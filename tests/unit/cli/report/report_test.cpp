@@ -2,6 +2,8 @@
 // What must not get into a report: secrets, and names that lead out of its folder.
 #include <gtest/gtest.h>
 
+#include <filesystem>
+
 #include "plugin/cli/report/report_archive.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
 #include "plugin/host/programs.hpp"
@@ -49,6 +51,14 @@ TEST(report_archive, sums_up_what_each_node_says_and_what_is_missing) {
     EXPECT_EQ(summary.output,
               "n1 says: degraded: n2 has no network\nnot collected: n2: no answer\n"
               "Next, read status.txt and check.txt of each node.\n");
+}
+
+TEST(run_one, leaves_no_zombie_of_a_program_that_hangs) {
+    const auto hung = daemon::run_one({{"sh", "-c", "printf /proc/$PPID; exec sleep 60"}},
+                                      std::chrono::seconds(3));
+    EXPECT_EQ(hung.problem, "no answer within 3 s");
+    ASSERT_NE(hung.output, "");
+    EXPECT_FALSE(std::filesystem::exists(hung.output));
 }
 
 }  // namespace
