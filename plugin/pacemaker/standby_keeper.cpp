@@ -24,9 +24,10 @@ manager_state standby_keeper::step(diskhbd_link& diskhbd, bool is_reporting) {
         retire();
         return manager_state::none;
     }
+    policy_.note_losses(diskhbd.outlook(), this_moment());
     if (view_.latest().in_our_standby.empty() && policy_.deadlines().empty() &&
         std::ranges::none_of(seen->roles, [](auto each) { return gives_up(each.second); })) {
-        policy_ = {};
+        policy_.rest();
         if (std::ranges::any_of(seen->roles,
                                 [](auto each) { return each.second == rules::node_role::apart; })) {
             (void)view_.state();  // so that a standby need not wait for it

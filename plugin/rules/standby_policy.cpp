@@ -59,7 +59,8 @@ standby_decision standby_policy::step(const node_roles& seen, const managed_clus
         const bool is_own = node.node_id == seen.own_id;
         const bool may_empty = is_anyone_ready && !node.is_in_maintenance;
         const bool is_due = may_empty && role == node_role::cut_off;
-        const bool has_deadline = follow_deadline(node, is_due, now);
+        const bool was_due = may_empty && node.has_our_standby && now < lost_until_[node.node_id];
+        const bool has_deadline = follow_deadline(node, is_due || was_due, now);
         const bool must_empty =
             is_due || (may_empty && is_still_emptying(seen, cluster, node, now));
         if (is_due && !node.is_standby) {
@@ -78,6 +79,23 @@ standby_decision standby_policy::step(const node_roles& seen, const managed_clus
         }
     }
     return decision;
+}
+
+void standby_policy::note_losses(const network_outlook& outlook, time now) {
+    if (!outlook.roles || outlook.nodes_on_ring == 0) {
+        return;
+    }
+    for (const auto& [node_id, role] : outlook.roles->roles) {
+        if (role == node_role::apart || role == node_role::cut_off) {
+            lost_until_[node_id] = now + loss_lasts;
+        }
+    }
+}
+
+void standby_policy::rest() {
+    auto losses = std::move(lost_until_);
+    *this = {};
+    lost_until_ = std::move(losses);
 }
 
 void standby_policy::end_fencing(std::uint32_t node_id, bool has_succeeded, time now) {
@@ -119,8 +137,8 @@ bool standby_policy::is_still_emptying(const node_roles& seen, const managed_clu
            (role == node_role::recovering || outlasts_role);
 }
 
-// Only the role `cut_off` begins a deadline, since a node's own word is not enough to fence it. A
-// fault of the successor ends the standby, but not a stop that the standby has begun.
+// Only a loss that this node has seen begins a deadline: a node's own word is not enough to fence
+// it. A fault of the successor ends the standby, but not a stop that the standby has begun.
 bool standby_policy::follow_deadline(const managed_node& node, bool is_due, time now) {
     const bool is_same_stop = now < std::exchange(stopping_until_[node.node_id],
                                                   node.is_stopping ? now + stop_lasts : now);

@@ -49,6 +49,8 @@ class standby_policy {
     static constexpr std::chrono::seconds role_lasts{4};
     // After a longer time without news of Pacemaker, a stop may be another one.
     static constexpr std::chrono::seconds stop_lasts{5};
+    // From the last sign that a node is lost until Pacemaker shows its standby, at most.
+    static constexpr std::chrono::seconds loss_lasts{10};
 
     // Of a node that must become empty.
     struct deadline {
@@ -62,6 +64,11 @@ class standby_policy {
     // Goes on with the deadlines of an earlier process.
     explicit standby_policy(deadline_map former) : deadlines_(std::move(former)) {}
 
+    // Call it also before any node gives up. If the network returns just as a standby begins, the
+    // role `cut_off` can pass between two steps.
+    void note_losses(const network_outlook& outlook, time now);
+    // In place of step(), while no node gives up.
+    void rest();
     // Repeats `begin` and `end` until the cluster shows them, but `fence` only once it has ended.
     standby_decision step(const node_roles& seen, const managed_cluster& cluster, time now);
     void end_fencing(std::uint32_t node_id, bool has_succeeded, time now);
@@ -82,6 +89,7 @@ class standby_policy {
     std::map<std::uint32_t, time> sound_until_;
     std::map<std::uint32_t, time> heard_at_;
     std::map<std::uint32_t, time> stopping_until_;
+    std::map<std::uint32_t, time> lost_until_;
     deadline_map deadlines_;
 };
 

@@ -28,7 +28,7 @@ MEMBER = ('<primitive id="slow" class="ocf" provider="lab" type="member"><instan
           '<operations><op id="slow-stop" name="stop" interval="0" timeout="300s"/></operations></primitive>')
 
 
-def cut_slow_node(lab, stop, **properties):
+def cut_slow_node(lab, stop, after_cut=lambda _: None, **properties):
     """Returns the node that is cut off, the other one, and when the standby has begun."""
     home, other = lab.active(), lab.passive()
     lab.pacemaker.any_node = lambda: other
@@ -44,14 +44,22 @@ def cut_slow_node(lab, stop, **properties):
     wait_status(home, "^protected")
     settle(lab)
     lab.cut(home.name)
+    after_cut(other)
     wait_until(lambda: lab.standbys() == {home.name: "Y"}, 30, "the standby", 0.2)
     return home, other, time.monotonic()
 
 
 def crash(lab, report):
-    home, other, began = cut_slow_node(lab, ("stop_s", 200), stonith_action="off")
+    def stall(node):
+        """Its unit misses the moment between the standby and the repair."""
+        time.sleep(5)
+        os.kill(*standby_unit.pids(lab, node), signal.SIGSTOP)
+
+    home, other, began = cut_slow_node(lab, ("stop_s", 200), stall, stonith_action="off")
     lab.heal()
-    time.sleep(6)
+    time.sleep(1)
+    os.kill(*standby_unit.pids(lab, other), signal.SIGCONT)
+    time.sleep(5)
     for node in lab.nodes:
         os.kill(*standby_unit.pids(lab, node), signal.SIGKILL)
     wait_until(lambda: other.log_text(REQUESTS), 40, "the fencing")

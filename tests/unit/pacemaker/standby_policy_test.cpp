@@ -134,6 +134,19 @@ TEST_F(standby_deadline, does_not_begin_on_the_word_of_the_node) {
     EXPECT_EQ(fencings, 0U);
 }
 
+TEST_F(standby_deadline, begins_after_the_repair_if_this_node_has_just_seen_the_loss) {
+    for (const auto& [nodes_on_ring, ago, expected] :
+         {std::tuple(1U, 2s, 1U), {0U, 2s, 0U}, {1U, standby_policy::loss_lasts, 0U}}) {
+        policy = {};
+        seen.roles[1] = apart;
+        policy.note_losses({seen, false, nodes_on_ring}, now - ago);
+        policy.rest();
+        seen.roles[1] = recovering;
+        live(10100ms);
+        EXPECT_EQ(std::exchange(fencings, 0), expected) << nodes_on_ring << ", " << ago.count();
+    }
+}
+
 TEST_F(standby_deadline, ends_when_the_node_is_empty) {
     live(9900ms);
     cut().runs_services = false;
