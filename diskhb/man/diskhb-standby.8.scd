@@ -38,6 +38,10 @@ The request obeys the cluster properties _stonith-enabled_, _stonith-action_, _s
 their _fencing-_ names since Pacemaker 3.0.2. Each node counts its own attempts. The request skips _pcmk\_delay\_base_,
 _pcmk\_delay\_max_ and _priority-fencing-delay_, because the other node does not fence back.
 
+Pacemaker can learn of the fencing 0.2 s after it has lost the node, and would fence the node again meanwhile. So the unit first adds
+_transition-delay_=400ms to the cluster properties, in a set of its own with the id _diskhb-fencing_. It removes that set when the
+failover has ended and Pacemaker is idle. If you have set that property yourself, your value counts.
+
 # FAILED STARTS AND STOPS
 
 A start that fails bans its resource from the node. While the ring replaces the network, Pacemaker tries starts that it would not

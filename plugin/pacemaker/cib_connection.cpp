@@ -71,7 +71,7 @@ std::optional<std::string> cib_connection::query() {
     return reinterpret_cast<const char*>(xmlBufferContent(text.get()));
 }
 
-std::string cib_connection::modify_status(const std::string& xml) {
+std::string cib_connection::modify(const char* section, const std::string& xml) {
     if (!is_open()) {
         return problem_of(-ENOTCONN);
     }
@@ -79,7 +79,7 @@ std::string cib_connection::modify_status(const std::string& xml) {
         xmlReadMemory(xml.data(), static_cast<int>(xml.size()), nullptr, nullptr, XML_PARSE_NONET),
         xmlFreeDoc);
     return problem_of(as_cib(cib_)->cmds->modify(
-        as_cib(cib_), "status", xmlDocGetRootElement(update.get()), cib_sync_call));
+        as_cib(cib_), section, xmlDocGetRootElement(update.get()), cib_sync_call));
 }
 
 std::string cib_connection::remove(const std::string& xpath) {

@@ -23,7 +23,7 @@ class cib_connection {
     // Connects if necessary. Unset if Pacemaker does not answer.
     std::optional<std::string> query();
     // These return the problem, if any. It is none if the XPath finds nothing.
-    std::string modify_status(const std::string& xml);
+    std::string modify(const char* section, const std::string& xml);
     std::string remove(const std::string& xpath);
 
   private:

@@ -18,7 +18,6 @@ constexpr std::chrono::seconds write_again_after{1};
 }  // namespace
 
 manager_state standby_keeper::step(diskhbd_link& diskhbd, bool is_reporting) {
-    collect_fencings();
     const std::optional<rules::node_roles>& seen = diskhbd.outlook().roles;
     if (!seen) {
         retire();
@@ -69,7 +68,8 @@ void standby_keeper::retire() {
     }
 }
 
-void standby_keeper::collect_fencings() {
+void standby_keeper::follow_fencings() {
+    delay_.step(!fencings_.empty() || !policy_.deadlines().empty());
     for (auto each = fencings_.begin(); each != fencings_.end();) {
         if (!each->second.is_over()) {
             ++each;
@@ -93,8 +93,8 @@ void standby_keeper::give(rules::standby_order order, const model::pacemaker_nod
     switch (action) {
         case standby_action::begin:
             tell(name + " is cut off from the network: it goes into standby",
-                 view_.connection().modify_status(
-                     model::standby_update(view_.latest().cib, node_id)));
+                 view_.connection().modify("status",
+                                           model::standby_update(view_.latest().cib, node_id)));
             break;
         case standby_action::end:
             tell("the standby of " + name + " ends",
@@ -114,7 +114,9 @@ void standby_keeper::fence(std::uint32_t node_id, const model::pacemaker_nodes& 
         "stonith_admin", (nodes.fences_off ? "--fence=" : "--reboot=") + name,
         fmt::format("--timeout={}", nodes.fence_timeout.count()), "--delay=-1",
         fmt::format("--tolerance={}", rules::standby_policy::fencing_lasts.count())};
-    if (fencings_.try_emplace(node_id, loop_, words, fencer_patience).second) {
+    if (!fencings_.contains(node_id)) {
+        delay_.set();
+        fencings_.try_emplace(node_id, loop_, words, fencer_patience);
         log_.warn("{} has not stopped its services in time: asking for STONITH, attempt {} of {}",
                   name, policy_.deadlines().at(node_id).attempts, nodes.cluster.fence_attempts);
     }

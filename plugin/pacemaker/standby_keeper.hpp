@@ -5,6 +5,7 @@
 #include "plugin/model/pacemaker_nodes.hpp"
 #include "plugin/pacemaker/diskhbd_link.hpp"
 #include "plugin/pacemaker/pacemaker_view.hpp"
+#include "plugin/pacemaker/transition_delay.hpp"
 
 namespace diskhb::pacemaker {
 
@@ -12,8 +13,10 @@ class standby_keeper {
   public:
     standby_keeper(boost::asio::io_context& loop, spdlog::logger& log, pacemaker_view& view,
                    const rules::standby_policy::deadline_map& former)
-        : loop_(loop), log_(log), view_(view), policy_(former) {}
+        : loop_(loop), log_(log), view_(view), delay_(log, view), policy_(former) {}
 
+    // Before step() or retire().
+    void follow_fencings();
     // Returns the word for diskhbd. While the agents report, no standby begins or ends.
     rules::manager_state step(diskhbd_link& diskhbd, bool is_reporting);
     // For a node whose services do not follow the network.
@@ -21,7 +24,6 @@ class standby_keeper {
     const rules::standby_policy& policy() const noexcept { return policy_; }
 
   private:
-    void collect_fencings();
     void give(rules::standby_order order, const model::pacemaker_nodes& nodes);
     void fence(std::uint32_t node_id, const model::pacemaker_nodes& nodes);
     void tell(const std::string& event, const std::string& problem);
@@ -29,6 +31,7 @@ class standby_keeper {
     boost::asio::io_context& loop_;
     spdlog::logger& log_;
     pacemaker_view& view_;
+    transition_delay delay_;
     rules::standby_policy policy_;
     std::map<std::uint32_t, tool_run> fencings_;
     moment write_at_{0};

@@ -66,6 +66,7 @@ class standby_unit {
         }
         follow_configuration();
         agents_.step(view_.latest().in_our_standby.contains(view_.own_id()));
+        keeper_.follow_fencings();
         if (diskhbd_) {
             follow_network(*diskhbd_, has_cib_changed);
         } else {

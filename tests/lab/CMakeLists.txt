@@ -56,6 +56,9 @@ target_link_libraries(stop_program PRIVATE diskhb_internal)
 # Preloaded into a daemon, this stands in for the kernel of a half-broken host.
 add_library(host_faults MODULE programs/host_faults.cpp)
 target_link_libraries(host_faults PRIVATE ${CMAKE_DL_LIBS})
+# Preloaded into Pacemaker, this delays the result of a fencing.
+add_library(late_fencer MODULE programs/late_fencer.cpp)
+target_link_libraries(late_fencer PRIVATE PkgConfig::cpg ${CMAKE_DL_LIBS})
 
 optimize_less(-O1 channel_stream)
 use_headers(diskhb_plugin_headers always_yes channel_stream cmap_probe quorum_watch stop_program vote_probe
@@ -257,7 +260,7 @@ add_lab_test(services_removal 900 pacemaker/test_services.py 2 removal)
 add_lab_test(services_upgrade 3600 pacemaker/test_services_upgrade.py)
 add_lab_test(services_upgrade_keeper 3600 pacemaker/test_services_upgrade.py 0.4.0)
 side_by_side(STREAMS services_upgrade_keeper)
-foreach(case crash failing successor no-ring off)
+foreach(case crash failing successor no-ring off once)
     add_lab_test(deadline_${case} 600 pacemaker/test_deadline.py ${case})
     side_by_side(STREAMS deadline_${case})
 endforeach()
@@ -499,7 +502,7 @@ list(TRANSFORM harness PREPEND lab.)
 set_property(TEST ${harness} APPEND PROPERTY LABELS harness)
 set(DISKHB_SLOW_PROGRAMS channel_stream cmap_probe PARENT_SCOPE)
 # No test of these lists needs these programs, so only --full builds them.
-set(DISKHB_FULL_ONLY_PROGRAMS always_yes host_faults vote_probe stop_program test_feature diskhbd_with_test_feature
+set(DISKHB_FULL_ONLY_PROGRAMS always_yes host_faults late_fencer vote_probe stop_program test_feature diskhbd_with_test_feature
     diskhb-quorumd_with_test_feature PARENT_SCOPE)
 
 # What tests/run --full also runs on the other Debian suite.

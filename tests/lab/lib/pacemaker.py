@@ -73,6 +73,7 @@ class Pacemaker:
 
     def __init__(self, lab):
         self.lab = lab
+        self.environment = dict(ENVIRONMENT)  # of the daemons
         self.record = os.path.join(lab.dir, "shared", FENCED)
         self.alert_file = os.path.join(lab.dir, "shared", ALERTS)
 
@@ -98,7 +99,7 @@ class Pacemaker:
                 standby_unit.install(node)
 
     def start_on(self, node):
-        words = [f"{key}={value}" for key, value in ENVIRONMENT.items()]
+        words = [f"{key}={value}" for key, value in self.environment.items()]
         node.start_process("pacemakerd", ["env", *words, "pacemakerd", "-f"])
         standby_unit.start(node)
 

@@ -6,6 +6,7 @@
     test_deadline.py successor  the network returns, and the other node loses its cable for a moment
     test_deadline.py no-ring    the network returns, and diskhbd is stopped on the other node
     test_deadline.py off        services = "stay" is set during the deadline
+    test_deadline.py once       the fencer announces its result late, and Pacemaker does not fence the node again
 """
 import os
 import signal
@@ -123,4 +124,23 @@ def off(lab, report):
     report.check_law(not other.log_text(REQUESTS) and not home.log_text(REQUESTS), "a node was fenced although that is turned off")
 
 
-run(f"deadline_{sys.argv[1]}", {"crash": crash, "failing": failing, "successor": successor, "no-ring": no_ring, "off": off}[sys.argv[1]], kind=ServiceLab, nodes=2)
+class LateFencerLab(ServiceLab):
+    def __init__(self, name, **options):
+        super().__init__(name, **options)
+        self.pacemaker.environment["LD_PRELOAD"] = self.binary("tests/lab/liblate_fencer.so")
+
+
+def once(lab, report):
+    home, other, _ = cut_slow_node(lab, ("stop_s", 200))
+
+    def properties():
+        return other.run(["cibadmin", "--query", "--scope", "crm_config"]).stdout
+
+    before = properties()
+    expect_failover(lab, report, home, other)
+    report.check_law(other.log_text(REQUESTS) == "reboot\n", f"the device was asked for {other.log_text(REQUESTS).split()}")
+    wait_until(lambda: properties() == before, 20, "the cluster's properties to be as before", 0.5)
+
+
+CASES = {"crash": crash, "failing": failing, "successor": successor, "no-ring": no_ring, "off": off, "once": once}
+run(f"deadline_{sys.argv[1]}", CASES[sys.argv[1]], kind=LateFencerLab if sys.argv[1] == "once" else ServiceLab, nodes=2)
