@@ -12,7 +12,8 @@ namespace diskhb::net {
 
 // Type u8, code u8, checksum u16, identifier u16, sequence number u16, then the nonce.
 using echo_request = std::array<std::byte, 16>;
-// A mark stands in place of the identifier and the sequence number.
+// A mark stands in place of the identifier and the sequence number. One of 16 bits is an
+// identifier.
 enum class echo_mark : std::uint32_t { none = 0, of_relay = 0x72626864 };  // "dhbr"
 echo_request make_echo_request(bool is_v4, std::uint64_t nonce,
                                echo_mark mark = echo_mark::none) noexcept;

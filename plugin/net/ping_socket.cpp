@@ -36,9 +36,11 @@ ping_socket::ping_socket(ip_family family)
     }
 }
 
-void ping_socket::send(const ping& request, const std::optional<ip_address>& sender) const {
+void ping_socket::send(const ping& request, const std::optional<ip_address>& sender,
+                       std::uint16_t identifier) const {
     const boost::asio::ip::udp::endpoint to(to_asio(request.other), 0);
-    (void)send_from(socket_.get(), sender, make_echo_request(is_v4_, secret_ | request.token),
+    (void)send_from(socket_.get(), sender,
+                    make_echo_request(is_v4_, secret_ | request.token, echo_mark{identifier}),
                     to.data(), static_cast<socklen_t>(to.size()), request.interface_index);
 }
 

@@ -22,7 +22,9 @@ class ping_socket {
 
     // The errno value with which the socket could not be opened, or 0.
     int error() const noexcept { return error_; }
-    void send(const ping& request, const std::optional<ip_address>& sender) const;
+    // Without CAP_NET_RAW, the kernel chooses the identifier.
+    void send(const ping& request, const std::optional<ip_address>& sender,
+              std::uint16_t identifier) const;
     // Sends a marked one into the route interface of the ring on `link`, and by no other way.
     void send_to_relay(const ping& request, const ip_address& sender, unsigned link) const;
     // Those that have come since the last call.

@@ -258,9 +258,13 @@ void sensor::ask(const question& one) {
     if (one.kind == question_kind::relayed_ping) {
         ask_through_relay(one);
     } else if (one.kind == question_kind::ping) {
+        // A router keeps its translation, also a wrong one, while pings with one identifier go on.
+        constexpr std::uint32_t pings_per_identifier = 8;
+        const std::uint32_t identifier = one.is_routed ? one.token / pings_per_identifier : 0;
         (one.address.family == net::ip_family::v4 ? pings_ : pings6_)
             .send({index, one.address, one.token},
-                  one.is_routed ? one.sender : own_.senders.toward(index, one.address));
+                  one.is_routed ? one.sender : own_.senders.toward(index, one.address),
+                  static_cast<std::uint16_t>(identifier));
     } else if (const auto sender = own_.senders.asking_for(index, one.address);
                sender && network != own_.networks.end() && network->link.mac) {
         neighbours_.ask(index, {*sender, network->link.mac.value_or(net::mac_address())},

@@ -80,7 +80,7 @@ class Host:
 class Outside(Host):
     """The host, its link to the node `carrier`, and the setup that routes the nodes to it."""
 
-    def __init__(self, lab, carrier):
+    def __init__(self, lab, carrier, translates=True):
         super().__init__(lab)
         self.carrier = carrier
         carrier.run(["ip", "link", "add", "eth1", "type", "veth", "peer", "name", "eth0", "netns",
@@ -94,7 +94,12 @@ class Outside(Host):
         for node in lab.nodes:
             node.run(["ip", "address", "add", f"{network_address6(node.id)}/64", "dev", "eth0",
                       "nodad"])
-        carrier.run(["nft", "-f", NFT])
+        if translates:
+            self.translate()
+
+    def translate(self):
+        """Loads the carrier's rules."""
+        self.carrier.run(["nft", "-f", NFT])
 
 
 def route_toml(carriers=(2,), extra=""):

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks that Corosync's own packets never use a route, even if the route's prefix equals the
 network's: in this case, there is no route that is more specific and keeps knet's packets on the
-network. At first, the gateway does not forward packets yet. Later, the probed address beyond the
-gateway disappears, while the network itself works.
+network. At first, the gateway does not forward packets yet, and then it does not translate them yet.
+Later, the probed address beyond the gateway disappears, while the network itself works.
 """
 import json
+import time
 
 import config
 from outside import ADDRESS, Outside
@@ -21,6 +22,9 @@ probe = "{ADDRESS}"
 carriers = [{config.id_of(2)}]
 probe_interval_ms = 200
 """
+TRACK_CONNECTIONS = """add table inet other
+add chain inet other forward { type filter hook forward priority 0; }
+add rule inet other forward ct state invalid drop"""
 
 
 def way(lab, node):
@@ -40,8 +44,13 @@ def ours(node):
 
 
 def routes_cluster(lab, report):
-    Outside(lab, lab.node("n2"))
     users = [lab.nodes[0], lab.nodes[2]]
+    lab.node("n2").run(["nft", TRACK_CONNECTIONS])
+    outside = Outside(lab, lab.node("n2"), translates=False)
+    for node in users:
+        wait_until(lambda each=node: way(lab, each) == "ring", 15, f"the route of {node.name} to go over the ring")
+    time.sleep(1)  # the gateway now tracks the probes as connections that need no translation
+    outside.translate()
     for node in users:
         wait_until(lambda each=node: way(lab, each) == "gateway", 15, f"the route of {node.name}")
     lab.wait_whole(30)
