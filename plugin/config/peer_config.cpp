@@ -186,7 +186,7 @@ std::string describe(const peer_config& peers) {
                             net::to_string(each.address), net::to_string(each.source));
     }
     return text +
-           (peers.relays ? "relay: a neighbour answers for a node that has lost its port\n" : "");
+           (peers.relays ? "relay: a neighbour answers for a node whose NIC has failed\n" : "");
 }
 
 }  // namespace diskhb::ringd

@@ -21,7 +21,7 @@ bool is_in_use(const control::route_status& route) {
 
 std::string ring_use_of(const control::ring_daemon_status& status) {
     if (status.relay && !status.relay->ports.empty()) {
-        return relay_text(status.relay->ports.front()) + "; repair that port";
+        return relay_text(status.relay->ports.front()) + "; repair that NIC";
     }
     if (const auto route = std::ranges::find_if(status.routes, is_in_use);
         route != status.routes.end()) {
@@ -62,7 +62,7 @@ std::vector<std::string> relay_findings(const control::ring_daemon_status& statu
     std::vector<std::string> found;
     for (const auto& port : relay.ports) {
         if (!port.addresses.empty()) {
-            found.push_back(fmt::format("{}, which has lost the port of {}; repair it",
+            found.push_back(fmt::format("{}, which has lost the NIC of {}; repair it",
                                         relay_text(port), port.addresses.front()));
         }
         if (!port.shortfall.empty()) {

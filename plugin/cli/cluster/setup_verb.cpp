@@ -469,7 +469,7 @@ void add_traffic_options(CLI::App& command, setup_wish& wish) {
     command
         .add_flag_callback(
             "--relay", [&wish] { wish.relay = true; },
-            "keep a node that loses its port on the network, through a neighbour")
+            "keep a node whose NIC has failed on the network, through a neighbour")
         ->disable_flag_override()
         ->excludes("--no-relay", "--no-peers");
 }

@@ -204,7 +204,7 @@ std::string reconciler::table_error() const {
                ? problem
                : fmt::format(
                      "traffic stays on the ring if diskhbd freezes, and none is taken from a "
-                     "failed port, because the table inet diskhb_peers cannot be set up: {}; is "
+                     "failed NIC, because the table inet diskhb_peers cannot be set up: {}; is "
                      "the package nftables installed?",
                      problem);
 }

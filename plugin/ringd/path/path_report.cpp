@@ -15,7 +15,7 @@ namespace diskhb::ringd {
 // - network_avoided (warning): a network link to another node is faulty, and Corosync's packets
 //   are duplicated to the ring; the text names the fault
 // - network_is_back (info): that link is sound again, or the ring no longer makes up for it
-// - node_cut_off (warning): this node has lost its network, and a better side has not; services
+// - node_cut_off (warning): this node has lost its network, and another partition has not; services
 //   leave it if clients use that network
 // - node_reachable (info): services may use this node again
 

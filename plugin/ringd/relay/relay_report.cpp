@@ -11,7 +11,7 @@
 namespace diskhb::ringd {
 
 // Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
-// - relay_begins (warning): a node has lost its port, and a neighbour answers for its addresses
+// - relay_begins (warning): a node has lost its NIC, and a neighbour answers for its addresses
 // - relay_ends (info): that has ended; the text says how much was relayed
 
 namespace {
