@@ -128,7 +128,7 @@ check_installed() {
             "$installed_program is missing: install the package diskhb on this node"
     done
     command -v attrd_updater >/dev/null ||
-        refuse "$OCF_ERR_INSTALLED" "attrd_updater is missing: install the package pacemaker-cli-utils"
+        refuse "$OCF_ERR_INSTALLED" "attrd_updater is missing: install Pacemaker's command-line tools"
 }
 
 # Ends the action with the OCF exit code for an exit code of diskhb(8), and with its message as the

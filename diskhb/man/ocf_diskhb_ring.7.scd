@@ -54,8 +54,8 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 	A change to false deletes the attribute.
 
 *follow* (false)
-	Whether services should leave a node that is cut off. *diskhb setup* sets it. If you have set it to false when *diskhb setup*
-	adds the key *services* to diskhb.toml(5), that key becomes "stay". From then on, the key decides.
+	Does not turn the standby or the fencing off; the key *services* in diskhb.toml(5) does. *diskhb setup* sets this
+	parameter, and reads it only when it adds that key: if you have set it to false, the key becomes "stay".
 
 *socket* (/run/diskhb/diskhbd.sock)
 	The control socket of diskhbd.

@@ -120,6 +120,7 @@ stops diskhb-quorumd.
 Summary:        Messages between nodes over a shared disk: headers and library
 Provides:       diskhb-static = %{version}-%{release}
 Requires:       %{boost}
+Requires:       pkgconfig(blkid) pkgconfig(libcrypto) pkgconfig(libisal) pkgconfig(liburing) cmake(fmt)
 
 %description devel
 Headers and a static library for programs that send datagrams or messages
