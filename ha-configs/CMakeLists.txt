@@ -68,6 +68,7 @@ function(install_page_alias alias page)
 endfunction()
 install_page_alias(emergency.md quorum-disk.md)
 install_page_alias(paths.md suitable-storage.md)
+install_page_alias(routes.md relay.md)
 install_page_alias(timers.md suitable-storage.md)
 install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/admin/drill-timeline.png
     ../diskhb/doc/admin/measure-report.png DESTINATION share/doc/diskhb COMPONENT diskhb)
@@ -138,7 +139,7 @@ set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_PRIORITY optional)
 # Ubuntu has divided resource-agents.
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_DEPENDS
-    "diskhb (>= ${PROJECT_VERSION}), resource-agents | resource-agents-base, pacemaker-cli-utils, libxml2-utils")
+    "diskhb (>= ${PROJECT_VERSION}), resource-agents | resource-agents-base, pacemaker-cli-utils")
 set(CPACK_COMPONENT_RESOURCE-AGENTS_DESCRIPTION "Pacemaker resource agents and alert agent of diskhb
 The resource agents ocf:diskhb:ring and ocf:diskhb:quorum publish the state of
 a diskhb ring and quorum device as node attributes, for location rules and

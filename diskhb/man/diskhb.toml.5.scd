@@ -261,7 +261,7 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 
 Prefixes that a node reaches by a gateway, or, if the gateway does not answer, by another node over a ring. Programs on a
 node without a network can then still reach hosts beyond its peers. The table is the same on
-all nodes: it defines which nodes use the route and which carry it. Up to eight routes, each for IPv4 or IPv6. _routes.md_
+all nodes: it defines which nodes use the route and which carry it. Up to eight routes, each for IPv4 or IPv6. _relay.md_
 of the documentation describes the additional setup, and which connections survive a switch.
 
 *prefixes* = ["_PREFIX_", ...]

@@ -142,7 +142,7 @@ in the same way, by its own configuration. A route never carries these packets: 
 so that the network link cannot appear to work by way of the ring; packets of loopback, link-local and
 multicast addresses; packets that a forwarding node would have to forward to its own forwarding node. All of them are counted.
 
-Routed packets have the lowest priority on the ring; _routes.md_ of the documentation has the limits.
+Routed packets have the lowest priority on the ring; _relay.md_ of the documentation has the limits.
 
 Gateways are checked by ICMP echo, which needs CAP_NET_RAW, or the group of diskhbd in
 _net.ipv4.ping_group_range_. Without *probe*, an answer by ARP or neighbour discovery counts too. Users and forwarding nodes report to each other over the ring, each second and at
