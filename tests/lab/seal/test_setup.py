@@ -26,7 +26,8 @@ def check_key_is_kept_secret(lab, report, key):
     diskhb(first, "report", "--no-journal", "-o", "/run/report.tar.gz")
     with tarfile.open(first.holder.path("/run/report.tar.gz")) as archive:
         texts = {member.name: archive.extractfile(member).read() for member in archive if member.isfile()}
-    report.check(all(any(node.name in name for name in texts) for node in lab.nodes), f"the report has only {list(texts)}")
+    summary = next(text.decode() for name, text in texts.items() if name.endswith("/summary.txt"))
+    report.check(all(any(node.name in name for name in texts) for node in lab.nodes), f"the report lacks a node: {summary}")
     for node in lab.nodes:
         texts |= {f"{node.name}: {name}": node.log_text(f"/var/log/{name}.log").encode() for name in ("diskhbd", "diskhb-quorumd", "diskhb-watch")}
     for name, text in texts.items():
