@@ -301,7 +301,8 @@ add_lab_test(stories_planted 14400 stories/test_planted.py)
 add_lab_test(stories 3600 ../faults --minutes 30)
 add_lab_test(flat 4500 stories/test_flat.py 60)
 side_by_side(STREAMS ${story_seeds} story_outbid_claim)
-side_by_side(WAITS stories_rules stories_judge stories_planted_apply)
+side_by_side(WAITS stories_judge stories_planted_apply)
+side_by_side(LOADED stories_rules) # it computes
 long_run_only(stories_planted stories flat)
 
 # Tests with two sites, each with its own array.
@@ -453,7 +454,8 @@ foreach(program volume_tool daemon at_boot measure_tool io_errors)
     add_lab_test(${program} 300 tools/${program})
 endforeach()
 # measure_tool is not among them: other tests would slow down its volume.
-side_by_side(WAITS volume_tool daemon at_boot io_errors)
+side_by_side(WAITS daemon at_boot io_errors)
+side_by_side(LOADED volume_tool) # it hashes its volume around each refusal
 add_lab_test(stop_hanging 300 tools/test_stop_hanging.py)
 add_lab_test(quorumd 300 quorum/test_quorumd.py)
 side_by_side(WAITS stop_hanging quorumd)
