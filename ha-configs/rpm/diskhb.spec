@@ -28,7 +28,7 @@
 %global reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 Name:           diskhb
-Version:        0.5.0
+Version:        0.6.0
 Release:        1%{?dist}
 Summary:        Corosync links and a quorum device over a shared disk
 License:        BSD-3-Clause
@@ -268,6 +268,9 @@ fi
 %doc %{documents}/examples/talk.cpp
 
 %changelog
+* Mon Jan 04 2027 diskhb maintainers <diskhb@example.org> - 0.6.0-1
+- See CHANGELOG.md in the manual.
+
 * Sun Jan 03 2027 diskhb maintainers <diskhb@example.org> - 0.5.0-1
 - See CHANGELOG.md in the manual.
 
