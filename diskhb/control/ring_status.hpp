@@ -208,8 +208,8 @@ struct node_path_status {
     std::string way;  // "network", "ring", "none", or "unknown" while Corosync does not answer
     bool ring_stands_back = false;
     std::vector<unsigned> avoided_links;  // are faulty, and copies over the ring make up for that
-    // Empty, or why the ring stands back: "partial", "unsteady", "time_limit"; or why links are
-    // avoided: "loss", "size", "delay", "flapping", or "reported" by the other node.
+    // Empty, or why the ring stands back: "partial", "unsteady", "time_limit", "closed"; or why
+    // links are avoided: "loss", "size", "delay", "flapping", or "reported" by the other node.
     std::string cause;
     std::string detail;         // the cause in words, with its figure
     std::uint64_t changes = 0;  // of ring_stands_back and avoided_links
@@ -236,10 +236,14 @@ struct services_status {
     bool has_ha_guests = false;                   // of Proxmox VE, on any node
     bool has_time_limit = false;                  // max_on_ring_s
     std::optional<std::uint32_t> returns_in_s{};  // the end of `gives_up`, if the network is back
+    // These are missing before version 0.6.0.
+    std::optional<bool> closes{};  // the ring, in a split that may harm a client
+    // Why this node could not show in a split that it reaches its clients; usually empty.
+    std::optional<std::string> no_evidence{};
 };
 BOOST_DESCRIBE_STRUCT(services_status, (),
                       (rule, has_clients, reason, would_move, gives_up, has_standby_process,
-                       has_ha_guests, has_time_limit, returns_in_s))
+                       has_ha_guests, has_time_limit, returns_in_s, closes, no_evidence))
 
 struct paths_status {
     bool avoid_faulty_network = false;

@@ -58,9 +58,10 @@ void find_arbiter(const corosync::corosync_conf& conf, path_config& paths) {
 }
 
 void read_service_keys(daemon::toml_section& section, path_rules& rules) {
-    if (const auto chosen = section.choice("services", {"auto", "move", "stay"})) {
-        rules.services =
-            std::array{service_rule::by_host, service_rule::move, service_rule::stay}.at(*chosen);
+    if (const auto chosen = section.choice("services", {"auto", "move", "stay", "close"})) {
+        rules.services = std::array{service_rule::by_host, service_rule::move, service_rule::stay,
+                                    service_rule::close}
+                             .at(*chosen);
     }
     if (const auto seconds = section.integer("cut_off_after_s", 1, 3600)) {
         rules.cut_off_after = std::chrono::seconds(*seconds);

@@ -36,6 +36,7 @@ struct attached_network {
     std::vector<ip_address> hosts{};     // the most recent first
     bool has_guests = false;
     std::set<ip_address> tentative{};  // among `addresses`
+    bool has_storage = false;          // the host uses storage by it, such as NFS or Ceph
 };
 
 // This node's address on each link of Corosync that is no ring.

@@ -12,11 +12,12 @@
 
 namespace diskhb::ringd {
 
-// The key `services`: whether a node that is cut off gives them up.
-enum class service_rule { unset, by_host, move, stay };
+// The key `services`: what becomes of those on a node that is cut off. `by_host` and `move` put it
+// into standby; `close` closes the ring, and leaves the rest to the cluster.
+enum class service_rule { unset, by_host, move, stay, close };
 
 constexpr const char* name_of(service_rule rule) noexcept {
-    return std::array{"", "auto", "move", "stay"}[static_cast<std::size_t>(rule)];
+    return std::array{"", "auto", "move", "stay", "close"}[static_cast<std::size_t>(rule)];
 }
 
 // Who decides between sides that are not quorate by the votes of their nodes.

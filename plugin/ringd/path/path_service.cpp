@@ -175,6 +175,16 @@ std::set<std::uint32_t> path_service::partners() const {
     return partners_;
 }
 
+std::set<std::uint32_t> path_service::shut_out() const {
+    const std::lock_guard lock(mutex_);
+    return shut_out_;
+}
+
+void path_service::take_uncarried(std::string why) {
+    const std::lock_guard lock(mutex_);
+    uncarried_ = std::move(why);
+}
+
 void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     const auto answer = corosync_.latest();

@@ -37,10 +37,15 @@ class path_service {
 
     manager_watch& manager() noexcept { return manager_; }
 
+    // Why `peers` does not carry a lost subnet of the nodes now; empty if it carries them all.
+    void take_uncarried(std::string why);
+
     // These are at most one step old.
     control::paths_status report() const;
     // The other members to which the ring is open.
     std::set<std::uint32_t> partners() const;
+    // The nodes to which the ring has closed for good, so that it passes no traffic of theirs.
+    std::set<std::uint32_t> shut_out() const;
     link_monitor::answer corosync() const { return corosync_.latest(); }
 
   private:
@@ -93,7 +98,9 @@ class path_service {
     nanoseconds renew_at_{0};
     std::string record_error_;
 
-    mutable std::mutex mutex_;  // guards the next two
+    mutable std::mutex mutex_;  // guards the next four
+    std::string uncarried_;
+    std::set<std::uint32_t> shut_out_;
     std::set<std::uint32_t> partners_;
     control::paths_status status_;
 
