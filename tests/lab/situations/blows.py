@@ -1,10 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The faults of situations. Each is a context manager of (lab, node, network), whose end is the repair."""
 import contextlib
+import os
 import signal
 import time
 
-PORTS_APART_S = 5
+from sandbox import LabError
+from situation import PORTS_APART_S
+from wiring import NEAR
+
+PROBE_PORT = 5404
+BULK_PORT = 8009
 
 
 @contextlib.contextmanager
@@ -15,13 +21,13 @@ def _ports_down(lab, ports):
 
 
 @contextlib.contextmanager
-def _dropping(lab, ports, match=""):
+def _dropping(lab, ports, match="", table="fault"):
     """The switch drops the packets, so the node sees no error."""
     chains = "".join(f'chain {port}-{hook} {{ type filter hook {hook} device "{port}" priority 0; {match} drop; }}; '
                      for port in ports for hook in ("ingress", "egress"))
-    lab.hub_run(["nft", f"table netdev fault {{ {chains} }}"])
+    lab.hub_run(["nft", f"table netdev {table} {{ {chains} }}"])
     yield
-    lab.hub_run(["nft", "delete table netdev fault"])
+    lab.hub_run(["nft", f"delete table netdev {table}"])
 
 
 @contextlib.contextmanager
@@ -61,6 +67,30 @@ def peer(lab, node, network):
     return _dropping(lab, _own_ports(lab, node, network), f"{family} saddr {{ {nodes} }} {family} daddr {{ {nodes} }}")
 
 
+def probes(lab, node, network, table="fault"):
+    """Only diskhbd misses the other nodes."""
+    return _dropping(lab, _own_ports(lab, node, network), f"udp dport {PROBE_PORT}", table)
+
+
+@contextlib.contextmanager
+def full_nic(lab, node, network):
+    """Uploads fill the queue of a slow NIC, as a backup does."""
+    nic, = lab.wiring.nics_on(node, network)
+    sink = lab.wiring.start("near", [lab.endpoint, "swallow", BULK_PORT], os.path.join(lab.dir, "bulk.log"))
+    node.run(["tc", "qdisc", "add", "dev", nic.name, "root", "tbf", "rate", "20mbit", "burst", "32kb", "latency", "80ms"])
+    node.start_process("bulk", [lab.endpoint, "pour", lab.wiring.address(network, NEAR), BULK_PORT])
+    yield
+    if node.is_up("bulk"):
+        if "overlimits 0 " in node.run(["tc", "-s", "qdisc", "show", "dev", nic.name]).stdout:
+            raise LabError(f"the uploads have not filled {nic.name}")
+        node.end_process("bulk", signal.SIGKILL)
+        node.run(["tc", "qdisc", "delete", "dev", nic.name, "root"])
+    elif not lab.power.fencings:
+        raise LabError("the uploads have ended:\n" + node.log_text("/var/log/bulk.log"))
+    sink.kill()
+    sink.wait()
+
+
 @contextlib.contextmanager
 def firewall(lab, node, network):
     """The usual test of a failover. ARP still passes, and a boot ends it."""
@@ -83,19 +113,19 @@ def address(lab, node, network):
 
 
 def switch(lab, _node, network):
-    return _ports_down(lab, lab.wiring.ports[network])
+    return _ports_down(lab, lab.wiring.switch_ports(network))
 
 
 @contextlib.contextmanager
 def switch_by_port(lab, node, network):
     """The nodes' ports return one by one, and that of the active node last."""
-    late = [port for each in sorted(lab.nodes, key=lambda each: each is node) for port in lab.wiring.ports_of(each, network)]
+    order = sorted(lab.nodes, key=lambda each: each is node)
     with switch(lab, node, network):
-        lab.wiring.set_ports(late, "it is late", False)
+        lab.wiring.set_ports([port for each in order for port in lab.wiring.ports_of(each, network)], "it is late", False)
         yield
-    for port in late:
-        time.sleep(PORTS_APART_S)
-        lab.wiring.set_ports([port], "it is late", True)
+    for each in order:
+        time.sleep(lab.situation.late if each is node else PORTS_APART_S)
+        lab.wiring.set_ports(lab.wiring.ports_of(each, network), "it is late", True)
 
 
 def router(lab, _node, _network):
@@ -143,6 +173,7 @@ THEN = {
 BLOWS = {
     "cable": cable, "silent": silent, "firewall": firewall, "peer": peer, "loss": _loss(60), "light-loss": _loss(5), "address": address,
     "cable-and-lun": cable_and_lun, "switch": switch, "switch-by-port": switch_by_port, "router": router,
+    "full-nic": full_nic, "probes": probes,
     "shutdown": lambda lab, node, _: _off(lab, node, lab.shut_down),
     "death": lambda lab, node, _: _off(lab, node, lab.switch_off),
     "lun": lambda lab, *_: _lun_lost(lab, lab.nodes),

@@ -3,55 +3,14 @@
 import collections
 import enum
 import math
-from dataclasses import dataclass, field
+from dataclasses import dataclass, replace
 
-from situation import DEADLINE_S, FENCE_DELAY_S
+import bounds
+from bounds import EDGE_S, NOISE_S, SLACK_S
+from outcome import Phase, Run, is_protected
+from situation import FENCE_DELAY_S, other_of_two
 
-SLACK_S = 2
-# Two runs of one cluster on a busy machine differ by less than this.
-NOISE_S = 4
 QUICKER = "a shorter outage"
-
-
-@dataclass(frozen=True)
-class Phase:
-    """What has happened in one part of a run. Times are seconds since its begin."""
-    outages: dict = field(default_factory=dict)  # by client: (begin, end)
-    scattered_s: dict = field(default_factory=dict)  # by client: the time of the connections that were lost outside these
-    down: list = field(default_factory=list)  # the clients without service at the end
-    fenced: list = field(default_factory=list)  # a name for each time
-    places: dict = field(default_factory=dict)  # by service: the nodes on which it has been
-    twice: list = field(default_factory=list)  # the services that were on two nodes
-    stuck: list = field(default_factory=list)  # what needs an administrator at the end
-    protected: list = field(default_factory=list)  # (time, a client without service, whether a node is in standby)
-    stall: str = ""
-    sessions: dict = field(default_factory=dict)  # by program: the longest pause, or None if it has broken
-
-    def unserved_s(self, client, until=math.inf):
-        return self.scattered_s.get(client, 0) + sum(min(end, until) - min(begin, until) for begin, end in self.outages.get(client, ()))
-
-    def longest_s(self):
-        return max(map(self.unserved_s, self.outages))
-
-    def broken(self):
-        return {name for name, pause_s in self.sessions.items() if pause_s is None}
-
-    def moved(self):
-        return {service for service, places in self.places.items() if len(places) > 1}
-
-
-@dataclass(frozen=True)
-class Run:
-    fault: Phase  # with its repair
-    failover: Phase  # afterwards, the active node dies
-    before: Phase = Phase()  # the set-up, and what follows it
-    could_be_won_by: str | None = None  # the node that has lost a race to fence
-    status: str = ""  # before the fault
-    logs: str = ""
-
-    @classmethod
-    def from_json(cls, data):
-        return cls(**{**data, **{name: Phase(**data[name]) for name in ("before", "fault", "failover")}})
 
 
 class Verdict(enum.Enum):
@@ -66,20 +25,16 @@ class Finding:
     is_breach: bool = True  # otherwise a time is missed by so little that the machine can be the cause
 
 
-def bound_s(situation):
-    """How much longer than in the control a client may wait for a service that moves."""
-    return SLACK_S + (situation.stops_s if situation.stops_s <= DEADLINE_S else DEADLINE_S + situation.detection_s)
-
-
 def _service_of(client):
     return client.partition("@")[0]
 
 
-def _times(ours, control, allowed_s_of):
+def _times(ours: Phase, control: Phase, allowed_s_of, in_all_s=0):
     for client in sorted(ours.outages):
         # A control that stays down says nothing about the time after its end.
         until = control.outages[client][-1][1] if client in control.down else math.inf
         ours_s, control_s, allowed_s = ours.unserved_s(client, until), control.unserved_s(client), allowed_s_of(_service_of(client))
+        allowed_s = max(allowed_s, in_all_s - control_s)
         excess_s = round(ours_s - control_s - allowed_s, 1)
         stays_down = client in ours.down and client not in control.down
         if stays_down:
@@ -103,30 +58,85 @@ def _moves(ours, control, needed=0):
             yield Finding(f"{service} moves: {', '.join(places)}; in the control: {', '.join(there)}")
 
 
-def _outcomes(ours, control):
-    if collections.Counter(ours.fenced) - collections.Counter(control.fenced):
+def _fencings(ours, control, right_winner=None):
+    """Where the control has fenced the right winner of a race, the other node may be fenced in its place."""
+    there = [other_of_two(right_winner), *control.fenced[1:]] if right_winner and control.loser() == right_winner != ours.loser() else control.fenced
+    if collections.Counter(ours.fenced) - collections.Counter(there):
         yield Finding(f"fenced: {', '.join(ours.fenced)}; in the control: {', '.join(control.fenced) or 'nobody'}")
-    for service in sorted(set(ours.twice).difference(control.twice)):
-        yield Finding(f"{service} runs twice")
+
+
+def _doubles(ours, control, allowed_s_of):
+    for service, ours_s in sorted(ours.twice_s.items()):
+        if service not in control.twice_s:
+            yield Finding(f"{service} runs twice")
+        elif service in ours.left_twice and service not in control.left_twice:
+            yield Finding(f"{service} is left on two nodes")
+        elif service not in control.left_twice and (excess_s := round(ours_s - control.twice_s[service] - allowed_s_of(service), 1)) > 0:
+            yield Finding(f"{service} runs twice for {ours_s:.1f} s; in the control for {control.twice_s[service]:.1f} s", excess_s > NOISE_S)
+
+
+def _remains(situation, ours, control):
     for name in sorted(ours.broken() - control.broken()):
         yield Finding(f"the session of {name} breaks")
     for name in sorted(set(ours.stuck).difference(control.stuck)):
         yield Finding(f"{name} needs an administrator")
+    if ours.lost_rows > max(control.lost_rows, bounds.rows_in_flight(situation)):
+        yield Finding(f"{ours.lost_rows} confirmed rows are lost; in the control: {control.lost_rows}")
+    if ours.amiss and not control.amiss:
+        yield Finding(f"the cluster is not whole: {'; '.join(ours.amiss)}")
+
+
+def _phase(situation, ours, control, allowed_s_of, needed_moves=0, in_all_s=0, right_winner=None):
+    return (*_times(ours, control, allowed_s_of, in_all_s), *_moves(ours, control, needed_moves), *_fencings(ours, control, right_winner),
+            *_doubles(ours, control, allowed_s_of), *_remains(situation, ours, control))
 
 
 def _dead_node(run):
     return next(iter(run.failover.places.values()))[0]
 
 
-def losses(situation, ours, control):
-    """In what a run is worse than one control."""
+def _next_failover(situation, ours, control):
+    if not ours.failover.outages:
+        return ()  # a node is off, and the fault's findings say whether it may be
+    if not control.failover.outages:
+        # The control has no node left to which it could fail over. So any time is better, but the failover must succeed.
+        sound = Phase(ours.failover.outages, fenced=["the dead node"], lost_rows=control.fault.lost_rows)
+        return _phase(situation, ours.failover, sound, lambda _: math.inf, needed_moves=1)
     # The services may have ended on another node than in the control, and only the fencing of n1 is delayed.
     delay_s = FENCE_DELAY_S * (situation.stonith == "delayed") * ((_dead_node(ours) == "n1") - (_dead_node(control) == "n1"))
-    phases = (("before the fault, ", ours.before, control.before, 0, lambda _: SLACK_S),
-              ("", ours.fault, control.fault, 0, lambda service: bound_s(situation) if service in ours.fault.moved() else SLACK_S),
-              ("in the next failover, ", ours.failover, control.failover, 1, lambda _: SLACK_S + delay_s))
-    return [Finding(when + each.text, each.is_breach) for when, here, there, needed_moves, allowed_s_of in phases
-            for each in (*_times(here, there, allowed_s_of), *_moves(here, there, needed_moves), *_outcomes(here, there))]
+    return _phase(situation, ours.failover, control.failover, lambda _: SLACK_S + delay_s, needed_moves=1)
+
+
+def losses(situation, ours: Run, control: Run):
+    """In what a run is worse than one control."""
+    phases = (("before the fault, ", _phase(situation, ours.before, control.before, lambda _: SLACK_S)),
+              ("", _phase(situation, ours.fault, control.fault, lambda service: bounds.bound_s(situation, service in ours.fault.moved()),
+                          in_all_s=bounds.joined_s(situation), right_winner=situation.right_winner if situation.nodes == 2 and situation.splits else None)),
+              ("in the next failover, ", _next_failover(situation, ours, control)))
+    return [Finding(when + each.text, each.is_breach) for when, found in phases for each in found]
+
+
+def _race(situation, ours, control):
+    """The fence device lets one node win in both clusters. How likely that is by itself shows in who has asked first, and by how much."""
+    right, wrong = situation.right_winner, other_of_two(situation.right_winner)
+    if situation.nodes != 2 or not situation.splits or not (ours.asked_s and control.asked_s):
+        return
+    ours_s, control_s = (each.asked_s[right] - each.asked_s[wrong] for each in (ours, control))
+    # After a reboot of the switch, Pacemaker may fence either node without a request of the other.
+    if (ours.loser(), control.loser()) == (right, wrong) and situation.winner == "right" and not situation.fault.startswith("switch"):
+        yield Finding(f"{wrong} wins the race to fence; in the control, {right} does")
+    elif ours_s > 0 and (excess_s := round(ours_s - control_s - bounds.race_s(situation), 1)) > 0:
+        yield Finding(f"{wrong} asks for a fencing {ours_s:.1f} s before {right}; in the control {control_s:.1f} s", excess_s > NOISE_S)
+
+
+def _statuses(situation, ours):
+    if ours.status_before is None:
+        return
+    if not is_protected(ours.status_before):
+        if bounds.must_be_protected(situation):
+            yield Finding(f"before the fault, the status is '{ours.status_before}'")
+    elif not ours.fault.amiss and not is_protected(ours.status_after):
+        yield Finding(f"after the repair, the status stays '{ours.status_after}'")
 
 
 def gains(ours, control):
@@ -136,27 +146,55 @@ def gains(ours, control):
     return [text for is_so, text in (
         (len(ours.fenced) < len(control.fenced), "less fencing"),
         (control.moved() and not ours.moved(), "no move"),
-        (control.twice and not ours.twice, "nothing twice"),
+        (control.twice_s and not ours.twice_s, "nothing twice"),
         (control.stuck and not ours.stuck, "no cleanup"),
         (control.broken() and not ours.broken(), "sessions live"),
         (is_quicker, QUICKER)) if is_so]
 
 
+def counterpart(ours, controls):
+    """The control that has gone the way of this run. Of several or none, it is the one that was best for the clients."""
+    return min(controls, key=lambda each: (bool(ours.fault.moved()) and not each.fault.moved(), each.fault.loser() != ours.fault.loser(), each.fault.longest_s()))
+
+
+def second_control(situation, ours, control):
+    """The situation of one more control, if chance may have sent the first another way than this run; else None."""
+    here, there = ours.fault.loser(), control.fault.loser()
+    first = situation.without_diskhb()
+    if here and there and here != there and first.favourite:
+        return replace(first, winner="wrong" if here == first.right_winner else "right")
+    is_more_upset = here and not there or ours.fault.moved() and not control.fault.moved()
+    if is_more_upset and situation.seconds <= situation.detection_s + EDGE_S:
+        return replace(first, seconds=round(situation.seconds + EDGE_S, 1))
+    return None
+
+
 def judge(situation, ours, controls):
-    """Returns the verdict, its findings and its gains. With two controls, one for each winner of a race,
-    a run is worse or better only if it is so beside both."""
-    lost = [losses(situation, ours, control) for control in controls]
-    found = min(lost, key=lambda each: (any(one.is_breach for one in each), bool(each)))
-    gained = min((gains(ours, control) for control in controls), key=len)
-    return Verdict.WORSE if found else Verdict.BETTER if gained and not any(lost) else Verdict.SAME, found, gained
+    """Returns the verdict, its findings and its gains."""
+    control = counterpart(ours, controls)
+    best = min(controls, key=lambda each: (each.fault.loser() == situation.right_winner, each.fault.longest_s()))
+    found = [*losses(situation, ours, control), *_race(situation, ours.fault, best.fault), *_statuses(situation, ours)]
+    gained = gains(ours, control)
+    return Verdict.WORSE if found else Verdict.BETTER if gained else Verdict.SAME, found, gained
+
+
+def _lost_stay(situation, fault):
+    if fault.moved() or fault.fenced or fault.broken():
+        return "nothing must move, no node be fenced, and no session break"
+    limit_s = bounds.pause_s(situation)
+    # TCP doubles its wait after each attempt, so a session can take as long again to notice that the way is open.
+    pauses = [*((client, end - begin, limit_s) for client, found in fault.outages.items() for begin, end in found),
+              *((f"the session of {name}", pause_s, 2 * limit_s) for name, pause_s in fault.sessions.items())]
+    return next((f"{who} pauses for {pause_s:.1f} s, above {most_s:.1f}" for who, pause_s, most_s in pauses if pause_s > most_s), None)
 
 
 def lost_lead(situation, ours, verdict, gained):
     """What a run lacks of the advantage that its line is marked with, or None."""
+    if situation.must == "stay":
+        return _lost_stay(situation, ours.fault)
     is_kept, text = {
         "match": (True, None),
         "be-better": (gained and verdict is not Verdict.SAME, "it must be better than its control"),
         "be-quicker": (QUICKER in gained, "its clients must wait less than those of its control"),
-        "stay": (not (ours.fault.moved() or ours.fault.fenced or ours.fault.broken()), "nothing must move, no node be fenced, and no session break"),
     }[situation.must]
     return None if is_kept else text

@@ -2,14 +2,13 @@
 """Watches the cluster of a situation from outside: what the clients get, where the services are, and what the status says."""
 import collections
 import ipaddress
+import itertools
 import os
 import re
 import threading
 import time
 
 from meter import gaps
-from resources import members
-from situation_lab import HERE
 
 LOOK_S = 0.1
 ASK_S = 0.1  # of `endpoint`
@@ -28,6 +27,7 @@ class Observer:
         self.places = collections.defaultdict(list)  # by service: the nodes on which it has been, in order
         self.doubles = []  # (time, service)
         self.statuses = []  # (time, first line, the clients without service, whether a node is in standby)
+        self.rows = []  # that the database has confirmed
         self.failure = None  # of a thread
         self._answers = collections.defaultdict(list)
         self._losses = collections.defaultdict(list)
@@ -42,7 +42,7 @@ class Observer:
         for place in {"near", "far"}.intersection(self.lab.wiring.outsiders):
             log = os.path.join(self.lab.dir, f"{place}.log")
             words = [f"{service.name}@{place},{address},{port}" for service, address, port in self.lab.endpoints]
-            self.lab.wiring.start(place, [HERE / "endpoint", "ask", *words], log)
+            self.lab.wiring.start(place, [self.lab.endpoint, self.lab.servers[0].client, *words], log)
             self._logs[place] = open(log, encoding="ascii")
             self._answers.update({word.partition(",")[0]: [] for word in words})
         for thread in self._threads:
@@ -60,8 +60,9 @@ class Observer:
         """For each client, the times without an answer as (begin, end)."""
         with self._reading:
             for log in self._logs.values():
-                for name, sign, at in map(str.split, log.readlines()):
+                for name, sign, at, *row in map(str.split, log.readlines()):
                     (self._answers if sign == "+" else self._losses)[name].append(float(at))
+                    self.rows += row
             return {name: [(begin, end) for begin, end in gaps(times, since, until) if end - begin > OUTAGE_S]
                     for name, times in sorted(self._answers.items())}
 
@@ -74,6 +75,18 @@ class Observer:
         """The clients that have had no answer for this long."""
         now = time.monotonic()
         return [name for name, found in self.outages(now - for_s, now).items() if found == [(now - for_s, now)]]
+
+    def twice_s(self, since):
+        """For each service that has been on two nodes, for how long."""
+        times = collections.defaultdict(list)
+        for at, service in list(self.doubles):
+            if at >= since:
+                times[service].append(at)
+        return {service: round(LOOK_S + sum(min(later - at, ALONE_S) for at, later in itertools.pairwise(each)), 1) for service, each in times.items()}
+
+    def doubled(self):
+        """The services that are on two nodes now."""
+        return sorted(self.twice_s(time.monotonic() - ALONE_S))
 
     def _repeat(self, step, pause_s):
         try:
@@ -91,10 +104,8 @@ class Observer:
         """For each service, and for its address and each of its members: the nodes that have it."""
         nodes = [self.lab.node(name) for name in self.lab.running]
         addresses = {node.name: self._addresses(node) for node in nodes}
-        return {service.name: [{name for name, each in addresses.items() if address in each},
-                               *({node.name for node in nodes if os.path.exists(node.holder.path(f"/run/resource-agents/{member}"))}
-                                 for member in members(service))]
-                for service, address, _ in self.lab.endpoints}
+        return {server.service.name: [{name for name, each in addresses.items() if server.address in each}, *server.holders(nodes)]
+                for server in self.lab.servers}
 
     def _look(self):
         for service, parts in self._holders().items():

@@ -2,7 +2,7 @@
 """Plays one situation in one cluster, and prints what happened as JSON. tests/situations runs this, and judges.
 
     play.py LINE diskhb [ROOT]     after the README's set-up; ROOT has the unpacked packages of an earlier release
-    play.py LINE control [NODE]    without it; NODE wins a race to fence
+    play.py LINE control           without it
 """
 import contextlib
 import dataclasses
@@ -12,14 +12,15 @@ import sys
 import time
 
 from blows import BLOWS, THEN, cable
-from judgement import Phase, Run
 from measure import RESULT
 from observer import Observer
+from outcome import Phase, Run, is_protected
 from resources import MONITOR_S
 from sandbox import LabError, wait_until
 from scenario import BACKOFF_S, copy_logs, run
+from sensors import Sensor
 from sessions import Sessions
-from situation import DEADLINE_S, FENCE_DELAY_S, SERVICES, THEN_AFTER_S, parse
+from situation import DATABASES, DEADLINE_S, FENCE_DELAY_S, SERVICES, THEN_AFTER_S, parse
 from situation_lab import SituationLab
 
 BLIP_S = 2
@@ -27,6 +28,8 @@ BLIP_S = 2
 MONITOR_AFTER_S = 2
 # After the repair: a return of the network can do harm too, and diskhb ends a standby after 30 s.
 WATCH_LEAST_S, RECOVERY_MOST_S = 15, 70
+# A closed ring opens when the network has been sound for 30 s.
+REOPENS_MOST_S = 45
 # qnetd gives a node up 12 s after its last heartbeat, and one comes every 8 s. A fault at this age of a heartbeat is
 # noticed by qnetd and Corosync at the same time; one at another moment would cost up to 5 s more.
 HEARTBEAT_DUE_S = (5.2, 7.7)
@@ -42,7 +45,8 @@ class Play:
         self.victim = lab.node("n1" if self.situation.node == "active" else "n2")
         # ocf:pacemaker:ping takes 2 s, which Pacemaker adds to the interval.
         self.period_s = MONITOR_S + 2 * (self.situation.rule == "ping")
-        self.could_be_won_by, self.status = None, ""
+        self.sensor = Sensor(lab, self.victim)
+        self.status_before = self.status_after = None
 
     def wait(self, seconds, is_done=lambda: False):
         """Until is_done() has been true for CALM_S. Returns whether it has."""
@@ -56,24 +60,37 @@ class Play:
             time.sleep(max(0, min(1, end - time.monotonic())))
         return False
 
-    def is_whole(self):
-        if self.observer.unserved() or self.lab.power.is_busy() or (state := self.lab.pacemaker.state()) is None:
+    def lacks(self, state):
+        """Why the nodes that run are not a whole cluster."""
+        if state is None:
+            return ["Pacemaker does not answer"]
+        ready = {each.get("name") for each in state.iterfind("nodes/node[@online='true'][@standby='false'][@pending='false']")}
+        return [*(f"{name} is offline or in standby" for name in sorted(self.lab.running - ready)),
+                *(text for server in self.lab.servers for text in server.lacks(state))]
+
+    def is_calm(self):
+        """Whether nothing is left to wait for."""
+        if self.observer.unserved() or self.observer.doubled() or self.lab.power.is_busy() or self.lacks(state := self.lab.pacemaker.state()):
             return False
-        ready = state.findall("nodes/node[@online='true'][@standby='false'][@pending='false']")
         has_no_gateway = state.find("node_attributes/node/attribute[@name='pingd'][@value='0']") is not None
-        return len(ready) == len(self.lab.nodes) and not has_no_gateway and not stuck(state) and self.lab.pacemaker.is_idle(state) and not self.is_ping_overdue()
+        return not has_no_gateway and not stuck(state) and self.lab.pacemaker.is_idle(state) and not self.is_ping_overdue()
+
+    def off(self):
+        return [node.name for node in self.lab.nodes if node.name not in self.lab.running]
 
     def is_ping_overdue(self):
         """ocf:pacemaker:ping waits 18 s for lost pings. So it can report a short fault long after the repair."""
         return self.situation.rule == "ping" and any(time.time() - self.lab.last_monitor(node) > self.period_s + 1 for node in self.lab.nodes)
 
     def settle(self, what):
-        if not self.wait(90, self.is_whole) or {places[-1] for places in self.observer.places.values()} != {"n1"}:
+        if not self.wait(90, self.is_calm) or {places[-1] for places in self.observer.places.values()} != {"n1"}:
             raise LabError(f"{what}, the services do not all run on n1:\n" + self.lab.nodes[0].run(["crm_mon", "-1rf"], check=False).stdout)
 
     def prepare(self, has_diskhb):
         if has_diskhb:
+            self.sensor.before_set_up()
             self.lab.set_up()
+            self.sensor.after_set_up()
         self.lab.change()
         if self.situation.before == "blip":
             self.wait(BACKOFF_S)
@@ -83,7 +100,7 @@ class Play:
             self.wait(BACKOFF_S - CALM_S)
         self.settle("before the fault")
         self.lab.begin_timing()
-        self.status = self.lab.status(self.lab.nodes[0]) if has_diskhb else ""
+        self.status_before = self.lab.worst_status() if has_diskhb else None
 
     def await_monitor(self):
         node = self.victim if self.situation.rule == "ping" else self.lab.nodes[0]
@@ -97,30 +114,34 @@ class Play:
         """Each monitor falls 2 s later between two heartbeats."""
         wait_until(lambda: self.await_monitor() or self.is_heartbeat_due(self.victim), 130, "a monitor just after a heartbeat to qnetd", 1)
 
-    def phase(self, act):
+    def phase(self, act, must_end_whole=True):
         """Does `act`, and returns what has happened meanwhile."""
         places = {service: len(each) for service, each in self.observer.places.items()}
-        fencings, began = len(self.lab.power.fencings), time.monotonic()
+        earlier, began, began_at = len(self.lab.power.fencings), time.monotonic(), time.time()
         by_hand = act() or []
         ended = time.monotonic()
-        state = self.lab.pacemaker.state()
+        state, fencings = self.lab.pacemaker.state(), self.lab.power.fencings[earlier:]
         return Phase(
             outages={client: [(round(begin - began, 1), round(end - began, 1)) for begin, end in found]
                      for client, found in self.observer.outages(began, ended).items()},
             scattered_s=self.observer.scattered_s(began, ended),
             down=self.observer.unserved(),
-            fenced=[each.victim if each.was_running else "the dead node" for each in self.lab.power.fencings[fencings:]],
+            fenced=[each.victim if each.was_running else "the dead node" for each in fencings],
+            asked_s={name: round(at - began_at, 2) for each in fencings[:1] if each.was_running for name, at in each.asked_at.items()},
             places={service: each[places[service] - 1:] for service, each in self.observer.places.items()},
-            twice=sorted({service for at, service in self.observer.doubles if at >= began}),
+            twice_s=self.observer.twice_s(began),
+            left_twice=self.observer.doubled(),
+            amiss=[*(f"{name} is off" for name in self.off()), *self.lacks(state)] if must_end_whole else [],
+            lost_rows=sum(server.lost_rows(set(self.observer.rows)) for server in self.lab.servers),
             stuck=sorted(stuck(state) if state is not None else []) + by_hand,
             protected=[(round(at - began, 1), client, is_standby) for at, said, clients, is_standby in self.observer.statuses
-                       if at >= began and said.startswith("protected") for client in clients],
+                       if at >= began and is_protected(said) for client in clients],
             stall=self.report.stalls.during(began, ended) or "")
 
     def fault_and_repair(self):
         self.report.step(f"the fault: {self.situation}")
         end = time.monotonic() + self.situation.seconds
-        with BLOWS[self.situation.fault](self.lab, self.victim, self.situation.on):
+        with self.sensor.during_fault(), BLOWS[self.situation.fault](self.lab, self.victim, self.situation.on):
             self.wait(min(THEN_AFTER_S, end - time.monotonic()))
             with THEN[self.situation.then](self.lab, self.victim):
                 self.wait(end - time.monotonic())
@@ -130,15 +151,19 @@ class Play:
         idle = [node for node in self.lab.nodes if node.name in self.lab.running and not node.is_up("pacemakerd") and not self.lab.power.is_busy()]
         for node in idle:
             self.lab.start_cluster(node)
-        self.wait(RECOVERY_MOST_S - WATCH_LEAST_S + self.starts_s + 40 * (self.situation.services == "slow"), self.is_whole)
-        self.could_be_won_by = next((each.victim for each in self.lab.power.fencings[:1] if each.was_running and self.may_race(each)), None)
+        is_calm = self.wait(RECOVERY_MOST_S - WATCH_LEAST_S + self.starts_s + 40 * (self.situation.services == "slow"), self.is_calm)
+        if self.status_before is not None:
+            self.await_protection(REOPENS_MOST_S if is_calm and is_protected(self.status_before) and not self.off() else 0)
         return [f"the cluster on {node.name}" for node in idle]
 
-    def may_race(self, fencing):
-        """One ping does not show that a lossy network can never reach the fence device."""
-        has_two_node = self.situation.nodes == 2 and not self.situation.has_qnetd
-        is_by_chance = self.situation.fault in ("loss", "switch", "switch-by-port")
-        return has_two_node and (is_by_chance or fencing.could_have_won and self.situation.stonith == "on")
+    def await_protection(self, most_s):
+        """The opening of the ring can do harm too, so the cluster must be calm again afterwards."""
+        began = time.monotonic()
+        while not is_protected(status := self.lab.worst_status()) and time.monotonic() < began + most_s:
+            self.wait(CALM_S)
+        self.status_after = status
+        if time.monotonic() - began > CALM_S:
+            self.wait(RECOVERY_MOST_S - WATCH_LEAST_S, self.is_calm)
 
     def holder(self):
         return self.lab.node(next(iter(self.observer.places.values()))[-1])
@@ -163,7 +188,7 @@ def stuck(state):
 
 
 def main():
-    situation, has_diskhb, extra = parse(sys.argv[1]), sys.argv[2] == "diskhb", "".join(sys.argv[3:4])
+    situation, has_diskhb, root = parse(sys.argv[1]), sys.argv[2] == "diskhb", "".join(sys.argv[3:4])
     name = f"situation-{situation.name}"
 
     def body(lab, report):
@@ -171,21 +196,24 @@ def main():
             play = Play(lab, report, observer)
             play.settle("at first")
             before = play.phase(lambda: play.prepare(has_diskhb))
-            lab.power.favourite = None if has_diskhb else extra
+            lab.power.favourite = situation.favourite
             sessions = Sessions(lab)
             if situation.clients == "sessions":
                 sessions.start()
+            if situation.services == "apache":
+                sessions.download()
             play.await_moment()
             began = time.monotonic()
             fault = dataclasses.replace(play.phase(play.fault_and_repair), sessions=sessions.end(began))
             play.await_failover()
-            failover = play.phase(play.failover)
+            has_successor = not (situation.services in DATABASES and play.off())
+            failover = play.phase(play.failover, must_end_whole=False) if has_successor else Phase()
         logs = copy_logs(lab, name)
-        result = json.dumps(dataclasses.asdict(Run(fault, failover, before, play.could_be_won_by, play.status, logs)))
+        result = json.dumps(dataclasses.asdict(Run(fault, failover, before, play.status_before, play.status_after, logs)))
         pathlib.Path(logs, "result.json").write_text(result)
         print(RESULT + result, flush=True)
 
-    run(name, body, kind=SituationLab, situation=situation, root=extra if has_diskhb else None)
+    run(name, body, kind=SituationLab, situation=situation, root=root)
 
 
 if __name__ == "__main__":

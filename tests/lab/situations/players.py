@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs play.py for several clusters side by side, and keeps the results of controls for later runs on this machine."""
+"""Runs play.py for several clusters side by side, and keeps their results for later runs on this machine."""
 import hashlib
 import json
+import os
 import pathlib
 import platform
 import signal
@@ -10,36 +11,54 @@ import sys
 import threading
 import time
 from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import replace
 
-from judgement import Run
+from lab import SOURCE, build_dir
 from measure import RESULT
+from outcome import Run
 from sandbox import LabError, user_folder
 
 HERE = pathlib.Path(__file__).parent
 KEPT = pathlib.Path(user_folder("diskhb-lab-controls"))
-# A change of these files cannot change what happens to a control.
-ONLY_JUDGING = ("comparison.py", "judgement.py", "players.py", "fixed.txt", "README.md", "test_judgement.py")
-PROGRAMS = ("corosync", "corosync-qdevice", "pacemaker", "resource-agents", "network-manager", "firewalld", "systemd")
+# A change of these files cannot change what happens to a cluster.
+ONLY_JUDGING = ("bounds.py", "comparison.py", "judgement.py", "players.py", "fixed.txt", "README.md", "test_judgement.py")
+ONLY_WITH_DISKHB = ("sensors.py",)
+# The other files of lib/ only serve diskhb, or other tests.
+LIB_OF_CONTROLS = ("config.py", "lab.py", "node.py", "pacemaker.py", "sandbox.py")
+PACKAGES = ("corosync", "corosync-qdevice", "pacemaker", "resource-agents", "resource-agents-paf", "network-manager", "firewalld", "systemd",
+            "apache2-bin", "postgresql")
 # Clusters need the processors most while they start.
 START_APART_S = 8
 
 
-def _surroundings():
-    """All that a control depends on, besides its situation."""
-    files = [path for folder in (HERE, HERE.parent / "lib") for path in sorted(folder.iterdir()) if path.is_file() and path.name not in ONLY_JUDGING]
-    versions = subprocess.run(["sh", "-c", 'dpkg-query -W "$@" || rpm -q "$@"', "sh", *PROGRAMS], capture_output=True, check=False).stdout
-    return hashlib.sha256(b"".join([*map(pathlib.Path.read_bytes, files), versions, str(platform.uname()).encode()])).hexdigest()[:16]
+def _digest(paths, *more):
+    return hashlib.sha256(b"".join([*(path.read_bytes() for path in sorted(paths) if path.is_file()), *more])).hexdigest()[:16]
+
+
+def folder_of_controls():
+    """Its name stands for all that a control depends on, besides its situation. It is the same in each checkout."""
+    versions = subprocess.run(["sh", "-c", 'dpkg-query -W "$@" || rpm -q "$@"', "sh", *PACKAGES], capture_output=True, check=False).stdout
+    own = [path for path in HERE.iterdir() if path.name not in ONLY_JUDGING + ONLY_WITH_DISKHB]
+    return KEPT / _digest([*own, *(HERE.parent / "lib" / name for name in LIB_OF_CONTROLS)], versions, str(platform.uname()).encode())
+
+
+def _folder_of_product(controls, build):
+    folders = (pathlib.Path(build, "bin"), pathlib.Path(SOURCE, "resource-agents"), HERE.parent / "lib")
+    return controls / _digest([*(HERE / name for name in ONLY_WITH_DISKHB), *(path for folder in folders for path in folder.glob("*"))])
 
 
 class Players:
-    def __init__(self, jobs, keeps_controls, environment):
+    """`root` has the unpacked packages of an earlier release. A cluster is played at most once, and none whose result may be taken."""
+
+    def __init__(self, jobs, takes_controls, takes_ours, root=None):
         self._pool = ThreadPoolExecutor(jobs)
-        self._folder, self._keeps_controls = KEPT / _surroundings(), keeps_controls
-        self._environment = environment
+        self._takes_controls, self._takes_ours, self._root = takes_controls, takes_ours, root
+        self._controls_folder = folder_of_controls()
+        self._our_folder = _folder_of_product(self._controls_folder, root or build_dir())
         self._controls = {}
         self._children = []
         self._is_over = threading.Event()
-        self._starting = threading.Lock()
+        self._asking, self._starting = threading.Lock(), threading.Lock()
         self._next_start = self._began = time.monotonic()
 
     def __enter__(self):
@@ -52,51 +71,61 @@ class Players:
                 child.terminate()
         self._pool.shutdown(cancel_futures=True)
 
-    def play(self, situation, *words):
-        """Returns the future of a Run."""
-        return self._pool.submit(lambda: Run.from_json(self._play(situation, words, situation.name)))
+    def ours(self, situation):
+        """Returns the future of a Run, as the next two do."""
+        path = self._path(self._our_folder, replace(situation, must="match"))
+        words = ["diskhb", *filter(None, [self._root])]
+        return self._takes_ours and _kept(path) or self._pool.submit(self._play, situation, situation.name, words, path)
 
-    def controls(self, situation):
-        """Returns the future of the control's runs: two if either node can win its race to fence."""
-        control = situation.without_diskhb()
-        if control not in self._controls:
-            self._controls[control] = self._kept(control) or self._pool.submit(self._play_controls, f"{situation.name}-control", control)
-        return self._controls[control]
+    def control(self, control, name):
+        path = self._path(self._controls_folder, control)
+        with self._asking:
+            if control not in self._controls:
+                self._controls[control] = self._takes_controls and _kept(path) or self._pool.submit(self._play, control, name, ["control"], path)
+            return self._controls[control]
 
-    def _path(self, control):
-        return self._folder / f"{str(control).replace(' ', ',')}.json"
+    def control_again(self, situation):
+        return self._pool.submit(self._play, situation.without_diskhb(), situation.name, ["control"], None)
 
-    def _kept(self, control):
-        if not self._keeps_controls or not self._path(control).exists():
-            return None
-        kept = Future()
-        kept.set_result(list(map(Run.from_json, json.loads(self._path(control).read_text()))))
-        return kept
+    @staticmethod
+    def _path(folder, situation):
+        return folder / f"{str(situation).replace(' ', ',')}.json"
 
-    def _play_controls(self, name, control):
-        results = [self._play(control, ["control"], name)]
-        if loser := results[0]["could_be_won_by"]:
-            results.append(self._play(control, ["control", loser], f"{name}-{loser}"))
-        # A control that a stall has slowed down would excuse too much in all later runs.
-        if not any(result[phase]["stall"] for result in results for phase in ("fault", "failover")):
-            self._folder.mkdir(parents=True, exist_ok=True)
-            unfinished = self._path(control).with_suffix(".new")
-            unfinished.write_text(json.dumps(results))
-            unfinished.replace(self._path(control))
-        return list(map(Run.from_json, results))
-
-    def _play(self, situation, words, name):
+    def _play(self, situation, name, words, path):
         with self._starting:
             if self._is_over.wait(self._next_start - time.monotonic()):
                 raise LabError("interrupted")
-            self._next_start = time.monotonic() + START_APART_S
-            child = subprocess.Popen([HERE.parent / "run", "situations/play.py", f"{name} {situation}", *words], env=self._environment,
+            began = time.monotonic()
+            self._next_start = began + START_APART_S
+            environment = {**os.environ, "DISKHB_BUILD": self._root} if self._root and words != ["control"] else None
+            child = subprocess.Popen([HERE.parent / "run", "situations/play.py", f"{name} {situation}", *words], env=environment,
                                      stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
             self._children.append(child)
         output = child.communicate()[0]
         if self._is_over.is_set() or child.returncode == -signal.SIGINT:
             raise LabError("interrupted")
-        print(f"[{time.monotonic() - self._began:4.0f} s] {name}: {'failed' if child.returncode else 'played'}", file=sys.stderr, flush=True)
+        now = time.monotonic()
+        print(f"[{now - self._began:4.0f} s] {name}: {'failed' if child.returncode else 'played'} in {now - began:.0f} s", file=sys.stderr, flush=True)
         if child.returncode != 0:
             raise LabError(output)
-        return json.loads(output.partition(RESULT)[2].splitlines()[0])
+        text = output.partition(RESULT)[2].splitlines()[0]
+        run = Run.from_json(json.loads(text))
+        # A control that a stall has slowed down would excuse too much in all later runs.
+        if path and not (run.fault.stall or run.failover.stall):
+            _keep(path, text)
+        return run
+
+
+def _keep(path, text):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    unfinished = path.with_name(f"{os.getpid()}-{threading.get_ident()}.new")
+    unfinished.write_text(text)
+    unfinished.replace(path)
+
+
+def _kept(path):
+    if not path.exists():
+        return None
+    kept = Future()
+    kept.set_result(Run.from_json(json.loads(path.read_text())))
+    return kept

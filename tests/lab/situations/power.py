@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The power of the nodes: the fence device switches a node off, and it boots a little later."""
+"""The power of the nodes: the fence device switches a node off, and it boots a little later. Fabric fencing leaves it running."""
 import os
 import pathlib
 import threading
 import time
 from dataclasses import dataclass
 
-from wiring import TOOLS
+from situation import DATABASES
 
 SWITCH_S = 0.5
 OFF_S = 10
@@ -19,7 +19,7 @@ TICK_S = 0.05
 class Fencing:
     victim: str
     was_running: bool
-    could_have_won: bool  # the victim reached the fence device too
+    asked_at: dict  # by node, in time.time(): when it asked for a fencing, or else when this one was done
 
 
 class Power:
@@ -29,10 +29,10 @@ class Power:
         self.lab = lab
         self.requests = os.path.join(lab.dir, "shared", "requests")
         self.fencings = []
-        self.favourite = None  # the name of the node that wins a race
+        self.favourite = None  # the name of the node that wins the next race
         self.failure = None  # of a thread
         self._boot_at = {}
-        self._first_seen = {}
+        self._asked_at = {}  # by node, since the last fencing
         self._is_over = threading.Event()
         self._threads = [threading.Thread(target=self._repeat, args=(step,), daemon=True) for step in (self._fence, self._boot)]
 
@@ -59,28 +59,36 @@ class Power:
         except Exception as error:
             self.failure = error
 
+    def _read_requests(self):
+        """Returns (file, asker, victim, age in seconds) for each."""
+        found = []
+        for request in pathlib.Path(self.lab.hub.path(self.requests)).iterdir():
+            (asker, victim, _), at = request.name.split("-"), request.stat().st_mtime
+            if asker in self.lab.running:
+                self._asked_at.setdefault(asker, at)
+            found.append((request, asker, victim, time.time() - at))
+        return found
+
     def _fence(self):
-        for request in list(pathlib.Path(self.lab.hub.path(self.requests)).iterdir()):
-            asker, name, _ = request.name.split("-")
-            waited_s = time.monotonic() - self._first_seen.setdefault(request.name, time.monotonic())
-            if name == self.favourite and asker in self.lab.running and waited_s < YIELD_S:
+        for request, asker, victim, age_s in self._read_requests():
+            if victim == self.favourite and {asker, victim} <= self.lab.running and age_s < YIELD_S:
                 continue
             if asker in self.lab.running:
-                self._switch_off(self.lab.node(name))
+                self._carry_out(self.lab.node(victim))
             request.unlink()
-            del self._first_seen[request.name]
 
-    def _switch_off(self, victim):
-        done_at = time.monotonic() + SWITCH_S
+    def _carry_out(self, victim):
         was_running = victim.name in self.lab.running
-        device = self.lab.wiring.address(self.lab.wiring.tools_network, TOOLS)
-        could_have_won = was_running and victim.run(["ping", "-c", "1", "-W", SWITCH_S / 2, device], check=False).returncode == 0
-        time.sleep(max(0, done_at - time.monotonic()))
-        self.lab.switch_off(victim)
-        self.fencings.append(Fencing(victim.name, was_running, could_have_won))
-        self.favourite = None
-        if was_running:
-            self.switch_on(victim, OFF_S)
+        time.sleep(SWITCH_S)
+        self._read_requests()
+        asked_at = {node.name: self._asked_at.get(node.name, time.time()) for node in self.lab.nodes}
+        if self.lab.situation.stonith != "fabric":
+            self.lab.switch_off(victim)
+            # A former primary must not return before an administrator has rebuilt it.
+            if was_running and self.lab.situation.services not in DATABASES:
+                self.switch_on(victim, OFF_S)
+        self.fencings.append(Fencing(victim.name, was_running, asked_at))
+        self.favourite, self._asked_at = None, {}
 
     def _boot(self):
         for name, at in list(self._boot_at.items()):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Pacemaker's configuration for a situation."""
-from situation import FENCE_DELAY_S, SERVICES
-from wiring import FIRST_SERVICE, NEAR, ROUTER, TOOLS
+from situation import FENCE_DELAY_S, SERVICES, STOP_TIMEOUT_S
+from wiring import FIRST_SERVICE, ROUTER, TOOLS
 
 MONITOR_S = 10
 FIRST_PORT = 8000
@@ -13,55 +13,61 @@ def endpoints(situation, wiring):
             for number, service in enumerate(SERVICES[situation.services])]
 
 
-def members(service):
-    return [f"{service.name}-{number}" for number, _ in enumerate(service.stops_s)]
-
-
 def _pairs(element, name, **values):
     pairs = "".join(f'<nvpair id="{name}-{key}" name="{key}" value="{value}"/>' for key, value in values.items() if value != "")
     return f'<{element} id="{name}">{pairs}</{element}>'
 
 
-def _primitive(name, agent, stop_timeout_s=20, **values):
+def _operation(name, action, timeout_s=60, interval_s=0, role=""):
+    role_is = f'role="{role}"' if role else ""
+    return f'<op id="{name}-{action}{role}" name="{action}" interval="{interval_s}s" timeout="{timeout_s}s" {role_is}/>'
+
+
+def primitive(name, agent, stop_timeout_s=STOP_TIMEOUT_S, monitor_s=MONITOR_S, is_promotable=False, **values):
     provider, _, kind = agent.rpartition(":")
-    operations = (f'<operations><op id="{name}-monitor" name="monitor" interval="{MONITOR_S}s" timeout="60s"/>'
-                  f'<op id="{name}-start" name="start" interval="0" timeout="60s"/>'
-                  f'<op id="{name}-stop" name="stop" interval="0" timeout="{stop_timeout_s}s"/></operations>')
+    operations = _operation(name, "start") + _operation(name, "stop", stop_timeout_s) + _operation(name, "monitor", interval_s=monitor_s + is_promotable)
+    if is_promotable:
+        operations += _operation(name, "monitor", interval_s=monitor_s, role="Promoted") + "".join(_operation(name, each) for each in ("promote", "demote", "notify"))
     head = f'class="ocf" provider="{provider}"' if provider else 'class="stonith"'
-    return f'<primitive id="{name}" {head} type="{kind}">{_pairs("instance_attributes", name + "-is", **values)}{operations * bool(provider)}</primitive>'
+    return (f'<primitive id="{name}" {head} type="{kind}">{_pairs("instance_attributes", name + "-is", **values)}'
+            + f"<operations>{operations}</operations>" * bool(provider) + "</primitive>")
 
 
-def _group(service, address, port, wiring):
-    names = members(service)
-    text = _primitive(f"{service.name}-ip", "heartbeat:IPaddr2", ip=address, cidr_netmask=wiring.bits)
-    for name, stop_s in zip(names, service.stops_s):
-        text += _primitive(name, "lab:member", stop_s + 20, start_s=service.start_s, stop_s=stop_s, port=port if name == names[-1] else "",
-                           needs=wiring.address("clients", NEAR) if service.needs_network else "")
-    return f'<group id="{service.name}">{text}</group>'
+def virtual_ip(name, address, wiring):
+    return primitive(name, "heartbeat:IPaddr2", ip=address, cidr_netmask=wiring.bits)
+
+
+def promotable(name, database, group):
+    """Returns the clone, and the constraints that make the group follow its primary."""
+    clone = f'<clone id="{name}">{_pairs("meta_attributes", name + "-meta", promotable="true", notify="true")}{database}</clone>'
+    return clone, (f'<rsc_colocation id="with-primary" rsc="{group}" with-rsc="{name}" with-rsc-role="Promoted" score="INFINITY"/>'
+                   f'<rsc_order id="up" first="{name}" first-action="promote" then="{group}" then-action="start" symmetrical="false"/>'
+                   f'<rsc_order id="down" first="{name}" first-action="demote" then="{group}" then-action="stop" symmetrical="false" kind="Optional"/>')
 
 
 def _location(resource, node, score):
     return f'<rsc_location id="{resource}-on-{node}" rsc="{resource}" node="{node}" score="{score}"/>'
 
 
-def configuration(situation, wiring, requests):
+def configuration(situation, wiring, servers, requests):
     """The sections of the CIB that are not empty. All services begin on n1, and n2 is next."""
     resources, constraints = "", ""
-    for service, address, port in endpoints(situation, wiring):
-        resources += _group(service, address, port, wiring)
-        constraints += _location(service.name, "n1", "INFINITY" if situation.rule in ("preferred", "apart") else 50) + _location(service.name, "n2", 20)
+    for server in servers:
+        service, (its_resources, its_constraints) = server.service, server.configuration()
+        resources += its_resources
+        constraints += its_constraints + _location(service.name, "n1", "INFINITY" if situation.rule in ("preferred", "apart") else 50) + _location(service.name, "n2", 20)
         if situation.rule == "ping":
             constraints += (f'<rsc_location id="{service.name}-ping" rsc="{service.name}"><rule id="{service.name}-rule" score="-INFINITY" boolean-op="or">'
                             f'<expression id="{service.name}-unknown" attribute="pingd" operation="not_defined"/>'
                             f'<expression id="{service.name}-lost" attribute="pingd" operation="lte" value="0"/></rule></rsc_location>')
     if situation.rule == "ping":
-        resources += f'<clone id="pings">{_primitive("ping", "pacemaker:ping", host_list=wiring.address("clients", ROUTER))}</clone>'
+        resources += f'<clone id="pings">{primitive("ping", "pacemaker:ping", host_list=wiring.address("clients", ROUTER))}</clone>'
     if situation.rule == "apart":
-        resources += _primitive("batch", "lab:member")
+        resources += primitive("batch", "lab:member")
         constraints += _location("batch", "n2", 50) + '<rsc_colocation id="apart" rsc="batch" with-rsc="web" score="-INFINITY"/>'
     for name in wiring.nics if situation.stonith != "off" else ():
-        resources += _primitive(f"fence-{name}", "fence_device", pcmk_host_list=name, ip=wiring.address(wiring.tools_network, TOOLS), folder=requests,
-                                pcmk_delay_base=FENCE_DELAY_S if (situation.stonith, name) == ("delayed", "n1") else "")
+        resources += primitive(f"fence-{name}", "fence_device", pcmk_host_list=name, ip=wiring.address(wiring.tools_network, TOOLS), folder=requests,
+                               pcmk_delay_base=FENCE_DELAY_S if (situation.stonith, name) == ("delayed", "n1") else "")
         constraints += _location(f"fence-{name}", name, "-INFINITY")
     # The load of this machine is not that of a node, and must not make Pacemaker hold actions back.
     options = {"stonith-enabled": str(situation.stonith != "off").lower(), "load-threshold": "10000%"}

@@ -30,9 +30,20 @@ http {{ access_log off; output_buffers 1 64k; limit_rate 2m; client_body_temp_pa
 SILENT_S = 3
 
 
+def _url(address, port):
+    host = f"[{address}]" if ":" in address else address
+    return f"http://{host}:{port}/large"
+
+
 class Sessions:
     def __init__(self, lab):
         self.lab, self._clients, self._times = lab, {}, {}
+
+    def download(self):
+        """From the cluster's own Apache."""
+        server = self.lab.servers[0]
+        self._open("Apache", "far", ["curl", "-sN", "--noproxy", "*", _url(server.address, server.port)])
+        self._await_all()
 
     def start(self):
         node, address = self.lab.nodes[0], self.lab.endpoints[0][1]
@@ -44,13 +55,12 @@ class Sessions:
         node.start_process("nginx", ["nginx", "-e", "stderr", "-c", "/run/nginx.conf"])
         node.start_process("postgres", ["sh", "-ec", POSTGRES.format(bin=max(glob.glob("/usr/lib/postgresql/*/bin")), port=POSTGRES_PORT)])
         wait_until(lambda: "ready to accept" in node.log_text("/var/log/postgres.log"), 90, "PostgreSQL", 0.5)
-        host = f"[{address}]" if ":" in address else address
         self._open("PostgreSQL", "near", ["psql", "-XAt", "-v", "ON_ERROR_STOP=1", "-h", address, "-p", str(POSTGRES_PORT), "-U", "postgres"],
                    b"create temporary table t (x int);\n", b"insert into t values (1);\n")
-        self._open("nginx", "far", ["curl", "-sN", "--noproxy", "*", f"http://{host}:{NGINX_PORT}/large"])
+        self._open("nginx", "far", ["curl", "-sN", "--noproxy", "*", _url(address, NGINX_PORT)])
         self._open("ssh", "far", ["ssh", "-qF", "none", "-i", key, "-oStrictHostKeyChecking=no", "-oUserKnownHostsFile=/dev/null", address, "cat"],
                    b"", b"there and back\n")
-        wait_until(lambda: all(len(times) > 5 for times in self._times.values()), 30, "all sessions")
+        self._await_all()
 
     def end(self, since):
         """Returns the longest pause of each session, or None if it has broken."""
@@ -61,6 +71,9 @@ class Sessions:
             client.kill()
             client.wait()
         return found
+
+    def _await_all(self):
+        wait_until(lambda: all(len(times) > 5 for times in self._times.values()), 30, "all sessions")
 
     def _open(self, name, place, argv, first=b"", request=b""):
         outsiders = self.lab.wiring.outsiders

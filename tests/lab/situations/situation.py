@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What a situation is: one line of KEY=VALUE words, which README.md explains. Reads, checks and draws them."""
-import math
 import pathlib
 import random
 import re
@@ -13,8 +12,9 @@ RAISED_TOKEN_MS = 10000
 DEADLINE_S = 10  # the default of stop_deadline_s
 RELAY_S = 1  # until the relay takes over from a silent NIC
 FENCE_DELAY_S = 5
-# So that chance does not decide on which side of a wait a fault ends.
-CLEARANCE_S = 2
+CLOSES_AFTER_S = 1.5
+PORTS_APART_S = 5
+STOP_TIMEOUT_S = 20  # beyond the time that a stop takes
 
 
 @dataclass(frozen=True)
@@ -22,10 +22,11 @@ class Layout:
     """The virtual IPs are always on the network `clients`."""
     links: tuple = ("clients",)
     gateway: str = "clients"  # the network of the default route
+    others: tuple = ()
 
     @property
     def networks(self):
-        return tuple(filter(None, dict.fromkeys(("clients", *self.links, self.gateway))))
+        return tuple(filter(None, dict.fromkeys(("clients", *self.links, self.gateway, *self.others))))
 
 
 LAYOUTS = {
@@ -39,6 +40,7 @@ LAYOUTS = {
     "rooms": Layout(),
     "bridge": Layout(),
     "ipv6": Layout(),
+    "replication": Layout(others=("replication",)),
 }
 
 
@@ -48,41 +50,59 @@ class Service:
     name: str
     stops_s: tuple = (0,)
     start_s: int = 0
-    needs_network: bool = False
+    needs_network: bool = False  # to stop
+    agent: str = "member"
+    is_synchronous: bool = False
 
 
-SERVICES = {
+DATABASES = {
+    "pgsql": Service("db", needs_network=True, agent="pgsql", is_synchronous=True),
+    "paf": Service("db", needs_network=True, agent="pgsqlms"),
+}
+MADE_UP = {
     "quick": (Service("web"),),
     "several": (Service("web", (2, 2, 2)), Service("other", start_s=25)),
     "slow": (Service("web", (40,)),),
     "hanging": (Service("web", (390,)),),
     "needs-network": (Service("web", needs_network=True),),
 }
+SERVICES = {**MADE_UP, "apache": (Service("web", needs_network=True, agent="apache"),), **{name: (each,) for name, each in DATABASES.items()}}
 OF_A_NODE = ("cable", "silent", "firewall", "peer", "loss", "light-loss", "address", "cable-and-lun")
 OF_A_NETWORK = ("switch", "switch-by-port", "router")
 OF_NO_NETWORK = ("shutdown", "death", "lun")
+PARTING = ("cable", "silent", "firewall", "peer", "loss", "address", "cable-and-lun", "switch", "switch-by-port")
 DRAWN = {
-    "networks": tuple(LAYOUTS),
+    "networks": tuple(name for name in LAYOUTS if name != "replication"),
     "host": ("static", "networkd", "nm"),
     "cluster": ("two", "three", "qnetd", "tie-breaker"),
     "stonith": ("on", "delayed", "off"),
     "change": ("none", "token", "qnetd"),
     "relay": ("no", "yes"),
-    "services": tuple(SERVICES),
+    "services": tuple(MADE_UP),
     "rule": ("none", "preferred", "ping", "apart"),
     "before": ("nothing", "blip"),
     "fault": OF_A_NODE + OF_A_NETWORK + OF_NO_NETWORK,
     "on": ("clients", "cluster", "management", "uplink"),
     "node": ("active", "passive"),
-    "must": ("match", "be-better", "be-quicker", "stay"),
 }
 VALUES = {
     **DRAWN,
+    "networks": tuple(LAYOUTS),
+    "stonith": (*DRAWN["stonith"], "fabric"),
+    "change": (*DRAWN["change"], "cib"),
+    "services": tuple(SERVICES),
+    "fault": (*DRAWN["fault"], "full-nic", "probes"),
+    "on": (*DRAWN["on"], "all"),
+    "must": ("match", "be-better", "be-quicker", "stay"),
+    "standby": ("no", "yes"),
+    "winner": ("right", "wrong"),
+    "sensor": ("sound", "no-probes", "stale", "blind", "mute-router", "limited-router"),
     "clients": ("connections", "sessions"),
     "server": ("host", "container"),
     "switch": ("plain", "guarding"),
     "then": ("nothing", "lun-hangs", "diskhbd-dies", "neighbour-dies"),
 }
+TIMES = ("seconds", "late")
 THEN_AFTER_S = 30
 SECONDS = (4, 12, 25, 70)
 SECONDS_MAX = 600
@@ -97,13 +117,17 @@ class Situation:
     stonith: str = "on"
     change: str = "none"
     relay: str = "no"
+    standby: str = "no"
+    sensor: str = "sound"
     services: str = "quick"
     rule: str = "none"
     before: str = "nothing"
     fault: str = "cable"
     on: str = "clients"
     node: str = "active"
-    seconds: int = 25
+    seconds: float = 25
+    late: float = PORTS_APART_S
+    winner: str = "right"
     must: str = "match"
     clients: str = "connections"
     server: str = "host"
@@ -116,8 +140,10 @@ class Situation:
                         if getattr(self, each.name) != each.default or each.name == "fault")
 
     def without_diskhb(self):
-        """Situations that differ only in the set-up have one control."""
-        return replace(self, name="control", relay="no", must="match", then="nothing", cluster=self.cluster.replace("tie-breaker", "two"))
+        """Situations that differ only in what concerns diskhb have one control."""
+        return replace(self, name="control", relay="no", standby="no", sensor="sound", must="match", then="nothing", switch="plain",
+                       cluster=self.cluster.replace("tie-breaker", "two"), change=self.change.replace("cib", "none"),
+                       fault=self.fault.replace("cable-and-lun", "cable"))
 
     @property
     def layout(self):
@@ -132,20 +158,53 @@ class Situation:
         return "qnetd" in (self.cluster, self.change)
 
     @property
+    def token_s(self):
+        return (default_token_ms(self.nodes) + (RAISED_TOKEN_MS - default_token_ms(2) if self.change == "token" else 0)) / 1000
+
+    @property
     def detection_s(self):
         """token + consensus"""
-        token_ms = default_token_ms(self.nodes) + (RAISED_TOKEN_MS - default_token_ms(2) if self.change == "token" else 0)
-        return 2.2 * token_ms / 1000
+        return 2.2 * self.token_s
+
+    @property
+    def stops_need_network(self):
+        return any(each.needs_network for each in SERVICES[self.services])
 
     @property
     def stops_s(self):
         """The services stop side by side."""
-        return max(math.inf if each.needs_network else sum(each.stops_s) for each in SERVICES[self.services])
+        return STOP_TIMEOUT_S if self.stops_need_network else max(sum(each.stops_s) for each in SERVICES[self.services])
+
+    @property
+    def splits(self):
+        """Whether the fault can part the nodes of the control."""
+        return self.fault in PARTING and (self.on in ("all", "uplink") or self.layout.links == (self.on,))
+
+    @property
+    def cuts_clients(self):
+        """Whether the fault parts the active node from its clients."""
+        return self.fault in PARTING and self.fault != "peer" and self.on in ("clients", "all", "uplink") and self.node == "active"
+
+    @property
+    def right_winner(self):
+        """Of a race to fence: the node that can serve first, or else the one that has the services."""
+        return "n2" if self.cuts_clients and self.fault != "switch" else "n1"
+
+    @property
+    def is_race_by_chance(self):
+        return self.fault in ("loss", "switch", "switch-by-port")
+
+    @property
+    def favourite(self):
+        """The node that the fence device lets win; None if no race can arise, or if a delay decides it."""
+        is_undecided = self.stonith == "on" or self.stonith == "delayed" and self.is_race_by_chance
+        if self.cluster != "two" or self.has_qnetd or not self.splits or not is_undecided:
+            return None
+        return self.right_winner if self.winner == "right" else other_of_two(self.right_winner)
 
     def flaw(self):
         """Why this cannot be played, or None."""
-        waits = (*[RELAY_S] * (self.relay == "yes"), self.detection_s, self.detection_s + DEADLINE_S)
-        networks = self.layout.networks + ("uplink",) * (self.networks == "rooms")
+        networks = self.layout.networks + ("uplink",) * (self.networks == "rooms") + ("all",) * (self.networks == "replication")
         is_on_mesh = self.networks == "mesh" and self.on == "cluster"
         return next((text for is_wrong, text in (
             (self.networks == "mesh" and self.cluster != "three", "a mesh needs cluster=three"),
@@ -164,9 +223,27 @@ class Situation:
              "with services=hanging, the control must need no stop; take services=slow"),
             (self.then != "nothing" and self.seconds < THEN_AFTER_S + 20, f"then={self.then} needs seconds={THEN_AFTER_S + 20} or more"),
             (self.networks == "ipv6" and (self.server, self.switch) != ("host", "plain"), "server=container and switch=guarding need IPv4"),
-            (any(abs(self.seconds - wait) < CLEARANCE_S for wait in waits),
-             f"seconds={self.seconds} is within {CLEARANCE_S} s of a wait of diskhb: {', '.join(f'{wait:.1f} s' for wait in waits)}"),
+            ((self.networks == "replication") != (self.services in DATABASES), "networks=replication goes with services=pgsql or paf"),
+            (self.services in DATABASES and (self.nodes, self.host, self.stonith, self.rule) != (2, "static", "on", "none"),
+             f"services={self.services} needs two nodes, and the defaults of host, stonith and rule"),
+            (self.services in DATABASES and self.fault in ("shutdown", "death"), "a former primary would need an administrator before it returns"),
+            (self.services not in MADE_UP and (self.clients, self.server) != ("connections", "host"), f"services={self.services} has its own clients and server"),
+            (self.on == "all" and self.fault not in ("cable", "silent", "switch", "switch-by-port"), "on=all needs fault=cable, silent, switch or switch-by-port"),
+            (self.fault == "full-nic" and self.on != "clients", "fault=full-nic needs on=clients"),
+            (self.stonith == "fabric" and self.cluster != "three", "stonith=fabric needs cluster=three, since only a loss of quorum stops the fenced node"),
+            (self.sensor.endswith("router") and (not self.layout.gateway or self.rule == "ping"), f"sensor={self.sensor} needs a gateway that only diskhb pings"),
+            (self.late != PORTS_APART_S and self.fault != "switch-by-port", "late= needs fault=switch-by-port"),
+            (self.winner == "wrong" and not self.favourite, "winner=wrong needs a race: cluster=two, stonith=on, and a fault that parts the nodes"),
         ) if is_wrong), None)
+
+
+def other_of_two(name):
+    return "n1" if name == "n2" else "n2"
+
+
+def _number(value):
+    """A whole number stays one, so that a line has one spelling."""
+    return int(value) if value == int(value) else value
 
 
 def parse(line):
@@ -179,12 +256,12 @@ def parse(line):
         key, _, value = word.partition("=")
         if key in given:
             raise ValueError(f"'{word}': {key} is given twice")
-        if key == "seconds":
-            if not (value.isascii() and value.isdigit() and 1 <= int(value) <= SECONDS_MAX):
-                raise ValueError(f"'{word}': give a whole number from 1 to {SECONDS_MAX}")
-            value = int(value)
+        if key in TIMES:
+            if not (re.fullmatch(r"[0-9]+(\.[0-9])?", value) and 1 <= float(value) <= SECONDS_MAX):
+                raise ValueError(f"'{word}': give a number from 1 to {SECONDS_MAX}, with one decimal at most")
+            value = _number(float(value))
         elif key not in VALUES:
-            raise ValueError(f"'{word}': the keys are {', '.join(VALUES)} and seconds")
+            raise ValueError(f"'{word}': the keys are {', '.join((*VALUES, *TIMES))}")
         elif value not in VALUES[key]:
             raise ValueError(f"'{word}': {key} is one of {', '.join(VALUES[key])}")
         given[key] = value
@@ -203,11 +280,12 @@ def fixed():
 def draw(seed):
     """The same seed gives the same situation. Each key but those of the layout and the fault mostly has its default."""
     dice = random.Random(seed)
-    networks, fault = dice.choice(VALUES["networks"]), dice.choice(OF_A_NODE * 2 + OF_A_NETWORK + OF_NO_NETWORK)
+    networks, fault = dice.choice(DRAWN["networks"]), dice.choice(OF_A_NODE * 2 + OF_A_NETWORK + OF_NO_NETWORK)
     while True:
         drawn = {key: dice.choice(values[:1] * (len(values) // 2) + values) for key, values in DRAWN.items()}
-        situation = Situation(**{**drawn, "networks": networks, "fault": fault, "must": "match"},
-                              name=f"seed-{seed}", seconds=dice.choice(SECONDS))
+        situation = Situation(**{**drawn, "networks": networks, "fault": fault}, name=f"seed-{seed}")
+        near_a_wait = dice.choice((CLOSES_AFTER_S, 0.75 * situation.token_s, situation.detection_s)) + dice.uniform(-0.4, 0.4)
+        situation = replace(situation, seconds=dice.choice((*SECONDS, _number(round(near_a_wait, 1)))))
         if not situation.flaw():
             return situation
         if (networks, fault) == ("no-gateway", "router"):

@@ -12,16 +12,19 @@ import config
 import resources
 from hosts import HOSTS, write
 from installed import DefaultLab
+from outcome import is_protected
 from pacemaker import Pacemaker
 from plain_lab import CONF, PlainLab, add_shim, diskhb
 from power import Power
 from procedure import TIE_BREAKER
 from sandbox import Holder, LabError, wait_until
+from servers import SERVERS
 from situation import RAISED_TOKEN_MS
 from wiring import TOOLS, Wiring
 
 HERE = pathlib.Path(__file__).parent
 MONITORED = "/run/lab-monitored"
+OWNERS_CIB = "/run/owners-cib.xml"
 INSTALL = f"""
 install -D {HERE}/member /usr/lib/ocf/resource.d/lab/member
 install {HERE}/fence_device /usr/sbin/fence_device
@@ -47,6 +50,7 @@ class SituationLab(DefaultLab):
     """`root` has the unpacked packages of an earlier release, whose agents are then used."""
     processes = PlainLab.processes
     has_pacemaker = True
+    endpoint = HERE / "endpoint"
 
     def __init__(self, name, situation, root=None, **options):
         super().__init__(name, nodes=situation.nodes, volume="nbd" if "lun" in situation.fault + situation.then else "file", **options)
@@ -54,6 +58,7 @@ class SituationLab(DefaultLab):
         self.has_earlier_daemons = bool(root)
         self.wiring = Wiring(self, situation)
         self.endpoints = resources.endpoints(situation, self.wiring)
+        self.servers = [SERVERS[service.agent](self, service, address, port) for service, address, port in self.endpoints]
         self.pacemaker = Pacemaker(self)
         self.pacemaker.any_node = lambda: self.node(min(self.running, default="n1"))
         self.power = Power(self)
@@ -96,6 +101,8 @@ class SituationLab(DefaultLab):
                 node.run(["cp", "-r", f"{self.root}/usr/lib/ocf", "/usr/lib/"])
             if self.uses_qnetd:
                 self._start_qdevice(node)
+        for server in self.servers:
+            server.install()
         # So the active node is the DC in each run.
         self.pacemaker.start_on(self.nodes[0])
         self.pacemaker.wait_idle()
@@ -103,7 +110,7 @@ class SituationLab(DefaultLab):
             self.pacemaker.start_on(node)
         wait_until(self.pacemaker.all_online, 90, "Pacemaker with all nodes online", 0.5)
         self.power.start()
-        self.nodes[0].run(["cibadmin", "--modify", "--xml-text", resources.configuration(self.situation, self.wiring, self.power.requests)])
+        self.nodes[0].run(["cibadmin", "--modify", "--xml-text", resources.configuration(self.situation, self.wiring, self.servers, self.power.requests)])
         return self
 
     def stop(self):
@@ -114,12 +121,24 @@ class SituationLab(DefaultLab):
         if self.situation.cluster == "tie-breaker":
             add_shim(self)
             options = [*options, TIE_BREAKER]
+        if self.situation.standby == "yes" and self._knows("--standby"):
+            options = [*options, "--standby"]
+        if self.situation.change == "cib":
+            self.nodes[0].run(["sh", "-ec", f"cibadmin --query --scope configuration >{OWNERS_CIB}"])
         super().set_up(say, [*options, *["--relay"] * (self.situation.relay == "yes")])
 
+    def _knows(self, option):
+        """Until 0.5.0, the standby was the default."""
+        return not self.root or option in self.nodes[0].run(["diskhb", "setup", "--help"]).stdout
+
     def change(self):
-        """Changes corosync.conf as its manual says, without a word to diskhb."""
-        if self.situation.change == "none":
-            return
+        """Changes the cluster as its manuals say, without a word to diskhb."""
+        if self.situation.change == "cib" and self.ring:
+            self.nodes[0].run(["cibadmin", "--replace", "--scope", "configuration", "--xml-file", OWNERS_CIB])
+        elif self.situation.change in ("token", "qnetd"):
+            self._change_corosync()
+
+    def _change_corosync(self):
         for node in self.nodes:
             text = node.log_text(CONF)
             write(node, CONF, self._with_qnetd(text) if self.situation.change == "qnetd" else text.replace("totem {", f"totem {{\n    token: {RAISED_TOKEN_MS}"))
@@ -142,6 +161,15 @@ class SituationLab(DefaultLab):
     def status(self, node):
         """The first line of `diskhb status`."""
         return diskhb(node, "status").stdout.partition("\n")[0]
+
+    def worst_status(self):
+        said = [self.status(self.node(name)) for name in sorted(self.running)]
+        return min(said, key=is_protected)
+
+    def restart_diskhbd(self, node, **environment):
+        node.run(["env", *(f"{name}={value}" for name, value in environment.items()), "systemctl", "restart", "diskhbd"])
+        self._adopt_daemons(node)
+        self.wait_whole(60)
 
     def switch_off(self, node):
         """No process may notice that its NICs go, and no last packet may leave."""
@@ -208,7 +236,7 @@ class SituationLab(DefaultLab):
             return
         port = str(self.endpoints[0][2])
         node.run(["rm", "-f", "/var/log/container.log"])
-        node.start_process("container", ["unshare", "--net", "sh", "-ec", IN_CONTAINER, "sh", str(HERE / "endpoint"), port])
+        node.start_process("container", ["unshare", "--net", "sh", "-ec", IN_CONTAINER, "sh", str(self.endpoint), port])
         wait_until(lambda: "started" in node.log_text("/var/log/container.log"), 10, "the container")
         node.run(["sh", "-ec", PUBLISH, "sh", str(node.pids["container"]), port])
 

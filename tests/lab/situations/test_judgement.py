@@ -7,8 +7,9 @@ from dataclasses import replace
 
 import law
 from comparison import Line, exit_code
-from judgement import Phase, Run, Verdict, judge
-from situation import DRAWN, LAYOUTS, VALUES, Situation, draw, fixed, parse
+from judgement import Verdict, judge, lost_lead, second_control
+from outcome import Phase, Run
+from situation import DRAWN, VALUES, Situation, draw, fixed, parse
 
 CLIENT = "web@near"
 
@@ -20,6 +21,9 @@ def phase(seconds=0, places=("n1",), **more):
 NEXT = phase(8, ("n2", "n1"), fenced=["the dead node"])
 FAILS_OVER = Run(phase(8, ("n1", "n2"), fenced=["n1"]), NEXT)
 UNHARMED = Run(phase(), NEXT)
+LOSES_RACE = Run(phase(25, fenced=["n2"]), NEXT)
+RACE = "networks=management"
+DATABASE = "networks=replication on=all services="
 
 
 def changed(run, **fault):
@@ -40,21 +44,47 @@ class Rules(unittest.TestCase):
         self.assertRegex("; ".join(each.text for each in findings if each.is_breach), text)
 
     def test_a_run_is_the_same_as_itself(self):
-        broken = changed(FAILS_OVER, down=[CLIENT], twice=["web"], stuck=["web-ip"])
+        broken = changed(FAILS_OVER, down=[CLIENT], twice_s={"web": 9}, left_twice=["web"], stuck=["web-ip"], amiss=["n1 is off"], lost_rows=3)
         for run in (FAILS_OVER, UNHARMED, broken):
             self.assertIs(self.verdict(run, run), Verdict.SAME)
 
-    def test_the_bound_follows_the_stops_and_ends_at_the_deadline(self):
+    def assert_bound(self, line, bound_s):
+        self.assertIs(self.verdict(later_by(bound_s), FAILS_OVER, line=line), Verdict.SAME, line)
+        self.assertIs(self.verdict(later_by(bound_s + 0.2), FAILS_OVER, line=line), Verdict.WORSE, line)
+        self.assert_breach("waits", later_by(bound_s + 5), FAILS_OVER, line=line)
+
+    def test_closing_gets_no_time_for_stops(self):
+        for line in ("", "services=several", "services=hanging", "services=apache", "change=token", "fault=switch", "relay=yes", "sensor=blind"):
+            self.assert_bound(line, 4)
+
+    def test_heavy_loss_adds_a_token(self):
+        for line, bound_s in (("fault=loss", 7), ("fault=loss change=token", 14), ("fault=light-loss", 4)):
+            self.assert_bound(line, bound_s)
+
+    def test_a_late_close_needs_a_late_port_or_the_end_of_a_relay(self):
+        for line, bound_s in (("fault=switch-by-port late=20", 17.2), ("fault=switch-by-port late=20 services=several", 23.2),
+                              ("fault=switch-by-port services=slow", 9), ("fault=switch-by-port late=20 networks=own", 4),
+                              ("relay=yes then=lun-hangs seconds=60", 17.2), ("then=lun-hangs seconds=60", 4),
+                              ("relay=yes then=lun-hangs seconds=60 networks=own", 4), ("fault=switch-by-port late=20 standby=yes", 2)):
+            self.assert_bound(line, bound_s)
+
+    def test_only_unranked_halves_with_a_quorum_disk_may_wait_for_the_repair(self):
+        for line in ("networks=no-gateway fault=silent", "networks=rooms on=uplink", "sensor=stale"):
+            self.assert_bound(f"{line} cluster=tie-breaker", 27 - 8)
+            self.assert_bound(line, 4)
+        for line in ("networks=no-gateway fault=cable", "fault=silent", "networks=no-gateway fault=silent node=passive"):
+            self.assert_bound(f"{line} cluster=tie-breaker", 4)
+
+    def test_the_bound_of_the_standby_follows_the_stops_and_ends_at_the_deadline(self):
         for line, bound_s in (("", 2), ("services=several", 8), ("services=slow", 18.6), ("services=needs-network", 18.6),
-                              ("services=hanging cluster=three", 20), ("services=slow change=token", 34)):
-            self.assertIs(self.verdict(later_by(bound_s), FAILS_OVER, line=line), Verdict.SAME, line)
-            self.assertIs(self.verdict(later_by(bound_s + 0.2), FAILS_OVER, line=line), Verdict.WORSE, line)
-            self.assert_breach("waits", later_by(bound_s + 5), FAILS_OVER, line=line)
+                              ("services=hanging cluster=three", 20), ("services=slow change=token", 34), ("services=slow change=cib", 4)):
+            self.assert_bound(f"{line} standby=yes", bound_s)
 
     def test_slow_stops_excuse_nothing_for_a_service_that_stays(self):
-        self.assert_breach("waits", later_by(8, UNHARMED), UNHARMED, line="services=slow")
-        self.assert_breach("waits", later_by(25, UNHARMED), FAILS_OVER, line="services=slow")
-        self.assert_breach("^other", changed(FAILS_OVER, outages={**FAILS_OVER.fault.outages, "other@near": [(0, 7.9)]}), FAILS_OVER, line="services=several")
+        self.assert_breach("waits", later_by(8, UNHARMED), UNHARMED, line="services=slow standby=yes")
+        self.assert_breach("waits", later_by(25, UNHARMED), FAILS_OVER, line="services=slow standby=yes")
+        self.assert_breach("^other", changed(FAILS_OVER, outages={**FAILS_OVER.fault.outages, "other@near": [(0, 7.9)]}), FAILS_OVER,
+                           line="services=several standby=yes")
 
     def test_a_session_breaks_only_where_it_does_in_the_control(self):
         alive, broken = (changed(UNHARMED, sessions={"ssh": pause_s}) for pause_s in (0.3, None))
@@ -85,7 +115,8 @@ class Rules(unittest.TestCase):
 
     def test_each_wrong_outcome_is_a_breach_in_either_phase(self):
         for text, wrong in (("still without service", {"down": [CLIENT]}), ("fenced: n1", {"fenced": ["n1"]}),
-                            ("web runs twice", {"twice": ["web"]}), ("web-ip needs an administrator", {"stuck": ["web-ip"]})):
+                            ("web runs twice", {"twice_s": {"web": 0.1}}), ("web-ip needs an administrator", {"stuck": ["web-ip"]}),
+                            ("1 confirmed rows are lost", {"lost_rows": 1})):
             self.assert_breach(text, changed(UNHARMED, **wrong), UNHARMED)
             self.assert_breach(f"in the next failover, .*{text}", replace(UNHARMED, failover=replace(NEXT, **wrong)), UNHARMED)
         self.assert_breach("web moves", changed(UNHARMED, places={"web": ["n1", "n2"]}), UNHARMED)
@@ -114,17 +145,97 @@ class Rules(unittest.TestCase):
         self.assert_breach("says protected", changed(later_by(30), protected=[(20, CLIENT, False)]), FAILS_OVER)
         self.assertIs(self.verdict(changed(FAILS_OVER, protected=[(7, CLIENT, False)]), FAILS_OVER), Verdict.SAME)
 
-    def test_a_race_needs_a_result_that_is_worse_or_better_than_both(self):
-        other = Run(phase(25, fenced=["n2"]), NEXT)
-        for ours in (FAILS_OVER, other, changed(other, fenced=[])):
-            self.assertIs(self.verdict(ours, FAILS_OVER, other), Verdict.SAME)
-        self.assert_breach("waits", later_by(30), FAILS_OVER, other)
-        self.assertIs(self.verdict(UNHARMED, FAILS_OVER, other), Verdict.BETTER)
+    def test_a_race_is_judged_beside_the_control_with_the_same_winner(self):
+        for controls in ((FAILS_OVER, LOSES_RACE), (LOSES_RACE, FAILS_OVER)):
+            for ours in controls:
+                self.assertIs(self.verdict(ours, *controls, line="fault=switch"), Verdict.SAME)
+            self.assert_breach("waits 25", later_by(17), *controls, line=RACE)
+            self.assert_breach("waits 25", changed(LOSES_RACE, fenced=[]), *controls, line=RACE)
+            self.assertIs(self.verdict(UNHARMED, *controls, line=RACE), Verdict.BETTER)
+
+    def test_the_wrong_node_must_not_win_more_often(self):
+        def raced(run, lead_s):
+            return changed(run, asked_s={"n1": 7, "n2": 7 + lead_s})
+
+        control = raced(FAILS_OVER, 0.1)
+        for lead_s, verdict in ((-0.5, Verdict.SAME), (1, Verdict.SAME), (1.3, Verdict.WORSE)):
+            self.assertIs(self.verdict(raced(FAILS_OVER, lead_s), control, line=RACE), verdict, lead_s)
+        self.assert_breach("n1 asks for a fencing 6.0 s before n2", raced(FAILS_OVER, 6), control, line=RACE)
+        self.assertIs(self.verdict(raced(FAILS_OVER, 6), control, line="fault=loss"), Verdict.SAME)
+        for line in (RACE, "fault=loss", f"{RACE} cluster=tie-breaker"):
+            self.assert_breach("n1 wins the race", raced(LOSES_RACE, 0.5), control, raced(LOSES_RACE, 0.1), line=line)
+
+    def test_the_right_node_may_win_a_race_that_it_loses_in_the_control(self):
+        self.assertIs(self.verdict(FAILS_OVER, LOSES_RACE, line=RACE), Verdict.BETTER)
+        self.assert_breach("fenced", changed(FAILS_OVER, fenced=["n1", "n2"]), LOSES_RACE, line=RACE)
+
+    def test_the_device_favours_the_node_that_serves_the_clients(self):
+        for line, favourite in (("", "n2"), ("node=passive", "n1"), ("networks=own on=cluster", "n1"), ("fault=peer", "n1"), ("winner=wrong", "n1"),
+                                ("networks=own", None), ("stonith=delayed", None), ("cluster=tie-breaker", None), ("cluster=three", None)):
+            self.assertEqual(parse(line).favourite, favourite, line)
+
+    def test_only_chance_gets_a_second_control(self):
+        for line, ours, control, second in (("seconds=6.6", FAILS_OVER, UNHARMED, "fault=cable seconds=7.6"), ("seconds=6.6", UNHARMED, FAILS_OVER, None),
+                                            ("seconds=12", FAILS_OVER, UNHARMED, None), ("", later_by(30), FAILS_OVER, None),
+                                            ("fault=switch", FAILS_OVER, LOSES_RACE, "fault=switch winner=wrong")):
+            found = second_control(parse(line), ours, control)
+            self.assertEqual(found and str(found), second, line)
+
+    def test_a_fault_near_a_wait_may_do_what_a_slightly_longer_one_does_to_the_control(self):
+        brief = later_by(6.6, UNHARMED)
+        for ours in (FAILS_OVER, changed(FAILS_OVER, fenced=[])):
+            self.assertIsNot(self.verdict(ours, brief, FAILS_OVER, line="seconds=6.6"), Verdict.WORSE)
+            self.assert_breach("web moves", ours, brief, later_by(1, brief), line="seconds=6.6")
+
+    def test_the_cluster_is_whole_after_the_repair_if_the_control_is(self):
+        apart = changed(FAILS_OVER, amiss=["n1 is offline or in standby"])
+        self.assert_breach("not whole: n1 is offline", apart, FAILS_OVER)
+        self.assertIs(self.verdict(replace(apart, status_before="protected", status_after="degraded"), apart), Verdict.SAME)
+
+    def test_the_status_is_protected_before_and_after(self):
+        def saying(before, after):
+            return replace(FAILS_OVER, status_before=before, status_after=after)
+
+        self.assertIs(self.verdict(saying("protected: all", "protected: all"), FAILS_OVER), Verdict.SAME)
+        for wrong in ("degraded: n1", "not protected", ""):
+            self.assert_breach("^before the fault, the status", saying(wrong, "protected"), FAILS_OVER)
+            self.assert_breach("^after the repair, the status", saying("protected", wrong), FAILS_OVER)
+        self.assertIs(self.verdict(saying("degraded", "degraded"), FAILS_OVER, line="sensor=no-probes"), Verdict.SAME)
+        self.assert_breach("before the fault", saying("degraded", "degraded"), FAILS_OVER, line="change=cib")
+
+    def test_a_service_runs_twice_no_longer_than_in_the_control(self):
+        control = changed(FAILS_OVER, twice_s={"web": 30})
+        self.assertIs(self.verdict(changed(control, twice_s={"web": 34}), control), Verdict.SAME)
+        self.assert_breach("runs twice for 40", changed(control, twice_s={"web": 40}), control)
+        self.assert_breach("left on two nodes", changed(control, left_twice=["web"]), control)
+
+    def test_only_asynchronous_replication_may_lose_a_row_in_flight(self):
+        self.assertIs(self.verdict(changed(FAILS_OVER, lost_rows=2), FAILS_OVER, line=DATABASE + "paf"), Verdict.SAME)
+        self.assert_breach("3 confirmed rows", changed(FAILS_OVER, lost_rows=3), FAILS_OVER, line=DATABASE + "paf")
+        self.assert_breach("1 confirmed rows", changed(FAILS_OVER, lost_rows=1), FAILS_OVER, line=DATABASE + "pgsql")
+
+    def test_a_failover_must_succeed_even_if_the_control_has_no_node_left_for_one(self):
+        control = replace(FAILS_OVER, failover=Phase())
+        self.assertIs(self.verdict(control, control), Verdict.SAME)
+        self.assertIs(self.verdict(UNHARMED, control), Verdict.BETTER)
+        for text, wrong in (("still without service", {"down": [CLIENT]}), ("rows are lost", {"lost_rows": 9})):
+            self.assert_breach(f"in the next failover, .*{text}", replace(UNHARMED, failover=replace(NEXT, **wrong)), control)
+
+    def test_a_service_that_stays_has_a_longest_pause(self):
+        def lacks(line, ours):
+            return lost_lead(parse(f"{line} must=stay"), ours, Verdict.BETTER, [])
+
+        for line, most_s in (("relay=yes", 3), ("fault=peer", 2), ("node=passive", 2), ("networks=own on=cluster", 2), ("seconds=4", 6),
+                             ("fault=switch relay=yes", 27), ("fault=switch-by-port cluster=three", 42)):
+            self.assertIsNone(lacks(line, later_by(most_s, UNHARMED)), line)
+            self.assertIn("pauses", lacks(line, later_by(most_s + 0.2, UNHARMED)), line)
+        self.assertIsNone(lacks("relay=yes", changed(UNHARMED, sessions={"ssh": 6})))
+        self.assertIn("ssh pauses", lacks("relay=yes", changed(UNHARMED, sessions={"ssh": 6.2})))
 
     def test_a_gain_makes_up_for_no_loss(self):
         spared = changed(FAILS_OVER, fenced=[])
         self.assertIs(self.verdict(spared, FAILS_OVER), Verdict.BETTER)
-        self.assertIs(self.verdict(later_by(3, spared), FAILS_OVER), Verdict.WORSE)
+        self.assertIs(self.verdict(later_by(5, spared), FAILS_OVER), Verdict.WORSE)
 
 
 class ExitCode(unittest.TestCase):
@@ -144,8 +255,8 @@ class ExitCode(unittest.TestCase):
         self.assertEqual([self.code(spared, f"must={must}") for must in ("be-better", "be-quicker", "stay")], [0, 1, 1])
 
     def test_a_busy_machine_excuses_only_a_near_miss_of_a_time(self):
-        self.assertEqual([self.code(later_by(3)), self.code(later_by(3), is_busy=True)], [1, 0])
-        for ours in (later_by(7), changed(FAILS_OVER, fenced=["n2"])):
+        self.assertEqual([self.code(later_by(5)), self.code(later_by(5), is_busy=True)], [1, 0])
+        for ours in (later_by(9), changed(FAILS_OVER, fenced=["n2"])):
             self.assertEqual(self.code(ours, is_busy=True), law.EXIT_CODE)
 
     def test_a_cluster_that_could_not_be_played_fails(self):
@@ -159,17 +270,27 @@ class Lines(unittest.TestCase):
 
     def test_every_layout_meets_a_cable_and_a_silent_fault(self):
         met = {(each.networks, each.fault) for each in fixed().values()}
-        self.assertLessEqual({(networks, fault) for networks in LAYOUTS for fault in ("cable", "silent")}, met)
+        self.assertLessEqual({(networks, fault) for networks in DRAWN["networks"] for fault in ("cable", "silent")}, met)
+
+    def test_each_line_of_the_standby_is_also_played_with_the_default_and_one_control(self):
+        lines = fixed()
+        for line in (each for each in lines.values() if each.standby == "yes" and each.name != "at-deadline-standby"):
+            twin = lines[line.name.removesuffix("-standby")]
+            self.assertEqual(twin, replace(line, name=twin.name, standby="no", must="match"))
+            self.assertEqual(twin.without_diskhb(), line.without_diskhb())
 
     def test_drawn_lines_can_be_typed_and_have_every_value(self):
         drawn = list(map(draw, range(500)))
         self.assertEqual([parse(f"{each.name} {each}") for each in drawn], list(map(draw, range(500))))
-        for key in set(DRAWN) - {"must"}:
-            self.assertEqual({getattr(each, key) for each in drawn}, set(VALUES[key]), key)
+        for key, values in DRAWN.items():
+            self.assertEqual({getattr(each, key) for each in drawn}, set(values), key)
+        self.assertEqual({each.standby for each in drawn}, {"no"})
+        self.assertTrue(any(abs(each.seconds - each.detection_s) < 0.5 for each in drawn))
 
     def test_a_wrong_line_is_refused_with_its_cause(self):
-        for line, cause in (("hosts=nm", "the keys are"), ("host=NM", "one of static"), ("host=nm host=nm", "twice"), ("seconds=²", "whole number"),
-                            ("seconds=8", "within 2 s"), ("seconds=17 cluster=three", "within 2 s"), ("on=cluster", "has no on=cluster"), ("a b", "'b'"),
+        for line, cause in (("hosts=nm", "the keys are"), ("host=NM", "one of static"), ("host=nm host=nm", "twice"), ("seconds=²", "a number"),
+                            ("seconds=1.25", "one decimal"), ("winner=wrong cluster=three", "needs a race"), ("services=paf", "networks=replication"),
+                            ("stonith=fabric", "cluster=three"), ("late=9", "switch-by-port"), ("on=cluster", "has no on=cluster"), ("a b", "'b'"),
                             ("../b", "a name has")):
             with self.assertRaisesRegex(ValueError, cause):
                 parse(line)

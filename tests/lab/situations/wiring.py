@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from sandbox import Holder, spawn
 
-SUBNETS = {"clients": 0, "cluster": 2, "management": 3, "storage": 4, "far": 9}
+SUBNETS = {"clients": 0, "cluster": 2, "management": 3, "storage": 4, "replication": 5, "far": 9}
 NEAR, TOOLS, ROUTER = 99, 253, 254  # host numbers; TOOLS is the fence device and qnetd
 FIRST_SERVICE = 100
 ROUTER_MAC = "02:00:00:00:00:fe"
@@ -84,7 +84,7 @@ class Wiring:
         self.set_ports(self._direct_ports(node), f"{node.name} is off", False)
 
     def nics_on(self, node, network):
-        return [nic for nic in self.nics[node.name] if nic.network == network]
+        return [nic for nic in self.nics[node.name] if network in (nic.network, "all")]
 
     def ports_of(self, node, network):
         """Those that go down with a node's cables."""
@@ -92,6 +92,9 @@ class Wiring:
             return ["uplink"]
         ports = [nic.port for nic in self.nics_on(node, network)]
         return ports + [self._far_end[port] for port in ports if port in self._far_end]
+
+    def switch_ports(self, network):
+        return [port for name, ports in self.ports.items() if network in (name, "all") for port in ports]
 
     def set_ports(self, ports, reason, is_up):
         with self._lock:
@@ -106,6 +109,12 @@ class Wiring:
                          + "".join(f"ip saddr {each} drop; arp saddr ip {each} drop; " for each in fixed.values() if each != own) + "}; "
                          for port, own in fixed.items())
         self.lab.hub_run(["nft", f"table netdev guard {{ {chains} }}"])
+
+    def limit_pings(self, per_s):
+        """The router answers so many of all hosts together."""
+        limit = f"limit rate over {per_s}/second burst {per_s} packets" if per_s else ""
+        rules = "".join(f"{family} type echo-request {limit} drop; " for family in ("icmp", "icmpv6"))
+        self._inside("router", f"nft 'table inet pings {{ chain in {{ type filter hook input priority 0; {rules}}}; }}'")
 
     def heartbeat_age_s(self, node):
         """For how long qnetd has heard nothing from a node."""

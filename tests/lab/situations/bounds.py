@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What diskhb may cost in a situation, by its manual. README.md has the table."""
+import math
+
+from situation import DATABASES, DEADLINE_S, PORTS_APART_S, RELAY_S
+
+SLACK_S = 2
+CLOSING_S = 2
+# Two runs of one cluster on a busy machine differ by less than this.
+NOISE_S = 4
+# So close to a wait, chance decides on which side of it something ends.
+EDGE_S = 1
+# By so much, the moments at which two nodes ask for a fencing vary from run to run.
+RACE_S = 1
+
+
+def _late_close_s(situation):
+    """The first exception: the ring has waited in vain, and only then does the cluster begin what the control has finished."""
+    in_vain_s = 2 * situation.detection_s + situation.stops_s
+    if situation.fault == "switch-by-port" and situation.splits:
+        # A port that returns in time costs only the wait for it.
+        return in_vain_s if situation.late > situation.detection_s - EDGE_S else situation.late
+    return in_vain_s if situation.relay == "yes" and situation.then != "nothing" and situation.splits else 0
+
+
+def _standby_s(situation):
+    is_in_time = situation.stops_s <= DEADLINE_S and not situation.stops_need_network
+    return situation.stops_s if is_in_time else DEADLINE_S + situation.detection_s
+
+
+def bound_s(situation, has_moved):
+    """How much longer than in the control a client may wait because of the fault."""
+    # Without its resource the standby cannot act, so the ring closes.
+    if situation.standby == "yes" and situation.change != "cib":
+        return SLACK_S + (_standby_s(situation) if has_moved else 0)
+    return SLACK_S + CLOSING_S + (situation.token_s if situation.fault == "loss" else 0) + _late_close_s(situation)
+
+
+def joined_s(situation):
+    """The second exception: with a quorum disk, halves that cannot be ranked stay joined. For how long a client may then wait in all."""
+    keeps_carrier = situation.fault in ("silent", "firewall", "loss")
+    lacks_evidence = situation.layout.gateway != "clients" or situation.sensor == "mute-router"
+    is_unranked = situation.on == "uplink" or keeps_carrier and lacks_evidence or situation.sensor in ("stale", "blind")
+    applies = situation.cluster == "tie-breaker" and situation.standby == "no" and situation.splits and situation.cuts_clients and is_unranked
+    return situation.seconds + SLACK_S if applies else 0
+
+
+def pause_s(situation):
+    """The longest pause of a service that stays: the time in which no node could serve, and the slack."""
+    if situation.fault == "switch-by-port" and situation.cuts_clients:
+        return situation.seconds + PORTS_APART_S * (situation.nodes - 1) + situation.late + SLACK_S
+    if situation.fault == "router" or situation.cuts_clients and (situation.relay == "no" or situation.fault == "switch"):
+        return situation.seconds + SLACK_S
+    return (RELAY_S if situation.cuts_clients else 0) + SLACK_S
+
+
+def race_s(situation):
+    """By how much more than in the control the wrong node may be ahead. A lost ping or the moment of a retry makes some races a lottery."""
+    return math.inf if situation.is_race_by_chance else RACE_S
+
+
+def rows_in_flight(situation):
+    """Asynchronous replication confirms a row before the replica has it. Each of two clients can lose one that way."""
+    return 2 if situation.services in DATABASES and not DATABASES[situation.services].is_synchronous else 0
+
+
+def must_be_protected(situation):
+    """Otherwise the line has broken something before the fault, and the status may say so."""
+    return situation.change in ("none", *["cib"] * (situation.standby == "no")) and situation.sensor not in ("no-probes", "blind")

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What play.py reports of one cluster."""
+import math
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True)
+class Phase:
+    """What has happened in one part of a run. Times are seconds since its begin."""
+    outages: dict = field(default_factory=dict)  # by client: (begin, end). Empty if this part was not played
+    scattered_s: dict = field(default_factory=dict)  # by client: the time of the connections that were lost outside these
+    down: list = field(default_factory=list)  # the clients without service at the end
+    fenced: list = field(default_factory=list)  # a name for each time
+    asked_s: dict = field(default_factory=dict)  # by node: when it asked for the first of these, or else when that was done
+    places: dict = field(default_factory=dict)  # by service: the nodes on which it has been
+    twice_s: dict = field(default_factory=dict)  # by service: for how long it was on two nodes, if it was
+    left_twice: list = field(default_factory=list)  # the services that are on two nodes at the end
+    stuck: list = field(default_factory=list)  # what needs an administrator at the end
+    amiss: list = field(default_factory=list)  # why the cluster is not whole at the end
+    protected: list = field(default_factory=list)  # (time, a client without service, whether a node is in standby)
+    stall: str = ""
+    sessions: dict = field(default_factory=dict)  # by program: the longest pause, or None if it has broken
+    lost_rows: int = 0  # that were confirmed to a client, and that the primary lacks at the end
+
+    def unserved_s(self, client, until=math.inf):
+        return self.scattered_s.get(client, 0) + sum(min(end, until) - min(begin, until) for begin, end in self.outages.get(client, ()))
+
+    def longest_s(self):
+        return max(map(self.unserved_s, self.outages), default=0)
+
+    def broken(self):
+        return {name for name, pause_s in self.sessions.items() if pause_s is None}
+
+    def moved(self):
+        return {service for service, places in self.places.items() if len(places) > 1}
+
+    def loser(self):
+        """The node that was fenced first, or None."""
+        return next(iter(self.fenced), None)
+
+
+@dataclass(frozen=True)
+class Run:
+    fault: Phase  # with its repair
+    failover: Phase  # afterwards, the active node dies
+    before: Phase = Phase()  # the set-up, and what follows it
+    status_before: str | None = None  # the worst of all nodes; None without diskhb
+    status_after: str | None = None  # the repair
+    logs: str = ""
+
+    @classmethod
+    def from_json(cls, data):
+        return cls(**{**data, **{name: Phase(**data[name]) for name in ("before", "fault", "failover")}})
+
+
+def is_protected(status):
+    return status.startswith("protected")
