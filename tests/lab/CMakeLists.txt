@@ -276,10 +276,13 @@ side_by_side(WAITS ${fault_rows} faults_restart faults_only_ring faults_firewall
 long_run_only(faults_table)
 
 # What clients see, each time beside a control. The fixed set has further lines.
-foreach(line cable hanging relay own-cable nm-switch cable-returns token mesh-shutdown)
+foreach(line cable relay own-cable nm-switch cable-returns-standby token mesh-shutdown)
     add_lab_test(situation_${line} 900 ../situations --busy --new-controls ${line})
     side_by_side(STREAMS situation_${line})
 endforeach()
+# The ring closes, and the standby meets its deadline. Both have one control.
+add_lab_test(situation_hanging 900 ../situations --busy --new-controls hanging hanging-standby)
+side_by_side(STREAMS situation_hanging)
 # The longest of tests/run, though it mostly waits. So it begins first, and the others run beside it.
 set_tests_properties(lab.situation_cable PROPERTIES PROCESSORS 4 COST 5000)
 add_lab_test(situations 7200 ../situations)
