@@ -34,7 +34,7 @@ Run these as root, on any one node.
 
 # SYNOPSIS
 
-*diskhb setup* [--volume _VOLUME_]... [--copy-to _TARGET_ --receive _COPY_] [--quorum[=_MODE_]] [--quorum-volume _VOLUME_] [--apply] [--local | --pcs | --crm] [--no-agents] [--no-peers] [--relay | --no-relay] [--network _NETWORK_] [--link _N_] [--json]
+*diskhb setup* [--volume _VOLUME_]... [--copy-to _TARGET_ --receive _COPY_] [--quorum[=_MODE_]] [--quorum-volume _VOLUME_] [--apply] [--local | --pcs | --crm] [--standby | --no-standby | --no-agents] [--no-peers] [--relay | --no-relay] [--network _NETWORK_] [--link _N_] [--json]
 
 *diskhb setup* --remove [--volume _VOLUME_] [--all | --local] [--pcs | --crm] [--apply] [--keep-timers] [--json]
 
@@ -124,7 +124,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	_rejected_forged_ counts blocks without a valid seal.
 
 	_paths_ shows whether Corosync reaches each node over _network_, _ring_ or _none_, and why a link is faulty or the ring
-	stands back: see diskhbd(8), "PATHS". With *peers* = true, it also shows each address of the other nodes as
+	stands back or is closed: see diskhbd(8), "PATHS". A further line says what the key *services* would do in a split. With *peers* = true, it also shows each address of the other nodes as
 	_network_, _ring_ or _NO REPLY_ (it does not answer probes, and its traffic does not use the ring).
 
 	*--cluster*
@@ -153,6 +153,9 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	and compares their corosync.conf and their volumes. It includes the start checks of the daemons. Each finding is an _error_, _unknown_ (the check was not possible), _advice_ or _note_,
 	and names a fix. Exits with 0 if the cluster is protected, which rules out an error or an unknown, and otherwise with 1.
 	The configurations of Pacemaker and SBD are checked only on this node. Run it as root.
+
+	It gives advice if *services*, *stop_deadline_s* or *cut_off_after_s* differ between the nodes, or between diskhb.toml and diskhbd, and if
+	one of the last two has no effect. A note says if a node could not show in a split that it reaches its clients.
 
 	It reports volumes that are not sealed, a key file that is missing, wrong or has wrong permissions, and sealed rings without
 	*required* in *[seal]*. For each ring, a note says how many IOPS the cluster needs, and whether the volume gave them, judged by the
@@ -185,7 +188,8 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	documentation.
 
 	Without *--volume*, it repairs a cluster that has diskhb: slots, votes, priorities of links, a missing diskhb.toml or key, the
-	access to these files, the key *services* and daemons. It then never formats, and never replaces a key. If there is nothing to change,
+	access to these files, the key *services* and daemons. It then never formats, and never replaces a key.
+	A value of *services* changes only with *--standby* or *--no-standby*. If there is nothing to change,
 	the plan says how to add a node, with a free ring address. See _operating.md_ of the documentation.
 
 	The nodes agree on the new values, and each edits its own corosync.conf. If the files differ otherwise, it exits with 3.
@@ -195,6 +199,9 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 	It seals a new volume if the node has a key file, or Corosync has an authkey. Each node without a key file derives it from the
 	authkey, and a new diskhb.toml gets *required* = true in *[seal]*.
+
+	Under Pacemaker or Proxmox VE, a diskhb.toml without the key *services* gets the value of the other nodes, or else "close": see
+	diskhb.toml(5). That value needs version 0.6.0 on all nodes. If one is older, a new set-up exits with 10, and a repair leaves the key out and says so.
 
 	A new diskhb.toml has *avoid_faulty_network* = true. An existing one gets a missing _[paths]_ at the first set-up, and a missing
 	_[quorum]_. It restarts diskhbd if that has other rings or volumes than the file; with *--pcs* or *--crm*, you start a further ring yourself. On Proxmox VE, it also writes _/etc/pve/corosync.conf_.
@@ -259,7 +266,13 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 		is formatted. With 0, the volume counts as fast.
 
 	*--no-agents*
-		Does not create resource agents, although Pacemaker runs.
+		Does not create resource agents, although Pacemaker runs. A diskhb.toml without *services* gets "stay". It excludes the next two options.
+
+	*--standby*, *--no-standby*
+		*--standby* sets *services* = "auto", so that a node that has lost its clients goes into standby; an existing "move" stays. It
+		also creates the agent _ring_, and starts diskhb-standby. *--no-standby* sets "close", the default. Both work on a running cluster,
+		also without *--volume*: the nodes then change together, and reload diskhbd. They exit with 3 on a cluster without a ring, or with
+		neither Pacemaker nor Proxmox VE, and with 10 unless every node is a member and understands the value.
 
 	*--no-peers*
 		Leaves *peers* = true out of a new diskhb.toml, so that the ring carries only Corosync's traffic.

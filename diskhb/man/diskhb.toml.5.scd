@@ -235,17 +235,36 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 	nft(8), and an open UDP port *peer_port*. *diskhbd --check* names the links whose packets cannot be duplicated.
 	Default: false; *diskhb setup* writes true.
 
-*services* = "auto" | "move" | "stay"
-	Whether a node that is cut off gives up its services under Pacemaker or Proxmox VE; see _services.md_ of the documentation.
-	With "auto" it does, unless the lost network is known to serve the nodes alone. Without the key, only location rules move
-	services, and *diskhb check -v* says so. *diskhb setup* writes "auto", or "stay" with *--no-agents*.
+*services* = "close" | "auto" | "move" | "stay"
+	What happens when the network splits a cluster under Pacemaker or Proxmox VE; see _services.md_ of the documentation. All nodes
+	need the same value. *diskhb setup* writes "close"; it writes "auto" with *--standby*, and "stay" with *--no-agents*. Without the key,
+	the ring stays open, only location rules move services, and *diskhb check -v* says so.
+
+	With "close", the ring stays open only while diskhbd has evidence that this harms no client: every node reaches its clients,
+	itself or by the relay, or no partition would have both quorum and clients. Otherwise it closes within 2 s, and the cluster does what it
+	does without diskhb. It opens again when the network has been sound for 30 s. This needs neither a resource nor diskhb-standby(8).
+	Versions before 0.6.0 refuse the value.
+
+	That bound has two exceptions. After a loss that all nodes share, the ring stays open for up to _token_ + _consensus_ after the
+	latest port has returned. A late close, then or when a relay ends, may cost that wait, _token_ + _consensus_ again, and a stop of
+	services. And with a quorum disk, halves that diskhbd cannot rank stay joined.
+
+	With "auto", Pacemaker puts a node that is cut off into standby instead, unless the lost network is known to serve the nodes alone,
+	or the relay serves its clients. With "move", it does so in those cases too. A standby can spare the node a fencing, but services
+	may return up to *stop_deadline_s* + _token_ + _consensus_ + 2 s later than without diskhb. The ring closes if no diskhb-standby
+	acts, and at the deadline if that costs the node its quorum.
+
+	With "stay", the ring stays open, and services stay on a node that has lost its network.
+
+	Proxmox VE has no standby. There "close" and "auto" both close the ring while there are HA guests, and keep it open without them.
 
 *cut_off_after_s* = _1..3600_
-	How long a node must be without network before it gives up its services. Default: _token_ + _consensus_, or 2 without the key *services*.
-	With HA guests of Proxmox VE, one _token_ applies instead.
+	How long a node must be without network before it goes into standby. Default: _token_ + _consensus_. Without the key *services*, it
+	delays only the attribute _diskhb-cut-off_, and the default is 2. It does not delay a close; *diskhb check* says so.
 
 *stop_deadline_s* = _1..86400_
-	How long a node that is cut off may take to stop its resources, before this node has it fenced. Default: 10.
+	How long a node in standby may take to stop its resources, before this node has it fenced. Default: 10. Set it on all nodes, and
+	reload diskhbd. *diskhb check* says if the nodes differ, if diskhbd runs with another value, or if *services* gives it no effect.
 
 *relay* = true | false
 	While a node's NIC has failed, a neighbour on the same subnet answers for its addresses, and passes its packets through the volume. Services stay while that works; see _relay.md_

@@ -141,8 +141,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Neither network nor ring joins {{ $labels.instance }} and node {{ $labels.node }}
-          description: The network is lost, and the ring stands back, so the cluster has split. diskhb status shows the
-            reason. Repair the network.
+          description: The network is lost, and the ring has closed or stands back, so the cluster has split. diskhb
+            status shows the reason. Repair the network.
       - alert: DiskhbNetworkAvoided
         # Also fires for a fault that comes and goes.
         expr: max_over_time(diskhb_path_avoided_links[5m]) > 0

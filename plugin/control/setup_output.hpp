@@ -34,10 +34,11 @@ struct cluster_check_output : check_output {
     std::optional<std::vector<std::string>> config_lines{};  // diskhb.toml, for a new node
     std::optional<std::string>
         shared_keys{};  // of diskhb.toml, which must be the same on all nodes
+    std::optional<std::string> service_keys{};  // the same, of those about services
 };
 BOOST_DESCRIBE_STRUCT(cluster_check_output, (check_output),
                       (state, reason, nodes, corosync_conf_digest, volumes, config_lines,
-                       shared_keys))
+                       shared_keys, service_keys))
 
 // A ring on which Corosync has no connection to a node, although it has one on another ring.
 struct lost_link {
@@ -60,10 +61,12 @@ struct node_note {
     std::string copy_fault{};          // why its writes do not reach the other site in time
     std::vector<std::string> relay{};  // who relays for whom, or why the relay stays off
     std::vector<lost_link> lost_links{};
+    bool knows_closing = false;   // its diskhbd accepts services = "close"
+    bool is_ring_closed = false;  // that is why it stands back
 };
 BOOST_DESCRIBE_STRUCT(node_note, (),
                       (ring_use, choice, ring_stands_back, problems, check, late, knows_services,
-                       faulty, copy_fault, relay, lost_links))
+                       faulty, copy_fault, relay, lost_links, knows_closing, is_ring_closed))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"

@@ -215,14 +215,21 @@ void look_at_relay(const host_config& config, setup_check_facts& input) {
     }
 }
 
-void look_at_services(setup_check_facts& input) {
+void look_at_services(const host_config& config, setup_check_facts& input) {
+    const auto found = std::back_inserter(input.of_host);
+    const auto keys = health::service_keys_in(config);
+    input.service_keys = to_text(keys);
+    std::ranges::move(health::check_idle_keys(keys, input.has_master), found);
     if (input.status && input.status->paths && input.status->paths->services) {
         const auto& services = *input.status->paths->services;
-        const auto found = std::back_inserter(input.of_host);
+        const bool has_pacemaker = is_pacemaker_running();
         const auto agents = services.rule.empty() ? agents_in(stored_cib()) : cib_agents();
-        std::ranges::move(health::check_services(services, is_pacemaker_running(), agents), found);
+        std::ranges::move(health::check_services(services, has_pacemaker, agents), found);
+        std::ranges::move(health::service_notes(services, has_pacemaker), found);
+        std::ranges::move(health::check_unloaded_keys(keys, services), found);
         std::ranges::move(health::check_older_nodes(services, input.status->rings), found);
-        if (const auto off = health::check_stonith(services.would_move ? stored_cib() : "")) {
+        const bool needs_fencing = services.would_move || services.rule == "close";
+        if (const auto off = health::check_stonith(needs_fencing ? stored_cib() : "")) {
             input.of_host.push_back(*off);
         }
     }
@@ -286,7 +293,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     if (!is_watch && !config.rings.empty()) {
         input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
     }
-    look_at_services(input);
+    look_at_services(config, input);
     if (!is_watch && config.has_relay()) {
         look_at_relay(config, input);
     }

@@ -38,6 +38,14 @@ std::vector<finding> differences_of(const std::string& name,
                                      *theirs.shared_keys, *own.shared_keys),
                          "make them the same", "configuration"});
     }
+    // Only advice, since a cluster with this difference was safe for earlier versions.
+    if (theirs.service_keys && own.service_keys && theirs.service_keys != own.service_keys) {
+        found.push_back({finding::severity::advice,
+                         fmt::format("diskhb.toml on {} has {}, but here {}", name,
+                                     *theirs.service_keys, *own.service_keys),
+                         "make them the same and reload diskhbd, since either may count in a split",
+                         "configuration"});
+    }
     for (const auto& there : theirs.volumes) {
         const auto here = std::ranges::find(own.volumes, there.use, &control::named_volumes::use);
         if (here != own.volumes.end() && here->identity != there.identity) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "format/program_version.hpp"
 #include "plugin/health/seal_check.hpp"
 #include "plugin/health/verdict.hpp"
 #include "plugin/model/answers.hpp"
@@ -100,6 +101,12 @@ std::vector<control::lost_link> lost_links_of(const control::ring_daemon_status&
                                               const corosync::link_report& links) {
     std::vector<control::lost_link> lost;
     for (const auto& node : links.others) {
+        // knet loses the links of closed rings one after the other.
+        if (std::ranges::any_of(node_paths(status), [&](const auto& path) {
+                return path.node == node.node_id && is_closed(path);
+            })) {
+            continue;
+        }
         const auto is_up = [&](const control::ring_status& ring) {
             return ring.link < node.links.size() && node.links[ring.link].connected;
         };
@@ -191,6 +198,7 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
     note.choice = choices_text(chosen);
     note.ring_stands_back =
         std::ranges::any_of(node_paths(status), &control::node_path_status::ring_stands_back);
+    note.is_ring_closed = std::ranges::any_of(node_paths(status), is_closed);
     const auto nodes = status.node_list.value_or(control::node_list_status());
     note.problems = {nodes.text, nodes.reload_error};
     for (const auto& ring : status.rings) {
@@ -211,6 +219,7 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
     note.lost_links = lost_links_of(status, links);
     if (status.paths) {
         note.knows_services = status.paths->services.has_value();
+        note.knows_closing = format::pack_version(status.version) >= format::pack_version("0.6.0");
         std::ranges::copy(status.paths->failures, std::back_inserter(note.problems));
     }
     for (const auto& peer : facts_in(daemon, links, {}).peers) {

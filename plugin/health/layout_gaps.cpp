@@ -56,7 +56,8 @@ class comparison {
         }
         add_if(!has_.running.rings.empty() && wanted_.has_relay != has_.running.has_relay,
                {relay_differs});
-        add_if(!wanted_.service_rule.empty() && has_.running.lacks_service_rule, {rule_unloaded});
+        const auto& rule = wanted_.service_rule;
+        add_if(!rule.empty() && has_.running.service_rule.value_or(rule) != rule, {rule_unloaded});
         compare_quorum();
         for (const auto& unit : wanted_.units) {
             add_if(!has_.written.units.contains(unit), {unit_off, 0, unit});
@@ -188,7 +189,7 @@ running_state running_in(const std::optional<control::ring_daemon_status>& statu
     if (status) {
         running.has_relay = status->relay.has_value();
         const auto services = status->paths ? status->paths->services : std::nullopt;
-        running.lacks_service_rule = services && services->rule.empty();
+        running.service_rule = services ? std::optional(services->rule) : std::nullopt;
         for (const auto& ring : status->rings) {
             running.rings[ring.link] = served_in(ring, status->node);
         }

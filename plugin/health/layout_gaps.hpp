@@ -27,7 +27,7 @@ struct running_state {
     std::optional<std::set<unsigned>> links;  // of Corosync; unset if it is not responding
     std::map<unsigned, served_ring> rings;    // by link; none if diskhbd is not responding
     bool has_relay = false;
-    bool lacks_service_rule = false;
+    std::optional<std::string> service_rule;  // unset if diskhbd does not tell
 };
 running_state running_in(const std::optional<control::ring_daemon_status>& status,
                          const std::optional<corosync::link_report>& links);

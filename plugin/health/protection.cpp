@@ -236,11 +236,20 @@ class cluster_judge {
             }
             const auto text = is_own ? note.choice : of(node_id, note.choice);
             if (of_standing_back) {
-                add(protection::none, {error, text, "repair the network", "network"});
+                const bool only_waits = note.is_ring_closed && is_network_whole();
+                add(protection::none,
+                    {error, text,
+                     only_waits ? "the network works again, so the ring opens by itself"
+                                : "repair the network",
+                     "network"});
             } else {
                 add(protection::degraded, {advice, text, "repair the network", "network"});
             }
         }
+    }
+
+    bool is_network_whole() const {
+        return members_.size() == picture_.names.size() && faults_.select({by_network}).empty();
     }
 
     bool has_lost_ring() const {

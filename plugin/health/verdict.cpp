@@ -124,8 +124,9 @@ std::string problems_of(const node_facts& facts) {
 
 std::string reason_of(const node_report& report, const node_facts& facts,
                       const fault_list& faults) {
-    const auto silent = names_where(
-        facts, [&](const auto& peer) { return faults.lacks_spare(facts.node_id, peer.node_id); });
+    const auto silent = names_where(facts, [&](const auto& peer) {
+        return faults.lacks_spare(facts.node_id, peer.node_id) && !is_closed(peer.path);
+    });
     const auto late = names_where(facts, [](const auto& peer) { return peer.late; });
     const auto cut = names_where(facts, [](const auto& peer) {
         return peer.heard && !peer.on_network && !peer.path.ring_stands_back;

@@ -115,8 +115,8 @@ void find_config(plan_facts& input) {
     auto& config = input.config;
     const bool may_have_ring =
         std::ranges::count(input.conf.links, true, &corosync::knet_link::configured) > 1;
-    if ((input.conf.has_our_device() && !config.has_quorum) ||
-        (config.text ? wish.is_repair() : may_have_ring)) {
+    if ((input.conf.has_our_device() && !config.has_quorum) || (config.text && wish.is_repair()) ||
+        (may_have_ring && !config.root["paths"]["services"])) {
         input.others.configs = configs_of_others(input);
     }
     if (const auto* const theirs = config.text ? nullptr : config_to_borrow(input)) {

@@ -50,7 +50,8 @@ struct setup_wish {
     bool without_quorum = false;  // --quorum=none
     bool without_agents = false;
     bool without_peers = false;
-    std::optional<bool> relay;  // unset: as in diskhb.toml
+    std::optional<bool> relay;    // unset: as in diskhb.toml
+    std::optional<bool> standby;  // the same
     bool keep_timers = false;
     unsigned seconds = 3;  // for the measurement
     std::string conf;      // empty: the corosync.conf that the daemons read
@@ -127,6 +128,7 @@ struct surveyed_others {
     std::set<std::uint32_t> site;       // the nodes that share our send volume
     std::optional<std::string> agreed;  // the new corosync.conf
     bool drop_device = false;
+    bool lack_agents = false;  // the package is not installed on some node
 };
 
 struct plan_facts {

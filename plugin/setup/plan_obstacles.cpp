@@ -2,11 +2,13 @@
 #include "plugin/setup/plan_obstacles.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 #include "plugin/setup/setup_steps.hpp"
+#include "plugin/setup/wanted_layout.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -154,6 +156,17 @@ bool needs_shim(const plan_round& round) {
            (round.adds_device() || (input.wish.is_repair() && !programs.contains("crm")));
 }
 
+void object_to_switch(plan_round& round) {
+    const auto& rule = round.target.service_rule;
+    object_to(missing_members(round.input.cluster), round.plan);
+    const auto names = nodes_that_may_refuse(round.input, rule);
+    object_if(!names.empty(), exit_unsafe,
+              fmt::format("{} may not understand services = \"{}\"; let diskhbd and diskhb-watch "
+                          "of version 0.6.0 or later run there first",
+                          fmt::join(names, ", "), rule),
+              round.plan);
+}
+
 void object_to_additions(plan_round& round) {
     const auto& input = round.input;
     auto& plan = round.plan;
@@ -166,11 +179,13 @@ void object_to_additions(plan_round& round) {
               "the relay needs a ring; add --volume", plan);
     object_to_volumes(round);
     require_programs(input, {"systemctl", "corosync", "corosync-cfgtool"}, plan);
-    object_if(!plan.steps.back().actions.empty() && !input.host.programs.contains("ocf:diskhb"),
-              exit_failed,
-              "the agents are missing: install the package diskhb-resource-agents on every node, "
-              "or add --no-agents",
-              plan);
+    object_if(
+        !plan.steps.back().actions.empty() && !input.host.programs.contains("ocf:diskhb"),
+        exit_failed,
+        fmt::format("the agents are missing: install the package diskhb-resource-agents on "
+                    "every node, or {}",
+                    input.wish.standby.value_or(false) ? "leave out --standby" : "add --no-agents"),
+        plan);
     object_if(
         needs_shim(round) && input.host.qdevice != qdevice_unit::shim, exit_failed,
         fmt::format("pcs needs a substitute for the service corosync-qdevice: {}install the "
@@ -179,6 +194,9 @@ void object_to_additions(plan_round& round) {
         plan);
     object_if(input.host.is_in_maintenance || !input.cluster.in_maintenance.empty(), exit_unsafe,
               "a node is in maintenance; run diskhb maintenance off --all first", plan);
+    if (switches_service_rule(input)) {
+        object_to_switch(round);
+    }
     // Only all nodes together can tell the sites apart.
     const bool seeks_sites = plan.places_nodes || (input.wish.has_sites() && !plan.format.empty());
     if (round.must_reload || round.restarts_rings() || seeks_sites) {

@@ -2,8 +2,10 @@
 #include "plugin/setup/service_plan.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "plugin/health/cib.hpp"
+#include "plugin/health/service_check.hpp"
 #include "plugin/model/xml.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 
@@ -61,35 +63,72 @@ setup_action create_agent(const std::string& type) {
                          fmt::format("//primitive[@provider='diskhb'][@type='{}']", type));
 }
 
-std::string price_of_rule(const plan_facts& input, const ringd::path_rules& rules) {
-    const auto seconds = [](auto time) { return std::chrono::duration<double>(time).count(); };
+double seconds_of(std::chrono::duration<double> time) { return time.count(); }
+
+std::string price_of_standby(const plan_facts& input, const ringd::path_rules& rules) {
     const net::network_use& use = input.host.network_use;
-    if (!rules.moves_services()) {
-        return "Services stay on a node that has lost its network.";
-    }
-    if (use.users == net::port_users::nodes_alone) {
-        return fmt::format("Services stay if only Corosync's network fails, since {}.", use.reason);
-    }
-    if (input.master) {
-        return fmt::format(
-            "While there are HA guests, a node without network leaves the cluster, since {}. Its "
-            "watchdog then resets it, {:.0f} s later than before.",
-            use.reason, rules.on_ring_most ? seconds(*rules.on_ring_most) : seconds(rules.token));
-    }
     const bool can_fence = property_against_stonith(input.pacemaker.cib).empty();
     return fmt::format(
-        "After {:.1f} s without network, a node goes into standby, since {}. If it is not empty {} "
-        "s later, it {}. Services return up to about {:.0f} s later, plus any start that is "
-        "running.",
-        seconds(rules.cut_off_wait()), use.reason, rules.stop_deadline.count(),
+        "After {:.1f} s without network, a node goes into standby{}. If it is not empty {} s "
+        "later, it {}. Services return up to about {:.0f} s later than without diskhb "
+        "(stop_deadline_s + {} + 2 s), plus any start that is running. Where the standby cannot "
+        "act, the ring closes.",
+        seconds_of(rules.cut_off_wait()),
+        use.users == net::port_users::nodes_alone ? "" : ", since " + use.reason,
+        rules.stop_deadline.count(),
         can_fence ? "is fenced" : "leaves, which risks the same split brain as without diskhb",
-        seconds(rules.stop_deadline + rules.cut_off_wait()) + 2);
+        seconds_of(rules.stop_deadline + rules.cut_off_wait()) + 2,
+        rules.cut_off_after ? "cut_off_after_s" : "token + consensus");
+}
+
+std::string price_of_closing(const plan_facts& input, const ringd::path_rules& rules) {
+    const bool has_halves =
+        rules.arbiter == ringd::quorum_arbiter::disk && rules.all_votes() % 2 == 0;
+    return fmt::format(
+        "In a split{0}, the ring stays open only with evidence that clients are served. Otherwise "
+        "it closes within 2 s, and the cluster acts as without diskhb. After a loss that all nodes "
+        "share, it waits up to {1:.1f} s after the latest port; that may cost this wait, {1:.1f} s "
+        "again, and a stop.{2}",
+        input.master ? " with HA guests" : "", seconds_of(rules.token + rules.consensus),
+        has_halves ? " Halves that diskhb cannot rank stay joined." : "");
+}
+
+// Proxmox VE has no standby.
+bool sets_standby(const plan_facts& input, const ringd::path_rules& rules) {
+    return rules.moves_services() && !input.master;
+}
+
+word_list price_of_rule(const plan_facts& input, const ringd::path_rules& rules) {
+    if (!will_follow_network(input)) {
+        return {"Services stay on a node that has lost its network."};
+    }
+    const net::network_use& use = input.host.network_use;
+    word_list price{sets_standby(input, rules) ? price_of_standby(input, rules)
+                                               : price_of_closing(input, rules)};
+    if (use.users == net::port_users::nodes_alone && rules.services != ringd::service_rule::move) {
+        price.push_back(
+            fmt::format("Services stay if only Corosync's network fails, since {}.", use.reason));
+    }
+    return price;
+}
+
+// With two_node, each node keeps its quorum when the ring closes.
+bool could_both_fence(const plan_facts& input, const ringd::path_rules& rules) {
+    return !input.master && input.conf.nodes.size() == 2 &&
+           input.conf.find("quorum.two_node") == "1" &&
+           rules.arbiter == ringd::quorum_arbiter::none && rules.tie_winner == 0 &&
+           property_against_stonith(input.pacemaker.cib).empty();
 }
 
 // What the owner should know before the first fault.
 void add_warnings(const plan_facts& input, const ringd::path_rules& rules, word_list& notes) {
     const net::network_use& use = input.host.network_use;
-    if (!rules.moves_services() || use.users == net::port_users::nodes_alone) {
+    if (rules.services == ringd::service_rule::close && could_both_fence(input, rules)) {
+        notes.emplace_back(
+            "when the ring closes, either node may fence the other, as without diskhb; add "
+            "--quorum=tie-breaker, so that the one with the better network wins");
+    }
+    if (!sets_standby(input, rules) || use.users == net::port_users::nodes_alone) {
         return;
     }
     const bool has_qdevice = rules.arbiter == ringd::quorum_arbiter::qdevice ||
@@ -113,7 +152,7 @@ void add_warnings(const plan_facts& input, const ringd::path_rules& rules, word_
 }  // namespace
 
 bool deletes_former_rules(const plan_facts& input) {
-    return input.pacemaker.runs && !input.wish.without_agents && will_move_services(input) &&
+    return input.pacemaker.runs && !input.wish.without_agents && will_follow_network(input) &&
            input.pacemaker.effect_of_rules.empty() &&
            agents_in(input.pacemaker.cib).has_former_rules;
 }
@@ -132,7 +171,8 @@ setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has
             step.actions.push_back(create_agent(type));
         }
     }
-    if (!present.has_placement && (!step.actions.empty() || !new_service_rule(input).empty())) {
+    if (!present.has_placement &&
+        (!step.actions.empty() || (changes_service_rule(input) && !present.types.empty()))) {
         step.actions.insert(step.actions.begin(), create_location(off_remote_nodes));
     }
     if (present.is_opt_in && !present.has_admission && !wanted.empty()) {
@@ -147,30 +187,41 @@ setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has
             {{"cibadmin", "--delete-all", "--force", "--xpath", former_rules_xpath}});
     }
     // The rule works only once the agents have run.
-    if (!step.actions.empty() && will_move_services(input)) {
+    if (!step.actions.empty() && will_follow_network(input)) {
         step.actions.push_back({{"crm_resource", "--wait", "--timeout", "30s"}, true});
     }
     return step;
 }
 
 void describe_services(const plan_facts& input, const ringd::path_rules& rules, setup_plan& plan) {
-    if (!new_service_rule(input).empty()) {
-        plan.price.push_back(price_of_rule(input, rules));
+    if (changes_service_rule(input)) {
+        std::ranges::move(price_of_rule(input, rules), std::back_inserter(plan.price));
         add_warnings(input, rules, plan.notes);
     } else if (lacks_service_rule(input) && has_declined_agents(input)) {
         plan.notes.emplace_back(
-            "services follow the network only with the agents; install the package "
-            "diskhb-resource-agents on every node and run this again, or add --no-agents");
+            "services stay on a node that has lost its network; add --no-standby to close the ring "
+            "to such a node, or --no-agents to keep it so");
     } else if (lacks_service_rule(input)) {
-        plan.notes.emplace_back(
+        plan.notes.push_back(fmt::format(
             "services do not follow the network yet; run this again when diskhbd and diskhb-watch "
-            "of version 0.4.0 or later run on all nodes");
+            "of version 0.6.0 or later run on {}",
+            fmt::join(nodes_that_may_refuse(input, name_of(ringd::service_rule::close)), ", ")));
     } else if (rules.services == ringd::service_rule::unset && !rules.on_ring_most &&
                plan.new_conf != input.conf_text && is_first_setup(input)) {
         plan.notes.emplace_back(
             "a node without network keeps its services; see max_on_ring_s in diskhb.toml(5)");
     }
-    if (rules.moves_services() && !input.pacemaker.effect_of_rules.empty()) {
+    if (input.pacemaker.runs && !input.wish.is_repair() && !input.wish.without_agents &&
+        does_without_agents(input)) {
+        plan.notes.emplace_back(
+            "Pacemaker gets no attributes from diskhb, since a node lacks the package "
+            "diskhb-resource-agents; closing the ring does not need it");
+    }
+    auto keys = health::service_keys_in(input.config);
+    keys.rule = name_of(rules.services);
+    std::ranges::transform(health::check_idle_keys(keys, input.master.has_value()),
+                           std::back_inserter(plan.notes), &finding::line);
+    if (will_follow_network(input) && !input.pacemaker.effect_of_rules.empty()) {
         plan.notes.push_back(fmt::format(
             "the rules diskhb-follow-* are not needed, but without them Pacemaker would act ({}); "
             "set a resource-stickiness, and run this again",

@@ -18,6 +18,7 @@
 #include "plugin/setup/sites.hpp"
 #include "plugin/setup/team.hpp"
 #include "plugin/setup/volume_survey.hpp"
+#include "plugin/setup/wanted_layout.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/waiting.hpp"
 
@@ -179,6 +180,8 @@ class setup_job {
             plan_again();
             test_conf();
             own.has_pacemaker = input_.pacemaker.runs;
+            own.knows_closing = true;
+            own.lacks_agents = !input_.host.programs.contains("ocf:diskhb");
             own.conf = input_.conf_text;
             own.drops_device = plan_.next != nullptr;
             tell_volumes(own);
@@ -192,6 +195,7 @@ class setup_job {
                   })->first;
         for (const auto& [node_id, message] : checked) {
             input_.others.drop_device |= message.drops_device;
+            input_.others.lack_agents |= message.lacks_agents;
             for (const auto& text : message.networks) {
                 input_.others.networks.push_back(
                     net::parse_ip_prefix(text).value_or(net::ip_prefix()));
@@ -222,6 +226,21 @@ class setup_job {
             return std::ranges::count(output_.notes, each) == 0;
         });
         tell("running");
+    }
+
+    // Such a node would write another value, and its daemon would not close its side of the ring.
+    void refuse_older_nodes(const messages& all) const {
+        if (plan_.wanted.service_rule != "close" || !changes_service_rule(input_)) {
+            return;
+        }
+        for (const auto& [node_id, message] : all) {
+            if (!message.knows_closing) {
+                throw setup_error(exit_unsafe,
+                                  names_.at(node_id) +
+                                      " does not understand services = \"close\"; install diskhb "
+                                      "0.6.0 or later there first");
+            }
+        }
     }
 
     // The node that formats compares itself with all others, and so finds any difference.
@@ -313,6 +332,7 @@ class setup_job {
                        ? what
                        : "format the empty volumes that " + names_.at(actor) + " writes to",
                    step([&](team_message& own) {
+                       refuse_older_nodes(round == 0 ? seen : messages());
                        refuse_differences(seen);
                        refuse_misfit(views);
                        if (!plan_.format.empty()) {

@@ -58,7 +58,7 @@ bool needs_all(const plan_round& round) {
     // The nodes must prove that they see the same volumes, before one of them restarts on these.
     return round.way == direction::in &&
            (round.changes_rings() || plan.places_nodes || deletes_former_rules(input) ||
-            round.target.has_relay != input.config.has_relay() ||
+            round.target.has_relay != input.config.has_relay() || switches_service_rule(input) ||
             (input.wish.all_volumes().size() > 1 &&
              (!plan.format.empty() || !input.is_in_config(plan.new_config))));
 }
@@ -79,6 +79,9 @@ std::string request_of(const plan_round& round) {
                                                              : " --quorum",
                     wish.without_peers ? " --no-peers" : "",
                     wish.without_agents ? " --no-agents" : "", target.has_relay ? " --relay" : "");
+    if (wish.standby) {
+        request += *wish.standby ? " --standby" : " --no-standby";
+    }
     if (const auto count = wish.all_volumes().size() + (wish.is_repair() ? 1 : 0); count > 1) {
         request += fmt::format(", {} volumes{}", count, wish.has_sites() ? ", two sites" : "");
     }

@@ -247,7 +247,7 @@ class step_maker {
             step.actions.push_back({command});
         }
         append(step.actions, relay_drop_in_actions(input_, round_.target.has_relay));
-        if ((!new_service_rule(input_).empty() || round_.has(rule_unloaded)) &&
+        if ((changes_service_rule(input_) || round_.has(rule_unloaded)) &&
             input_.host.running_units.contains("diskhbd")) {
             step.actions.push_back(on_unit("reload", "diskhbd"));
         }
@@ -413,10 +413,10 @@ class step_maker {
             step.what =
                 step.actions.empty() ? "start diskhb-standby" : step.what + " and diskhb-standby";
             step.actions.push_back({{"systemctl", "start", daemon::standby_unit}});
-        } else if (input_.host.standby_unit == unit_state::masked && will_move_services(input_)) {
+        } else if (input_.host.standby_unit == unit_state::masked && will_use_standby(input_)) {
             plan_.notes.push_back(fmt::format(
-                "diskhb-standby is masked, so services may stay on a node without network; run "
-                "systemctl unmask {} and this again, or set services = \"stay\" on all nodes",
+                "diskhb-standby is masked, so the ring closes instead; run systemctl unmask {} and "
+                "this again, or add --no-standby",
                 daemon::standby_unit));
         }
     }

@@ -32,10 +32,13 @@ struct team_message {
     std::vector<std::string> uuids;       // of the volumes that the command names
     std::vector<std::string> ring_uuids;  // by link
     std::uint64_t log_bytes = 0;          // see site_view
+    bool knows_closing = false;           // version 0.6.0 or later
+    bool lacks_agents = false;
 };
 BOOST_DESCRIBE_STRUCT(team_message, (),
                       (request, step, exit_code, error, has_acted, has_pacemaker, volume_uuid,
-                       networks, rank, conf, drops_device, key_id, uuids, ring_uuids, log_bytes))
+                       networks, rank, conf, drops_device, key_id, uuids, ring_uuids, log_bytes,
+                       knows_closing, lacks_agents))
 
 // A node has left in the middle of a step, so nobody knows what it has done.
 class team_broken : public setup_error {

@@ -11,15 +11,49 @@
 namespace diskhb::cli {
 namespace {
 
-// An earlier version refuses the key, and does not do its part for the others.
-bool do_all_know_the_rule(const plan_facts& input) {
-    if (!input.host.active_units.contains("diskhbd") && !input.wish.is_repair()) {
-        return true;
+using ringd::service_rule;
+
+bool is_standby(const std::string& rule) {
+    return rule == name_of(service_rule::by_host) || rule == name_of(service_rule::move);
+}
+
+std::string service_rule_in(const host_config& config) {
+    return config.root["paths"]["services"].value_or(std::string());
+}
+
+bool has_manager(const plan_facts& input) {
+    return input.pacemaker.runs || !input.pacemaker.cib.empty() || input.master;
+}
+
+// For a file that lacks the key. What the other nodes have chosen holds for this one too.
+std::string first_service_rule(const plan_facts& input) {
+    for (const auto& theirs : input.others.configs) {
+        if (auto rule = service_rule_in(theirs); !rule.empty()) {
+            return rule;
+        }
     }
-    return std::ranges::all_of(input.conf.nodes, [&](const auto& node) {
-        const auto note = input.cluster.notes.find(node.node_id);
-        return note != input.cluster.notes.end() && note->second.knows_services;
-    });
+    if (has_declined_agents(input)) {
+        return {};
+    }
+    const bool stays =
+        input.wish.without_agents || agents_in(input.pacemaker.cib).lets_services_stay;
+    return name_of(stays ? service_rule::stay : service_rule::close);
+}
+
+void refuse_idle_choice(const plan_facts& input, const health::layout& wanted) {
+    if (!input.wish.standby) {
+        return;
+    }
+    const char* const flag = *input.wish.standby ? "--standby" : "--no-standby";
+    if (wanted.rings.empty()) {
+        throw setup_error(exit_config, fmt::format("{} needs a ring; add --volume", flag));
+    }
+    if (!has_manager(input) && wanted.service_rule.empty()) {
+        throw setup_error(exit_config,
+                          fmt::format("{} needs Pacemaker or Proxmox VE, but this node has "
+                                      "neither; start Pacemaker, or leave the option out",
+                                      flag));
+    }
 }
 
 // The other nodes, or a daemon that still runs, know what the file has lost.
@@ -65,13 +99,16 @@ void edit_quorum(const plan_facts& input, health::layout& wanted) {
     }
 }
 
-// In a repair, an agent that is missing counts as declined, unless something needs it.
+// In a repair, an agent that is missing counts as declined, unless services follow the network.
 word_list wanted_agents(const plan_facts& input, bool has_device) {
     const bool is_asked = !input.wish.is_repair();
     const bool has_agents = !agents_in(input.pacemaker.cib).types.empty();
     const bool is_new_device = !input.conf.has_our_device() && !input.config.has_quorum;
     word_list types;
-    if (is_asked || will_move_services(input)) {
+    if (does_without_agents(input)) {
+        return types;
+    }
+    if (is_asked || will_follow_network(input)) {
         types.emplace_back("ring");
     }
     if (has_device && (is_asked || (has_agents ? is_new_device : !types.empty()))) {
@@ -93,9 +130,8 @@ health::layout wanted_layout(const plan_facts& input) {
     wanted.uuids = input.volumes.uuids;
     wanted.fresh = input.volumes.fresh;
     wanted.has_relay = wish.relay.value_or(wanted.has_relay);
-    if (wanted.service_rule.empty()) {
-        wanted.service_rule = new_service_rule(input);
-    }
+    refuse_idle_choice(input, wanted);
+    wanted.service_rule = planned_service_rule(input);
     wanted.agents = wanted_agents(input, wanted.has_device);
     wanted.units = health::units_for(wanted);
     wanted.units.insert("diskhb-watch");
@@ -154,24 +190,61 @@ bool has_declined_agents(const plan_facts& input) {
 }
 
 bool lacks_service_rule(const plan_facts& input) {
-    return (input.pacemaker.runs || !input.pacemaker.cib.empty() || input.master) &&
-           !input.config.root["paths"]["services"] &&
+    return has_manager(input) && !input.config.root["paths"]["services"] &&
            (!input.wish.volumes.empty() || !input.config.rings.empty());
 }
 
-std::string new_service_rule(const plan_facts& input) {
-    if (!lacks_service_rule(input) || !do_all_know_the_rule(input) || has_declined_agents(input)) {
-        return {};
+std::string planned_service_rule(const plan_facts& input) {
+    auto written = service_rule_in(input.config);
+    if (const auto standby = input.wish.standby) {
+        return !*standby             ? name_of(service_rule::close)
+               : is_standby(written) ? written
+                                     : name_of(service_rule::by_host);
     }
-    const bool stays =
-        input.wish.without_agents || agents_in(input.pacemaker.cib).lets_services_stay;
-    return name_of(stays ? ringd::service_rule::stay : ringd::service_rule::by_host);
+    if (!lacks_service_rule(input)) {
+        return written;
+    }
+    const auto rule = first_service_rule(input);
+    return nodes_that_may_refuse(input, rule).empty() ? rule : "";
 }
 
-bool will_move_services(const plan_facts& input) {
-    const std::string rule =
-        input.config.root["paths"]["services"].value_or(new_service_rule(input));
-    return !rule.empty() && rule != name_of(ringd::service_rule::stay);
+bool changes_service_rule(const plan_facts& input) {
+    return planned_service_rule(input) != service_rule_in(input.config);
+}
+
+bool switches_service_rule(const plan_facts& input) {
+    return input.wish.standby && changes_service_rule(input) && !is_first_setup(input);
+}
+
+bool will_follow_network(const plan_facts& input) {
+    const auto rule = planned_service_rule(input);
+    return !rule.empty() && rule != name_of(service_rule::stay);
+}
+
+bool will_use_standby(const plan_facts& input) { return is_standby(planned_service_rule(input)); }
+
+// An earlier version refuses the value, and does not do its part for the others. Before the first
+// set-up no daemon can tell; then the team does.
+word_list nodes_that_may_refuse(const plan_facts& input, const std::string& rule) {
+    word_list names;
+    if (!input.host.active_units.contains("diskhbd") && !input.wish.is_repair()) {
+        return names;
+    }
+    for (const auto& node : input.conf.nodes) {
+        const auto note = input.cluster.notes.find(node.node_id);
+        if (note == input.cluster.notes.end() ||
+            !(rule == name_of(service_rule::close) ? note->second.knows_closing
+                                                   : note->second.knows_services)) {
+            names.push_back(input.cluster.name(node.node_id));
+        }
+    }
+    return names;
+}
+
+bool does_without_agents(const plan_facts& input) {
+    return planned_service_rule(input) == name_of(service_rule::close) &&
+           agents_in(input.pacemaker.cib).types.empty() &&
+           (!input.host.programs.contains("ocf:diskhb") || input.others.lack_agents);
 }
 
 }  // namespace diskhb::cli

@@ -11,7 +11,23 @@ namespace diskhb::cli {
 
 namespace {
 
+std::string closing_text(const control::services_status& services) {
+    if (!services.closes.value_or(false)) {
+        return "the ring stays open in a split, since no cluster manager has services to recover";
+    }
+    const auto doubt = services.no_evidence.value_or("");
+    return fmt::format("the ring closes in a split, unless all clients are still served{}{}{}",
+                       services.rule == "close" || services.has_ha_guests
+                           ? ""
+                           : ", since diskhb-standby does not act here",
+                       doubt.empty() ? "" : "; this node could not show that: ", doubt);
+}
+
 std::string services_text(const control::services_status& services) {
+    if (services.rule == "close" ||
+        (services.closes.value_or(false) && !services.has_standby_process)) {
+        return closing_text(services);
+    }
     if (!services.has_standby_process && !services.has_ha_guests && services.would_move) {
         return "no service would move: neither Pacemaker with diskhb-ring nor an HA guest is seen";
     }
@@ -34,10 +50,15 @@ std::span<const control::node_path_status> node_paths(const control::ring_daemon
                         : std::span<const control::node_path_status>();
 }
 
+bool is_closed(const control::node_path_status& path) {
+    return path.ring_stands_back && path.cause == "closed";
+}
+
 std::string choice_text(const control::node_path_status& path) {
     const auto who = path.name.empty() ? fmt::format("node {}", path.node) : path.name;
     if (path.ring_stands_back) {
-        return fmt::format("the ring stands back from {}: {}", who, path.detail);
+        return fmt::format("the ring {} {}: {}",
+                           is_closed(path) ? "is closed to" : "stands back from", who, path.detail);
     }
     if (path.avoided_links.empty()) {
         return {};

@@ -12,6 +12,9 @@ namespace diskhb::cli {
 // Empty for a diskhbd that does not report paths.
 std::span<const control::node_path_status> node_paths(const control::ring_daemon_status& status);
 
+// Whether the ring stands back because it could not show that it harms no client.
+bool is_closed(const control::node_path_status& path);
+
 // For example "the ring makes up for link 0 to n2: node 2 finds it faulty".
 // Empty unless the ring stands back or a link is avoided.
 std::string choice_text(const control::node_path_status& path);

@@ -59,6 +59,7 @@ word_list arguments_of(const setup_wish& wish) {
     add(wish.without_agents, {"--no-agents"});
     add(wish.without_peers, {"--no-peers"});
     add(wish.relay.has_value(), {wish.relay.value_or(false) ? "--relay" : "--no-relay"});
+    add(wish.standby.has_value(), {wish.standby.value_or(false) ? "--standby" : "--no-standby"});
     add(wish.keep_timers, {"--keep-timers"});
     add(wish.seconds != usual.seconds, {"--seconds", std::to_string(wish.seconds)});
     add(!wish.conf.empty(), {"--corosync", wish.conf});
@@ -115,6 +116,10 @@ void refuse_bad_layout(const setup_command& command) {
 void refuse_bad_options(const setup_command& command) {
     if (command.pcs + command.crm + command.check > 1) {
         throw setup_error(exit_usage, "choose at most one of --pcs, --crm and --check");
+    }
+    if (command.check && command.standby) {
+        throw setup_error(exit_usage,
+                          "--check changes nothing; leave it out to choose the standby");
     }
     for (const auto& word : arguments_of(command)) {
         if (printable(word) != word) {
@@ -474,6 +479,23 @@ void add_traffic_options(CLI::App& command, setup_wish& wish) {
         ->excludes("--no-relay", "--no-peers");
 }
 
+void add_service_options(CLI::App& command, setup_wish& wish) {
+    command.add_flag("--no-agents", wish.without_agents,
+                     "do not set up resource agents; a new ring then never closes");
+    command
+        .add_flag_callback(
+            "--no-standby", [&wish] { wish.standby = false; },
+            "close the ring to a node that has lost its clients (default)")
+        ->disable_flag_override()
+        ->excludes("--no-agents");
+    command
+        .add_flag_callback(
+            "--standby", [&wish] { wish.standby = true; },
+            "put such a node into standby instead, which can spare it a fencing")
+        ->disable_flag_override()
+        ->excludes("--no-standby", "--no-agents");
+}
+
 void add_volume_options(CLI::App& command, setup_command& options) {
     auto* const volume = command
                              .add_option("--volume", options.volumes,
@@ -507,7 +529,7 @@ verb add_setup(CLI::App& app) {
         ->each(
             [wish = options.get()](const std::string& value) { read_quorum_flag(value, *wish); });
     command->add_flag("--apply", options->apply, "take the steps; without it, only print the plan");
-    command->add_flag("--no-agents", options->without_agents, "do not set up resource agents");
+    add_service_options(*command, *options);
     add_traffic_options(*command, *options);
     auto* const remove = command->add_flag("--remove", options->remove,
                                            "take agents, quorum device and all rings out of the "
@@ -540,7 +562,7 @@ verb add_setup(CLI::App& app) {
     command->add_flag("--together", options->together, "")->group("");
     remove->excludes("--check", "--copy-to", "--receive", "--quorum-volume", "--interface",
                      "--link", "--network", "--quorum", "--no-agents", "--no-peers", "--relay",
-                     "--no-relay");
+                     "--no-relay", "--standby", "--no-standby");
     return {command, [options] { return run_setup(*options); }};
 }
 

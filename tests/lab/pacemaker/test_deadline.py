@@ -41,7 +41,7 @@ def cut_slow_node(lab, stop, after_cut=lambda _: None, **properties):
     other.run(["cibadmin", "--modify", "--xml-text", f"""<configuration><resources>{MEMBER.format(*stop)}</resources><constraints>
         <rsc_colocation id="with" rsc="slow" with-rsc="{RESOURCE}" score="INFINITY"/><rsc_order id="after" first="{RESOURCE}" then="slow"/>
         </constraints></configuration>"""])
-    lab.set_up(say=lambda _: None)
+    lab.set_up(say=lambda _: None, options=["--standby"])
     wait_status(home, "^protected")
     settle(lab)
     lab.cut(home.name)

@@ -37,7 +37,7 @@ def agent_files(node):
 def prefer_active(lab):
     """Without this preference, the service would not return even if the standby ended too soon."""
     lab.create("constraints", f'<rsc_location id="home" rsc="{RESOURCE}" node="{lab.active().name}" score="50"/>')
-    lab.set_up()
+    lab.set_up(options=["--standby"])
     wait_status(lab.active(), "^protected")
     settle(lab)
     return lab.active(), lab.passive()

@@ -152,7 +152,7 @@ def body(lab, report):
     wait_status(first, "^protected", 60)
     checked = diskhb(first, "check", "--local", "-v")
     report.check(checked.returncode == 0 and "run diskhb setup --apply" in checked.stdout, f"after the upgrade alone: {checked.stdout}")
-    set_up(lab, report)
+    set_up(lab, report, "--standby")
     wait_status(first, "^protected")
     report.check(not has_rule(lab), "the former rule is left")
 

@@ -85,6 +85,32 @@ class protection_test : public testing::Test {
     control::quorum_daemon_status& disk_ = picture_.quorum.emplace();
 };
 
+TEST_F(protection_test, names_a_closed_ring_and_asks_for_a_repair_only_while_the_network_is_lost) {
+    cut(2, &watch::node_view::on_ring);
+    auto& note = picture_.notes[2];
+    note.choice = "the ring is closed to n1: the reason";
+    note.ring_stands_back = note.is_ring_closed = true;
+    EXPECT_THAT(first_line(),
+                StartsWith("not protected: n2: the ring is closed to n1: the reason"));
+    EXPECT_THAT(first_line(), HasSubstr("opens by itself"));
+    EXPECT_EQ(checked().findings.size(), 1U) << text();
+    cut(2, &watch::node_view::on_network);
+    EXPECT_THAT(first_line(), HasSubstr("the reason; repair the network"));
+    EXPECT_THAT(text(), Not(HasSubstr("firewall")));
+}
+
+TEST_F(protection_test, advises_the_same_keys_for_services_on_all_nodes_that_tell_them) {
+    const auto tell = [&](std::uint32_t id, const char* keys) {
+        picture_.notes[id].check.emplace().service_keys = keys;
+    };
+    tell(1, "stop_deadline_s = 120");
+    EXPECT_TRUE(checked().findings.empty());
+    tell(2, "stop_deadline_s = 10");
+    EXPECT_THAT(to_text(checked(), false),
+                HasSubstr("on n2 has stop_deadline_s = 10, but here stop_deadline_s = 120"));
+    EXPECT_EQ(nagios(), 0);
+}
+
 TEST_F(protection_test, suspects_the_network_of_an_absent_node_only_while_it_is_heard) {
     votes_.members.erase(5);
     picture_.views.erase(5);

@@ -247,6 +247,14 @@ TEST(verdict, is_ok_on_the_side_that_goes_on_without_a_node) {
     EXPECT_EQ(judged_with({.peers = {gone, gone}}, {}, false).how, verdict::ok);
 }
 
+TEST(verdict, is_degraded_while_the_ring_is_closed_although_the_network_works) {
+    auto closed = given_up(2);
+    closed.cause = "closed";
+    const auto report = judged_with({.peers = {well}}, {closed}, true);
+    EXPECT_TRUE(report.is_degraded());
+    EXPECT_EQ(report.reason, "the ring is closed to n2: a gap");
+}
+
 TEST(verdict, counts_an_avoided_network_as_down_and_names_its_fault) {
     const auto faulty = judged_with({.peers = {well, well}}, {avoided(2), avoided(3)}, true);
     EXPECT_EQ(faulty.how, verdict::network_lost);

@@ -166,6 +166,7 @@ class model_node {
             cluster.names[node.node_id] = node.name;
             votes.members[node.node_id] = 1;
             cluster.notes[node.node_id].knows_services = true;
+            cluster.notes[node.node_id].knows_closing = true;
             auto& view = cluster.views[node.node_id];
             view.corosync = watch::corosync_state::running;
             for (const auto& other : input.conf.nodes) {
@@ -191,7 +192,8 @@ class model_node {
                 {static_cast<std::uint8_t>(link), serves(link), 0, ring.ring.interface, ""});
         }
         input.running.has_relay = !served.empty() && loaded.has_relay;
-        input.running.lacks_service_rule = !served.empty() && loaded.service_rule.empty();
+        input.running.service_rule =
+            served.empty() ? std::nullopt : std::optional(loaded.service_rule);
         input.host.running_units = running;
         std::ranges::set_intersection(
             running, enabled,

@@ -19,6 +19,7 @@ struct expectation {
     std::string mode;  // empty without a quorum disk
     bool has_relay = false;
     bool has_agents = true;  // if there is a Pacemaker
+    std::string rule{};      // of the key `services`, if the command chooses it
 };
 
 class story {
@@ -122,6 +123,12 @@ class story {
         }
     }
 
+    void change_rule() {
+        command.standby = !one_in(3);
+        expected.rule = command.standby == true ? "auto" : "close";
+        expected.has_agents = true;
+    }
+
     void choose_command() {
         if (!command.is_repair()) {
             return;
@@ -142,6 +149,9 @@ class story {
                 expected = {};
                 return;
             default:
+                if (node.has_pacemaker && one_in(2)) {
+                    return change_rule();
+                }
                 // More nodes may need longer timeouts of the device, which the owner sets.
                 return expected.mode.empty() ? change_nodes() : void();
         }
@@ -225,6 +235,10 @@ void expect_state(const model_node& node, const story& told) {
     EXPECT_EQ(node.running, units);
     EXPECT_EQ(!node.served.empty() && node.loaded.has_relay, expected.has_relay);
     EXPECT_EQ(node.files.contains(daemon::relay_drop_in), expected.has_relay);
+    if (!expected.rule.empty()) {
+        EXPECT_EQ(layout.service_rule, expected.rule);
+        EXPECT_EQ(node.loaded.service_rule, expected.rule);
+    }
     // A command with --volume creates the agents unless it declines them.
     if (expected.has_agents || told.command.is_repair()) {
         EXPECT_EQ(node.agents.contains("ring"),

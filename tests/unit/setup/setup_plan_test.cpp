@@ -59,6 +59,8 @@ TEST(setup_plan, starts_the_standby_unit_for_the_agents_but_never_unmasks_it) {
         input.host.standby_unit = state;
         EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("standby")));
     }
+    EXPECT_THAT(plan_for(input).notes, testing::Each(Not(HasSubstr("systemctl unmask"))));
+    input.wish.standby = true;
     EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("systemctl unmask")));
 }
 
@@ -274,7 +276,7 @@ TEST(mending, keeps_the_relay_until_it_is_turned_off) {
 
 TEST(mending, admits_the_agents_to_the_nodes_of_an_opt_in_cluster) {
     auto input = mending(2);
-    input.cluster.notes[1].knows_services = input.cluster.notes[2].knows_services = true;
+    input.cluster.notes[1].knows_closing = input.cluster.notes[2].knows_closing = true;
     const auto actions_with = [&](const std::string& symmetric, const std::string& constraint) {
         input.pacemaker.cib =
             R"(<configuration><crm_config><set><nvpair name="symmetric-cluster" value=")" +
@@ -296,13 +298,13 @@ TEST(mending, replaces_former_rules_once_all_nodes_can_and_if_nothing_moves) {
         R"(<configuration><resources><primitive id="r" provider="diskhb" type="ring"/></resources>
         <constraints><rsc_location id="diskhb-follow-web" rsc="web">
         <rule><expression attribute="diskhb-cut-off"/></rule></rsc_location></constraints></configuration>)";
-    input.cluster.notes[1].knows_services = true;
+    input.cluster.notes[1].knows_closing = input.cluster.notes[2].knows_services = true;
     EXPECT_EQ(actions_of(plan_for(input)), "");
-    input.cluster.notes[2].knows_services = true;
+    input.cluster.notes[2].knows_closing = true;
     EXPECT_TRUE(plan_for(input).needs_all);
     EXPECT_THAT(actions_of(plan_for(input)), ContainsRegex("reload diskhbd.*--delete-all"));
     input.pacemaker.effect_of_rules = "Move web";
-    EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"auto\""));
+    EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"close\""));
     EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("--delete")));
     EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("Move web")));
 }
@@ -366,9 +368,11 @@ TEST(setup_plan, lets_services_move_only_with_a_manager_and_agents) {
     auto input = plain_cluster(3);
     EXPECT_THAT(plan_for(input).new_config, Not(HasSubstr("services")));
     input.pacemaker.runs = true;
+    input.wish.standby = true;
     EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"auto\""));
     EXPECT_THAT(plan_for(input).price, testing::Contains(HasSubstr("about 20 s later")));
     EXPECT_THAT(actions_of(plan_for(input)), ContainsRegex("#kind.*<clone"));
+    input.wish.standby.reset();
     input.wish.without_agents = true;
     EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"stay\""));
 }
