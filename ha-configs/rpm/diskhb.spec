@@ -180,6 +180,11 @@ fi
 systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer || :
 
 %postun
+# After a downgrade to a version that cannot close the ring.
+if [ "$1" -ne 0 ] && grep -qs '^[^#]*\<services\W*=\W*close' /etc/diskhb/diskhb.toml &&
+    ! %{programs}/diskhb setup --help | grep -q -e --no-standby; then
+    echo 'diskhb: the earlier diskhbd does not start with services = "close": set "auto" in /etc/diskhb/diskhb.toml on all nodes, and restart diskhbd on each in turn' >&2
+fi
 %{reload_units}
 
 %post resource-agents
