@@ -81,16 +81,20 @@ std::string price_of_standby(const plan_facts& input, const ringd::path_rules& r
         rules.cut_off_after ? "cut_off_after_s" : "token + consensus");
 }
 
-std::string price_of_closing(const plan_facts& input, const ringd::path_rules& rules) {
-    const bool has_halves =
-        rules.arbiter == ringd::quorum_arbiter::disk && rules.all_votes() % 2 == 0;
-    return fmt::format(
-        "In a split{0}, the ring stays open only with evidence that clients are served. Otherwise "
-        "it closes within 2 s, and the cluster acts as without diskhb. After a loss that all nodes "
-        "share, it waits up to {1:.1f} s after the latest port; that may cost this wait, {1:.1f} s "
-        "again, and a stop.{2}",
-        input.master ? " with HA guests" : "", seconds_of(rules.token + rules.consensus),
-        has_halves ? " Halves that diskhb cannot rank stay joined." : "");
+word_list price_of_closing(const plan_facts& input, const ringd::path_rules& rules) {
+    const double wait_s = seconds_of(rules.token + rules.consensus);
+    word_list price{
+        input.master
+            ? "In a split, the ring stays open only with evidence that HA guests are served."
+            : "In a split, the ring stays open only with evidence that clients are served.",
+        "Otherwise it closes within 2 s, and the cluster acts as without diskhb.",
+        fmt::format("After a loss that all share, it waits up to {:.1f} s after the latest port.",
+                    wait_s),
+        fmt::format("Such a late close may cost that wait, {:.1f} s again, and a stop.", wait_s)};
+    if (rules.arbiter == ringd::quorum_arbiter::disk && rules.all_votes() % 2 == 0) {
+        price.emplace_back("Halves that diskhb cannot rank stay joined.");
+    }
+    return price;
 }
 
 // Proxmox VE has no standby.
@@ -103,8 +107,8 @@ word_list price_of_rule(const plan_facts& input, const ringd::path_rules& rules)
         return {"Services stay on a node that has lost its network."};
     }
     const net::network_use& use = input.host.network_use;
-    word_list price{sets_standby(input, rules) ? price_of_standby(input, rules)
-                                               : price_of_closing(input, rules)};
+    auto price = sets_standby(input, rules) ? word_list{price_of_standby(input, rules)}
+                                            : price_of_closing(input, rules);
     if (use.users == net::port_users::nodes_alone && rules.services != ringd::service_rule::move) {
         price.push_back(
             fmt::format("Services stay if only Corosync's network fails, since {}.", use.reason));

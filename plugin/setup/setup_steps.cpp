@@ -228,7 +228,11 @@ class step_maker {
     setup_step write_files() {
         const auto& path = input_.config.path;
         const auto& key_file = input_.config.key.file;
-        setup_step step{"write " + path + (input_.seal.is_used ? ", and the key beside it" : "")};
+        setup_step step{"write " + path +
+                        (switches_service_rule(input_) && input_.seal.has_key
+                             ? ", and reload diskhbd"
+                         : input_.seal.is_used ? ", and the key beside it"
+                                               : "")};
         if (!input_.is_in_config(plan_.new_config)) {
             step.actions = {write_file(path, plan_.new_config)};
             plan_.undo = {input_.config.text && !input_.is_config_borrowed
