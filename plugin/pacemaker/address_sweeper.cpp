@@ -14,7 +14,7 @@ constexpr std::chrono::seconds watch_lasts{60};
 
 }  // namespace
 
-void address_sweeper::step(pacemaker_view& view, bool is_cut_off) {
+void address_sweeper::step(pacemaker_view& view) {
     auto former = std::exchange(watched_until_, {});
     if (view.latest().virtual_addresses.empty()) {
         return;
@@ -28,7 +28,7 @@ void address_sweeper::step(pacemaker_view& view, bool is_cut_off) {
         const moment until = is_now ? this_moment() + watch_lasts : former[found.address];
         if (this_moment() < until) {
             watched_until_[found.address] = until;
-            settle(view, found, is_now, is_cut_off);
+            settle(view, found, is_now);
         }
     }
 }
@@ -44,14 +44,14 @@ bool address_sweeper::is_stranded(const net::interface_address& found) {
 }
 
 void address_sweeper::settle(pacemaker_view& view, const net::interface_address& found,
-                             bool is_stranded, bool is_cut_off) {
+                             bool is_stranded) {
     const auto address = net::to_string(found.address);
     const auto resource = view.latest().virtual_addresses.find(address)->second;
     if (!view.follow({})) {
         return;
     }
     const auto fate = rules::fate_of_address(
-        model::place_of_address(view.state(), resource, view.own_id()), is_stranded, is_cut_off);
+        model::place_of_address(view.state(), resource, view.own_id()), is_stranded);
     if (fate == rules::address_fate::keep) {
         watched_until_.erase(found.address);
     } else if (fate == rules::address_fate::remove &&

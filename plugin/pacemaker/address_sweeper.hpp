@@ -16,13 +16,12 @@ class address_sweeper {
 
     // Pacemaker gives an address up by a change of the CIB, which can come long before the node
     // counts as cut off. So call this at once after each change.
-    void step(pacemaker_view& view, bool is_cut_off);
+    void step(pacemaker_view& view);
     bool is_watching() const noexcept { return !watched_until_.empty(); }
 
   private:
     bool is_stranded(const net::interface_address& found);
-    void settle(pacemaker_view& view, const net::interface_address& found, bool is_stranded,
-                bool is_cut_off);
+    void settle(pacemaker_view& view, const net::interface_address& found, bool is_stranded);
 
     spdlog::logger& log_;
     net::netlink kernel_;

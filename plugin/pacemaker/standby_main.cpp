@@ -103,7 +103,7 @@ class standby_unit {
             agents_.report(*lasting, model::attribute_lines(view_.latest().cib, view_.own_id()));
         }
         if (has_cib_changed || outlook_.is_cut_off || addresses_.is_watching()) {
-            addresses_.step(view_, outlook_.is_cut_off);
+            addresses_.step(view_);
         }
         // What was decided without diskhbd would mislead the next one.
         if (const auto word = keeper_.step(diskhbd, agents_.is_reporting()); diskhbd.answers()) {

@@ -14,14 +14,13 @@ struct resource_place {
 
 enum class address_fate { keep, watch, remove };
 
-// For a virtual IP on this node that has, or lately had, neither a carrier nor a route. A short
-// outage that Pacemaker has not noticed must not cost the address.
-constexpr address_fate fate_of_address(const resource_place& place, bool is_stranded,
-                                       bool is_cut_off) noexcept {
+// For a virtual IP on this node that has, or lately had, neither a carrier nor a route. One that
+// Pacemaker runs here stays: the outage may be short, or the relay may carry a routed address.
+constexpr address_fate fate_of_address(const resource_place& place, bool is_stranded) noexcept {
     if (!is_stranded && place.runs_here) {
         return address_fate::keep;
     }
-    const bool is_abandoned = is_stranded ? is_cut_off || !place.runs_here : place.runs_elsewhere;
+    const bool is_abandoned = is_stranded ? !place.runs_here : place.runs_elsewhere;
     return place.is_managed && is_abandoned ? address_fate::remove : address_fate::watch;
 }
 

@@ -254,25 +254,24 @@ TEST(degraded_results, go_only_after_a_healthy_monitor_of_our_agent_on_this_node
     EXPECT_TRUE(former_degraded_results(probed, 1).at(0).is_of_probe);
 }
 
-TEST(stranded_address, goes_only_when_pacemaker_has_given_it_up_or_the_node_is_cut_off) {
+TEST(stranded_address, goes_only_when_pacemaker_has_given_it_up) {
     using rules::address_fate;
-    const auto fate = [](const char* how, unsigned node, bool is_stranded,
-                         bool is_cut_off = false) {
+    const auto fate = [](const char* how, unsigned node, bool is_stranded) {
         const xml_node state(
             fmt::format("<r><resources><resource id='vip' resource_agent='ocf:heartbeat:IPaddr2' "
                         "role='Started' "
                         "{}><node id='{}'/></resource></resources></r>",
                         how, node));
-        return rules::fate_of_address(place_of_address(state, "vip", 1), is_stranded, is_cut_off);
+        return rules::fate_of_address(place_of_address(state, "vip", 1), is_stranded);
     };
     const char* const well = "managed='true' failed='false'";
     EXPECT_EQ(fate(well, 1, true), address_fate::watch);
-    EXPECT_EQ(fate(well, 1, false, true), address_fate::keep);
-    EXPECT_EQ(fate(well, 1, true, true), address_fate::remove);
+    EXPECT_EQ(fate(well, 1, false), address_fate::keep);
+    EXPECT_EQ(fate(well, 2, true), address_fate::remove);
     EXPECT_EQ(fate(well, 2, false), address_fate::remove);
     EXPECT_EQ(fate("managed='true' failed='true'", 1, true), address_fate::remove);
     EXPECT_EQ(fate("managed='true' failed='true'", 1, false), address_fate::watch);
-    EXPECT_EQ(fate("managed='false' failed='false'", 1, true, true), address_fate::watch);
+    EXPECT_EQ(fate("managed='false' failed='false'", 1, true), address_fate::watch);
 }
 
 }  // namespace
