@@ -15,10 +15,10 @@ diskhb-standby - move Pacemaker's services off a node that has lost its network
 The unit diskhb-standby.service starts and stops with Pacemaker, and need not be enabled. It asks diskhbd(8) which nodes are
 cut off, and follows the CIB. While the cluster has a resource ocf_diskhb_ring(7), it
 
-- puts a node that is cut off into a transient standby with the value _Y_, and ends that when the network is steady again;
+- puts a node that is cut off into a transient standby with the value _Y_, and ends that when the network is steady again, or as soon as it is back if a managed service that should run runs nowhere;
 - asks for the STONITH of such a node if it is not empty after *stop_deadline_s*;
 - has diskhb's agents report before the standby, and keeps their attributes and the copy between sites going while the standby has stopped them;
-- deletes a managed virtual IP that has neither a carrier nor a route, once Pacemaker has given it up or the node is cut off: IPaddr2 without _nic_ would leave it on an interface that is down;
+- deletes a managed virtual IP that has neither a carrier nor a route, once Pacemaker has given it up: IPaddr2 without _nic_ would leave it on an interface that is down;
 - cleans up what has failed during an outage, and clears the degraded results of diskhb's agents.
 
 Each event is one line of *journalctl -u diskhb-standby*. _services.md_ of the documentation has the rule.
@@ -33,6 +33,8 @@ a restart or a crash keeps the standby and its deadline.
 # FENCING
 
 At the deadline, the unit asks only if a node that is not worse off can take over, nothing is in maintenance, and a managed resource is still there.
+
+A standby that you have set has no deadline, and neither has the stop of a resource that you have moved or banned. The unit only tells diskhbd that nobody will fence the node, as without STONITH.
 
 The request obeys the cluster properties _stonith-enabled_, _stonith-action_, _stonith-timeout_ and _stonith-max-attempts_, or
 their _fencing-_ names since Pacemaker 3.0.2. Each node counts its own attempts. The request skips _pcmk\_delay\_base_,

@@ -59,6 +59,39 @@ void add_fencing(const xml_node& state, const xml_node& cib, pacemaker_nodes& fo
     }
 }
 
+// A clone runs if one instance does, and a promotable one if one is promoted. A stop that has begun
+// shows no node either, so no operation may be under way.
+bool has_homeless_service(const xml_node& state, const xml_node& cib) {
+    constexpr const char* should_run =
+        "resource[@managed='true'][not(@orphaned='true' or @removed='true' or "
+        "starts-with(@resource_agent,'stonith:') or contains(@resource_agent,':diskhb:'))]"
+        "[translate(@target_role,'STOPED','stoped')!='stopped']";
+    constexpr const char* lacks_promoted =
+        "@multi_state='true' and not(.//resource[@role='Promoted' or @role='Master' or "
+        "@target_role='Unpromoted' or @target_role='Slave'])";
+    return state.has(fmt::format("resources/{0}[not(node)]|resources/group/{0}[not(node)]|"
+                                 "resources/*[self::clone or self::bundle][.//{0}]"
+                                 "[not(.//node) or {1}]",
+                                 should_run, lacks_promoted)) &&
+           !cib.has("/cib/status/*/lrm/*/*/lrm_rsc_op[@op-status='-1'][@operation!='monitor']");
+}
+
+// crm_resource, pcs and crmsh move a resource by constraints whose ids begin with "cli-". One with
+// a lifetime names its node in a rule.
+bool is_sent_away(const xml_node& cib, const std::string& resource, const std::string& node_name) {
+    const auto with_parents = cib.values(
+        fmt::format("/cib/configuration/resources//primitive[@id='{}']/ancestor-or-self::*/@id",
+                    resource.substr(0, resource.find(':'))));
+    return std::ranges::any_of(
+        cib.all("/cib/configuration/constraints/rsc_location[starts-with(@id,'cli-')]"),
+        [&](const xml_node& each) {
+            const auto nodes = each.values("@node|rule/expression[@attribute='#uname']/@value");
+            const bool is_named = std::ranges::count(nodes, node_name) != 0;
+            return std::ranges::count(with_parents, each["rsc"]) != 0 &&
+                   is_named == each["id"].starts_with("cli-ban-");
+        });
+}
+
 }  // namespace
 
 std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& cib) {
@@ -67,6 +100,7 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
     }
     pacemaker_nodes found;
     add_fencing(state, cib, found);
+    found.cluster.has_homeless_service = has_homeless_service(state, cib);
     const bool is_frozen = state.has("summary/cluster_options[@maintenance-mode='true']");
     const auto ours = nodes_in_our_standby(cib);
     const auto transient =
@@ -75,8 +109,8 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
                    "concat(' ',translate(@value,'TRUEONYS','trueonys'),' '))]");
     // crm_mon shows no node for a resource that is stopping, and a failed stop as unmanaged.
     const auto pending = fmt::format("{}[@op-status='-1']", history_path);
-    const auto stopping =
-        nodes_with(cib, pending + "[contains('stop demote migrate_to',@operation)]");
+    const auto stops = pending + "[contains('stop demote migrate_to',@operation)]";
+    const auto stopping = nodes_with(cib, stops);
     auto busy = nodes_with(
         cib, fmt::format("{}[@operation!='monitor'] or {}[@operation='stop'][@rc-code!='0']",
                          pending, history_path));
@@ -91,6 +125,9 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
         const auto is = [&](const char* name) { return node[name] == "true"; };
         const auto id = count_in(node["id"]);
         found.names[id] = node["name"];
+        const bool is_moving = std::ranges::any_of(
+            cib.values(fmt::format("/cib/status/node_state[@id='{}']/{}/../@id", id, stops)),
+            [&](const std::string& resource) { return is_sent_away(cib, resource, node["name"]); });
         found.cluster.nodes.push_back(
             {.node_id = id,
              .is_online = is("online") && !is("unclean") && !is("shutdown"),
@@ -101,7 +138,8 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
              .runs_services = is("online") && busy.contains(id),
              .is_joining = is("pending"),
              .is_stopping = is("online") && stopping.contains(id),
-             .is_lost = !is("online") && is("expected_up")});
+             .is_lost = !is("online") && is("expected_up"),
+             .is_moving = is_moving});
     }
     return found;
 }

@@ -22,7 +22,7 @@ struct pacemaker_nodes {
     bool fences_off = false;  // instead of a reboot
 };
 
-// Unset if crm_mon has not answered.
+// Unset if crm_mon has not answered. has_homeless_service holds only if the DC is idle too.
 std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& cib);
 
 std::set<std::uint32_t> nodes_in_our_standby(const xml_node& cib);

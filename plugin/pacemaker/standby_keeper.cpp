@@ -14,6 +14,7 @@ using rules::standby_action;
 // The fencer ends a request itself, after the sum of the timeouts of all devices that it tries.
 constexpr std::chrono::seconds fencer_patience{3600};
 constexpr std::chrono::seconds write_again_after{1};
+constexpr std::chrono::milliseconds ask_dc_after{500};
 
 }  // namespace
 
@@ -33,7 +34,7 @@ manager_state standby_keeper::step(diskhbd_link& diskhbd, bool is_reporting) {
         }
         return manager_state::pacemaker_busy;
     }
-    auto nodes = model::pacemaker_nodes_in(view_.state(), view_.latest().cib);
+    auto nodes = read_nodes(*seen);
     const moment now = this_moment();
     const auto may_give = [&](rules::standby_order order) {
         return order.first == standby_action::fence || (!is_reporting && now >= write_at_);
@@ -44,8 +45,7 @@ manager_state standby_keeper::step(diskhbd_link& diskhbd, bool is_reporting) {
         if (!view_.latest().in_our_standby.empty()) {
             view_.forget_state();
         }
-        nodes = view_.renew() ? model::pacemaker_nodes_in(view_.state(), view_.latest().cib)
-                              : std::nullopt;
+        nodes = view_.renew() ? read_nodes(*seen) : std::nullopt;
         diskhbd.ask();
     }
     if (!nodes || !seen) {
@@ -58,6 +58,21 @@ manager_state standby_keeper::step(diskhbd_link& diskhbd, bool is_reporting) {
         }
     }
     return decision.own;
+}
+
+// The question to the DC costs a process, so it is asked only when the answer matters.
+std::optional<model::pacemaker_nodes> standby_keeper::read_nodes(const rules::node_roles& seen) {
+    auto nodes = model::pacemaker_nodes_in(view_.state(), view_.latest().cib);
+    if (!nodes || !nodes->cluster.has_homeless_service) {
+        return nodes;
+    }
+    if (this_moment() - asked_dc_at_ >= ask_dc_after) {
+        is_dc_idle_ = seen.of(seen.own_id) == rules::node_role::recovering &&
+                      view_.latest().in_our_standby.contains(seen.own_id) && view_.is_idle();
+        asked_dc_at_ = this_moment();
+    }
+    nodes->cluster.has_homeless_service = is_dc_idle_;
+    return nodes;
 }
 
 void standby_keeper::retire() {

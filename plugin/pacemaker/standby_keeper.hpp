@@ -24,6 +24,7 @@ class standby_keeper {
     const rules::standby_policy& policy() const noexcept { return policy_; }
 
   private:
+    std::optional<model::pacemaker_nodes> read_nodes(const rules::node_roles& seen);
     void give(rules::standby_order order, const model::pacemaker_nodes& nodes);
     void fence(std::uint32_t node_id, const model::pacemaker_nodes& nodes);
     void tell(const std::string& event, const std::string& problem);
@@ -35,6 +36,8 @@ class standby_keeper {
     rules::standby_policy policy_;
     std::map<std::uint32_t, tool_run> fencings_;
     moment write_at_{0};
+    moment asked_dc_at_{0};
+    bool is_dc_idle_ = false;
     std::string last_failure_;
 };
 

@@ -25,7 +25,20 @@ bool is_fault_over(node_role role, const managed_node& node) {
     return role == node_role::unknown ? !node.is_online : !gives_up(role);
 }
 
-manager_state busy_state(const managed_cluster& cluster) {
+bool is_planned(const managed_node& node) {
+    return node.is_moving || (node.is_standby && !node.has_our_standby);
+}
+
+// Nobody fences a node for a planned stop. diskhbd must learn that, since the stop may need the
+// network.
+manager_state own_state(const managed_cluster& cluster, const managed_node& node, bool must_empty,
+                        bool has_deadline) {
+    if (must_empty && node.runs_services && is_planned(node)) {
+        return manager_state::pacemaker_unfenced;
+    }
+    if (!must_empty || !has_deadline) {
+        return manager_state::pacemaker_settled;
+    }
     return cluster.can_fence ? manager_state::pacemaker_busy : manager_state::pacemaker_unfenced;
 }
 
@@ -54,6 +67,7 @@ standby_decision standby_policy::step(const node_roles& seen, const managed_clus
         return std::ranges::count(cluster.nodes, each.first, &managed_node::node_id) == 0;
     });
     const bool is_anyone_ready = can_take_over(seen, cluster);
+    const bool is_in_the_way = follow_homeless(seen, cluster, now);
     for (const managed_node& node : cluster.nodes) {
         const node_role role = seen.of(node.node_id);
         const bool is_own = node.node_id == seen.own_id;
@@ -67,13 +81,14 @@ standby_decision standby_policy::step(const node_roles& seen, const managed_clus
             // A start of Pacemaker erases the standby, which must be back before the node joins.
             want({standby_action::begin, node.node_id},
                  is_own || !node.is_online || node.is_joining);
-        } else if (node.has_our_standby && !must_empty &&
-                   (!has_successor(seen, cluster, now) || is_fault_over(role, node))) {
+        } else if ((is_own && is_in_the_way) ||
+                   (node.has_our_standby && !must_empty &&
+                    (!has_successor(seen, cluster, now) || is_fault_over(role, node)))) {
             want({standby_action::end, node.node_id}, is_own);
         }
         const bool is_busy = has_deadline && must_empty;
         if (is_own) {
-            decision.own = is_busy ? busy_state(cluster) : manager_state::pacemaker_settled;
+            decision.own = own_state(cluster, node, must_empty, has_deadline);
         } else if (is_busy && begin_fencing(seen, cluster, deadlines_.at(node.node_id), now)) {
             decision.orders.emplace_back(standby_action::fence, node.node_id);
         }
@@ -82,6 +97,7 @@ standby_decision standby_policy::step(const node_roles& seen, const managed_clus
 }
 
 void standby_policy::note_losses(const network_outlook& outlook, time now) {
+    is_on_ring_ = outlook.nodes_on_ring != 0;
     if (!outlook.roles || outlook.nodes_on_ring == 0) {
         return;
     }
@@ -137,6 +153,22 @@ bool standby_policy::is_still_emptying(const node_roles& seen, const managed_clu
            (role == node_role::recovering || outlasts_role);
 }
 
+// Only the node itself can tell that it is no longer worse off: to a node that it reaches over a
+// lossy network, it seems to recover, and it would begin its standby again.
+bool standby_policy::follow_homeless(const node_roles& seen, const managed_cluster& cluster,
+                                     time now) {
+    const auto own = std::ranges::find(cluster.nodes, seen.own_id, &managed_node::node_id);
+    const bool is_ready = own != cluster.nodes.end() && own->has_our_standby && !own->runs_services;
+    const bool has_network = seen.of(seen.own_id) == node_role::recovering && !is_on_ring_ &&
+                             can_take_over(seen, cluster);
+    if (!cluster.has_homeless_service || !is_ready || !has_network) {
+        homeless_since_.reset();
+        return false;
+    }
+    homeless_since_ = homeless_since_.value_or(now);
+    return now - *homeless_since_ >= homeless_after;
+}
+
 // Only a loss that this node has seen begins a deadline: a node's own word is not enough to fence
 // it. A fault of the successor ends the standby, but not a stop that the standby has begun.
 bool standby_policy::follow_deadline(const managed_node& node, bool is_due, time now) {
@@ -144,7 +176,7 @@ bool standby_policy::follow_deadline(const managed_node& node, bool is_due, time
                                                   node.is_stopping ? now + stop_lasts : now);
     const bool lasts =
         is_due || node.has_our_standby || (is_same_stop && !node.is_standby && node.is_stopping);
-    if (!node.runs_services || node.is_in_maintenance || !lasts) {
+    if (!node.runs_services || node.is_in_maintenance || is_planned(node) || !lasts) {
         deadlines_.erase(node.node_id);
     } else if (is_due) {
         deadlines_.try_emplace(node.node_id, deadline{now});

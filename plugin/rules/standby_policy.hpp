@@ -20,6 +20,7 @@ struct managed_node {
     bool is_joining = false;   // a new DC; that hides whether it is in standby
     bool is_stopping = false;  // a service
     bool is_lost = false;      // it has left the membership without a shutdown
+    bool is_moving = false;    // it stops a service that the administrator has sent away
 };
 
 struct managed_cluster {
@@ -27,6 +28,8 @@ struct managed_cluster {
     std::vector<managed_node> nodes;
     bool has_quorum = true;
     unsigned fence_attempts = 10;  // for one node, at most
+    // A managed service that should run does so nowhere, and Pacemaker does nothing about it.
+    bool has_homeless_service = false;
 };
 
 enum class standby_action { begin, end, fence };
@@ -51,6 +54,8 @@ class standby_policy {
     static constexpr std::chrono::seconds stop_lasts{5};
     // From the last sign that a node is lost until Pacemaker shows its standby, at most.
     static constexpr std::chrono::seconds loss_lasts{10};
+    // Pacemaker is also idle for a moment between two transitions.
+    static constexpr std::chrono::seconds homeless_after{1};
 
     // Of a node that must become empty.
     struct deadline {
@@ -79,6 +84,8 @@ class standby_policy {
     bool has_successor(const node_roles& seen, const managed_cluster& cluster, time now) const;
     bool is_still_emptying(const node_roles& seen, const managed_cluster& cluster,
                            const managed_node& node, time now);
+    // Returns whether the standby of this node only keeps a service from running.
+    bool follow_homeless(const node_roles& seen, const managed_cluster& cluster, time now);
     // Returns whether one runs.
     bool follow_deadline(const managed_node& node, bool is_due, time now);
     // Returns false if it is not the time for that.
@@ -91,6 +98,8 @@ class standby_policy {
     std::map<std::uint32_t, time> stopping_until_;
     std::map<std::uint32_t, time> lost_until_;
     deadline_map deadlines_;
+    std::optional<time> homeless_since_;
+    bool is_on_ring_ = false;  // it replaces the network to some node
 };
 
 }  // namespace diskhb::rules

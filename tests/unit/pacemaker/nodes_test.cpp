@@ -75,6 +75,63 @@ TEST(pacemaker_nodes, have_the_fencing_properties_by_the_names_of_their_version)
     EXPECT_EQ(newer.cluster.fence_attempts, 2U);
 }
 
+TEST(pacemaker_nodes, show_a_service_that_should_run_and_runs_nowhere) {
+    const auto is_homeless = [](const std::string& resources, const char* operation = "") {
+        const xml_node state("<r><summary/><resources>" + resources + "</resources></r>");
+        return pacemaker_nodes_in(state, cib_with(operation))
+            .value_or(pacemaker_nodes())
+            .cluster.has_homeless_service;
+    };
+    const std::string stopped = "<resource managed='true'/>";
+    const std::string runs = "<resource managed='true' role='Unpromoted'><node/></resource>";
+    const std::string promoted = "<resource managed='true' role='Promoted'><node/></resource>";
+    const std::vector<std::pair<std::string, bool>> cases{
+        {stopped, true},
+        {runs, false},
+        {"<group>" + runs + stopped + "</group>", true},
+        {"<clone>" + stopped + stopped + "</clone>", true},
+        {"<clone>" + runs + stopped + "</clone>", false},
+        {"<clone><group>" + runs + "</group><group>" + stopped + "</group></clone>", false},
+        {"<clone multi_state='true'>" + runs + stopped + "</clone>", true},
+        {"<clone multi_state='true'>" + promoted + stopped + "</clone>", false},
+        {"<resource managed='false'/>", false},
+        {"<resource managed='true' target_role='Stopped'/>", false},
+        {"<resource managed='true' orphaned='true'/>", false},
+        {"<resource managed='true' resource_agent='stonith:x'/>", false},
+        {"<clone><resource managed='true' resource_agent='ocf:diskhb:ring'/></clone>", false}};
+    for (const auto& [resources, expected] : cases) {
+        EXPECT_EQ(is_homeless(resources), expected) << resources;
+    }
+    EXPECT_FALSE(is_homeless(stopped, "operation='stop' op-status='-1'"));
+}
+
+TEST(pacemaker_nodes, move_only_while_they_stop_what_the_administrator_has_sent_away) {
+    const auto is_moving = [](const char* constraint, int status = -1) {
+        return nodes_of(xml_node(fmt::format(R"(<cib><configuration><resources>
+          <group id="g"><primitive id="p"/></group></resources>
+          <constraints><rsc_location {}</rsc_location></constraints></configuration>
+          <status><node_state id="1"><lrm><lrm_resources><lrm_resource id="p">
+          <lrm_rsc_op id="p_last_0" operation="stop" op-status="{}"/>
+          </lrm_resource></lrm_resources></lrm></node_state></status></cib>)",
+                                             constraint, status)))
+            .cluster.nodes.at(0)
+            .is_moving;
+    };
+    const std::vector<std::pair<const char*, bool>> cases{
+        {"id='cli-ban-g-on-a' rsc='g' node='a'>", true},
+        {"id='cli-ban-g-on-b' rsc='g' node='b'>", false},
+        {"id='cli-prefer-p' rsc='p' node='b'>", true},
+        {"id='cli-prefer-p' rsc='p' node='a'>", false},
+        {"id='cli-prefer-q' rsc='q' node='b'>", false},
+        {"id='cli-ban-g-on-a' rsc='g'><rule><expression attribute='#uname' value='a'/></rule>",
+         true},
+        {"id='home' rsc='g' node='b'>", false}};
+    for (const auto& [constraint, expected] : cases) {
+        EXPECT_EQ(is_moving(constraint), expected) << constraint;
+    }
+    EXPECT_FALSE(is_moving(cases.front().first, 0));
+}
+
 TEST(pacemaker_nodes, have_one_standby_among_their_attributes) {
     const auto cib = cib_with("");
     EXPECT_TRUE(xml_node(standby_update(cib, 7)).has("//*[@id='s']/nvpair[@id='p']"));

@@ -163,6 +163,79 @@ TEST_F(standby_deadline, ends_when_the_administrator_takes_the_standby_over) {
     EXPECT_EQ(fencings, 0U);
 }
 
+TEST_F(standby_deadline, does_not_apply_to_what_the_administrator_has_planned) {
+    const auto before = cluster;
+    for (const bool is_move : {false, true}) {
+        policy = {};
+        cluster = before;
+        cut().has_our_standby = false;
+        cut().is_standby = !is_move;
+        cut().is_moving = is_move;
+        live(60s);
+        EXPECT_EQ(fencings, 0U) << is_move;
+        EXPECT_TRUE(policy.deadlines().empty()) << is_move;
+    }
+    // Other services have their whole time after the move.
+    cut().is_moving = false;
+    live(10s);
+    EXPECT_EQ(fencings, 0U);
+    live(100ms);
+    EXPECT_EQ(fencings, 1U);
+}
+
+TEST_F(standby_deadline, tells_diskhbd_that_nobody_will_fence_a_planned_stop) {
+    seen.own_id = 1;
+    cut().has_our_standby = false;
+    live(1s);
+    EXPECT_EQ(own, manager_state::pacemaker_unfenced);
+    seen.roles[1] = recovering;
+    live(1s);
+    EXPECT_EQ(own, manager_state::pacemaker_settled);
+}
+
+// Node 1 runs the policy. It is empty, its network is back, and its service runs nowhere.
+class homeless_service : public standby_deadline {
+  protected:
+    homeless_service() {
+        seen = {1, 10s, {{1, recovering}, {2, sound}}};
+        cut().runs_services = cut().is_stopping = false;
+        cluster.has_homeless_service = true;
+    }
+};
+
+TEST_F(homeless_service, ends_the_standby_for_good) {
+    live(standby_policy::homeless_after);
+    EXPECT_TRUE(cut().has_our_standby);
+    live(100ms);
+    EXPECT_FALSE(cut().has_our_standby);
+    cut().runs_services = true;
+    cluster.has_homeless_service = false;
+    live(60s);
+    EXPECT_FALSE(cut().has_our_standby);
+    EXPECT_EQ(own, manager_state::pacemaker_settled);
+}
+
+TEST_F(homeless_service, ends_no_standby_that_could_begin_again) {
+    const auto before = std::tuple(policy, seen, cluster);
+    const std::vector<std::function<void()>> changes{
+        [&] { cluster.has_homeless_service = false; },
+        [&] { cut().runs_services = true; },
+        [&] { seen.roles[1] = cut_off; },
+        [&] { seen.roles.erase(2); },  // diskhbd is silent
+        [&] { seen.own_id = 2; },
+        [&] {
+            policy.note_losses({seen, true, 1}, now);
+        }};
+    for (std::size_t index = 0; index < changes.size(); ++index) {
+        std::tie(policy, seen, cluster) = before;
+        changes[index]();
+        for (unsigned step = 0; step < 50; ++step) {
+            live(100ms);
+            ASSERT_TRUE(cut().has_our_standby) << "change " << index;
+        }
+    }
+}
+
 TEST_F(standby_deadline, outlasts_the_process) {
     live(6s);
     policy = standby_policy(policy.deadlines());
