@@ -24,6 +24,7 @@
 #include <string>
 
 #include "plugin/net/ip_address.hpp"
+#include "plugin/net/netlink_reply.hpp"
 #include "plugin/net/netlink_thread.hpp"
 
 namespace diskhb::net {
@@ -35,7 +36,22 @@ constexpr std::uint16_t tca_bpf_fd = 6;
 constexpr std::uint16_t tca_bpf_flags = 8;
 constexpr std::uint32_t tca_bpf_flag_act_direct = 1;
 
-constexpr std::size_t message_bytes_max = 16384;
+// From linux/if_bridge.h, which cannot be included together with netinet/in.h in all versions.
+struct bridge_vlan_message {
+    std::uint8_t family;
+    std::array<std::uint8_t, 3> reserved;
+    std::uint32_t index;
+};
+struct bridge_vlan_entry {
+    std::uint16_t flags;
+    std::uint16_t vlan_id;
+};
+constexpr std::uint16_t bridge_vlandb_entry = 1;
+constexpr std::uint16_t bridge_vlandb_entry_info = 1;
+constexpr std::uint16_t bridge_vlan_info_pvid = 2;
+
+// The kernel makes no part of a dump larger.
+constexpr std::size_t message_bytes_max = 32768;
 constexpr timeval answer_timeout{2, 0};
 // IFF_LOWER_UP in linux/if.h, which cannot be included together with net/if.h.
 constexpr unsigned flag_lower_up = 1U << 16;
@@ -124,9 +140,23 @@ std::uint8_t family_of(const ip_address& address) {
     return address.family == ip_family::v4 ? AF_INET : AF_INET6;
 }
 
-int run_handler(const nlmsghdr* message, void* handler) {
-    (*static_cast<const std::function<void(const nlmsghdr&)>*>(handler))(*message);
-    return MNL_CB_OK;
+mnl_socket* open_route_socket() {
+    mnl_socket* const made = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
+    if (made == nullptr) {
+        return nullptr;
+    }
+    if (mnl_socket_bind(made, 0, MNL_SOCKET_AUTOPID) < 0) {
+        const int error = errno;
+        mnl_socket_close(made);
+        errno = error;
+        return nullptr;
+    }
+    // Ask the kernel to filter dumps. The handlers filter them as well, in case the kernel cannot.
+    int on = 1;
+    (void)mnl_socket_setsockopt(made, NETLINK_GET_STRICT_CHK, &on, sizeof on);
+    (void)setsockopt(mnl_socket_get_fd(made), SOL_SOCKET, SO_RCVTIMEO, &answer_timeout,
+                     sizeof answer_timeout);
+    return made;
 }
 
 netlink_thread::message copy_of(const nlmsghdr& message) {
@@ -139,6 +169,55 @@ ifinfomsg& fill_link(request& message, int index) {
     fixed.ifi_family = AF_UNSPEC;
     fixed.ifi_index = index;
     return fixed;
+}
+
+void add_vlan_settings(const nlattr* of_kind, link_info& link) {
+    if (of_kind == nullptr) {
+        return;
+    }
+    attribute_table settings;
+    mnl_attr_parse_nested(of_kind, &attribute_table::collect, &settings);
+    if (const auto* id = settings.by_type[IFLA_VLAN_ID]; id != nullptr && link.kind == "vlan") {
+        link.vlan_id = mnl_attr_get_u16(id);
+    }
+    if (const auto* filters = settings.by_type[IFLA_BR_VLAN_FILTERING];
+        filters != nullptr && link.kind == "bridge") {
+        link.filters_vlans = mnl_attr_get_u8(filters) != 0;
+    }
+}
+
+// Unset without a unicast MAC address.
+std::optional<neighbour_entry> neighbour_of(const nlmsghdr& answer) {
+    const auto& fixed = fixed_part<ndmsg>(answer);
+    const auto attributes = attribute_table::of<ndmsg>(answer);
+    neighbour_entry entry{fixed.ndm_ifindex,
+                          attributes.address(NDA_DST).value_or(ip_address()),
+                          {},
+                          attributes.number(NDA_CACHEINFO),
+                          (fixed.ndm_flags & NTF_SELF) != 0};
+    const auto* const mac = attributes.by_type[NDA_LLADDR];
+    if (mac == nullptr || mnl_attr_get_payload_len(mac) != entry.mac.size()) {
+        return std::nullopt;
+    }
+    std::memcpy(entry.mac.data(), mnl_attr_get_payload(mac), entry.mac.size());
+    return entry.mac[0] % 2 == 0 ? std::optional(entry) : std::nullopt;
+}
+
+int take_untagged_vlan(const nlattr* entry, void* found) {
+    if (mnl_attr_get_type(entry) != bridge_vlandb_entry) {
+        return MNL_CB_OK;
+    }
+    attribute_table inner;
+    mnl_attr_parse_nested(entry, &attribute_table::collect, &inner);
+    bridge_vlan_entry vlan{};
+    if (const auto* const info = inner.by_type[bridge_vlandb_entry_info];
+        info != nullptr && mnl_attr_get_payload_len(info) >= sizeof vlan) {
+        std::memcpy(&vlan, mnl_attr_get_payload(info), sizeof vlan);
+    }
+    if ((vlan.flags & bridge_vlan_info_pvid) != 0) {
+        *static_cast<std::uint16_t*>(found) = vlan.vlan_id;
+    }
+    return MNL_CB_OK;
 }
 
 link_info link_of(const nlmsghdr& answer) {
@@ -154,6 +233,7 @@ link_info link_of(const nlmsghdr& answer) {
         attribute_table inner;
         mnl_attr_parse_nested(nested, &attribute_table::collect, &inner);
         link.kind = inner.text(IFLA_INFO_KIND);
+        add_vlan_settings(inner.by_type[IFLA_INFO_DATA], link);
     }
     if (const auto* nested = attributes.by_type[IFLA_XDP]; nested != nullptr) {
         attribute_table inner;
@@ -252,10 +332,10 @@ prefix_route route_of(const nlmsghdr& answer) {
     return route;
 }
 
-void add_next_hops(const nlmsghdr& answer, std::vector<prefix_route>& routes) {
+void take_next_hops(const nlmsghdr& answer, const std::function<void(const prefix_route&)>& take) {
     prefix_route route = route_of(answer);
     if (route.gateway || (route.destination.bits == 0 && route.interface_index != 0)) {
-        routes.push_back(route);
+        take(route);
     }
     const auto* const hops = attribute_table::of<rtmsg>(answer).by_type[RTA_MULTIPATH];
     if (hops == nullptr) {
@@ -273,7 +353,7 @@ void add_next_hops(const nlmsghdr& answer, std::vector<prefix_route>& routes) {
                                &attribute_table::collect, &inner);
         route.interface_index = hop.rtnh_ifindex;
         route.gateway = inner.address(RTA_GATEWAY);
-        routes.push_back(route);
+        take(route);
     }
 }
 
@@ -320,25 +400,19 @@ void fill_rule(request& message, const routing_rule& rule) {
 
 }  // namespace
 
-netlink::netlink() : socket_(mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC)) {
-    if (socket_ == nullptr || mnl_socket_bind(socket_, 0, MNL_SOCKET_AUTOPID) < 0) {
-        const auto reason = std::strerror(errno);
-        if (socket_ != nullptr) {
-            mnl_socket_close(socket_);
-        }
-        throw setup_error(exit_failed, fmt::format("cannot open a netlink socket: {}", reason));
+netlink::netlink() : socket_(open_route_socket()) {
+    if (socket_ == nullptr) {
+        throw setup_error(exit_failed,
+                          fmt::format("cannot open a netlink socket: {}", std::strerror(errno)));
     }
-    // Ask the kernel to filter dumps. The handlers filter them as well, in case the kernel cannot.
-    int on = 1;
-    (void)mnl_socket_setsockopt(socket_, NETLINK_GET_STRICT_CHK, &on, sizeof on);
-    (void)setsockopt(mnl_socket_get_fd(socket_), SOL_SOCKET, SO_RCVTIMEO, &answer_timeout,
-                     sizeof answer_timeout);
+    buffer_.resize(message_bytes_max);
 }
 
 netlink::~netlink() { mnl_socket_close(socket_); }
 
 void netlink::limit_waiting(std::chrono::milliseconds request, std::chrono::milliseconds total) {
-    const auto exchange = [own = std::make_shared<netlink>()](netlink_thread::message message) {
+    of_thread_ = std::make_shared<netlink>();
+    const auto exchange = [own = of_thread_](netlink_thread::message message) {
         netlink_thread::reply reply;
         reply.error = own->talk_on_this_thread(
             *reinterpret_cast<nlmsghdr*>(message.data()),
@@ -355,7 +429,11 @@ void netlink::recover() {
 }
 
 std::optional<std::chrono::nanoseconds> netlink::stall() const {
-    return thread_ ? thread_->stall() : std::nullopt;
+    const auto waited = thread_ ? thread_->stall() : std::nullopt;
+    if (!waited) {
+        return std::nullopt;
+    }
+    return std::min(*waited, std::chrono::steady_clock::now() - of_thread_->heard_at_.load());
 }
 
 int netlink::talk(nlmsghdr& message, const message_handler& handler) {
@@ -378,36 +456,32 @@ int netlink::talk_on_this_thread(nlmsghdr& message, const message_handler& handl
     if (mnl_socket_sendto(socket_, &message, message.nlmsg_len) < 0) {
         return errno;
     }
-    alignas(nlmsghdr) char buffer[message_bytes_max];
-    auto* context = const_cast<message_handler*>(&handler);
-    while (true) {
-        const auto size = mnl_socket_recvfrom(socket_, buffer, sizeof buffer);
+    const int error = read_reply(handler);
+    // The kernel refuses another dump on a socket that has not read the last one to its end.
+    if (mnl_socket* const fresh = is_dump && error != 0 ? open_route_socket() : nullptr) {
+        mnl_socket_close(std::exchange(socket_, fresh));
+    }
+    return error;
+}
+
+int netlink::read_reply(const message_handler& handler) {
+    for (;;) {
+        const auto size = mnl_socket_recvfrom(socket_, buffer_.data(), buffer_.size());
         if (size < 0) {
             return errno == EAGAIN ? ETIMEDOUT : errno;
         }
-        const auto port = mnl_socket_get_portid(socket_);
-        const int state = mnl_cb_run(buffer, static_cast<std::size_t>(size), sequence_, port,
-                                     &run_handler, context);
-        if (state < 0) {
-            // Skip the reply to an earlier request that timed out.
-            if (errno == ESRCH || errno == EPROTO) {
-                const auto* first = reinterpret_cast<const nlmsghdr*>(buffer);
-                if (first->nlmsg_seq != sequence_) {
-                    continue;
-                }
-            }
-            return errno;
-        }
-        if (state == MNL_CB_STOP) {
-            return 0;
+        heard_at_ = std::chrono::steady_clock::now();
+        const auto part = std::span(buffer_).first(static_cast<std::size_t>(size));
+        if (const auto end = take_reply_part(part, sequence_, handler)) {
+            return *end;
         }
     }
 }
 
 int netlink::dump(nlmsghdr& message, const message_handler& handler) {
     constexpr int attempts = 8;
-    int error = 0;
-    for (int attempt = 0; attempt < attempts && error != ETIMEDOUT; ++attempt) {
+    int error = EINTR;
+    for (int attempt = 0; attempt < attempts && error == EINTR; ++attempt) {
         std::vector<netlink_thread::message> answers;
         error = talk(message, [&](const nlmsghdr& answer) { answers.push_back(copy_of(answer)); });
         if (error == 0) {
@@ -429,10 +503,18 @@ int netlink::find_link(const std::string& name, link_info& found) {
 
 std::vector<link_info> netlink::links() {
     std::vector<link_info> found;
+    (void)read_links(found);
+    return found;
+}
+
+int netlink::read_links(std::vector<link_info>& found) {
+    found.clear();
     request message(RTM_GETLINK, NLM_F_DUMP);
     fill_link(message, 0);
-    dump(message.header(), [&](const nlmsghdr& answer) { found.push_back(link_of(answer)); });
-    return found;
+    // A shorter dump is less often interrupted.
+    message.put(IFLA_EXT_MASK, std::uint32_t{RTEXT_FILTER_SKIP_STATS});
+    return dump(message.header(),
+                [&](const nlmsghdr& answer) { found.push_back(link_of(answer)); });
 }
 
 int netlink::set_link(int index, const link_options& settings) {
@@ -488,9 +570,22 @@ int netlink::loosen_reverse_path_filter(int index) {
 }
 
 std::vector<interface_address> netlink::addresses() {
+    std::vector<interface_address> found;
+    (void)read_addresses(found);
+    for (interface_address& each : found) {
+        std::array<char, IF_NAMESIZE> name{};
+        if (if_indextoname(static_cast<unsigned>(each.interface_index), name.data()) != nullptr) {
+            each.interface = name.data();
+        }
+    }
+    std::erase_if(found, [](const interface_address& each) { return each.interface.empty(); });
+    return found;
+}
+
+int netlink::read_addresses(std::vector<interface_address>& found) {
+    found.clear();
     request message(RTM_GETADDR, NLM_F_DUMP);
     message.fixed<ifaddrmsg>();
-    std::vector<interface_address> found;
     const auto add = [&](const nlmsghdr& answer) {
         if (answer.nlmsg_type != RTM_NEWADDR) {
             return;
@@ -501,16 +596,14 @@ std::vector<interface_address> netlink::addresses() {
         if (!address) {
             address = attributes.address(IFA_ADDRESS);
         }
-        std::array<char, IF_NAMESIZE> name{};
-        if (address && if_indextoname(fixed.ifa_index, name.data()) != nullptr) {
+        if (address) {
             found.push_back(
-                {static_cast<int>(fixed.ifa_index), name.data(), *address, fixed.ifa_prefixlen,
+                {static_cast<int>(fixed.ifa_index), "", *address, fixed.ifa_prefixlen,
                  fixed.ifa_family == AF_INET6 && (fixed.ifa_flags & IFA_F_PERMANENT) == 0,
                  (fixed.ifa_flags & IFA_F_TENTATIVE) != 0});
         }
     };
-    dump(message.header(), add);
-    return found;
+    return dump(message.header(), add);
 }
 
 int netlink::add_address(int index, const ip_address& address) {
@@ -699,45 +792,71 @@ std::vector<prefix_route> netlink::foreign_routes(ip_family family) {
     return found;
 }
 
-std::vector<prefix_route> netlink::gateway_routes() {
-    std::vector<prefix_route> found;
+int netlink::read_gateway_routes(const std::function<void(const prefix_route&)>& take) {
     for (const int family : {AF_INET, AF_INET6}) {
         request message(RTM_GETROUTE, NLM_F_DUMP);
         message.fixed<rtmsg>().rtm_family = static_cast<std::uint8_t>(family);
-        dump(message.header(), [&](const nlmsghdr& answer) {
+        const int error = talk(message.header(), [&](const nlmsghdr& answer) {
             const auto& fixed = fixed_part<rtmsg>(answer);
             if (answer.nlmsg_type == RTM_NEWROUTE && fixed.rtm_type == RTN_UNICAST &&
                 fixed.rtm_family == family && fixed.rtm_protocol != carried_protocol &&
                 (fixed.rtm_flags & RTM_F_CLONED) == 0) {
-                add_next_hops(answer, found);
+                take_next_hops(answer, take);
             }
         });
+        // A kernel without IPv6 may say so.
+        if (error != 0 && error != EOPNOTSUPP && error != EAFNOSUPPORT) {
+            return error;
+        }
     }
-    return found;
+    return 0;
 }
 
-std::vector<neighbour_entry> netlink::neighbours(ip_family family) {
-    std::vector<neighbour_entry> found;
+int netlink::read_neighbours(ip_family family, std::vector<neighbour_entry>& found) {
     request message(RTM_GETNEIGH, NLM_F_DUMP);
-    message.fixed<ndmsg>().ndm_family =
-        family == ip_family::none ? std::uint8_t{AF_BRIDGE} : family_of({family});
-    dump(message.header(), [&](const nlmsghdr& answer) {
-        const auto& fixed = fixed_part<ndmsg>(answer);
-        const auto attributes = attribute_table::of<ndmsg>(answer);
-        neighbour_entry entry{fixed.ndm_ifindex,
-                              attributes.address(NDA_DST).value_or(ip_address()),
-                              {},
-                              attributes.number(NDA_CACHEINFO),
-                              (fixed.ndm_flags & NTF_SELF) != 0};
-        const auto* const mac = attributes.by_type[NDA_LLADDR];
-        if (mac != nullptr && mnl_attr_get_payload_len(mac) == entry.mac.size()) {
-            std::memcpy(entry.mac.data(), mnl_attr_get_payload(mac), entry.mac.size());
-            if (entry.mac[0] % 2 == 0) {
-                found.push_back(entry);
-            }
+    message.fixed<ndmsg>().ndm_family = family_of({family});
+    return dump(message.header(), [&](const nlmsghdr& answer) {
+        if (const auto entry = neighbour_of(answer)) {
+            found.push_back(*entry);
         }
     });
-    return found;
+}
+
+int netlink::read_further_macs(int index, std::vector<neighbour_entry>& found) {
+    request message(RTM_GETNEIGH, NLM_F_DUMP);
+    auto& filter = message.fixed<ndmsg>();
+    filter.ndm_family = AF_BRIDGE;
+    filter.ndm_ifindex = index;
+    return dump(message.header(), [&](const nlmsghdr& answer) {
+        if (const auto entry = neighbour_of(answer);
+            entry && entry->is_self && entry->interface_index == index) {
+            found.push_back(*entry);
+        }
+    });
+}
+
+int netlink::find_bridge_entry(int bridge_index, const mac_address& mac, std::uint16_t vlan_id,
+                               neighbour_entry& found) {
+    request message(RTM_GETNEIGH, 0);
+    message.fixed<ndmsg>().ndm_family = AF_BRIDGE;
+    message.put(NDA_MASTER, static_cast<std::uint32_t>(bridge_index));
+    message.put(NDA_LLADDR, mac.data(), mac.size());
+    if (vlan_id != 0) {
+        message.put(NDA_VLAN, &vlan_id, sizeof vlan_id);
+    }
+    return talk(message.header(), [&](const nlmsghdr& answer) {
+        found = neighbour_of(answer).value_or(neighbour_entry());
+    });
+}
+
+int netlink::find_untagged_vlan(int bridge_index, std::uint16_t& found) {
+    found = 0;
+    request message(RTM_GETVLAN, NLM_F_DUMP);
+    message.fixed<bridge_vlan_message>() = {
+        AF_BRIDGE, {}, static_cast<std::uint32_t>(bridge_index)};
+    return dump(message.header(), [&](const nlmsghdr& answer) {
+        mnl_attr_parse(&answer, sizeof(bridge_vlan_message), &take_untagged_vlan, &found);
+    });
 }
 
 std::vector<ip_address> netlink::unresolved_neighbours(int index) {

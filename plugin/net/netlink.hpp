@@ -4,6 +4,7 @@
 // rtnetlink(7), linux/rtnetlink.h, linux/pkt_sched.h.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -77,6 +78,8 @@ struct link_info {
     std::optional<mac_address> mac{};  // only of Ethernet with ARP
     bool has_xdp = false;
     std::uint32_t moved_bytes = 0;  // sent and received; it wraps
+    std::uint16_t vlan_id = 0;      // of a VLAN
+    bool filters_vlans = false;     // of a bridge
 };
 
 // An entry of the table of ARP or neighbour discovery, or of `bridge fdb`, which has no `address`.
@@ -175,6 +178,8 @@ class netlink {
 
     // From now on, a request that takes too long begins a stall, in which all requests fail with
     // ETIMEDOUT and all lists are empty. netlink_thread.hpp describes these three functions.
+    // stall() counts from the kernel's last word, since a long dump is no sign of a driver that
+    // hangs.
     void limit_waiting(std::chrono::milliseconds request, std::chrono::milliseconds total);
     void recover();
     std::optional<std::chrono::nanoseconds> stall() const;
@@ -183,6 +188,7 @@ class netlink {
     int find_link(const std::string& name, link_info& found);
     // All interfaces; empty if the kernel has not answered.
     std::vector<link_info> links();
+    int read_links(std::vector<link_info>& found);
     int set_link(int index, const link_options& settings);
     // Disables the IPv6 link-local address, and with it router solicitations on the ring.
     int disable_address_generation(int index);
@@ -193,6 +199,8 @@ class netlink {
 
     // The addresses of all interfaces; empty if the kernel has not answered.
     std::vector<interface_address> addresses();
+    // The same without the names of the interfaces.
+    int read_addresses(std::vector<interface_address>& found);
     // Adds the address as /32 or /128. Returns EEXIST if it already exists.
     int add_address(int index, const ip_address& address);
     int remove_address(int index, const ip_address& address, std::uint8_t prefix_bits);
@@ -228,10 +236,18 @@ class netlink {
     // multiple next hops, interface_index is 0.
     std::vector<prefix_route> foreign_routes(ip_family family);
 
-    // Those with a unicast MAC address. For ip_family::none, the entries of `bridge fdb`.
-    std::vector<neighbour_entry> neighbours(ip_family family);
-    // Each next hop of the unicast routes in all tables, except those set up by diskhbd.
-    std::vector<prefix_route> gateway_routes();
+    // Appends those with a unicast MAC address.
+    int read_neighbours(ip_family family, std::vector<neighbour_entry>& found);
+    // Appends the further unicast addresses that the interface itself accepts.
+    int read_further_macs(int index, std::vector<neighbour_entry>& found);
+    // One entry of `bridge fdb`; ENOENT if there is none. A dump of a large table takes seconds.
+    int find_bridge_entry(int bridge_index, const mac_address& mac, std::uint16_t vlan_id,
+                          neighbour_entry& found);
+    // The VLAN that the bridge's own untagged packets belong to; 0 if it has none.
+    int find_untagged_vlan(int bridge_index, std::uint16_t& found);
+    // Each next hop of the unicast routes in all tables, except those set up by diskhbd. They may
+    // be millions, so none is stored, and after an error `take` has seen only a part.
+    int read_gateway_routes(const std::function<void(const prefix_route&)>& take);
 
     // The hosts for whose MAC addresses packets wait on this interface.
     std::vector<ip_address> unresolved_neighbours(int index);
@@ -249,10 +265,11 @@ class netlink {
     // Sends the request, and reads until the acknowledgement or the end of the dump.
     int talk(
         nlmsghdr& request, const message_handler& handler = [](const nlmsghdr&) {});
-    // Like talk(), but the handler gets a whole dump or nothing. Repeats a dump that fails, as it
-    // does if its objects change meanwhile (NLM_F_DUMP_INTR).
+    // Like talk(), but the handler gets a whole dump or nothing. Repeats a dump that is
+    // interrupted because its objects change meanwhile (NLM_F_DUMP_INTR).
     int dump(nlmsghdr& request, const message_handler& handler);
     int talk_on_this_thread(nlmsghdr& request, const message_handler& handler);
+    int read_reply(const message_handler& handler);
     // Calls the handler for each routing rule of IPv4 and IPv6.
     void for_each_rule(const message_handler& handler);
     // The same for each route that is marked with `protocol`.
@@ -260,6 +277,9 @@ class netlink {
 
     mnl_socket* socket_ = nullptr;
     std::uint32_t sequence_ = 0;
+    std::vector<char> buffer_;
+    std::atomic<std::chrono::steady_clock::time_point> heard_at_{};
+    std::shared_ptr<netlink> of_thread_;      // others read only its heard_at_
     std::unique_ptr<netlink_thread> thread_;  // null until limit_waiting()
 };
 

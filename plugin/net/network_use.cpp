@@ -98,6 +98,7 @@ class network_finder {
         }
         add_gateways(network);
         add_hosts(network);
+        network.has_storage = host_.to_storage.contains(link.index);
         network.has_guests = has_guest(link);
         if (network.has_guests) {
             raise_sign(network, client_sign::certain, link.name + " is for guests");
@@ -247,24 +248,6 @@ bool host_network::is_inside(int index, const mac_address& mac,
     return is_local(index, mac) || std::ranges::any_of(neighbours, [&](const auto& each) {
                return each.mac == mac && of_nodes.contains(each.address);
            });
-}
-
-std::optional<host_network> read_host_network(netlink& kernel,
-                                              const std::set<std::string>& ignored) {
-    host_network host;
-    host.gateways = kernel.gateway_routes();
-    host.neighbours = kernel.neighbours(ip_family::v4);
-    std::ranges::copy(kernel.neighbours(ip_family::v6), std::back_inserter(host.neighbours));
-    host.forwarding = kernel.neighbours(ip_family::none);
-    // These come last, so that they show why a route has gone.
-    host.addresses = kernel.addresses();
-    host.links = kernel.links();
-    if (host.links.empty() || host.addresses.empty()) {
-        return std::nullopt;
-    }
-    std::erase_if(host.addresses,
-                  [&](const auto& each) { return ignored.contains(each.interface); });
-    return host;
 }
 
 std::vector<attached_network> networks_of(const host_network& host, const link_addresses& own,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The networks of this host: whether it shows signs of clients on each, and whom it could ask there
-// (doc/admin/services.md). Only read_host_network() does I/O.
+// (doc/admin/services.md). Only the functions that take a netlink do I/O (host_reading.cpp).
 #pragma once
 
 #include "plugin/net/client_sign.hpp"
@@ -11,16 +11,26 @@ namespace diskhb::net {
 struct host_network : host_ports {
     std::vector<prefix_route> gateways{};
     std::vector<neighbour_entry> neighbours{};
-    std::vector<neighbour_entry> forwarding{};  // `bridge fdb`
+    // Of `bridge fdb`: what interfaces accept themselves, and the ports of the neighbours.
+    std::vector<neighbour_entry> forwarding{};
+    std::map<int, std::uint16_t> untagged_vlans{};  // by each bridge that filters VLANs
+    std::set<int> with_more_routes{};  // interfaces of which `gateways` has only the widest routes
+    std::set<int> to_storage{};        // interfaces
 
     // Whether it belongs to this host or to one of its guests, as seen from the interface.
     bool is_local(int index, const mac_address& mac) const;
     // The same, or to a host that has one of these addresses.
     bool is_inside(int index, const mac_address& mac, const std::set<ip_address>& of_nodes) const;
 };
-// Leaves out the addresses of the `ignored` interfaces. Unset if the kernel has not answered.
+// Leaves out the addresses of the `ignored` interfaces. Unset if any part has failed. It can take
+// seconds on a large host.
 std::optional<host_network> read_host_network(netlink& kernel,
                                               const std::set<std::string>& ignored);
+// Only links and addresses, which is quick. These two return 0 or an errno value.
+int read_host_ports(netlink& kernel, const std::set<std::string>& ignored, host_ports& found);
+// Appends what `forwarding` must have, so that is_local() knows this sender on this interface.
+int find_in_bridges(netlink& kernel, const host_network& host, int index, const mac_address& mac,
+                    std::vector<neighbour_entry>& found);
 
 // One interface by which this host or its guests can be reached.
 struct attached_network {

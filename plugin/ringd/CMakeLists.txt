@@ -26,7 +26,7 @@ add_library(diskhb_ringd STATIC
     route/route_message.cpp route/route_service.cpp
     tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp
     sense/link_monitor.cpp sense/network_watch.cpp sense/peer_probe.cpp sense/probe_socket.cpp sense/roll_call.cpp
-    sense/forwarding_watch.cpp sense/sensor.cpp sense/snapshot.cpp
+    sense/forwarding_watch.cpp sense/host_reader.cpp sense/reading_plan.cpp sense/sensor.cpp sense/snapshot.cpp
     path/flow_watch.cpp path/manager_watch.cpp path/path_report.cpp path/path_service.cpp path/services_report.cpp
     peer/floating_claims.cpp peer/host_policy.cpp peer/host_watch.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp

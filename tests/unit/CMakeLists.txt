@@ -34,6 +34,7 @@ set(single_threaded
     log/peer_reader_copy_test.cpp log/peer_reader_limits_test.cpp log/peer_reader_test.cpp
     log/send_log_test.cpp
     net/ip_prefix_test.cpp net/packet_test.cpp net/ports_test.cpp
+    net/host_tables_test.cpp ringd/sense/reading_plan_test.cpp
     pacemaker/history_test.cpp pacemaker/nodes_test.cpp pacemaker/standby_policy_test.cpp
     quorumd/quorum_status_test.cpp
     config/quorum_config_test.cpp
@@ -84,7 +85,7 @@ set(threaded
     device/block_device_test.cpp device/io_error_test.cpp device/volume_test.cpp
     ${threaded_engine}
     log/beat_log_test.cpp
-    net/datagram_inbox_test.cpp net/netlink_thread_test.cpp
+    net/datagram_inbox_test.cpp net/netlink_thread_test.cpp ringd/sense/host_reader_test.cpp
     quorumd/heuristics_test.cpp
     quorumd/volume/device_identity_test.cpp quorumd/volume/disk_thread_test.cpp
     quorumd/volume/volume_guard_test.cpp

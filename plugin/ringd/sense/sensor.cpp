@@ -72,15 +72,10 @@ snapshot sensor::latest() const {
 
 void sensor::step() {
     const snapshot last = latest();
-    if (is_reading_due(last)) {
-        read_host();
-        find_ways();
-    } else if ((!config_.routes.empty() || config_.paths.qnetd) && steps_ % steps_per_way == 0) {
-        find_ways();
-    }
-    ++steps_;
     host_input input = last.peers->for_host;
     input.answers = answers();
+    read_host(is_reading_due(last), input.answers);
+    ++steps_;
     input.may_ask = neighbours_.may_ask();
     input.relay = sense_relay();
     questions_.begin_step();
@@ -123,7 +118,7 @@ bool sensor::is_reading_due(const snapshot& last) {
                                  });
     // Services stay only while the host has its routes.
     const unsigned period = relay_.relayed.empty() ? steps_per_reading : steps_per_relayed_reading;
-    return has_news() || has_other_links || has_new_doubt || looks_for_hosts || !own_.tables ||
+    return has_news() || has_other_links || has_new_doubt || looks_for_hosts ||
            steps_ % period == 0;
 }
 
@@ -141,7 +136,24 @@ net::link_addresses sensor::own_links(const peer_states& peers) const {
     return links;
 }
 
-void sensor::read_host() {
+void sensor::read_host(bool is_due, std::span<const answer> answers) {
+    reader_.step(is_due, interfaces_of_rings(config_));
+    reader_.look_up_senders(answers);
+    if (is_due || own_.tables != reader_.tables()) {
+        take_tables();
+        find_ways();
+    } else if ((!config_.routes.empty() || config_.paths.qnetd) && steps_ % steps_per_way == 0) {
+        find_ways();
+    }
+    if (is_due && config_.peers.relays) {
+        forwarding_.read();
+    }
+    if (is_due && !relay_.relayed.empty()) {
+        with_bound_servers_ = net::interfaces_with_bound_servers();
+    }
+}
+
+void sensor::take_tables() {
     own_.of_nodes = {config_.cluster_addresses.begin(), config_.cluster_addresses.end()};
     for (const peer_path& path : config_.peers.paths) {
         own_.of_nodes.insert({path.source, path.address});
@@ -152,18 +164,12 @@ void sensor::read_host() {
             fixed.insert(user->source);
         }
     }
-    auto host = net::read_host_network(kernel_, interfaces_of_rings(config_));
+    const auto former = std::exchange(own_.tables, reader_.tables());
     // An old reading may show an address that has moved since.
-    own_.senders.take(host ? host->addresses : std::vector<net::interface_address>(), fixed);
-    own_.tables = host ? std::make_shared<const net::host_network>(std::move(*host)) : nullptr;
-    if (own_.tables) {
+    own_.senders.take(own_.tables ? own_.tables->addresses : std::vector<net::interface_address>(),
+                      fixed);
+    if (own_.tables && own_.tables != former) {
         host_.take(own_.tables, links_, own_.of_nodes);
-    }
-    if (config_.peers.relays) {
-        forwarding_.read();
-    }
-    if (!relay_.relayed.empty()) {
-        with_bound_servers_ = net::interfaces_with_bound_servers();
     }
 }
 
@@ -222,6 +228,8 @@ relay_input sensor::sense_relay() {
             at_best = relay_state::forwards;
         } else if (with_bound_servers_.contains(index)) {
             at_best = relay_state::bound_server;
+        } else if (own_.tables && own_.tables->with_more_routes.contains(index)) {
+            at_best = relay_state::policy_routing;  // the relay would not know each next hop
         }
     }
     if (relay_.relayed.empty()) {

@@ -11,6 +11,7 @@
 #include "plugin/net/neighbour_socket.hpp"
 #include "plugin/net/ping_socket.hpp"
 #include "plugin/ringd/sense/forwarding_watch.hpp"
+#include "plugin/ringd/sense/host_reader.hpp"
 #include "plugin/ringd/sense/roll_call.hpp"
 #include "plugin/ringd/sense/snapshot.hpp"
 
@@ -43,7 +44,8 @@ class sensor {
     bool has_news();
     bool is_reading_due(const snapshot& last);
     net::link_addresses own_links(const peer_states& peers) const;
-    void read_host();
+    void read_host(bool is_due, std::span<const answer> answers);
+    void take_tables();
     void find_ways();
     way_out way_by_gateway(const route_config& route);
     std::vector<answer> answers();
@@ -55,6 +57,7 @@ class sensor {
 
     const daemon_config& config_;
     net::netlink& kernel_;
+    host_reader reader_{kernel_};
     owned_fd events_;
     net::neighbour_socket neighbours_;
     net::ping_socket pings_{net::ip_family::v4};

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Takes the reply to a netlink request apart. libmnl's mnl_cb_run() ignores the error with which a
+// dump can end, so that a part looks like the whole. A pure function.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+
+struct nlmsghdr;
+
+namespace diskhb::net {
+
+// `part` is one datagram. Returns 0 or an errno value if the reply ends in it: EINTR if the objects
+// of a dump have changed meanwhile. Skips the replies to earlier requests.
+std::optional<int> take_reply_part(std::span<const char> part, std::uint32_t sequence,
+                                   const std::function<void(const nlmsghdr&)>& handler);
+
+}  // namespace diskhb::net
