@@ -164,7 +164,7 @@ def second_control(situation, ours, control):
     if here and there and here != there and first.favourite:
         return replace(first, winner="wrong" if here == first.right_winner else "right")
     is_more_upset = here and not there or ours.fault.moved() and not control.fault.moved()
-    if is_more_upset and situation.seconds <= situation.detection_s + EDGE_S:
+    if is_more_upset and (situation.seconds <= situation.detection_s + EDGE_S or situation.fault == "loss"):
         return replace(first, seconds=round(situation.seconds + EDGE_S, 1))
     return None
 

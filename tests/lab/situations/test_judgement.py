@@ -177,6 +177,7 @@ class Rules(unittest.TestCase):
     def test_only_chance_gets_a_second_control(self):
         for line, ours, control, second in (("seconds=6.6", FAILS_OVER, UNHARMED, "fault=cable seconds=7.6"), ("seconds=6.6", UNHARMED, FAILS_OVER, None),
                                             ("seconds=12", FAILS_OVER, UNHARMED, None), ("", later_by(30), FAILS_OVER, None),
+                                            ("fault=loss", FAILS_OVER, UNHARMED, "fault=loss seconds=26"),
                                             ("fault=switch", FAILS_OVER, LOSES_RACE, "fault=switch winner=wrong")):
             found = second_control(parse(line), ours, control)
             self.assertEqual(found and str(found), second, line)
