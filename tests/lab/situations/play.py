@@ -100,7 +100,8 @@ class Play:
             self.wait(BACKOFF_S - CALM_S)
         self.settle("before the fault")
         self.lab.begin_timing()
-        self.status_before = self.lab.worst_status() if has_diskhb else None
+        if has_diskhb:
+            self.status_before = self.await_protection(REOPENS_MOST_S if self.situation.before == "blip" else CALM_S)
 
     def await_monitor(self):
         node = self.victim if self.situation.rule == "ping" else self.lab.nodes[0]
@@ -153,17 +154,17 @@ class Play:
             self.lab.start_cluster(node)
         is_calm = self.wait(RECOVERY_MOST_S - WATCH_LEAST_S + self.starts_s + 40 * (self.situation.services == "slow"), self.is_calm)
         if self.status_before is not None:
-            self.await_protection(REOPENS_MOST_S if is_calm and is_protected(self.status_before) and not self.off() else 0)
+            self.status_after = self.await_protection(REOPENS_MOST_S if is_calm and is_protected(self.status_before) and not self.off() else 0)
         return [f"the cluster on {node.name}" for node in idle]
 
     def await_protection(self, most_s):
-        """The opening of the ring can do harm too, so the cluster must be calm again afterwards."""
+        """Returns the last status. The opening of the ring can do harm too, so the cluster must be calm again afterwards."""
         began = time.monotonic()
         while not is_protected(status := self.lab.worst_status()) and time.monotonic() < began + most_s:
             self.wait(CALM_S)
-        self.status_after = status
         if time.monotonic() - began > CALM_S:
             self.wait(RECOVERY_MOST_S - WATCH_LEAST_S, self.is_calm)
+        return status
 
     def holder(self):
         return self.lab.node(next(iter(self.observer.places.values()))[-1])
