@@ -93,6 +93,9 @@ running_ring::running_ring(const ring_config& config, const daemon_config& whole
             relay && relay(from, datagram)) {
             return true;
         }
+        if (tunnel_.shuts_out(from)) {
+            return true;
+        }
         if (home_ != nullptr && (!routed_ || home_->peers_.decide_inbound(from, datagram.bytes))) {
             home_->routed_->deliver(from, datagram);
             return true;
@@ -117,6 +120,9 @@ running_ring& running_ring::ring_to(std::uint32_t node_id) {
 
 packet_way running_ring::routed_way() {
     return {[this](std::uint32_t to, std::span<const std::byte> datagram) {
+                if (tunnel_.shuts_out(to)) {
+                    return make_error_code(boost::system::errc::host_unreachable);
+                }
                 return way_to(to).submit(to, packet_type::routed, datagram);
             },
             [this](std::uint32_t by) { return way_to(by).unread_by(by); },

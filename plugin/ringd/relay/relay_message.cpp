@@ -34,6 +34,14 @@ bool is_relay_probe(relay_kind way, unsigned protocol, std::span<const std::byte
 
 }  // namespace
 
+bool is_relay_proof(relay_kind way, std::span<const std::byte> datagram) noexcept {
+    const auto bytes =
+        datagram.subspan(way == relay_kind::inbound ? inbound_head_bytes : outbound_head_bytes);
+    const auto packet = net::parse_ip_packet(bytes);
+    const auto header = packet ? net::parse_transport(bytes, *packet) : std::nullopt;
+    return header && is_relay_probe(way, header->protocol, header->bytes);
+}
+
 std::optional<relay_kind> relay_kind_of(std::span<const std::byte> bytes) noexcept {
     // No datagram of the relay is as short as the head of a packet.
     if (bytes.size() <= outbound_head_bytes) {

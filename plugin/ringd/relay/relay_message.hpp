@@ -21,6 +21,9 @@ std::optional<relay_kind> relay_kind_of(std::span<const std::byte> bytes) noexce
 inline constexpr std::size_t inbound_head_bytes = 7;
 inline constexpr std::size_t outbound_head_bytes = 17;
 
+// Whether this datagram of the kind `inbound` or `outbound` is a ping of the proof, or its reply.
+bool is_relay_proof(relay_kind way, std::span<const std::byte> datagram) noexcept;
+
 // A request, or the offer that answers it.
 struct relay_message {
     static constexpr std::size_t addresses_most = 64;

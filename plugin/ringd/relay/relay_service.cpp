@@ -61,6 +61,10 @@ void relay_service::stop() {
 bool relay_service::on_datagram(std::uint32_t from, ring_datagram datagram) {
     const auto bytes = datagram.bytes;
     const auto kind = relay_kind_of(bytes);
+    const bool is_packet = kind == relay_kind::inbound || kind == relay_kind::outbound;
+    if (is_packet && link_.ring.packets().shuts_out(from) && !is_relay_proof(*kind, bytes)) {
+        return true;
+    }
     bool is_passed = false;
     if (kind == relay_kind::inbound) {
         is_passed = cut_.deliver(from, datagram);

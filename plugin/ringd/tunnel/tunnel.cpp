@@ -83,7 +83,8 @@ void tunnel::handle(std::span<const std::byte> packet) noexcept {
         count(counter_of(decision.fault));
         return;
     }
-    if (decision.type != packet_type::bulk && stands_back_from(decision.node_id)) {
+    if (stands_back_from(decision.node_id) &&
+        (decision.type != packet_type::bulk || shuts_out(decision.node_id))) {
         count(tunnel_counter::dropped_standing_back);
         return;
     }
@@ -142,7 +143,7 @@ void tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet) noex
     }
     if (stands_back_from(from)) {
         const auto parsed = net::parse_ip_packet(packet);
-        if (parsed && net::classify(*parsed, knet_) != packet_type::bulk) {
+        if (shuts_out(from) || (parsed && net::classify(*parsed, knet_) != packet_type::bulk)) {
             count(tunnel_counter::refused_standing_back);
             return;
         }
@@ -182,17 +183,6 @@ bool tunnel::is_needless_copy(std::span<const std::byte> packet) noexcept {
     count(tunnel_counter::copies_received);
     const packet_mark mark = mark_of(udp->payload, udp->payload_bytes);
     return originals_[mark % originals_.size()].load(std::memory_order_relaxed) == mark;
-}
-
-void tunnel::stand_back_from(std::uint32_t node_id, bool is_so) noexcept {
-    if (node_id / 64 < standing_back_.size() && stands_back_from(node_id) != is_so) {
-        standing_back_[node_id / 64] ^= std::uint64_t{1} << node_id % 64;
-    }
-}
-
-bool tunnel::stands_back_from(std::uint32_t node_id) const noexcept {
-    return node_id / 64 < standing_back_.size() &&
-           (standing_back_[node_id / 64].load(std::memory_order_relaxed) >> node_id % 64 & 1U) != 0;
 }
 
 tunnel_statistics tunnel::statistics() const noexcept {

@@ -17,6 +17,7 @@
 #include "diskhb/node.hpp"
 #include "plugin/net/packet.hpp"
 #include "plugin/ringd/choice/receipt.hpp"
+#include "plugin/ringd/tunnel/node_bits.hpp"
 #include "plugin/ringd/tunnel/replaceable.hpp"
 #include "plugin/ringd/tunnel/tun_reader.hpp"
 
@@ -79,7 +80,12 @@ class tunnel {
     void set_addresses(net::address_table addresses) { addresses_.set(std::move(addresses)); }
 
     // While set, knet's packets and ICMP are dropped to and from that node. One thread only.
-    void stand_back_from(std::uint32_t node_id, bool is_so) noexcept;
+    void stand_back_from(std::uint32_t node_id, bool is_so) noexcept {
+        standing_back_.set(node_id, is_so);
+    }
+    // While set too, so are all other packets. One thread only.
+    void shut_out(std::uint32_t node_id, bool is_so) noexcept { shut_out_.set(node_id, is_so); }
+    bool shuts_out(std::uint32_t node_id) const noexcept { return shut_out_.contains(node_id); }
 
     // Sends knet's data for that node through `other`, which has started and is stopped before
     // either is destroyed; null ends that. Pings stay, since they test this ring. One thread only.
@@ -113,7 +119,9 @@ class tunnel {
     void handle(std::span<const std::byte> packet) noexcept;
     bool send_diverted(std::uint32_t to, std::span<const std::byte> packet) noexcept;
     bool is_needless_copy(std::span<const std::byte> packet) noexcept;
-    bool stands_back_from(std::uint32_t node_id) const noexcept;
+    bool stands_back_from(std::uint32_t node_id) const noexcept {
+        return standing_back_.contains(node_id);
+    }
     void count(tunnel_counter which, std::uint64_t amount = 1) noexcept;
 
     const int fd_;
@@ -124,8 +132,8 @@ class tunnel {
     // Each counter is changed by only one of the reader's thread, deliver() and send_copy(); any
     // thread may read it.
     std::array<std::atomic<std::uint64_t>, tunnel_counter_count> counters_{};
-    std::array<std::atomic<std::uint64_t>, 1024>
-        standing_back_{};  // a bit for each node id of knet
+    node_bits standing_back_;
+    node_bits shut_out_;
     // A mark that another displaces only lets a double through, which knet drops.
     std::array<std::atomic<packet_mark>, 16384> originals_{};
     std::vector<std::byte> copy_ = std::vector<std::byte>(knet_.mtu_bytes);
