@@ -3,7 +3,7 @@
 add_library(diskhb_ringd_choice STATIC
     choice/blame_policy.cpp choice/cluster_map.cpp choice/copy_policy.cpp choice/flow_judge.cpp choice/network_judge.cpp
     choice/leave_policy.cpp choice/path_policy.cpp choice/receipt.cpp choice/side_ranking.cpp
-    sense/host_sensor.cpp sense/host_signs.cpp sense/inquiry.cpp sense/relay_proof.cpp sense/sensed_network.cpp)
+    sense/client_evidence.cpp sense/host_sensor.cpp sense/host_signs.cpp sense/inquiry.cpp sense/relay_proof.cpp sense/sensed_network.cpp)
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal diskhb_net)
 

@@ -16,9 +16,12 @@ constexpr unsigned clients_shift = 3;
 constexpr unsigned default_route_flag = 32;
 constexpr unsigned gateway_flag = 4;
 constexpr unsigned ipv6_flag = 8;
+constexpr unsigned gate_shift = 2;
+constexpr unsigned uncarried_flag = 16;
+constexpr unsigned deadline_flag = 32;
 
 std::size_t size_of(const network_report& report) {
-    std::size_t bytes = report_bytes;
+    std::size_t bytes = report_bytes + (report.split ? 1 : 0);
     for (const network_view& network : report.networks) {
         bytes += network_bytes;
         for (const told_witness& each : network.witnesses) {
@@ -147,6 +150,13 @@ std::size_t encode(network_report report, std::span<std::byte> room) {
             at += 1 + address.size_bytes();
         }
     }
+    if (const auto& split = report.split) {
+        store(room, at++,
+              static_cast<std::uint8_t>(static_cast<unsigned>(split->reach) |
+                                        static_cast<unsigned>(split->gate) << gate_shift |
+                                        (split->has_uncarried_subnet ? uncarried_flag : 0) |
+                                        (split->closes_at_deadline ? deadline_flag : 0)));
+    }
     return at;
 }
 
@@ -164,6 +174,12 @@ std::optional<network_report> parse_network_report(std::span<const std::byte> by
             return std::nullopt;
         }
         report.networks.push_back(std::move(*network));
+    }
+    if (!bytes.empty()) {
+        const unsigned flags = load<std::uint8_t>(bytes, 0);
+        report.split = {static_cast<client_reach>(flags & 3U),
+                        static_cast<ring_gate>(flags >> gate_shift & 3U),
+                        (flags & uncarried_flag) != 0, (flags & deadline_flag) != 0};
     }
     return count == 0 ? std::nullopt : std::optional(std::move(report));
 }

@@ -60,13 +60,39 @@ struct network_view {
     bool operator==(const network_view&) const = default;
 };
 
+// Whether the clients reach a node, by what it has found since the fault began.
+enum class client_reach : std::uint8_t {
+    lost = 0,
+    unknown = 1,
+    by_carrier = 2,  // nobody can be asked, but the NICs have a carrier
+    served = 3,
+};
+
+// How far a node has closed its ring to other partitions.
+enum class ring_gate : std::uint8_t {
+    open = 0,
+    arriving = 1,   // it is no member, and has had no reason to open the ring yet
+    suspended = 2,  // evidence would open it again
+    closed = 3,
+};
+
+// What a node adds to the judgement of a split.
+struct split_report {
+    client_reach reach = client_reach::unknown;
+    ring_gate gate = ring_gate::open;
+    bool has_uncarried_subnet = false;  // it is lost, and `peers` does not replace it
+    bool closes_at_deadline = false;    // of its standby, since that costs it its quorum
+    bool operator==(const split_report&) const = default;
+};
+
 struct network_report {
     // Further networks are judged by their carrier alone.
     static constexpr std::size_t asked_most = 6;
 
     std::vector<network_view> networks;  // the most important first
     network_state qnetd = network_state::unknown;
-    std::uint16_t returns_in_s = 0;  // the teller's standby ends then; 0: not known
+    std::uint16_t returns_in_s = 0;       // the teller's standby ends then; 0: not known
+    std::optional<split_report> split{};  // missing before version 0.6.0
     bool operator==(const network_report&) const = default;
 };
 

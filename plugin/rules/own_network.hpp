@@ -15,6 +15,9 @@ struct own_network {
     bool has_lost_qnetd = false;
     std::optional<network_report> report{};  // unset until the host has been read
     bool is_relayed = false;  // a network is lost, but the relay is proven to serve all clients
+    client_reach of_services = client_reach::unknown;
+    client_reach of_guests = client_reach::unknown;  // which need no route of the host
+    bool has_uncarried_subnet = false;
 
     // Whether the clients would be lost with Corosync's network.
     bool is_affected(ringd::service_rule rule) const noexcept {

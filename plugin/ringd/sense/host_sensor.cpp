@@ -3,10 +3,13 @@
 
 #include <tuple>
 
+#include "plugin/ringd/sense/client_evidence.hpp"
+
 namespace diskhb::ringd {
 namespace {
 
 constexpr std::chrono::milliseconds sensor_step{100};
+constexpr unsigned vanishing_lasts = 100;
 
 bool matters(const network_facts& network) {
     return network.cluster_link || network.clients != net::client_sign::none;
@@ -51,6 +54,11 @@ void host_sensor::take(std::shared_ptr<const net::host_network> host,
         }
         network.take(std::move(each), is_calm_, keeps_link);
     }
+    if (std::ranges::any_of(former, [](const auto& each) {
+            return each.first > 0 && each.second.facts().clients != net::client_sign::none;
+        })) {
+        vanished_for_ = vanishing_lasts;
+    }
     for (auto& [link, each] : homeless) {
         if (kept.contains(link)) {
             continue;
@@ -84,6 +92,10 @@ void host_sensor::aim(const std::optional<way_out>& qnetd,
 
 host_states host_sensor::step(const host_input& input, question_list& questions) {
     is_calm_ = !input.is_in_doubt && !input.has_standby;
+    const bool is_new_doubt = std::exchange(nodes_missed_, input.nodes_missed) < input.nodes_missed;
+    if (vanished_for_ != 0 && !input.is_in_doubt) {
+        --vanished_for_;
+    }
     hear_nodes(input.told);
     const auto answers = from_outside(input.answers);
     for (route_probe& each : routes_) {
@@ -98,10 +110,13 @@ host_states host_sensor::step(const host_input& input, question_list& questions)
     std::size_t asked = 0;
     for (sensed_network* const each : by_importance()) {
         const bool is_doubted_alone = is_doubted(each->facts(), input);
-        const bool is_asked = is_doubted_alone || (matters(each->facts()) &&
-                                                   ++asked <= rules::network_report::asked_most);
+        const bool is_asked =
+            is_doubted_alone || ((matters(each->facts()) || each->facts().has_storage) &&
+                                 ++asked <= rules::network_report::asked_most);
+        const bool reaches_node = std::ranges::any_of(
+            each->facts().addresses, [&](const auto& own) { return input.answered.contains(own); });
         each->step({is_calm_, is_doubted_alone || input.is_in_doubt, is_asked && input.may_ask,
-                    input.relay.is_on},
+                    input.relay.is_on, is_new_doubt, reaches_node},
                    answers, questions);
         const auto relayed = input.relay.relayed.find(each->facts().link.index);
         each->follow_relay(
@@ -250,17 +265,18 @@ host_states host_sensor::states(bool has_relay) {
             each.relay = relay_state::other_network;
         }
     }
+    if (vanished_for_ == 0) {
+        summary.of_services = reach_of_services(found);
+        summary.of_guests = reach_of_guests(found);
+    }
+    found.no_evidence = why_no_evidence(found);
     return found;
 }
 
 // A network without witnesses, such as a VLAN of guests, fails unseen with its NIC.
 bool host_sensor::are_clients_relayed(const host_states& found) const {
-    const auto has_clients = [&](const network_facts& each) {
-        return each.clients != net::client_sign::none ||
-               (each.cluster_link && found.use.users != net::port_users::nodes_alone);
-    };
     const auto is_served = [&](const network_facts& each) {
-        return has_clients(each) && each.relay == relay_state::complete;
+        return has_clients(each, found.use) && each.relay == relay_state::complete;
     };
     if (std::ranges::none_of(found.networks, is_served)) {
         return false;
@@ -274,7 +290,10 @@ bool host_sensor::are_clients_relayed(const host_states& found) const {
     return std::ranges::none_of(found.networks, [&](const network_facts& each) {
         const bool has_lost_nic = std::ranges::any_of(host_->stack_of(each.link.index),
                                                       [&](int at) { return lost.contains(at); });
-        if (has_clients(each)) {
+        if (each.has_storage && (has_lost_nic || is_impaired(each))) {
+            return true;  // the relay carries no storage
+        }
+        if (has_clients(each, found.use)) {
             return !is_served(each) && (has_lost_nic || is_impaired(each));
         }
         // Its only address may be a virtual IP.

@@ -48,6 +48,8 @@ struct host_input {
     std::vector<answer> answers{};
     bool may_ask = true;  // this process has the right
     relay_input relay{};
+    unsigned nodes_missed = 0;             // living ones
+    std::set<net::ip_address> answered{};  // own addresses from which a node is reached now
 };
 
 struct host_states {
@@ -55,6 +57,7 @@ struct host_states {
     std::vector<route_state> routes;  // in the order of diskhb.toml
     rules::own_network summary;
     net::network_use use;
+    std::string no_evidence;  // see control::services_status
 };
 
 class host_sensor {
@@ -94,6 +97,8 @@ class host_sensor {
     std::map<int, sensed_network> networks_;  // by the interface's index, or -1 - Corosync's link
     bool served_nodes_alone_;
     bool is_calm_ = true;
+    unsigned nodes_missed_ = 0;
+    unsigned vanished_for_ = 0;  // steps for which a network of clients counts that has gone
     std::optional<way_out> qnetd_way_;
     inquiry qnetd_{inquiry::role::gateways};
     std::vector<route_probe> routes_;

@@ -75,7 +75,7 @@ void inquiry::rest() {
     verdict_ = network_state::unknown;
     of_clients_ = of_link_ = {};
     is_arp_open_ = false;
-    open_for_ = counted_ = 0;
+    open_for_ = counted_ = pings_spared_for_ = 0;
     was_answered_.reset();
     since_arp_ = since_ping_ = steps_per_idle_question;
 }
@@ -87,13 +87,20 @@ void inquiry::step(const moment& now, std::span<const answer> answers, question_
         verdict_ = witnesses_.empty() ? verdict_ : network_state::silent;
         return;
     }
-    if (std::exchange(was_in_doubt_, now.is_in_doubt) != now.is_in_doubt || !now.is_in_doubt) {
+    if (std::exchange(was_in_doubt_, now.is_in_doubt) != now.is_in_doubt || !now.is_in_doubt ||
+        now.is_new_doubt) {
         of_clients_.had_answer = of_link_.had_answer = false;
-        counted_ = 0;
+        counted_ = pings_spared_for_ = 0;
     }
     bool has_ping = false;
     const bool has_any = hear(now, answers, has_ping);
     judge(now, has_any, has_ping);
+    // A router may answer only a few pings a second, and the other nodes need theirs.
+    if (has_ping && now.is_in_doubt && now.spares_pings) {
+        pings_spared_for_ = ping_lasts;
+    } else if (pings_spared_for_ != 0) {
+        --pings_spared_for_;
+    }
     age(now);
     if (!witnesses_.empty()) {
         ask(now, questions);
@@ -106,6 +113,9 @@ bool inquiry::has_proof(witness_proof least) const {
 
 // ARP passes a firewall, and a switch may answer it.
 bool inquiry::needs_pings(const moment& now) const {
+    if (pings_spared_for_ != 0) {
+        return false;
+    }
     return has_proof(witness_proof::ping) ||
            (answers_pings_elsewhere() && now.is_in_doubt && calm_for_ < known_after);
 }
@@ -208,7 +218,7 @@ void inquiry::ask(const moment& now, question_list& questions) {
     if (!by_pings) {
         count_question();
     }
-    if (role_ == role::next_hop || of_link_.is_total()) {
+    if (role_ == role::next_hop || of_link_.is_total() || pings_spared_for_ != 0) {
         return;
     }
     // Whether a witness answers pings must be known before a fault.
@@ -238,21 +248,31 @@ void inquiry::count_question() {
     }
 }
 
+// A host that has never answered any node may be gone.
+bool inquiry::has_witness() const noexcept {
+    return std::ranges::any_of(witnesses_, [&](const witness& each) {
+        return role_ != role::hosts || std::max(each.proof, each.told) != witness_proof::none;
+    });
+}
+
 network_state inquiry::state() const noexcept {
-    // A host that has never answered any node may be gone.
-    const bool is_known = role_ != role::hosts || std::ranges::any_of(witnesses_, [](auto& each) {
-                              return std::max(each.proof, each.told) != witness_proof::none;
-                          });
-    return witnesses_.empty() || (is_lost(verdict_) && !is_known) ? network_state::unknown
-                                                                  : verdict_;
+    return witnesses_.empty() || (is_lost(verdict_) && !has_witness()) ? network_state::unknown
+                                                                       : verdict_;
+}
+
+std::size_t inquiry::answered() const noexcept {
+    return (answered_ << (answered_.size() - counted_)).count();
+}
+
+bool inquiry::answers_since_doubt() const noexcept {
+    const std::size_t unanswered = counted_ - answered();
+    return verdict_ == network_state::answers && of_clients_.had_answer && was_in_doubt_ &&
+           (unanswered < 2 || 3 * unanswered <= counted_);
 }
 
 std::uint8_t inquiry::answered_percent() const noexcept {
-    if (counted_ < answered_.size() / 2) {
-        return 100;
-    }
-    const std::size_t answered = (answered_ << (answered_.size() - counted_)).count();
-    return static_cast<std::uint8_t>(100 * answered / counted_);
+    return counted_ < answered_.size() / 2 ? 100
+                                           : static_cast<std::uint8_t>(100 * answered() / counted_);
 }
 
 std::vector<net::ip_address> inquiry::addresses() const {

@@ -17,6 +17,8 @@ class inquiry {
     static constexpr unsigned steps_per_idle_question = 150;
     // Without any doubt, so long a silence that no other node contradicts is the witness's own.
     static constexpr unsigned forget_after = 600;
+    // An answered ping shows for so long that no firewall is in the way.
+    static constexpr unsigned ping_lasts = 50;
 
     enum class role {
         gateways,  // their silence counts even if they have never answered
@@ -28,6 +30,8 @@ class inquiry {
         bool has_carrier = true;
         bool is_in_doubt = false;
         unsigned idle_steps = steps_per_idle_question;  // between two questions without doubt
+        bool is_new_doubt = false;  // a further node is missed, so earlier answers may be outdated
+        bool spares_pings = false;  // ARP asks the witness itself, and not only its next hop
     };
 
     explicit inquiry(role kind) : role_(kind) {}
@@ -48,6 +52,10 @@ class inquiry {
     // Never `without_gateway` or `no_carrier`.
     rules::network_state state() const noexcept;
     bool is_overdue() const noexcept { return verdict_ != rules::network_state::answers; }
+    // Whether the questions since the doubt began are answered, and with little loss.
+    bool answers_since_doubt() const noexcept;
+    // Whether a silence would mean anything.
+    bool has_witness() const noexcept;
     std::uint8_t answered_percent() const noexcept;
     bool is_empty() const noexcept { return witnesses_.empty(); }
     // All, those that have answered pings first.
@@ -77,6 +85,7 @@ class inquiry {
     };
 
     bool needs_pings(const moment& now) const;
+    std::size_t answered() const noexcept;
     bool hear(const moment& now, std::span<const answer> answers, bool& has_ping);
     void judge(const moment& now, bool has_any, bool has_ping);
     void age(const moment& now);
@@ -94,6 +103,7 @@ class inquiry {
     unsigned open_for_ = 0;  // steps for which the last question still counts as asked
     unsigned since_arp_ = steps_per_idle_question;
     unsigned since_ping_ = steps_per_idle_question;
+    unsigned pings_spared_for_ = 0;
     unsigned calm_for_ = 0;
     unsigned failed_for_ = 0;
     std::bitset<20> answered_;

@@ -58,14 +58,15 @@ void sensed_network::take(net::attached_network fresh, bool is_calm, bool keeps_
     };
     is_faulty_ = !is_calm || !fresh.has_carrier || !seen_.has_carrier || keeps_link ||
                  is_lost(facts_.view.state) || !has_address(fresh);
+    fresh.has_storage |= is_faulty_ && facts_.has_storage;  // its connections may have ended
+    if (fresh.has_storage && fresh.cluster_link && fresh.clients == net::client_sign::none) {
+        fresh.clients = net::client_sign::possible;
+        fresh.reason = fresh.link.name + " leads to storage";
+    }
     seen_ = fresh;
     if (is_faulty_) {
         keep_settings(fresh);
-    } else {
-        due_addresses_.clear();
     }
-    std::ranges::copy_if(fresh.addresses, std::inserter(due_addresses_, due_addresses_.end()),
-                         &net::ip_address::is_routable_unicast);
     if (keeps_link) {
         fresh.cluster_link = facts_.cluster_link;
     }
@@ -173,8 +174,12 @@ void sensed_network::step(const moment& now, std::span<const answer> answers,
 
     const bool is_watched = now.has_relay && facts_.fixed.empty() && facts_.is_shared;
     const inquiry::moment asked{
-        facts_.link.index, facts_.has_carrier, now.is_in_doubt,
-        is_watched ? steps_per_watchful_question : inquiry::steps_per_idle_question};
+        facts_.link.index,
+        facts_.has_carrier,
+        now.is_in_doubt,
+        is_watched ? steps_per_watchful_question : inquiry::steps_per_idle_question,
+        now.is_new_doubt,
+        true};
     if (now.is_asked) {
         gateways_.step(asked, answers, questions);
     } else {
@@ -188,6 +193,13 @@ void sensed_network::step(const moment& now, std::span<const answer> answers,
     }
     facts_.is_in_doubt = now.is_in_doubt;
     write_view();
+    if (!facts_.has_carrier || facts_.view.state == network_state::answers) {
+        has_worked_ = true;
+    } else if (!now.is_in_doubt && is_lost(facts_.view.state)) {
+        has_worked_ = false;
+    }
+    facts_.has_witness = now.is_asked && (gateways_.has_witness() || hosts_.has_witness());
+    facts_.reach = reach(now);
     const bool is_silent =
         is_watched && facts_.works_elsewhere && facts_.view.state <= network_state::silent;
     facts_.silent_for = is_silent ? facts_.silent_for + 1 : 0;
@@ -229,13 +241,19 @@ bool sensed_network::has_policy_routing() const {
     });
 }
 
-// A diskhbd that has started after the loss knows the gateway only from the others.
+// A diskhbd that has started after the loss knows the gateway only from the others. Virtual IPs do
+// not count, since Pacemaker stops them for a planned move.
 bool sensed_network::has_lost_settings() const {
     const auto lacks = [](const auto& present) {
         return [&present](const auto& each) { return std::ranges::count(present, each) == 0; };
     };
-    return std::ranges::any_of(due_addresses_, lacks(seen_.addresses)) ||
-           std::ranges::any_of(facts_.routes, lacks(seen_.routes)) ||
+    const auto is_lost_route = [&](const net::prefix_route& each) {
+        const net::ip_prefix& to = each.destination;
+        return lacks(seen_.routes)(each) &&
+               (each.gateway || to.bits < to.address.host_prefix_bits());
+    };
+    return std::ranges::any_of(facts_.fixed, lacks(seen_.addresses)) ||
+           std::ranges::any_of(facts_.routes, is_lost_route) ||
            (seen_.gateways.empty() && !gateways_.is_empty());
 }
 
@@ -269,6 +287,25 @@ network_state sensed_network::state() const {
         return is_filtered ? gateway : network_state::without_gateway;
     }
     return is_lost(host) ? std::max(gateway, host) : gateway;
+}
+
+// A firewall, or a router that is down, shows neither that clients are served nor that none is.
+rules::client_reach sensed_network::reach(const moment& now) const {
+    using enum rules::client_reach;
+    if (!facts_.has_carrier) {
+        return lost;
+    }
+    if (has_lost_settings()) {
+        return unknown;
+    }
+    if (!facts_.has_witness) {
+        return now.reaches_node ? served : by_carrier;
+    }
+    if ((gateways_.is_empty() ? hosts_ : gateways_).answers_since_doubt()) {
+        return served;
+    }
+    return facts_.view.state == network_state::silent && has_worked_ && !now.reaches_node ? lost
+                                                                                          : unknown;
 }
 
 void sensed_network::write_view() {

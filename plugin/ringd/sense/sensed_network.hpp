@@ -20,6 +20,8 @@ struct network_facts : net::attached_network {
     bool is_lit_elsewhere = false;  // another node has a carrier there
     unsigned silent_for = 0;        // see port_signs
     relay_state relay = relay_state::off;
+    bool has_witness = false;
+    rules::client_reach reach = rules::client_reach::unknown;  // by this NIC, without the relay
 };
 
 class sensed_network {
@@ -32,6 +34,8 @@ class sensed_network {
         bool is_in_doubt = false;
         bool is_asked = true;
         bool has_relay = false;
+        bool is_new_doubt = false;
+        bool reaches_node = false;  // another node answers the probes on this network
     };
     struct relay_moment {
         bool is_relayed = false;
@@ -64,6 +68,7 @@ class sensed_network {
     std::vector<net::ip_address> witnesses_of_relay() const;
     bool can_ask(const net::ip_address& address) const;
     rules::network_state state() const;
+    rules::client_reach reach(const moment& now) const;
     void write_view();
 
     network_facts facts_;
@@ -71,11 +76,11 @@ class sensed_network {
     std::string own_reason_;
     unsigned sign_left_ = 0;
     bool is_faulty_ = false;
+    bool has_worked_ = false;  // until the doubt began, so that a silence is news
     std::vector<rules::told_witness> told_;
     std::map<net::ip_address, ban_record> bans_;
     inquiry gateways_{inquiry::role::gateways};
     inquiry hosts_{inquiry::role::hosts};
-    std::set<net::ip_address> due_addresses_;  // all since the last reading without a fault
     relay_proof proof_;
 };
 
