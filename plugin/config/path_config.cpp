@@ -135,6 +135,9 @@ path_config read_host_paths(daemon::toml_section section, const nodelist_facts& 
         }
     }
     path_config paths = read_paths(section, facts);
+    if (paths.rules.services == service_rule::close) {
+        section.fail("services", "\"close\" needs Corosync; write \"auto\" or \"stay\"");
+    }
     paths.host_services = section.has("services") ? paths.rules.services : service_rule::by_host;
     paths.rules.services = service_rule::stay;  // no manager could be asked to move them
     return paths;
@@ -152,6 +155,9 @@ std::string describe(const path_config& paths) {
     if (paths.rules.on_ring_most) {
         text += fmt::format("paths: this node leaves the ring after {} s without a network\n",
                             paths.rules.on_ring_most->count());
+    }
+    if (paths.rules.services == service_rule::close) {
+        text += "paths: the ring closes in a split, unless it is shown to harm no client\n";
     }
     if (paths.rules.moves_services()) {
         text += fmt::format(

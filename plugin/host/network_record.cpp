@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/host/network_record.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <filesystem>
 #include <sstream>
@@ -35,16 +36,21 @@ network_record read_network_record(const std::string& socket) {
     const bool is_valid =
         words && record.alone_since_ns >= 0 && age_of(written_ns) < network_record::lifetime;
     words >> record.gives_up >> record.serves_nodes_alone;  // version 0.3.0 writes neither
+    words >> record.closing_reason >> record.closed_for >> record.is_lasting;
+    for (std::uint32_t node_id = 0; words >> node_id;) {
+        record.closed.insert(node_id);
+    }
     return is_valid ? record : network_record();
 }
 
 std::string write_network_record(const std::string& socket, const network_record& record) {
     return cli::write_record(
         record_path(socket, network_file),
-        fmt::format("{:d} {:d} {:d} {:d} {:d} {} {} {:d} {:d}", record.is_cut_off,
+        fmt::format("{:d} {:d} {:d} {:d} {:d} {} {} {:d} {:d} {} {} {:d} {}", record.is_cut_off,
                     record.takes_over, record.had_gateway, record.has_left, record.had_network,
                     record.alone_since_ns, system_clock().now_ns(), record.gives_up,
-                    record.serves_nodes_alone));
+                    record.serves_nodes_alone, record.closing_reason, record.closed_for,
+                    record.is_lasting, fmt::join(record.closed, " ")));
 }
 
 std::string roles_path(const std::string& socket) { return record_path(socket, "diskhbd.roles"); }

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <set>
 #include <string>
 
 namespace diskhb::daemon {
@@ -22,6 +23,11 @@ struct network_record {
     std::int64_t alone_since_ns = 0;  // by system_clock; 0 if a network reaches another node
     bool gives_up = false;
     bool serves_nodes_alone = false;
+    // The rest is missing before version 0.6.0. See ringd::closing_policy.
+    unsigned closing_reason = 0;
+    std::uint32_t closed_for = 0;  // the node that the reason is about
+    bool is_lasting = false;
+    std::set<std::uint32_t> closed{};
     bool operator==(const network_record&) const = default;
 };
 

@@ -188,6 +188,7 @@ std::vector<firewall_table> parse_nft(const std::string& ruleset) {
     // diskhbd's tables take only what diskhbd itself handles.
     std::erase_if(parser.tables, [](const auto& table) {
         return table.name == "inet diskhb_tap" || table.name == "inet diskhb_peers" ||
+               table.name == "inet diskhb_avoid" ||
                (!table.name.starts_with("inet ") && !table.name.starts_with("ip"));
     });
     return std::move(parser.tables);

@@ -2,8 +2,9 @@
 # The choice between network and ring, and the pure part of the sensor, so that the simulator needs nothing else.
 add_library(diskhb_ringd_choice STATIC
     choice/blame_policy.cpp choice/cluster_map.cpp choice/copy_policy.cpp choice/flow_judge.cpp choice/network_judge.cpp
-    choice/leave_policy.cpp choice/path_policy.cpp choice/receipt.cpp choice/side_ranking.cpp
-    sense/client_evidence.cpp sense/host_sensor.cpp sense/host_signs.cpp sense/inquiry.cpp sense/relay_proof.cpp sense/sensed_network.cpp)
+    choice/closing_policy.cpp choice/path_policy.cpp choice/quorum_forecast.cpp choice/receipt.cpp
+    choice/side_ranking.cpp choice/split_evidence.cpp sense/client_evidence.cpp
+    sense/host_sensor.cpp sense/host_signs.cpp sense/inquiry.cpp sense/relay_proof.cpp sense/sensed_network.cpp)
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal diskhb_net)
 
@@ -27,7 +28,8 @@ add_library(diskhb_ringd STATIC
     tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp
     sense/link_monitor.cpp sense/network_watch.cpp sense/peer_probe.cpp sense/probe_socket.cpp sense/roll_call.cpp
     sense/forwarding_watch.cpp sense/host_reader.cpp sense/reading_plan.cpp sense/sensor.cpp sense/snapshot.cpp
-    path/flow_watch.cpp path/manager_watch.cpp path/path_report.cpp path/path_service.cpp path/services_report.cpp
+    path/flow_watch.cpp path/link_muter.cpp path/manager_watch.cpp path/path_report.cpp path/path_service.cpp
+    path/services_report.cpp
     peer/floating_claims.cpp peer/host_policy.cpp peer/host_watch.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp
     relay/address_claims.cpp relay/chain_reader.cpp relay/cut_ports.cpp relay/evaded_filters.cpp relay/lent_port.cpp

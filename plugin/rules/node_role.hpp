@@ -54,6 +54,8 @@ enum class manager_state : std::uint8_t {
     pacemaker_silent = 3,    // the process that talks to it has died
     proxmox = 4,             // with HA guests
     pacemaker_unfenced = 5,  // like pacemaker_busy, and STONITH is disabled
+    pacemaker_alone = 6,     // no process talks to it, so no standby can begin
+    proxmox_idle = 7,        // without HA guests
 };
 
 }  // namespace diskhb::rules

@@ -38,7 +38,9 @@ struct path_rules {
     bool moves_services() const noexcept {
         return services == service_rule::by_host || services == service_rule::move;
     }
-    bool may_leave() const noexcept { return on_ring_most || moves_services(); }
+    bool may_leave() const noexcept {
+        return on_ring_most || moves_services() || services == service_rule::close;
+    }
     // Location rules of a cluster without the key `services` count on a short wait.
     std::chrono::milliseconds cut_off_wait() const noexcept {
         if (cut_off_after) {

@@ -8,9 +8,22 @@ namespace diskhb::ringd {
 
 namespace {
 
+using rules::ring_gate;
+
 // What the other node says about us.
 const path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
     return peer.view ? peer.view->find(own_id) : nullptr;
+}
+
+// How far the other node has closed its ring to us, for a lack of evidence.
+ring_gate gate_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
+    const path_entry* const back = entry_of(peer, own_id);
+    if (back == nullptr || back->stands_back != stand_back::time_limit) {
+        return ring_gate::open;
+    }
+    const ring_gate gate = split_report_of(&*peer.view).gate;
+    // It may have closed to a third node, and only suspended to us.
+    return gate == ring_gate::closed && back->ring != ring_offer::no ? ring_gate::suspended : gate;
 }
 
 unsigned steps_in(std::chrono::nanoseconds time) noexcept {
@@ -23,8 +36,13 @@ bool peer_sight::is_beating() const noexcept {
     return silent_for && *silent_for < path_policy::falter;
 }
 
-void path_policy::resume(const lonely_time& former, const blame& blamed, time now) noexcept {
-    leave_.resume(former.since, former.has_left, now);
+bool peer_sight::is_running() const noexcept {
+    return is_beating() ||
+           (silent_for && *silent_for < path_policy::stumble && unanswered_for > 2 * *silent_for);
+}
+
+void path_policy::resume(const closing_policy::memory& former, const blame& blamed, time now) {
+    closing_.resume(former, now);
     blame_.resume(blamed);
     had_network_ = former.had_network;
     decision_.blamed.is_cut_off = blamed.is_cut_off;
@@ -32,8 +50,10 @@ void path_policy::resume(const lonely_time& former, const blame& blamed, time no
 }
 
 const path_decision& path_policy::step(const path_rules& rules, const path_input& input, time now) {
-    const moment at{rules, input, now, now - last_step_.value_or(now)};
+    const moment at{rules, input, now, now - last_step_.value_or(now),
+                    needs_evidence(rules, input.manager, decision_.blamed)};
     last_step_ = now;
+    decision_.needs_evidence = at.needs_evidence;
     const auto is_removed = [&](const auto& each) {
         return std::ranges::count(input.peers, each.first, &peer_sight::node_id) == 0;
     };
@@ -45,13 +65,16 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     for (const peer_sight& peer : input.peers) {
         peer_state& state = states_.try_emplace(peer.node_id, now).first->second;
         follow_ring(at, peer, state);
-        view.entries.push_back({.node_id = peer.node_id, .has_network = state.has_network});
+        follow_loss(at, peer, state);
+        view.entries.push_back({.node_id = peer.node_id,
+                                .has_network = state.has_network,
+                                .is_reached = is_reached(at, peer)});
         if (state.is_present) {
             views.emplace(peer.node_id, peer.view ? &*peer.view : nullptr);
         }
     }
     const cluster_map map(rules.node_id, views);
-    follow_leaving(at, map);
+    follow_closing(at, map, view);
     for (std::size_t index = 0; index < input.peers.size(); ++index) {
         view.entries[index].ring = offer_to(at, input.peers[index]);
     }
@@ -59,6 +82,7 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     for (std::size_t index = 0; index < input.peers.size(); ++index) {
         const peer_sight& peer = input.peers[index];
         const auto gap = excluded.find(peer.node_id);
+        choose_gate(at, peer);
         choose_ring(at, peer, gap == excluded.end() ? nullptr : &gap->second, view.entries[index]);
         choose_network(at, peer, view.entries[index]);
     }
@@ -118,29 +142,113 @@ void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_s
     }
 }
 
-void path_policy::follow_leaving(const moment& at, const cluster_map& map) {
-    leave_input input{.map = map,
-                      .blamed = decision_.blamed,
-                      .votes = at.input.votes,
-                      .manager = at.input.manager,
-                      .has_corosync = at.input.has_corosync,
-                      .has_lost_qnetd = at.input.network.has_lost_qnetd,
-                      .is_drill = at.input.is_drill};
-    for (const auto& [node_id, state] : states_) {
-        input.has_network |= state.has_network;
-        input.hears_others |= state.is_present;
+// Muting a link can take a healthy node out, so the probes alone are not enough for that.
+void path_policy::follow_loss(const moment& at, const peer_sight& peer, peer_state& state) const {
+    state.heavy_loss = (state.heavy_loss | peer.lossy) & ~peer.clean;
+    const path_entry* const back = entry_of(peer, at.rules.node_id);
+    const blame& blamed = decision_.blamed;
+    const bool do_witnesses_agree =
+        blamed.node_id == at.rules.node_id && blamed.cause != shortfall::none;
+    const unsigned proven = peer.faulty | (back != nullptr ? back->faulty : 0U) |
+                            (state.was_up & ~peer.up) | (do_witnesses_agree ? ~0U : 0U);
+    state.proven_loss = static_cast<link_set>((state.proven_loss | proven) & state.heavy_loss);
+    state.was_up = (state.was_up | peer.up) & state.heavy_loss;
+}
+
+bool path_policy::is_reached(const moment& at, const peer_sight& peer) {
+    peer_state& state = states_.at(peer.node_id);
+    // The few answers on a lossy link that knet has given up do not bring it back.
+    const unsigned answering = peer.answering & (peer.up | ~peer.lossy);
+    const unsigned working = peer.up | answering;
+    // A service moves only for a loss that could have made Corosync alone give the node up.
+    const unsigned lossy = decision_.peers[peer.node_id].avoided & peer.lossy;
+    if ((working & ~lossy) != 0 || peer.unanswered_for > at.rules.token) {
+        state.lossy_for = {};
+    } else if (lossy != 0) {
+        state.lossy_for += at.passed;
     }
-    leave_.step(at.rules, input, at.now, at.passed);
-    decision_.stays_out = at.rules.may_leave() &&
-                          (leave_.state() != leave_policy::stay::admitted || !input.has_corosync);
-    is_ring_needed_ = std::ranges::none_of(
-        map.sides(), [&](const network_side& side) { return is_quorate(side, at.rules, input); });
+    // knet takes seconds to notice a lost carrier. Answers are fresh, and may come by another port.
+    const bool has_carrier = at.input.network.port != port_state::no_carrier;
+    bool is_so = (has_carrier ? working != 0 : answering != 0) &&
+                 state.lossy_for < at.rules.token + at.rules.consensus;
+    if (at.needs_evidence) {
+        // A close can be undone, so it need not wait for knet. But if knet keeps the link for
+        // longer than it keeps a new one that has failed, only the probes are blocked.
+        const bool trusts_knet = has_carrier && (peer.unanswered_for < falter ||
+                                                 peer.unanswered_for > 5 * at.rules.token);
+        is_so = ((peer.answering | (trusts_knet ? peer.up : 0U)) & ~state.heavy_loss) != 0;
+    }
+    if (is_so) {
+        state.reached_at = at.now;
+    }
+    return is_so;
+}
+
+void path_policy::follow_closing(const moment& at, const cluster_map& map, path_view& view) {
+    const rules::own_network& own = at.input.network;
+    view.report = own.report;
+    if (view.report) {
+        const bool has_guests = at.input.manager == rules::manager_state::proxmox;
+        view.report->split = {has_guests ? own.of_guests : own.of_services, closing_.gate(),
+                              own.has_uncarried_subnet};
+    }
+    closing_input input{.quorum = {map, decision_.blamed, at.input.votes, own.has_lost_qnetd},
+                        .manager = at.input.manager,
+                        .has_corosync = at.input.has_corosync,
+                        .is_drill = at.input.is_drill};
+    view_map running{{at.rules.node_id, &view}};
+    view_map joined = running;  // the ring joins them now, or would if this node opened it
+    for (const peer_sight& peer : at.input.peers) {
+        input.has_network |= states_.at(peer.node_id).has_network;
+        input.hears_others |= states_.at(peer.node_id).is_present;
+        if (view.find(peer.node_id)->is_reached) {
+            input.reached.insert(peer.node_id);
+        }
+        // Without a view, only knet's link over the ring shows that it has a Corosync.
+        if (!at.input.has_corosync || !peer.is_running() || !(peer.view || peer.is_ring_sound)) {
+            continue;
+        }
+        const path_view* const theirs = peer.view ? &*peer.view : nullptr;
+        running.emplace(peer.node_id, theirs);
+        const ring_gate to_it = closing_.gate_to(peer.node_id);
+        const bool is_waiting =
+            split_report_of(theirs).gate == ring_gate::arriving && to_it != ring_gate::arriving;
+        if (!is_waiting && to_it != ring_gate::closed) {
+            joined.emplace(peer.node_id, theirs);
+        }
+    }
+    const cluster_map partitions(at.rules.node_id, running, &path_entry::is_reached);
+    for (const peer_sight& peer : at.input.peers) {
+        if (joined.contains(peer.node_id) &&
+            !std::ranges::binary_search(partitions.own_side(), peer.node_id)) {
+            input.apart.insert(peer.node_id);
+            if (gate_of(peer, at.rules.node_id) == ring_gate::closed) {
+                input.closed_by.insert(peer.node_id);
+            }
+        }
+    }
+    const bool counts_subnets = needs_all_subnets(at.rules, at.input.manager);
+    if (!input.apart.empty()) {
+        input.evidence =
+            weigh_split(at.rules, joined, at.input.votes, decision_.blamed, counts_subnets);
+    }
+    evidence_ = weigh_split(at.rules, running, at.input.votes, decision_.blamed, counts_subnets);
+    closing_.step(at.rules, input, at.now, at.passed);
+    if (view.report && view.report->split) {
+        // The others must not take over a close that ends when they need this node.
+        const bool is_soft = closing_.gate() == ring_gate::closed && !closing_.is_lasting();
+        view.report->split->gate = is_soft ? ring_gate::open : closing_.gate();
+        view.report->split->closes_at_deadline = closing_.closes_at_deadline();
+    }
+    is_ring_needed_ = std::ranges::none_of(map.sides(), [&](const network_side& side) {
+        return is_quorate(side, at.rules, input.quorum);
+    });
 }
 
 void path_policy::follow_blame(const moment& at, path_view& view) {
     // Corosync takes its own time to lose a node that leaves, or does not have it yet.
-    const bool would_leave = at.input.manager == rules::manager_state::proxmox ||
-                             leave_.state() == leave_policy::stay::arriving;
+    const bool would_leave =
+        at.input.manager == rules::manager_state::proxmox || closing_.gate() == ring_gate::arriving;
     const time wait =
         would_leave && at.rules.moves_services() ? at.rules.token : at.rules.cut_off_wait();
     blame_input input{.views = {{at.rules.node_id, &view}},
@@ -169,7 +277,6 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
     }
     view.gives_up = decision_.blamed.gives_up;
     view.has_lost_other_network = at.input.network.has_lost_other_network;
-    view.report = at.input.network.report;
     decision_.blamed = blame_.step(at.rules, input);
     view.gives_up = decision_.blamed.gives_up;
     if (const auto& ends = decision_.blamed.returns_in_s;
@@ -177,11 +284,23 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
         view.report->returns_in_s = ends.at(at.rules.node_id);
     }
 
-    const bool has_manager = at.input.manager != rules::manager_state::none;
+    const bool has_manager = at.input.manager != rules::manager_state::none &&
+                             at.input.manager != rules::manager_state::proxmox_idle;
     // During a ballot, quorum may be missing for a moment.
     const bool could_serve = at.input.votes.is_quorate || at.input.votes.of_device != 0;
     view.takes_over = decision_.blamed.is_better && could_serve &&
                       (at.rules.on_ring_most || (has_manager && does_another_give_up));
+    const bool closes = at.needs_evidence || closing_.is_lasting() ||
+                        evidence_.verdict == split_verdict::uncarried_subnet;
+    if (closes && evidence_.rank != tie_rank::no_tie) {
+        view.takes_over = evidence_.rank == tie_rank::better && could_serve &&
+                          closing_.gate() != ring_gate::arriving;
+    }
+    decision_.do_others_close =
+        does_another_give_up && std::ranges::all_of(input.views, [&](const auto& each) {
+            return each.first == at.rules.node_id || !each.second->gives_up ||
+                   split_report_of(each.second).closes_at_deadline;
+        });
 }
 
 ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
@@ -189,11 +308,40 @@ ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
     if (is_ring_needed_ && peer.is_beating()) {
         state.is_distrusted = false;
     }
-    if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token) && !has_left()) {
+    if (closing_.gate_to(peer.node_id) == ring_gate::closed) {
+        return ring_offer::no;
+    }
+    if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token)) {
         return ring_offer::unknown;
     }
-    return state.is_present && !state.is_distrusted && !has_left() ? ring_offer::yes
-                                                                   : ring_offer::no;
+    return state.is_present && !state.is_distrusted ? ring_offer::yes : ring_offer::no;
+}
+
+void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
+    const peer_state& state = states_.at(peer.node_id);
+    peer_choice& choice = decision_.peers[peer.node_id];
+    ring_gate own = closing_.gate_to(peer.node_id);
+    if (own < ring_gate::suspended) {
+        // knet could join the cluster before this daemon notices that Corosync has started.
+        const bool waits = own == ring_gate::arriving || !at.input.has_corosync;
+        own = waits && at.rules.may_leave() ? ring_gate::arriving : ring_gate::open;
+    }
+    const ring_gate theirs = state.is_present ? gate_of(peer, at.rules.node_id) : ring_gate::open;
+    choice.gate = std::max(own, theirs);
+    choice.cause = own > ring_gate::arriving && own >= theirs
+                       ? closing_.cause()
+                       : closing_cause{theirs == ring_gate::open ? closing_reason::none
+                                                                 : closing_reason::by_other,
+                                       peer.node_id};
+    choice.opens_in = closing_.opens_in(peer.node_id);
+    const bool keeps_out = own == ring_gate::arriving && at.needs_evidence && at.input.has_corosync;
+    choice.is_shut = keeps_out || theirs != ring_gate::open || own == ring_gate::suspended ||
+                     (own == ring_gate::closed && closing_.is_lasting());
+    // With its quicker pings, knet would keep a lossy link that it loses without diskhb.
+    const bool yields = evidence_.could_others_go_on && evidence_.rank != tie_rank::better;
+    choice.muted = choice.is_shut && at.needs_evidence && yields && peer.is_beating()
+                       ? state.proven_loss
+                       : link_set{0};
 }
 
 void path_policy::choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
@@ -208,7 +356,8 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
     const bool is_needed = at.needs_ring(state);
     // A diskhbd that has just started has no view for a moment.
     const bool has_news = state.is_present && (peer.view || do_views_agree);
-    if (is_needed && has_left()) {
+    const ring_gate gate = closing_.gate_to(peer.node_id);
+    if (gate > ring_gate::arriving && (is_needed || choice.is_shut)) {
         state.own = stand_back::time_limit;
     } else if (is_needed && state.is_distrusted) {
         state.own = stand_back::unsteady;
@@ -222,8 +371,8 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
 
     // The other node knows better why it offers no ring.
     const path_entry* const back = state.is_present ? entry_of(peer, at.rules.node_id) : nullptr;
-    const stand_back theirs =
-        back != nullptr && !state.has_network ? back->stands_back : stand_back::no;
+    const bool concerns_us = !state.has_network || choice.is_shut;
+    const stand_back theirs = back != nullptr && concerns_us ? back->stands_back : stand_back::no;
     choice.is_theirs = theirs > state.own;
     choice.stands_back = std::max(theirs, state.own);
     choice.stall = state.stall;
@@ -249,25 +398,6 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     const bool is_carried = choice.may_copy && peer.is_ring_sound;
     choice.avoided = is_carried ? static_cast<link_set>(entry.faulty | back->faulty) : link_set{0};
     choice.their_loss_percent = is_carried ? back->loss_percent : std::uint8_t{0};
-
-    // A service moves only for a loss that could have made Corosync alone give the node up.
-    // The few answers on a lossy link that knet has given up do not bring it back.
-    const unsigned answering = peer.answering & (peer.up | ~peer.lossy);
-    const unsigned working = peer.up | answering;
-    const unsigned lossy = choice.avoided & peer.lossy;
-    time& lossy_for = states_.at(peer.node_id).lossy_for;
-    if ((working & ~lossy) != 0 || peer.unanswered_for > at.rules.token) {
-        lossy_for = {};
-    } else if (lossy != 0) {
-        lossy_for += at.passed;
-    }
-    // knet takes seconds to notice a lost carrier. Answers are fresh, and may come by another port.
-    const bool has_carrier = at.input.network.port != port_state::no_carrier;
-    const bool is_heard = has_carrier ? working != 0 : answering != 0;
-    entry.is_reached = is_heard && lossy_for < at.rules.token + at.rules.consensus;
-    if (entry.is_reached) {
-        states_.at(peer.node_id).reached_at = at.now;
-    }
 }
 
 }  // namespace diskhb::ringd

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "plugin/ringd/choice/leave_policy.hpp"
+#include "plugin/ringd/choice/closing_policy.hpp"
 #include "plugin/rules/own_network.hpp"
 
 namespace diskhb::ringd {
@@ -29,8 +29,11 @@ struct peer_sight {
     std::uint8_t loss_percent = 0;
     link_set lossy = 0;                          // they lose over a quarter of the packets
     std::chrono::nanoseconds unanswered_for{0};  // on all of them; 0 if no probe has ever passed
+    link_set clean = 0;                          // they have answered all probes of the last second
 
     bool is_beating() const noexcept;  // on a ring
+    // Whether it has outlived the silence of its network, unlike a node that has died.
+    bool is_running() const noexcept;
 };
 
 struct path_input {
@@ -55,16 +58,26 @@ struct peer_choice {
     bool may_copy = false;
     link_set avoided = 0;  // are faulty, and copies make up for that
     std::uint8_t their_loss_percent = 0;
+
+    rules::ring_gate gate = rules::ring_gate::open;  // of whichever end has closed it further
+    bool is_shut = false;  // the ring passes nothing but the relay's proof
+    // For `time_limit`: why, and when a sound network ends that.
+    closing_cause cause{};
+    std::optional<std::chrono::nanoseconds> opens_in{};
+    link_set muted = 0;  // lose so much that this node must drop what knet receives on them
 };
 
 struct path_decision {
     std::optional<path_view> view;  // to publish
     std::map<std::uint32_t, peer_choice> peers;
     blame blamed{};
-    bool stays_out = false;  // the ring must not join this node to any other
+    bool needs_evidence = false;
+    // The nodes that are cut off would lose quorum, and so close their rings at the deadline.
+    bool do_others_close = false;
 
     bool closes_ring_to(std::uint32_t node_id) const {
-        return stays_out || peers.at(node_id).stands_back != stand_back::no;
+        const peer_choice& choice = peers.at(node_id);
+        return choice.gate != rules::ring_gate::open || choice.stands_back != stand_back::no;
     }
 };
 
@@ -94,14 +107,9 @@ class path_policy {
     static constexpr time dead_after(time token) noexcept { return 2 * token; }
 
     // What must outlast a restart of diskhbd, beside the lasting part of `blame`.
-    struct lonely_time {
-        std::optional<time> since;
-        bool has_left = false;
-        bool had_network = false;
-    };
-    lonely_time alone() const noexcept { return {leave_.alone_since(), has_left(), had_network_}; }
+    closing_policy::memory remembered() const { return closing_.remembered(had_network_); }
     // Call before the first step.
-    void resume(const lonely_time& former, const blame& blamed, time now) noexcept;
+    void resume(const closing_policy::memory& former, const blame& blamed, time now);
 
     const path_decision& step(const path_rules& rules, const path_input& input, time now);
 
@@ -127,12 +135,16 @@ class path_policy {
         time seen_apart{0};
         time lossy_for{0};
         time reached_at{0};
+        link_set heavy_loss = 0;
+        link_set was_up = 0;       // for knet, during that loss
+        link_set proven_loss = 0;  // more than the probes has shown it
     };
     struct moment {
         const path_rules& rules;
         const path_input& input;
         time now;
         time passed;
+        bool needs_evidence;
 
         // Whether Corosync has no other way to the node than the ring.
         bool needs_ring(const peer_state& to) const {
@@ -142,8 +154,10 @@ class path_policy {
 
     void follow_ring(const moment& at, const peer_sight& peer, peer_state& state);
     void follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const;
-    bool has_left() const noexcept { return leave_.state() == leave_policy::stay::left; }
-    void follow_leaving(const moment& at, const cluster_map& map);
+    void follow_loss(const moment& at, const peer_sight& peer, peer_state& state) const;
+    bool is_reached(const moment& at, const peer_sight& peer);
+    void follow_closing(const moment& at, const cluster_map& map, path_view& view);
+    void choose_gate(const moment& at, const peer_sight& peer);
     void follow_blame(const moment& at, path_view& view);
     ring_offer offer_to(const moment& at, const peer_sight& peer);
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
@@ -153,7 +167,8 @@ class path_policy {
     std::map<std::uint32_t, peer_state> states_;
     path_decision decision_;
     blame_policy blame_;
-    leave_policy leave_;
+    closing_policy closing_;
+    split_evidence evidence_;
     std::optional<time> last_step_;
     bool is_ring_needed_ = false;  // no side is quorate without it
     bool had_network_ = false;

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "base/content_of.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/daemon/control_reply.hpp"
@@ -14,16 +15,24 @@ namespace diskhb::ringd {
 namespace {
 
 // diskhbd may not read the file, but it is empty without guests. Unset while pmxcfs is away.
-std::optional<bool> has_ha_guests() {
+std::optional<rules::manager_state> state_of_proxmox() {
+    using enum rules::manager_state;
     std::error_code error;
     const auto bytes = std::filesystem::file_size("/etc/pve/ha/resources.cfg", error);
     if (!error) {
-        return bytes != 0;
+        return bytes != 0 ? proxmox : proxmox_idle;
     }
     if (std::filesystem::exists(corosync::proxmox_master_path, error)) {
-        return false;
+        return proxmox_idle;
     }
     return std::nullopt;
+}
+
+// diskhbd may see neither its process nor its files, and a connection would be logged as an error.
+bool is_pacemaker_listening() {
+    std::error_code error;
+    return std::filesystem::exists("/run/crm", error) &&
+           content_of("/proc/self/net/unix").find("pacemakerd") != std::string::npos;
 }
 
 bool should_unit_run() {
@@ -64,20 +73,31 @@ void manager_watch::start() {
     word_ = state_->should_unit_run ? rules::manager_state::pacemaker_busy : word_;
     word_at_ = clock::now();
     std::thread([shared = std::weak_ptr(state_)] {
+        // The unit needs some seconds after a start of Pacemaker.
+        constexpr unsigned unit_starts_s = 20;
+        unsigned pacemaker_s = unit_starts_s;
         while (const auto state = shared.lock()) {
-            state->has_ha_guests = has_ha_guests().value_or(state->has_ha_guests);
+            state->proxmox = state_of_proxmox().value_or(state->proxmox);
             state->should_unit_run = should_unit_run();
+            pacemaker_s = state->should_unit_run || is_pacemaker_listening() ? pacemaker_s + 1 : 0;
+            state->has_pacemaker = pacemaker_s > unit_starts_s;
             std::this_thread::sleep_for(std::chrono::seconds(1));
         }
     }).detach();
 }
 
 rules::manager_state manager_watch::latest() const noexcept {
-    if (state_->has_ha_guests) {
-        return rules::manager_state::proxmox;
+    using enum rules::manager_state;
+    const rules::manager_state of_proxmox = state_->proxmox;
+    if (of_proxmox == proxmox) {
+        return proxmox;
     }
     const std::lock_guard lock(mutex_);
-    return rules::without_unit(word_, clock::now() - word_at_, state_->should_unit_run);
+    const auto told = rules::without_unit(word_, clock::now() - word_at_, state_->should_unit_run);
+    if (told != none) {
+        return told;
+    }
+    return state_->has_pacemaker ? pacemaker_alone : of_proxmox;
 }
 
 void manager_watch::publish(const rules::network_outlook& outlook) {

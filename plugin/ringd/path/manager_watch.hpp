@@ -28,7 +28,8 @@ class manager_watch {
     static constexpr std::chrono::seconds outlook_lasts{2};
 
     struct files {
-        std::atomic<bool> has_ha_guests = false;
+        std::atomic<rules::manager_state> proxmox = rules::manager_state::none;
+        std::atomic<bool> has_pacemaker = false;  // for long enough that its unit should act
         std::atomic<bool> should_unit_run = false;
     };
 

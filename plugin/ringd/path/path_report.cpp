@@ -63,6 +63,26 @@ std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
                              choice.gap.first, choice.gap.second);
 }
 
+std::string reason_text(closing_reason reason, const std::string& who) {
+    switch (reason) {
+        case closing_reason::time_limit:
+            return fmt::format("it closed because {} had no network for max_on_ring_s", who);
+        case closing_reason::deadline:
+            return fmt::format("it closed because {} was not empty at stop_deadline_s", who);
+        case closing_reason::unserved:
+            return fmt::format("it closed because clients could not reach {}", who);
+        case closing_reason::no_evidence:
+            return fmt::format("it closed because nothing showed that clients reach {}", who);
+        case closing_reason::uncarried_subnet:
+            return fmt::format("it closed because it could not replace a lost subnet of {}", who);
+        case closing_reason::by_other:
+            return fmt::format("{} has closed it", who);
+        case closing_reason::none:
+            break;
+    }
+    return {};
+}
+
 // Adds the counts; returns the worst network to the node that is faulty, if any.
 const network_finding* add_flows(const network_findings& findings,
                                  control::node_path_status& status) {
@@ -117,7 +137,7 @@ const char* way_of(const peer_choice& choice, const path_facts& facts) {
 
 path_event mark_event(const blame& now) {
     if (!now.is_cut_off) {
-        return {false, "services may use this node again", daemon::message_id::node_reachable};
+        return {false, "this node is no longer cut off", daemon::message_id::node_reachable};
     }
     const char* const fault = shortfall_text(now.cause);
     return {true,
@@ -126,9 +146,34 @@ path_event mark_event(const blame& now) {
             daemon::message_id::node_cut_off};
 }
 
-std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::string>& names) {
+std::string closing_text(const peer_choice& choice,
+                         const std::map<std::uint32_t, std::string>& names) {
+    if (!choice.is_shut || choice.cause.reason == closing_reason::none) {
+        return {};
+    }
+    const auto name = names.find(choice.cause.node_id);
+    const std::string who = name == names.end() || name->second.empty()
+                                ? fmt::format("node {}", choice.cause.node_id)
+                                : name->second;
+    std::string text = reason_text(choice.cause.reason, who);
+    if (choice.opens_in) {
+        text += fmt::format("; the network works again, so the ring opens in {} s",
+                            std::chrono::ceil<std::chrono::seconds>(*choice.opens_in).count());
+    } else if (choice.gate == rules::ring_gate::closed) {
+        text += fmt::format("; the ring opens when the network has been sound for {} s",
+                            closing_policy::sound_after.count());
+    }
+    return choice.muted == 0 ? text : text + ", and Corosync gets nothing from the lossy link";
+}
+
+std::string evidence_text(const path_decision& decision,
+                          const std::map<std::uint32_t, std::string>& names) {
+    const blame& now = decision.blamed;
     const char* const fault = shortfall_text(now.cause);
     std::string text = fault == nullptr ? "" : fmt::format("{} {}", names.at(now.node_id), fault);
+    if (decision.needs_evidence) {
+        return text;  // no standby acts
+    }
     if (now.is_apart && now.node_id == 0) {
         text = "diskhb cannot tell whose network has failed, so no service moves";
     }
@@ -158,7 +203,10 @@ std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choi
         }
     }
     const network_finding* const worst = add_flows(findings, now);
-    if (now.ring_stands_back) {
+    if (now.ring_stands_back && !facts.closing.empty()) {
+        now.cause = "closed";
+        now.detail = facts.closing;
+    } else if (now.ring_stands_back) {
         now.cause = name_of(choice.stands_back);
         now.detail = stand_back_text(node_id, choice);
     } else if (choice.avoided != 0) {

@@ -24,13 +24,18 @@ struct path_facts {
     bool has_corosync = false;
     bool is_ring_link_up = false;
     link_set networks_up = 0;
+    std::string closing{};  // see closing_text()
 };
 
 // For a change of blame::is_cut_off.
 path_event mark_event(const blame& now);
 // Whose port has failed, or that nobody can tell. Empty if no node is apart, or the sizes of the
 // sides tell it.
-std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::string>& names);
+std::string evidence_text(const path_decision& decision,
+                          const std::map<std::uint32_t, std::string>& names);
+// Why the ring to a node is closed, and until when. Empty unless it passes nothing.
+std::string closing_text(const peer_choice& choice,
+                         const std::map<std::uint32_t, std::string>& names);
 
 class path_report {
   public:

@@ -29,6 +29,9 @@ static_assert(path_policy::step_interval == network_judge::probe_interval);
 // Corosync is asked every so many steps. It logs each connection that it refuses.
 constexpr unsigned steps_per_query = 4;
 constexpr unsigned steps_per_refused_query = 600;
+// A busy host stalls the sensor, and `peers` needs a moment for a lost subnet.
+constexpr unsigned steps_until_blind = 50;
+constexpr unsigned steps_until_uncarried = 15;
 
 constexpr link_set bit_of(unsigned link) noexcept { return static_cast<link_set>(1U << link); }
 
@@ -63,6 +66,9 @@ host_input doubts_of(const path_input& input, const network_findings& findings,
         if (peer == input.peers.end() || !peer->is_beating()) {
             continue;
         }
+        if (each.verdict.is_proven && each.verdict.missed < port_signs::doubt_after) {
+            found.answered.insert(each.path.source);
+        }
         const bool is_down =
             input.has_corosync && each.path.link && (peer->up & bit_of(*each.path.link)) == 0;
         if (each.verdict.is_proven ? each.verdict.missed >= port_signs::doubt_after : is_down) {
@@ -80,6 +86,7 @@ bool loses_a_quarter(const network_finding& found) noexcept {
 }
 
 void add_networks(const network_findings& findings, peer_sight& sight) {
+    constexpr unsigned clean_after = 12;
     std::optional<unsigned> missed;
     for (const auto& [address, found] : findings) {
         if (found.path.node_id != sight.node_id || !found.path.link) {
@@ -90,6 +97,9 @@ void add_networks(const network_findings& findings, peer_sight& sight) {
         }
         if (found.verdict.is_proven && !found.verdict.is_lost()) {
             sight.answering |= bit_of(*found.path.link);
+        }
+        if (found.verdict.answered >= clean_after) {
+            sight.clean |= bit_of(*found.path.link);
         }
         if (loses_a_quarter(found)) {
             sight.lossy |= bit_of(*found.path.link);
@@ -123,6 +133,14 @@ bool is_avoided(const network_finding& found, const path_decision& decision) {
            (flaps || found.flow.fault == network_fault::size || found.verdict.dropped_bytes != 0);
 }
 
+closing_cause cause_in(const daemon::network_record& record) noexcept {
+    const bool is_known = record.closing_reason != 0 &&
+                          record.closing_reason <= static_cast<unsigned>(closing_reason::by_other);
+    return {
+        is_known ? static_cast<closing_reason>(record.closing_reason) : closing_reason::time_limit,
+        record.closed_for};
+}
+
 }  // namespace
 
 path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rings, sensor& network,
@@ -138,9 +156,17 @@ void path_service::start(const daemon_config& config, const daemon::network_reco
     socket_ = config.control_socket;
     record_ = former;
     const nanoseconds since(former.alone_since_ns);
-    policy_.resume({since.count() == 0 ? std::nullopt : std::optional(since), former.has_left,
-                    former.had_network},
-                   {former.is_cut_off, former.gives_up}, nanoseconds(system_clock().now_ns()));
+    closing_policy::memory closing{since.count() == 0 ? std::nullopt : std::optional(since),
+                                   former.had_network, cause_in(former), former.closed,
+                                   former.is_lasting};
+    if (former.has_left && former.closed.empty()) {  // by a version before 0.6.0
+        for (const auto& [node_id, votes] : config.paths.rules.votes) {
+            closing.closed.insert(node_id);
+        }
+        closing.closed.erase(config.node_id);
+    }
+    policy_.resume(closing, {former.is_cut_off, former.gives_up},
+                   nanoseconds(system_clock().now_ns()));
     manager_.start();
     take_config(config);
     daemon::repeat(loop_, path_policy::step_interval, [this] { step(); });
@@ -211,12 +237,15 @@ void path_service::step() {
         findings);
 
     const auto own = sensor_.latest().own;
-    path_input input{has_corosync(answer), flows_.is_working(), answer.votes, {}, own->summary};
+    const auto manager = manager_.latest();
+    path_input input{has_corosync(answer),
+                     flows_.is_working(),
+                     answer.votes,
+                     {},
+                     network_of(*own, manager),
+                     is_drill,
+                     manager};
     input.has_corosync &= std::exchange(losses_, answer.losses) == answer.losses;
-    // The relay ends with a main thread that hangs, and its last proof must not outlast it.
-    input.network.is_relayed &= std::chrono::steady_clock::now() - own->taken_at < 700ms;
-    input.manager = manager_.latest();
-    input.is_drill = is_drill;
     std::vector<std::uint32_t> others;
     for (const auto& [node_id, votes] : config_.rules.votes) {
         if (node_id != config_.rules.node_id) {
@@ -226,8 +255,10 @@ void path_service::step() {
     }
     decision_ = policy_.step(config_.rules, input, now);
     apply(decision_);
+    muter_.step(decision_, config_, findings, *own);
     keep_record(input, now);
     tell_manager(input);
+    name_partners(answer);
     for (auto& [address, found] : findings) {
         found.is_avoided = is_avoided(found, decision_);
     }
@@ -238,6 +269,22 @@ void path_service::step() {
     if (steps_++ % (answer.is_refused ? steps_per_refused_query : steps_per_query) == 0) {
         corosync_.ask(std::move(others));
     }
+}
+
+// What a sensor has found that hangs, or cannot read the host, is no evidence.
+rules::own_network path_service::network_of(const own_states& own, rules::manager_state manager) {
+    rules::own_network network = own.summary;
+    const bool is_blind = !own.tables || std::chrono::steady_clock::now() - own.taken_at >= 700ms;
+    blind_for_ = is_blind ? std::min(blind_for_ + 1, steps_until_blind) : 0;
+    if (is_blind) {
+        network.is_relayed = false;
+        network.of_services = network.of_guests = rules::client_reach::unknown;
+    }
+    const std::lock_guard lock(mutex_);
+    network.has_uncarried_subnet = !uncarried_.empty();
+    const bool counts = network.has_uncarried_subnet && needs_all_subnets(config_.rules, manager);
+    uncarried_for_ = counts ? std::min(uncarried_for_ + 1, steps_until_uncarried) : 0;
+    return network;
 }
 
 void path_service::read_rings(nanoseconds now) {
@@ -335,22 +382,27 @@ void path_service::apply(const path_decision& decision) {
         }
         for (const auto& [node_id, choice] : decision.peers) {
             each.ring->packets().stand_back_from(node_id, decision.closes_ring_to(node_id));
+            each.ring->packets().shut_out(node_id, choice.is_shut);
         }
     }
 }
 
 void path_service::keep_record(const path_input& input, nanoseconds now) {
     const rules::own_network& network = input.network;
-    const auto alone = policy_.alone();
+    const auto closing = policy_.remembered();
     const daemon::network_record record{
         decision_.blamed.is_cut_off,
         decision_.view && decision_.view->takes_over,
         record_.had_gateway || network.port == port_state::gateway_answers,
-        alone.has_left,
-        alone.had_network,
-        alone.since.value_or(nanoseconds(0)).count(),
+        !closing.closed.empty(),
+        closing.had_network,
+        closing.alone_since.value_or(nanoseconds(0)).count(),
         decision_.blamed.gives_up,
-        network.serves_nodes_alone};
+        network.serves_nodes_alone,
+        static_cast<unsigned>(closing.cause.reason),
+        closing.cause.node_id,
+        closing.is_lasting,
+        closing.closed};
     if (record.is_cut_off != record_.is_cut_off) {
         log_event(log_, mark_event(decision_.blamed));
     }
@@ -365,10 +417,13 @@ void path_service::tell_manager(const path_input& input) {
         {}, decision_.blamed.is_cut_off, nodes_on_ring(input, decision_, config_.rules)};
     if (config_.rules.moves_services()) {
         // Pacemaker needs a moment to show what Corosync has found.
-        const auto lost_after =
-            config_.rules.token + config_.rules.consensus + std::chrono::seconds(3);
-        outlook.roles = {config_.rules.node_id, config_.rules.stop_deadline, decision_.blamed.roles,
-                         std::chrono::ceil<std::chrono::seconds>(lost_after)};
+        const auto lost_after = std::chrono::ceil<std::chrono::seconds>(
+            config_.rules.token + config_.rules.consensus + 3s);
+        // A member that is fenced from the storage alone would keep its addresses. One that loses
+        // its quorum stops them, and Pacemaker fences it.
+        const auto deadline =
+            config_.rules.stop_deadline + (decision_.do_others_close ? lost_after : 0s);
+        outlook.roles = {config_.rules.node_id, deadline, decision_.blamed.roles, lost_after};
     }
     manager_.publish(outlook);
 }
@@ -380,20 +435,26 @@ void path_service::tell(const path_input& input, const peer_states& peers, const
     for (const auto& [node_id, choice] : decision_.peers) {
         const link_set up = links_up(answer, node_id);
         const path_facts facts{config_.names.at(node_id), has_corosync(answer),
-                               (up & ring_links_) != 0, static_cast<link_set>(up & ~ring_links_)};
+                               (up & ring_links_) != 0, static_cast<link_set>(up & ~ring_links_),
+                               closing_text(choice, config_.names)};
         for (const path_event& event : words_.take(node_id, choice, facts, findings)) {
             log_event(log_, event);
         }
     }
-    control::paths_status status{
-        config_.avoids_faulty_network,
-        words_.status(),
-        problems(input, answer, findings),
-        flows_.obstacles(),
-        name_of(input.network.port),
-        decision_.blamed.is_cut_off,
-        input.is_drill ? "" : evidence_text(decision_.blamed, config_.names),
-        services_report(config_, decision_.blamed, input.manager, own)};
+    control::paths_status status{config_.avoids_faulty_network,
+                                 words_.status(),
+                                 problems(input, answer, findings),
+                                 flows_.obstacles(),
+                                 name_of(input.network.port),
+                                 decision_.blamed.is_cut_off,
+                                 input.is_drill ? "" : evidence_text(decision_, config_.names),
+                                 services_report(config_, decision_, input.manager, own)};
+    if (blind_for_ == steps_until_blind && decision_.needs_evidence) {
+        status.failures.emplace_back(
+            "diskhbd cannot read the interfaces and routes of this host, so the ring would close "
+            "in a split; look in dmesg for a network driver that hangs");
+        status.problems.push_back(status.failures.back());
+    }
     if (!config_.has_host_list()) {
         for (const std::string& each : lost_client_networks(own.networks)) {
             status.failures.push_back(each);
@@ -412,10 +473,23 @@ void path_service::tell(const path_input& input, const peer_states& peers, const
     }
     const std::lock_guard lock(mutex_);
     status_ = std::move(status);
+}
+
+void path_service::name_partners(const link_monitor::answer& answer) {
+    const std::lock_guard lock(mutex_);
     partners_.clear();
-    for (const std::uint32_t node_id : answer.members) {
-        if (decision_.peers.contains(node_id) && !decision_.closes_ring_to(node_id)) {
+    shut_out_.clear();
+    for (const auto& [node_id, choice] : decision_.peers) {
+        // The relay's proof may still undo a close.
+        const bool is_open =
+            choice.gate == rules::ring_gate::suspended || !decision_.closes_ring_to(node_id);
+        // A database that the relay keeps in service without its replication loses rows.
+        if (is_open && uncarried_for_ < steps_until_uncarried &&
+            std::ranges::count(answer.members, node_id) != 0) {
             partners_.insert(node_id);
+        }
+        if (choice.is_shut && choice.gate != rules::ring_gate::suspended) {
+            shut_out_.insert(node_id);
         }
     }
 }
@@ -429,6 +503,10 @@ std::vector<std::string> path_service::problems(const path_input& input,
             all.push_back(text);
         }
     };
+    if (uncarried_for_ == steps_until_uncarried) {
+        const std::lock_guard lock(mutex_);
+        add(uncarried_);
+    }
     if (answer.is_refused) {
         add("Corosync refuses the connection, so the states of its links are not known; check "
             "/etc/corosync/uidgid.d/diskhb and the free space in /dev/shm, then run "

@@ -13,6 +13,7 @@
 #include "plugin/host/network_record.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/flow_watch.hpp"
+#include "plugin/ringd/path/link_muter.hpp"
 #include "plugin/ringd/path/manager_watch.hpp"
 #include "plugin/ringd/path/path_report.hpp"
 #include "plugin/ringd/sense/sensor.hpp"
@@ -42,7 +43,7 @@ class path_service {
 
     // These are at most one step old.
     control::paths_status report() const;
-    // The other members to which the ring is open.
+    // The other members that the relay may use.
     std::set<std::uint32_t> partners() const;
     // The nodes to which the ring has closed for good, so that it passes no traffic of theirs.
     std::set<std::uint32_t> shut_out() const;
@@ -67,10 +68,12 @@ class path_service {
                         const network_findings& findings) const;
     flow_facts facts_of(std::uint32_t node_id, unsigned link,
                         const link_monitor::answer& answer) const;
+    rules::own_network network_of(const own_states& own, rules::manager_state manager);
     void apply(const path_decision& decision);
     void keep_record(const path_input& input, nanoseconds now);
     void tell_manager(const path_input& input);
     void tell(const path_input& input, const peer_states& peers, const own_states& own);
+    void name_partners(const link_monitor::answer& answer);
     std::vector<std::string> problems(const path_input& input, const link_monitor::answer& answer,
                                       const network_findings& findings) const;
 
@@ -88,11 +91,14 @@ class path_service {
     path_config config_;  // the same, with all nodes of Corosync
     network_watch watch_;
     flow_watch flows_;
+    link_muter muter_;
     path_policy policy_;
     path_decision decision_;
     path_report words_;
     unsigned steps_ = 0;
     unsigned losses_ = 0;
+    unsigned uncarried_for_ = 0;  // steps
+    unsigned blind_for_ = 0;
     std::string socket_;
     daemon::network_record record_;
     nanoseconds renew_at_{0};

@@ -27,10 +27,11 @@ std::vector<std::string> lost_client_networks(const std::vector<network_facts>& 
     return lines;
 }
 
-control::services_status services_report(const path_config& config, const blame& blamed,
+control::services_status services_report(const path_config& config, const path_decision& decision,
                                          rules::manager_state manager, const host_states& own) {
     using enum rules::manager_state;
     const path_rules& settings = config.rules;
+    const blame& blamed = decision.blamed;
     control::services_status status{
         .rule = name_of(config.host_services.value_or(settings.services)),
         .reason = own.use.reason,
@@ -39,7 +40,9 @@ control::services_status services_report(const path_config& config, const blame&
         .has_standby_process = manager == pacemaker_busy || manager == pacemaker_settled ||
                                manager == pacemaker_unfenced,
         .has_ha_guests = manager == proxmox,
-        .has_time_limit = settings.on_ring_most.has_value()};
+        .has_time_limit = settings.on_ring_most.has_value(),
+        .closes = decision.needs_evidence,
+        .no_evidence = decision.needs_evidence ? own.no_evidence : ""};
     if (own.use.users != net::port_users::unknown) {
         status.has_clients = own.use.users == net::port_users::clients;
     }

@@ -5,12 +5,12 @@
 
 #include "control/ring_status.hpp"
 #include "plugin/config/path_config.hpp"
-#include "plugin/ringd/choice/blame_policy.hpp"
+#include "plugin/ringd/choice/path_policy.hpp"
 #include "plugin/ringd/sense/host_sensor.hpp"
 
 namespace diskhb::ringd {
 
-control::services_status services_report(const path_config& config, const blame& blamed,
+control::services_status services_report(const path_config& config, const path_decision& decision,
                                          rules::manager_state manager, const host_states& own);
 // One line for each network of clients that this node has lost, although Corosync does not use it.
 std::vector<std::string> lost_client_networks(const std::vector<network_facts>& networks);

@@ -14,7 +14,10 @@ inline host_input host_input_of(const std::vector<peer_sight>& peers, const blam
         // knet takes seconds to give a link up, and the evidence should be ready by then.
         const bool is_failing = peer.unanswered_for >= std::chrono::milliseconds(300) ||
                                 (peer.lossy != 0 && (peer.answering & ~peer.lossy) == 0);
-        found.is_in_doubt |= is_failing && peer.is_beating();
+        if (is_failing && peer.is_running()) {
+            found.is_in_doubt = true;
+            ++found.nodes_missed;
+        }
         if (peer.view && peer.view->report && peer.silent_for < path_policy::stumble) {
             found.told.push_back(*peer.view->report);
             found.has_standby |= peer.view->gives_up;

@@ -96,7 +96,9 @@ net::host_network host_world::tables_of(unsigned node) const {
         if (fault == nic_fault::address || (fault == nic_fault::cable && has_network_manager_)) {
             continue;
         }
-        tables.addresses.push_back({index, name, address_of(at, node), 24});
+        if (!each.withdraws_node || node != 1) {
+            tables.addresses.push_back({index, name, address_of(at, node), 24});
+        }
         if (each.gateway != outsider::none) {
             tables.gateways.push_back({{}, address_of(at, gateway_host), index, {}});
         }
@@ -133,6 +135,7 @@ void host_world::read(unsigned node, host& own) {
     for (std::size_t at = 0; at < lans.size(); ++at) {
         causes.push_back(static_cast<unsigned>(fault_of(node, lans[at])));
         causes.push_back(lans[at].withdraws_service ? 1 : 0);
+        causes.push_back(lans[at].withdraws_node ? 1 : 0);
         for (unsigned each = 1; lans[at].is_of_cluster && each <= nodes_; ++each) {
             links[static_cast<unsigned>(at)] = address_of(at, node);
             of_nodes.insert(address_of(at, each));
@@ -167,10 +170,22 @@ std::optional<ringd::answer> host_world::reply_to(unsigned node, const ringd::qu
     } else if (number == client_host) {
         does_answer &= answers(where.client);
     }
-    if (!does_answer || !passes(node)) {
+    if (!does_answer || !passes(node) ||
+        (is_ping && number == gateway_host && !has_budget(where))) {
         return std::nullopt;
     }
     return ringd::answer{one.kind, one.interface_index, one.address, one.token, mac_of(at, number)};
+}
+
+bool host_world::has_budget(const lan& where) {
+    if (where.pings_per_s == 0) {
+        return true;
+    }
+    if (now() < budget_at_) {
+        return false;
+    }
+    budget_at_ = now() + 1000ms / where.pings_per_s;
+    return true;
 }
 
 bool host_world::passes_relay(const ringd::question& one) {
@@ -186,7 +201,8 @@ ringd::relay_input host_world::relay_of(unsigned node, host& own) const {
     ringd::relay_input relay{has_relay, {}, std::exchange(own.relayed_answers, {})};
     for (std::size_t at = 0; has_relay && at < lans.size(); ++at) {
         const nic_fault fault = fault_of(node, lans[at]);
-        if (fault == nic_fault::cable || fault == nic_fault::silent) {
+        if ((fault == nic_fault::cable || fault == nic_fault::silent) &&
+            choice(node, node == 1 ? 2 : 1).gate != diskhb::rules::ring_gate::closed) {
             relay.relayed[index_of(at)] =
                 forwards ? ringd::relay_state::forwards : ringd::relay_state::complete;
         }
@@ -217,6 +233,9 @@ void host_world::step_sensor(unsigned node, ringd::path_input& input) {
         }
     }
     input.network = own.states.summary;
+    if (distort) {
+        distort(node, input.network);
+    }
 }
 
 }  // namespace diskhb::paths_sim

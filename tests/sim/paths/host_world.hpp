@@ -31,7 +31,9 @@ struct lan {
     unsigned relay_loss_percent = 0;
     bool gateway_ignores_relay = false;
     bool withdraws_service = false;
+    bool withdraws_node = false;  // the fixed address of node 1
     bool has_guest = false;
+    unsigned pings_per_s = 0;  // that the gateway answers, of all nodes together; 0: all
 };
 
 class host_world : public service_world {
@@ -49,6 +51,8 @@ class host_world : public service_world {
     unsigned active = 1;
     bool has_relay = false;
     bool forwards = false;
+    // Changes what the sensor of a node has found.
+    std::function<void(unsigned node, diskhb::rules::own_network&)> distort;
     std::map<ringd::question_kind, unsigned> asked;  // by node 1
 
   private:
@@ -67,6 +71,7 @@ class host_world : public service_world {
     net::host_network tables_of(unsigned node) const;
     void read(unsigned node, host& own);
     std::optional<ringd::answer> reply_to(unsigned node, const ringd::question& one);
+    bool has_budget(const lan& where);
     bool passes_relay(const ringd::question& one);
     ringd::relay_input relay_of(unsigned node, host& own) const;
     void step_sensor(unsigned node, ringd::path_input& input);
@@ -75,7 +80,8 @@ class host_world : public service_world {
     bool has_network_manager_;
     std::map<unsigned, host> hosts_;
     std::map<unsigned, milliseconds> heard_by_qnetd_;
-    std::mt19937 random_{1};  // NOLINT(cert-msc32-c,cert-msc51-cpp): each run must be the same
+    milliseconds budget_at_{0};  // of the gateway, for its next ping
+    std::mt19937 random_{1};     // NOLINT(cert-msc32-c,cert-msc51-cpp): each run must be the same
 };
 
 }  // namespace diskhb::paths_sim

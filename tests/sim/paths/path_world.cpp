@@ -21,6 +21,14 @@ diskhb::rules::network_report report_of(const diskhb::rules::own_network& summar
     return report;
 }
 
+diskhb::rules::client_reach reach_of(const diskhb::rules::own_network& summary) {
+    using enum diskhb::rules::client_reach;
+    if (summary.serves_nodes_alone) {
+        return summary.has_lost_other_network ? lost : served;
+    }
+    return std::array{unknown, lost, lost, served}.at(static_cast<std::size_t>(summary.port));
+}
+
 }  // namespace
 
 void graph::set_all_of(unsigned node, unsigned nodes, bool is_so) {
@@ -98,6 +106,7 @@ void path_world::step(unsigned id) {
                             is_drill,
                             managers[id]};
     input.network.port = ports[id];
+    input.network.of_services = input.network.of_guests = reach_of(input.network);
     input.votes.has_device_vote = with_vote.contains(id);
     own.has_seen_all |= own.members == nodes_.size();
     const unsigned of_device = with_vote.contains(id) ? votes.of_device : 0;
@@ -129,6 +138,7 @@ void path_world::step(unsigned id) {
         }
         sight.faulty = faulty.contains({id, other}) ? 1 : 0;
         sight.lossy = lossy.contains({id, other}) ? 1 : 0;
+        sight.clean = sight.answering & ~sight.lossy;
     }
     if (sense) {
         sense(id, input);
@@ -150,7 +160,7 @@ void path_world::restart(unsigned id, bool has_record) {
     node& own = nodes_[id - 1];
     ringd::path_policy fresh;
     if (has_record) {
-        fresh.resume(own.policy.alone(), own.decision.blamed, now_);
+        fresh.resume(own.policy.remembered(), own.decision.blamed, now_);
     }
     own = {rules(id), fresh, {}, {}, own.incarnation + 1, own.members, own.has_seen_all};
 }

@@ -93,13 +93,22 @@ TEST(relayed_services, leave_two_seconds_after_the_proof_has_ended) {
     EXPECT_EQ(world.fenced, id_set());
 }
 
-TEST(relayed_services, leave_when_an_address_is_withdrawn) {
+TEST(relayed_services, leave_when_the_address_of_the_node_is_withdrawn) {
+    host_world world(2, {shared});
+    pull_cables(world);
+    world.live(30s);
+    world.lans[0].withdraws_node = true;
+    world.live(2s);
+    EXPECT_EQ(world.in_standby(), id_set{1});
+}
+
+TEST(relayed_services, stay_when_pacemaker_stops_a_virtual_ip) {
     host_world world(2, {shared});
     pull_cables(world);
     world.live(30s);
     world.lans[0].withdraws_service = true;
-    world.live(2s);
-    EXPECT_EQ(world.in_standby(), id_set{1});
+    world.live(60s);
+    EXPECT_EQ(world.orders, 0U);
 }
 
 TEST(relayed_services, leave_if_the_relay_works_only_now_and_then) {
@@ -133,20 +142,20 @@ TEST(relay_grace, adds_up_gaps) {
 }
 
 // In a whole world, the node stays out without this rule too.
-TEST(leave_policy, waits_for_evidence_before_it_admits_a_new_node) {
-    using ringd::leave_policy;
+TEST(closing_policy, waits_for_evidence_before_it_admits_a_new_node) {
+    using ringd::closing_policy;
     ringd::path_rules settings = host_world(2, {shared}).rules(1);
     settings.services = ringd::service_rule::by_host;
     const ringd::cluster_map map(1, {{1, nullptr}, {2, nullptr}});
     ringd::blame blamed;
     blamed.is_affected = false;
-    const ringd::leave_input input{
-        .map = map, .blamed = blamed, .votes = {}, .has_corosync = true, .hears_others = true};
-    leave_policy policy;
+    const ringd::closing_input input{
+        .quorum = {map, blamed, {}}, .has_corosync = true, .hears_others = true};
+    closing_policy policy;
     for (milliseconds now = 100ms; now <= 3s; now += 100ms) {
         policy.step(settings, input, now, 100ms);
-        ASSERT_EQ(policy.state() == leave_policy::stay::arriving,
-                  now < leave_policy::first_evidence)
+        ASSERT_EQ(policy.gate() == diskhb::rules::ring_gate::arriving,
+                  now < closing_policy::first_evidence)
             << now.count();
     }
 }

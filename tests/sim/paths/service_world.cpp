@@ -107,7 +107,12 @@ id_set service_world::in_standby() const {
 id_set service_world::out() const {
     id_set found;
     for (unsigned id = 1; id <= count_; ++id) {
-        if (decision(id).stays_out) {
+        const auto is_kept_out = [&](const auto& each) {
+            const ringd::peer_choice& choice = each.second;
+            return choice.gate != diskhb::rules::ring_gate::open &&
+                   choice.cause.reason != ringd::closing_reason::by_other;
+        };
+        if (std::ranges::all_of(decision(id).peers, is_kept_out)) {
             found.insert(id);
         }
     }

@@ -220,6 +220,15 @@ TEST(standby, spares_a_node_without_a_carrier_whose_probes_are_answered) {
     }
 }
 
+// Its nodes never become empty, and nobody fences them.
+service_world busy_world(unsigned nodes) {
+    service_world world(nodes, true);
+    for (unsigned id = 1; id <= nodes; ++id) {
+        world.managers[id] = diskhb::rules::manager_state::pacemaker_busy;
+    }
+    return world;
+}
+
 TEST(leaving, replaces_a_fencing_but_not_with_two_node) {
     for (const unsigned nodes : {2U, 3U}) {
         for (const auto fault : {&service_world::hanging, &service_world::without_keeper}) {
@@ -227,10 +236,13 @@ TEST(leaving, replaces_a_fencing_but_not_with_two_node) {
             world.cluster.fence_attempts = 0;
             world.*fault = {1};
             world.pull(1);
-            world.live(wait + deadline);
+            world.live(wait + deadline - 200ms);
             EXPECT_EQ(world.out(), id_set());
-            world.live(token + 1s);
-            EXPECT_EQ(world.out(), nodes == 2 ? id_set() : id_set{1});
+            EXPECT_EQ(world.decision(2).do_others_close, nodes == 3);
+            for (const milliseconds more : {500ms, 60'000ms}) {
+                world.live(more);
+                EXPECT_EQ(world.out(), nodes == 2 ? id_set() : id_set{1});
+            }
         }
     }
 }
@@ -278,7 +290,7 @@ TEST(leaving, keeps_out_a_node_that_boots_before_its_pacemaker) {
     }
 }
 
-TEST(leaving, takes_one_token_on_proxmox_and_only_if_the_ballot_is_sure) {
+TEST(leaving, at_the_deadline_needs_a_ballot_that_is_sure) {
     using enum quorum_arbiter;
     // The arbiter, whom it prefers, whether node 1 has lost qnetd, and whether it leaves.
     const std::vector<std::tuple<quorum_arbiter, unsigned, bool, bool>> cases{
@@ -287,11 +299,11 @@ TEST(leaving, takes_one_token_on_proxmox_and_only_if_the_ballot_is_sure) {
         {qdevice, 1, false, false}, {qdevice_by_heuristics, 1, true, true},
         {none, 2, false, true},     {none, 1, false, false}};
     for (const auto& [arbiter, winner, has_lost_qnetd, leaves] : cases) {
-        service_world world(2, true);
+        service_world world = busy_world(2);
         world.use_arbiter(arbiter, winner);
         world.hosts[1].has_lost_qnetd = has_lost_qnetd;
         world.pull(1);
-        expect_nothing_for(world, token - 200ms);
+        expect_nothing_for(world, wait + deadline - 200ms);
         for (const milliseconds more : {1s, 60s}) {
             world.live(more);
             EXPECT_EQ(world.out(), leaves ? id_set{1} : id_set());
@@ -303,12 +315,12 @@ TEST(leaving, takes_one_token_on_proxmox_and_only_if_the_ballot_is_sure) {
 }
 
 TEST(leaving, is_for_a_whole_side_also_after_its_reset) {
-    service_world world(4, true);
+    service_world world = busy_world(4);
     world.use_arbiter(quorum_arbiter::disk);
     world.pull(1, port_state::gateway_lost);
     world.pull(2, port_state::gateway_lost);
     world.network.set(1, 2, true);
-    world.live(token + 1s);
+    world.live(wait + deadline + 1s);
     world.boot(1);
     world.boot(2);
     for (int step = 0; step < 600; ++step) {
@@ -354,7 +366,7 @@ TEST(random_splits, leave_a_side_with_services_and_quorum) {
         SCOPED_TRACE(seed);
         std::mt19937 random(seed);
         const unsigned nodes = 2 + seed % 4;
-        service_world world(nodes, seed % 8 < 4);
+        service_world world = seed % 8 < 4 ? busy_world(nodes) : service_world(nodes);
         if (nodes % 2 == 0 && seed % 3 != 0) {
             world.use_arbiter(seed % 3 == 1 ? quorum_arbiter::disk : quorum_arbiter::qdevice);
         }
@@ -362,7 +374,7 @@ TEST(random_splits, leave_a_side_with_services_and_quorum) {
             split_at_random(world, nodes, random);
             world.live(milliseconds(random() % 15'000));
             split_at_random(world, nodes, random);
-            world.live(wait + 2 * token);
+            world.live(wait + deadline + 2 * token);
             check_settled(world, nodes);
             departures += world.out().empty() ? 0 : 1;
         }

@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/ringd/choice/closing_policy.hpp"
+
+#include <algorithm>
+
+namespace diskhb::ringd {
+
+namespace {
+
+using rules::manager_state;
+using rules::ring_gate;
+
+bool is_proxmox(manager_state manager) noexcept {
+    return manager == manager_state::proxmox || manager == manager_state::proxmox_idle;
+}
+
+bool has_manager(manager_state manager) noexcept {
+    return manager != manager_state::none && manager != manager_state::proxmox_idle;
+}
+
+// max_on_ring_s alone is about a node without any network. A side has several nodes.
+bool is_joined(const path_rules& settings, const closing_input& input) {
+    const cluster_map& map = input.quorum.map;
+    return input.has_network &&
+           (!settings.moves_services() || settings.is_majority(settings.votes_of(map.own_side())) ||
+            (map.sides().size() == 1 && input.hears_others));
+}
+
+// After a boot, only the others know yet whether a manager runs.
+bool would_have_to_go(const path_rules& settings, const closing_input& input) {
+    const cluster_map& map = input.quorum.map;
+    const bool is_managed =
+        has_manager(input.manager) || std::ranges::any_of(map.sides(), [&](const auto& side) {
+            return map.count(side, &path_view::takes_over) != 0;
+        });
+    return settings.on_ring_most || (input.quorum.blamed.gives_up && is_managed);
+}
+
+bool must_give_up_now(const path_rules& settings, const blame& blamed) {
+    const auto own = blamed.roles.find(settings.node_id);
+    return own != blamed.roles.end() && own->second == rules::node_role::cut_off;
+}
+
+closing_reason reason_of(split_verdict verdict) noexcept {
+    switch (verdict) {
+        case split_verdict::unserved:
+            return closing_reason::unserved;
+        case split_verdict::no_evidence:
+            return closing_reason::no_evidence;
+        case split_verdict::uncarried_subnet:
+            return closing_reason::uncarried_subnet;
+        case split_verdict::whole:
+        case split_verdict::all_are_served:
+        case split_verdict::none_could_serve:
+            break;
+    }
+    return closing_reason::none;
+}
+
+}  // namespace
+
+bool needs_evidence(const path_rules& settings, manager_state manager,
+                    const blame& blamed) noexcept {
+    if (settings.services == service_rule::close) {
+        return manager != manager_state::proxmox_idle;
+    }
+    if (!settings.moves_services()) {
+        return false;
+    }
+    if (manager == manager_state::pacemaker_silent) {
+        return blamed.node_id != settings.node_id;  // or else a better node gives the orders
+    }
+    return manager == manager_state::pacemaker_alone ||
+           (manager == manager_state::proxmox && !settings.on_ring_most);
+}
+
+bool needs_all_subnets(const path_rules& settings, manager_state manager) noexcept {
+    return settings.services != service_rule::stay && !is_proxmox(manager) &&
+           (settings.services == service_rule::close || has_manager(manager));
+}
+
+void closing_policy::resume(const memory& former, time now) {
+    alone_since_ = former.alone_since;
+    is_arriving_ = !former.alone_since;
+    close(former.closed, former.cause, former.is_lasting);
+    // The grace spares a member a pause. A node that has just booted needs its evidence first.
+    unproven_for_ = former.had_network ? time{0} : grace;
+    had_corosync_at_ = others_would_win_at_ = now;
+}
+
+closing_policy::memory closing_policy::remembered(bool had_network) const {
+    memory kept{alone_since_, had_network, closed_.empty() ? closing_cause() : cause_};
+    for (const auto& [node_id, sound_for] : closed_) {
+        kept.closed.insert(node_id);
+    }
+    kept.is_lasting = is_lasting_;
+    return kept;
+}
+
+ring_gate closing_policy::gate() const noexcept {
+    if (!closed_.empty()) {
+        return ring_gate::closed;
+    }
+    if (is_arriving_) {
+        return ring_gate::arriving;
+    }
+    return suspended_.empty() ? ring_gate::open : ring_gate::suspended;
+}
+
+ring_gate closing_policy::gate_to(std::uint32_t node_id) const noexcept {
+    if (closed_.contains(node_id)) {
+        return ring_gate::closed;
+    }
+    if (is_arriving_) {
+        return ring_gate::arriving;
+    }
+    return suspended_.contains(node_id) ? ring_gate::suspended : ring_gate::open;
+}
+
+std::optional<closing_policy::time> closing_policy::opens_in(std::uint32_t node_id) const {
+    const auto found = closed_.find(node_id);
+    if (found == closed_.end() || found->second == time{0} || !is_lasting_) {
+        return std::nullopt;
+    }
+    return sound_after - found->second;
+}
+
+void closing_policy::step(const path_rules& settings, const closing_input& input, time now,
+                          time passed) {
+    const bool is_corosync_new = !input.has_corosync || now - had_corosync_at_ > passed;
+    if (input.has_corosync) {
+        had_corosync_at_ = now;
+    } else if (now - had_corosync_at_ < first_answer) {
+        return;
+    }
+    const moment at{settings, input, now, passed,
+                    needs_evidence(settings, input.manager, input.quorum.blamed)};
+    follow_others(at);
+    follow_repairs(at);
+    follow_arrival(at, is_corosync_new);
+    follow_evidence(at);
+    follow_limits(at);
+}
+
+void closing_policy::follow_others(const moment& at) {
+    const manager_state manager = at.input.manager;
+    // A node that has left is not let in again just because its stops have ended.
+    is_unfenced_ =
+        manager == manager_state::pacemaker_unfenced || (is_unfenced_ && !closed_.empty());
+    const bool is_busy = manager == manager_state::pacemaker_busy ||
+                         manager == manager_state::pacemaker_unfenced ||
+                         manager == manager_state::pacemaker_silent;
+    const bool is_late = is_busy && must_give_up_now(at.settings, at.input.quorum.blamed);
+    busy_for_ = is_late ? busy_for_ + at.passed : time{0};
+
+    bool is_any_quorate = false;
+    for (const network_side& side : at.input.quorum.map.sides()) {
+        is_any_quorate |= side != network_side{at.settings.node_id} &&
+                          is_quorate(side, at.settings, at.input.quorum);
+        if (would_go_on(side, at.settings, at.input.quorum, is_unfenced_)) {
+            others_would_win_at_ = at.now;
+        }
+    }
+    if (!is_any_quorate) {
+        others_inquorate_at_ = at.now;
+    }
+}
+
+void closing_policy::follow_repairs(const moment& at) {
+    const bool stays = (at.settings.services == service_rule::stay && !at.settings.on_ring_most) ||
+                       at.input.is_drill;
+    if (!is_lasting_) {
+        const bool is_needed = at.now - others_would_win_at_ >= at.settings.token;
+        if (stays || is_needed || is_joined(at.settings, at.input) || !at.settings.may_leave()) {
+            open();
+        }
+        return;
+    }
+    for (auto& [node_id, sound_for] : closed_) {
+        sound_for = at.input.reached.contains(node_id) ? sound_for + at.passed : time{0};
+    }
+    std::erase_if(closed_, [&](const auto& each) {
+        return each.second >= sound_after || !at.settings.votes.contains(each.first);
+    });
+    if (closed_.empty() || stays || at.input.manager == manager_state::proxmox_idle) {
+        open();
+    }
+}
+
+// A cluster manager sends services to each node that joins, and may lose track of them if that
+// node leaves seconds later. So a node without network begins with a closed ring.
+void closing_policy::follow_arrival(const moment& at, bool is_corosync_new) {
+    const closing_input& input = at.input;
+    const bool has_network =
+        at.needs_evidence ? !input.reached.empty() : is_joined(at.settings, input);
+    // With quorum, only diskhbd is new, or the others need this node.
+    if (has_network || (input.has_corosync && input.quorum.votes.is_quorate) || input.is_drill ||
+        !at.settings.may_leave()) {
+        is_arriving_ = false;
+    } else if (is_corosync_new || !input.hears_others) {
+        is_arriving_ = true;
+        waited_ = {};
+        unproven_for_ = std::max<time>(unproven_for_, grace);
+        if (!is_lasting_) {
+            open();
+        }
+    } else if (is_arriving_) {
+        waited_ += at.passed;
+        is_arriving_ = !may_join(at);
+        if (is_arriving_ && !at.needs_evidence && waited_ >= forming_tokens * at.settings.token) {
+            is_arriving_ = false;
+            if (would_have_to_go(at.settings, input) &&
+                at.now - others_would_win_at_ < at.settings.token) {
+                leave(at, at.settings.on_ring_most ? closing_reason::time_limit
+                                                   : closing_reason::deadline);
+            }
+        }
+    }
+}
+
+// The wait lets the others start, connect, and weigh their evidence.
+bool closing_policy::may_join(const moment& at) const {
+    if (waited_ < first_evidence) {
+        return false;
+    }
+    if (!at.needs_evidence) {
+        return !at.settings.on_ring_most && !at.input.quorum.blamed.is_affected;
+    }
+    const split_verdict verdict = at.input.evidence.verdict;
+    return verdict == split_verdict::all_are_served || verdict == split_verdict::none_could_serve;
+}
+
+void closing_policy::follow_evidence(const moment& at) {
+    const closing_input& input = at.input;
+    const split_evidence& evidence = input.evidence;
+    // A stall of this process must not use up the time in which evidence can undo a close.
+    const time passed = std::min<time>(at.passed, grace / 2);
+    const bool waits = ports_.step(evidence, at.settings.token + at.settings.consensus, passed);
+    const bool may_harm = evidence.verdict == split_verdict::uncarried_subnet ||
+                          (at.needs_evidence && !is_harmless(evidence.verdict));
+    const bool follows = at.needs_evidence || needs_all_subnets(at.settings, input.manager);
+    const closing_cause cause{reason_of(evidence.verdict), evidence.node_id};
+    suspended_.clear();
+    if (input.is_drill) {
+        return;
+    }
+    const auto is_open = [&](std::uint32_t node_id) { return !closed_.contains(node_id); };
+    if (const auto other = std::ranges::find_if(input.closed_by, is_open);
+        follows && other != input.closed_by.end()) {
+        close(input.apart, may_harm ? cause : closing_cause{closing_reason::by_other, *other},
+              true);
+        return;
+    }
+    if (!may_harm || is_arriving_) {
+        unproven_for_ -= is_arriving_ ? time{0} : std::min(unproven_for_, passed / forgiven_part);
+        return;
+    }
+    // The disk would give its vote to either half, and so perhaps to the one without clients.
+    const bool is_toss =
+        at.settings.arbiter == quorum_arbiter::disk && evidence.rank == tie_rank::unranked;
+    if ((waits || is_toss) && evidence.verdict != split_verdict::uncarried_subnet) {
+        unproven_for_ = std::max(unproven_for_, std::min<time>(unproven_for_ + passed, grace));
+        return;
+    }
+    unproven_for_ += passed;
+    if (unproven_for_ >= grace + at.settings.token * 3 / 4) {
+        close(input.apart, cause, true);
+    } else if (unproven_for_ >= grace) {
+        suspended_ = input.apart;
+        cause_ = closed_.empty() ? cause : cause_;
+    }
+}
+
+void closing_policy::follow_limits(const moment& at) {
+    if (is_joined(at.settings, at.input) || is_arriving_ || at.input.is_drill ||
+        !at.settings.may_leave()) {
+        alone_since_.reset();
+        closes_at_deadline_ = false;
+        return;
+    }
+    alone_since_ = alone_since_.value_or(at.now);
+    // Not sooner: if this node left while another joins, it would stay quorate beside them.
+    const bool may_leave = others_would_win_at_ == at.now &&
+                           at.now - others_inquorate_at_ >= forming_tokens * at.settings.token;
+    closes_at_deadline_ = !closed_.empty() || (may_leave && !at.settings.on_ring_most);
+    if (const closing_reason reason = overdue_by(at);
+        reason != closing_reason::none && may_leave && closed_.empty()) {
+        leave(at, reason);
+    }
+}
+
+closing_reason closing_policy::overdue_by(const moment& at) const {
+    if (const auto& most = at.settings.on_ring_most) {
+        return at.now - alone_since_.value_or(at.now) >= *most ? closing_reason::time_limit
+                                                               : closing_reason::none;
+    }
+    return busy_for_ >= at.settings.stop_deadline ? closing_reason::deadline : closing_reason::none;
+}
+
+// Proxmox VE would send guests to a host that is let in again, and must then leave once more.
+void closing_policy::leave(const moment& at, closing_reason reason) {
+    std::set<std::uint32_t> others;
+    for (const auto& [node_id, votes] : at.settings.votes) {
+        if (node_id != at.settings.node_id) {
+            others.insert(node_id);
+        }
+    }
+    close(others, {reason, at.settings.node_id},
+          at.needs_evidence || at.input.manager == manager_state::proxmox);
+}
+
+void closing_policy::close(const std::set<std::uint32_t>& nodes, closing_cause cause,
+                           bool is_lasting) {
+    for (const std::uint32_t node_id : nodes) {
+        closed_[node_id] = {};
+    }
+    if (!nodes.empty()) {
+        cause_ = cause;
+        is_lasting_ |= is_lasting;
+        unproven_for_ = std::min<time>(unproven_for_, grace);
+    }
+}
+
+void closing_policy::open() noexcept {
+    closed_.clear();
+    is_lasting_ = false;
+}
+
+}  // namespace diskhb::ringd

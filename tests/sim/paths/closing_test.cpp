@@ -1,0 +1,531 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The ring carries a split network only with evidence that this harms no client.
+#include <gtest/gtest.h>
+
+#include <sstream>
+
+#include "host_world.hpp"
+
+namespace diskhb::paths_sim::closing_tests {
+namespace {
+
+using enum nic_fault;
+using outsider = lan::outsider;
+using diskhb::rules::client_reach;
+using diskhb::rules::manager_state;
+using diskhb::rules::own_network;
+using diskhb::rules::ring_gate;
+using ringd::closing_reason;
+using ringd::quorum_arbiter;
+using ringd::service_rule;
+
+constexpr milliseconds token = path_world::token;
+constexpr milliseconds wait = service_world::wait;
+constexpr milliseconds bound = 2s;
+const lan shared{true, true, outsider::answers, outsider::answers};
+const lan bare{true, true};
+const lan of_cluster{true};
+const lan of_clients{false, true, outsider::answers, outsider::answers};
+
+class closing_world : public host_world {
+  public:
+    closing_world(unsigned nodes, std::vector<lan> networks, bool has_network_manager = false)
+        : host_world(nodes, std::move(networks), has_network_manager), count(nodes) {
+        use(service_rule::close, manager_state::pacemaker_alone);
+    }
+
+    void use(service_rule rule, manager_state manager) {
+        for (unsigned id = 1; id <= count; ++id) {
+            rules(id).services = rule;
+            managers[id] = manager;
+        }
+    }
+    void set_switch(nic_fault fault) {
+        for (unsigned id = 1; id <= count; ++id) {
+            lans[0].nics[id] = fault;
+        }
+    }
+    void reboot(unsigned node) {
+        forget(node);
+        boot(node);
+    }
+    bool is_whole() const { return reach().bits() == graph::whole(count).bits(); }
+    // As without diskhb.
+    bool is_as_network() const { return reach().bits() == network.bits(); }
+    bool is_open() const {
+        for (unsigned id = 1; id <= count; ++id) {
+            for (const auto& [other, choice] : decision(id).peers) {
+                if (decision(id).closes_ring_to(other)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+    // Whether that is so at each step.
+    bool stays(bool (closing_world::*state)() const, milliseconds duration) {
+        for (const auto end = now() + duration; now() < end;) {
+            run(100ms);
+            if (!(this->*state)()) {
+                return false;
+            }
+        }
+        return true;
+    }
+    bool stays_whole(milliseconds duration) { return stays(&closing_world::is_whole, duration); }
+    bool stays_apart(milliseconds duration) {
+        return stays(&closing_world::is_as_network, duration) && !is_whole();
+    }
+    bool closes_in_time() {
+        run(bound);
+        return stays_apart(60s);
+    }
+
+    const unsigned count;
+};
+
+TEST(closing, takes_two_seconds_for_each_fault_of_a_nic) {
+    for (const unsigned nodes : {2U, 3U, 5U}) {
+        for (const nic_fault fault : {cable, silent, firewall, address}) {
+            for (const lan& network : {shared, bare}) {
+                closing_world world(nodes, {network}, true);
+                world.knet_delay = 3 * token;  // as for a link that is new
+                world.lans[0].nics[1] = fault;
+                EXPECT_TRUE(world.closes_in_time()) << nodes << ' ' << static_cast<int>(fault);
+                EXPECT_TRUE(world.choice(1, 2).is_shut && world.choice(2, 1).is_shut);
+                EXPECT_FALSE(world.decision(1).blamed.gives_up);
+            }
+        }
+    }
+}
+
+TEST(closing, lasts_until_the_network_has_been_sound_for_half_a_minute) {
+    closing_world world(3, {shared});
+    world.lans[0].nics[1] = cable;
+    world.run(10s);
+    EXPECT_EQ(world.choice(2, 1).cause, (ringd::closing_cause{closing_reason::unserved, 1}));
+    EXPECT_FALSE(world.decision(2).closes_ring_to(3));
+    for (int round = 0; round < 2; ++round) {
+        world.repair();
+        world.run(29s);
+        world.lans[0].blocks_nodes = true;  // there would be evidence for that
+        world.run(100ms);
+        EXPECT_EQ(world.reach().reached_by(1, 3), 1U);
+        world.run(5s);
+        EXPECT_EQ(world.reach().reached_by(1, 3), 1U);
+        EXPECT_EQ(world.reach().reached_by(2, 3), 2U) << "the others keep their ring";
+    }
+    world.repair();
+    world.run(31s);
+    EXPECT_TRUE(world.is_open());
+}
+
+TEST(closing, is_undone_by_evidence_within_three_quarters_of_the_token) {
+    for (const bool is_in_time : {true, false}) {
+        closing_world world(2, {of_cluster, of_clients});
+        world.distort = [](unsigned, own_network& found) {
+            found.of_services = client_reach::unknown;
+        };
+        world.lans[0].nics[1] = cable;
+        world.run(bound);
+        EXPECT_FALSE(world.is_whole());
+        world.run(token * 3 / 4 - (is_in_time ? 1500ms : 0ms));
+        world.distort = {};
+        world.run(400ms);
+        EXPECT_TRUE(is_in_time ? world.stays_whole(60s) : world.stays_apart(60s));
+    }
+}
+
+TEST(closing, is_not_kept_off_by_evidence_that_comes_and_goes) {
+    closing_world world(2, {of_cluster, of_clients});
+    world.distort = [&](unsigned, own_network& found) {
+        found.of_services = world.now() % 1s < 500ms ? client_reach::unknown : found.of_services;
+    };
+    world.lans[0].nics[1] = cable;
+    world.run(3 * token);
+    EXPECT_TRUE(world.stays_apart(60s));
+}
+
+TEST(closing, outlasts_restarts_boots_and_the_need_of_the_others) {
+    for (const auto manager : {manager_state::pacemaker_alone, manager_state::proxmox}) {
+        closing_world world(3, {shared});
+        world.use(manager == manager_state::proxmox ? service_rule::by_host : service_rule::close,
+                  manager);
+        world.lans[0].nics[1] = cable;
+        world.run(10s);
+        world.reboot(1);
+        EXPECT_TRUE(world.stays_apart(10s));
+        world.lans[0].nics[3] = cable;
+        world.ring.set_all_of(3, 3, false);
+        EXPECT_TRUE(world.stays_apart(30s));
+        world.restart(1);
+        world.restart(2);
+        EXPECT_TRUE(world.stays_apart(30s));
+        world.reboot(2);
+        EXPECT_TRUE(world.stays_apart(30s));
+        world.reboot(1);
+        EXPECT_TRUE(world.stays_apart(30s));
+    }
+}
+
+TEST(closing, is_where_a_booting_node_begins) {
+    for (const unsigned nodes : {2U, 3U}) {
+        for (const bool is_served : {false, true}) {
+            closing_world world(nodes, {of_cluster, of_clients});
+            world.without_corosync = {1};
+            world.lans[0].nics[1] = cable;
+            world.lans[1].nics[1] = is_served ? none : cable;
+            world.run(5s);
+            world.reboot(1);
+            EXPECT_TRUE(world.stays_apart(1500ms));
+            if (is_served) {
+                world.run(1s);
+                EXPECT_TRUE(world.stays_whole(60s));
+                continue;
+            }
+            EXPECT_TRUE(world.stays_apart(60s));
+            world.repair();
+            world.run(300ms);
+            EXPECT_TRUE(world.is_open()) << "its network works";
+        }
+    }
+}
+
+TEST(closing, ignores_a_death) {
+    closing_world world(3, {shared});
+    world.lans[0].nics[1] = silent;
+    world.ring.set_all_of(1, 3, false);
+    for (int step = 0; step < 600; ++step) {
+        world.run(100ms);
+        ASSERT_EQ(world.choice(2, 1).gate, ring_gate::open) << step;
+    }
+}
+
+TEST(closing, is_not_for_stay_a_drill_or_proxmox_without_guests) {
+    const std::vector<std::pair<service_rule, manager_state>> cases{
+        {service_rule::stay, manager_state::pacemaker_alone},
+        {service_rule::unset, manager_state::none},
+        {service_rule::by_host, manager_state::none},
+        {service_rule::by_host, manager_state::proxmox_idle},
+        {service_rule::close, manager_state::proxmox_idle},
+        {service_rule::close, manager_state::pacemaker_alone}};
+    for (const auto& [rule, manager] : cases) {
+        closing_world world(3, {shared});
+        world.use(rule, manager);
+        world.is_drill = std::pair(rule, manager) == cases.back();
+        world.distort = [](unsigned, own_network& found) { found.has_uncarried_subnet = true; };
+        world.lans[0].nics[1] = cable;
+        EXPECT_TRUE(world.stays_whole(60s)) << name_of(rule);
+    }
+}
+
+TEST(closing, replaces_a_standby_that_cannot_act) {
+    for (const auto manager : {manager_state::pacemaker_alone, manager_state::pacemaker_silent}) {
+        closing_world world(2, {shared});
+        world.use(service_rule::by_host, manager);
+        world.lans[0].nics[1] = cable;
+        EXPECT_TRUE(world.closes_in_time());
+    }
+}
+
+TEST(evidence, keeps_the_ring_open_without_a_pause) {
+    for (const unsigned nodes : {2U, 3U}) {
+        for (const nic_fault fault : {cable, silent, firewall}) {
+            closing_world world(nodes, {of_cluster, of_clients}, true);
+            world.lans[0].nics[1] = fault;
+            EXPECT_TRUE(world.stays_whole(120s));
+        }
+        closing_world world(nodes, {shared});
+        world.lans[0].blocks_nodes = true;
+        EXPECT_TRUE(world.stays_whole(120s));
+    }
+}
+
+TEST(evidence, is_never_an_answer_from_before_the_fault) {
+    closing_world world(3, {shared});
+    for (int step = 0; step < 300; ++step) {
+        world.run(100ms);
+        ASSERT_EQ(world.states(1).summary.of_services, client_reach::unknown);
+    }
+    // Nor from an earlier fault that still lasts.
+    world.lans[0].nics[3] = cable;
+    world.run(10s);
+    world.asked.clear();
+    while (world.asked[ringd::question_kind::ping] == 0) {
+        world.run(100ms);
+    }
+    world.run(200ms);
+    ASSERT_EQ(world.states(1).summary.of_services, client_reach::served);
+    world.lans[0].nics[1] = firewall;
+    world.run(600ms);
+    EXPECT_EQ(world.states(1).summary.of_services, client_reach::unknown);
+}
+
+TEST(evidence, is_a_carrier_only_beside_a_lost_carrier) {
+    for (const nic_fault fault : {cable, silent}) {
+        closing_world world(2, {of_cluster, {false, true}});
+        world.lans[0].nics[1] = fault;
+        EXPECT_TRUE(fault == cable ? world.stays_whole(60s) : world.closes_in_time());
+    }
+}
+
+TEST(evidence, is_no_silence_that_is_older_than_the_fault) {
+    closing_world world(2, {{true, true, outsider::answers}});
+    world.lans[0].is_router_down = true;
+    world.run(30s);
+    EXPECT_NE(world.states(2).no_evidence, "");
+    world.lans[0].nics[1] = cable;
+    EXPECT_TRUE(world.closes_in_time());
+}
+
+TEST(evidence, is_missing_from_a_node_that_tells_none) {
+    closing_world world(2, {of_cluster, of_clients});
+    world.without_report = {2};
+    world.lans[0].nics[1] = cable;
+    EXPECT_TRUE(world.closes_in_time());
+}
+
+TEST(evidence, outlasts_a_router_that_answers_few_pings) {
+    for (const unsigned pings_per_s : {5U, 2U}) {
+        closing_world world(2, {shared});
+        world.lans[0].client = outsider::none;
+        world.lans[0].pings_per_s = pings_per_s;
+        world.lans[0].blocks_nodes = true;
+        world.run(3s);
+        EXPECT_TRUE(world.stays_whole(120s)) << pings_per_s;
+    }
+    for (const unsigned pings_per_s : {5U, 1U}) {
+        host_world world(2, {of_cluster, {false, true, outsider::answers}});
+        world.lans[1].pings_per_s = pings_per_s;
+        world.lans[0].nics[2] = cable;
+        world.live(300s);
+        EXPECT_EQ(world.orders, 0U) << "with the standby; " << pings_per_s;
+    }
+}
+
+TEST(evidence, is_the_proof_of_the_relay_while_it_lasts) {
+    for (const nic_fault fault : {cable, silent}) {
+        closing_world world(2, {shared});
+        world.has_relay = true;
+        world.run(2s);
+        world.lans[0].nics[1] = fault;
+        EXPECT_TRUE(world.stays_whole(60s));
+        world.lans[0].relay_loss_percent = 100;
+        EXPECT_TRUE(world.closes_in_time());
+    }
+}
+
+TEST(evidence, needs_all_subnets_of_the_nodes_under_pacemaker) {
+    for (const auto rule : {service_rule::close, service_rule::by_host, service_rule::unset}) {
+        for (const bool is_shared_loss : {false, true}) {
+            closing_world world(3, {of_cluster, of_clients});
+            world.use(rule, rule == service_rule::by_host ? manager_state::pacemaker_busy
+                                                          : manager_state::pacemaker_alone);
+            world.distort = [](unsigned node, own_network& found) {
+                found.has_uncarried_subnet = node == 2;
+            };
+            world.lans[0].nics[1] = cable;
+            world.lans[0].of_switch = is_shared_loss ? cable : none;
+            EXPECT_TRUE(world.closes_in_time()) << name_of(rule);
+            EXPECT_EQ(world.choice(1, 2).cause.reason, closing_reason::uncarried_subnet);
+        }
+    }
+}
+
+TEST(evidence, on_proxmox_is_about_the_guests) {
+    for (const auto manager : {manager_state::proxmox, manager_state::pacemaker_alone}) {
+        lan guests;
+        guests.has_guest = true;
+        closing_world world(3, {{true, false, outsider::answers}, guests});
+        world.use(service_rule::close, manager);
+        world.lans[0].nics[1] = cable;
+        if (manager == manager_state::proxmox) {
+            EXPECT_TRUE(world.stays_whole(60s));
+            world.lans[1].nics[1] = cable;
+        }
+        EXPECT_TRUE(world.closes_in_time());
+    }
+}
+
+TEST(shared_loss, keeps_the_ring_open_while_the_ports_return) {
+    for (const unsigned nodes : {2U, 3U, 5U}) {
+        for (const nic_fault fault : {cable, silent}) {
+            closing_world world(nodes, {shared}, true);
+            world.set_switch(fault);
+            EXPECT_TRUE(world.stays_whole(120s));
+            for (unsigned id = nodes; id != 0; --id) {
+                world.lans[0].nics[id] = none;
+                EXPECT_TRUE(world.stays_whole(wait - 1s)) << nodes << ' ' << id;
+            }
+            EXPECT_TRUE(world.is_open());
+        }
+    }
+}
+
+TEST(shared_loss, ends_when_no_further_port_returns_although_one_flaps) {
+    closing_world world(2, {shared});
+    world.set_switch(cable);
+    world.run(30s);
+    for (milliseconds served{0}; served < wait + 1s; served += 2s) {
+        world.lans[0].nics[2] = cable;
+        world.run(200ms);
+        world.lans[0].nics[2] = none;
+        world.run(2s);
+    }
+    EXPECT_TRUE(world.stays_apart(60s));
+}
+
+TEST(shared_loss, is_not_what_one_fault_looks_like_for_a_moment) {
+    closing_world world(2, {shared});
+    world.set_switch(cable);
+    world.run(600ms);
+    world.lans[0].nics[2] = none;
+    EXPECT_TRUE(world.closes_in_time());
+}
+
+TEST(quorum_disk, votes_for_the_better_half_from_before_the_close) {
+    for (const nic_fault fault : {cable, silent, firewall}) {
+        for (const unsigned node : {1U, 2U}) {
+            closing_world world(2, {shared});
+            world.use_arbiter(quorum_arbiter::disk);
+            world.lans[0].nics[node] = fault;
+            world.run(bound);
+            for (int second = 0; second < 60; ++second) {
+                ASSERT_FALSE(world.decision(node).view->takes_over);
+                ASSERT_TRUE(world.decision(3 - node).view->takes_over);
+                ASSERT_TRUE(world.stays_apart(1s));
+            }
+        }
+    }
+}
+
+TEST(quorum_disk, leaves_halves_joined_that_cannot_be_ranked) {
+    closing_world world(2, {bare});
+    world.use_arbiter(quorum_arbiter::disk);
+    world.lans[0].nics[1] = silent;
+    EXPECT_TRUE(world.stays_whole(60s));
+    world.lans[0].nics[1] = cable;
+    EXPECT_TRUE(world.closes_in_time());
+}
+
+// knet keeps the link, and a few probes are answered.
+TEST(heavy_loss, mutes_the_link_at_the_worse_node_until_it_is_clean) {
+    for (const unsigned nodes : {2U, 3U}) {
+        service_world world(nodes, true);
+        world.ports[1] = ringd::port_state::unknown;
+        for (unsigned other = 2; other <= nodes; ++other) {
+            world.lossy.insert({{1, other}, {other, 1}});
+        }
+        world.run(60s);
+        EXPECT_TRUE(world.choice(1, 2).is_shut);
+        EXPECT_EQ(world.choice(1, 2).muted, 0) << "the probes alone may be wrong";
+        world.faulty = world.lossy;
+        world.run(200ms);
+        world.faulty.clear();
+        world.run(60s);
+        EXPECT_EQ(world.choice(1, 2).muted, 1);
+        EXPECT_EQ(world.choice(2, 1).muted, 0);
+        world.ring = {};
+        world.run(1s);
+        EXPECT_EQ(world.choice(1, 2).muted, 0) << "the others may be gone";
+        world.ring = graph::whole(nodes);
+        world.lossy.clear();
+        world.run(200ms);
+        EXPECT_EQ(world.choice(1, 2).muted, 0);
+    }
+}
+
+TEST(heavy_loss, of_all_nodes_is_made_up_for) {
+    service_world world(3, true);
+    world.ports.clear();
+    world.lossy = world.faulty = {{1, 2}, {2, 1}, {1, 3}, {3, 1}, {2, 3}, {3, 2}};
+    world.run(60s);
+    EXPECT_NE(world.choice(1, 2).avoided, 0);
+    EXPECT_EQ(world.choice(1, 2).muted, 0);
+}
+
+// The law, for drawn hosts: the ring is open only if no client would be better off without it.
+bool could_control_serve(const closing_world& world) {
+    for (unsigned node = 1; node <= world.count; ++node) {
+        if (world.network.reached_by(node, world.count) >= world.votes.needed &&
+            world.can_serve(node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void draw_fault(closing_world& world, std::mt19937& random) {
+    lan& where = world.lans[random() % world.lans.size()];
+    const std::array faults{cable, silent, firewall, address};
+    const auto kind = random() % 7;
+    if (kind < faults.size()) {
+        where.nics[static_cast<unsigned>(1 + random() % world.count)] = faults.at(kind);
+    } else if (kind == 4) {
+        where.of_switch = random() % 2 == 0 ? cable : silent;
+    } else {
+        where.blocks_nodes = true;
+    }
+}
+
+std::string text_of(const closing_world& world) {
+    std::ostringstream text;
+    for (const lan& each : world.lans) {
+        text << "\ncluster " << each.is_of_cluster << ", gateway " << static_cast<int>(each.gateway)
+             << ", client " << static_cast<int>(each.client) << ", switch "
+             << static_cast<int>(each.of_switch) << ", blocks " << each.blocks_nodes;
+        for (const auto& [node, fault] : each.nics) {
+            text << ", NIC " << node << " " << static_cast<int>(fault);
+        }
+    }
+    return text.str();
+}
+
+TEST(drawn_splits, stay_joined_only_where_no_client_is_worse_off) {
+    std::array<unsigned, 2> outcomes{};
+    for (unsigned seed = 0; seed < 300 && !HasFailure(); ++seed) {
+        SCOPED_TRACE(seed);
+        std::mt19937 random(seed);
+        std::vector<lan> lans(1 + random() % 3);
+        for (lan& each : lans) {
+            each = {random() % 2 == 0, false,
+                    random() % 2 == 0 ? outsider::answers : outsider::none};
+        }
+        lans[random() % lans.size()].is_of_cluster = true;
+        lans[0].has_service = true;
+        lans[0].client = random() % 2 == 0 ? outsider::answers : outsider::none;
+        closing_world world(2 + seed % 3, lans, random() % 2 == 0);
+        if (seed % 5 == 0) {
+            world.distort = [blind = 1 + random() % 2](unsigned node, own_network& found) {
+                found.of_services = node == blind ? client_reach::unknown : found.of_services;
+            };
+        }
+        draw_fault(world, random);
+        if (random() % 2 == 0) {
+            draw_fault(world, random);
+        }
+        world.run(bound);
+        if (!world.network.is_transitive(world.count)) {
+            continue;  // two nodes that only miss each other are no split
+        }
+        for (int second = 0; second < 20; ++second, world.run(1s)) {
+            bool are_all_served = true;
+            for (unsigned node = 1; node <= world.count; ++node) {
+                are_all_served &= world.can_serve(node);
+            }
+            ASSERT_TRUE(world.is_as_network() || are_all_served || !could_control_serve(world))
+                << "second " << second << text_of(world);
+        }
+        if (world.network.bits() != graph::whole(world.count).bits()) {
+            ++outcomes.at(world.is_whole() ? 1 : 0);
+        }
+        EXPECT_TRUE(world.reach().is_transitive(world.count));
+        world.repair();
+        world.run(32s);
+        EXPECT_TRUE(world.is_open());
+    }
+    EXPECT_GT(std::ranges::min(outcomes), 40U);
+}
+
+}  // namespace
+}  // namespace diskhb::paths_sim::closing_tests
