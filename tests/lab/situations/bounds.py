@@ -62,8 +62,3 @@ def race_s(situation):
 def rows_in_flight(situation):
     """Asynchronous replication confirms a row before the replica has it. Each of two clients can lose one that way."""
     return 2 if situation.services in DATABASES and not DATABASES[situation.services].is_synchronous else 0
-
-
-def must_be_protected(situation):
-    """Otherwise the line has broken something before the fault, and the status may say so."""
-    return situation.change in ("none", *["cib"] * (situation.standby == "no")) and situation.sensor not in ("no-probes", "blind")

@@ -130,12 +130,11 @@ def _race(situation, ours, control):
 
 
 def _statuses(situation, ours):
-    if ours.status_before is None:
+    if ours.status_before is None or situation.stays_broken:
         return
-    if not is_protected(ours.status_before):
-        if bounds.must_be_protected(situation):
-            yield Finding(f"before the fault, the status is '{ours.status_before}'")
-    elif not ours.fault.amiss and not is_protected(ours.status_after):
+    if not is_protected(ours.status_before) and situation.sensor != "blind":
+        yield Finding(f"before the fault, the status is '{ours.status_before}'")
+    if not is_protected(ours.status_after) and not ours.fault.amiss:
         yield Finding(f"after the repair, the status stays '{ours.status_after}'")
 
 

@@ -154,7 +154,7 @@ class Play:
             self.lab.start_cluster(node)
         is_calm = self.wait(RECOVERY_MOST_S - WATCH_LEAST_S + self.starts_s + 40 * (self.situation.services == "slow"), self.is_calm)
         if self.status_before is not None:
-            self.status_after = self.await_protection(REOPENS_MOST_S if is_calm and is_protected(self.status_before) and not self.off() else 0)
+            self.status_after = self.await_protection(REOPENS_MOST_S if is_calm and not self.situation.stays_broken and not self.off() else 0)
         return [f"the cluster on {node.name}" for node in idle]
 
     def await_protection(self, most_s):

@@ -186,6 +186,11 @@ class Situation:
         return self.fault in PARTING and self.fault != "peer" and self.on in ("clients", "all", "uplink") and self.node == "active"
 
     @property
+    def stays_broken(self):
+        """Whether the line breaks a part of diskhb for good, so that the status may say so."""
+        return self.sensor == "no-probes" or (self.change, self.standby) == ("cib", "yes")
+
+    @property
     def right_winner(self):
         """Of a race to fence: the node that can serve first, or else the one that has the services."""
         return "n2" if self.cuts_clients and self.fault != "switch" else "n1"

@@ -202,7 +202,9 @@ class Rules(unittest.TestCase):
             self.assert_breach("^before the fault, the status", saying(wrong, "protected"), FAILS_OVER)
             self.assert_breach("^after the repair, the status", saying("protected", wrong), FAILS_OVER)
         self.assertIs(self.verdict(saying("degraded", "degraded"), FAILS_OVER, line="sensor=no-probes"), Verdict.SAME)
-        self.assert_breach("before the fault", saying("degraded", "degraded"), FAILS_OVER, line="change=cib")
+        self.assertIs(self.verdict(saying("degraded", "protected"), FAILS_OVER, line="sensor=blind"), Verdict.SAME)
+        for line in ("change=cib", "change=token", "sensor=blind"):
+            self.assert_breach("the status", saying("degraded", "degraded"), FAILS_OVER, line=line)
 
     def test_a_service_runs_twice_no_longer_than_in_the_control(self):
         control = changed(FAILS_OVER, twice_s={"web": 30})
