@@ -176,7 +176,7 @@ struct peer_path_status {
     std::string name;
     std::string address;
     std::string source;            // this node's address in the same network
-    std::optional<unsigned> link;  // missing for an entry of peer_addresses
+    std::optional<unsigned> link;  // missing for a network that Corosync does not use
     std::string way;               // where the kernel sends the packets: "network" or "ring"
     bool network_answers = false;
     std::uint64_t changes = 0;  // of `way`
@@ -186,11 +186,15 @@ struct peer_path_status {
     std::uint64_t bytes_sent = 0;
     std::uint64_t packets_received = 0;
     std::uint64_t bytes_received = 0;
-    std::string error;  // why the probes or the route do not work; usually empty
+    std::string error;          // why the probes or the route do not work; usually empty
+    std::optional<bool> found;  // by diskhbd itself: it is in no configuration file
+    // Why the ring could not carry all traffic to the address; usually missing.
+    std::optional<std::string> obstacle;
 };
 BOOST_DESCRIBE_STRUCT(peer_path_status, (),
                       (node, name, address, source, link, way, network_answers, changes, since_ms,
-                       packets_sent, bytes_sent, packets_received, bytes_received, error))
+                       packets_sent, bytes_sent, packets_received, bytes_received, error, found,
+                       obstacle))
 
 struct peers_status {
     std::string ring;
@@ -198,8 +202,12 @@ struct peers_status {
     unsigned port = 0;
     std::vector<peer_path_status> paths;
     std::vector<std::string> unresolved;  // names in the nodelist; their addresses may be missing
+    // Subnets that the nodes may share, but that `paths` lacks, each with the cause.
+    std::optional<std::vector<std::string>> uncovered{};
+    std::optional<std::string> uncarried{};  // a lost subnet that the ring does not carry now
 };
-BOOST_DESCRIBE_STRUCT(peers_status, (), (ring, interface, port, paths, unresolved))
+BOOST_DESCRIBE_STRUCT(peers_status, (),
+                      (ring, interface, port, paths, unresolved, uncovered, uncarried))
 
 // Which path Corosync has to one other node.
 struct node_path_status {

@@ -182,8 +182,10 @@ std::string describe(const peer_config& peers) {
         "probes on UDP port {}\n",
         peers.ring, peers.port);
     for (const auto& each : peers.paths) {
-        text += fmt::format("  node {} at {}, from {}\n", each.node_id,
-                            net::to_string(each.address), net::to_string(each.source));
+        if (each.origin == path_origin::configured) {
+            text += fmt::format("  node {} at {}, from {}\n", each.node_id,
+                                net::to_string(each.address), net::to_string(each.source));
+        }
     }
     return text +
            (peers.relays ? "relay: a neighbour answers for a node whose NIC has failed\n" : "");

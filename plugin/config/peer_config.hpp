@@ -20,20 +20,27 @@ namespace diskhb::ringd {
 inline constexpr std::uint16_t peer_port_default = 5404;
 inline constexpr std::size_t peer_addresses_most = 8;  // for each node
 
+enum class path_origin {
+    configured,  // in the nodelist, or in peer_addresses
+    candidate,   // the node names it; only network_watch gets these
+    found,       // a candidate on which the nodes have reached each other
+};
+
 // An address of another node, and this node's address in the same network.
 struct peer_path {
     std::uint32_t node_id = 0;
     std::string name;  // of the node; may be empty
     net::ip_address source;
     net::ip_address address;
-    std::optional<unsigned> link;  // Corosync's link; unset for an entry of peer_addresses
+    std::optional<unsigned> link;  // Corosync's link; unset for any other network
+    path_origin origin = path_origin::configured;
     bool operator==(const peer_path&) const = default;
 };
 
 struct peer_config {
     std::string ring;  // the interface of the ring with peers = true; empty if there is none
     std::uint16_t port = peer_port_default;
-    std::vector<peer_path> paths;
+    std::vector<peer_path> paths;  // a running diskhbd appends those that it has found
     // UDP packets to these ports never use the ring: knet's, and `port`.
     std::set<std::uint16_t> network_ports;
     // The longest time that knet needs to notice the loss or the return of a link.

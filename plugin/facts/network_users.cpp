@@ -199,6 +199,9 @@ void sort_drbd_addresses(const control::ring_daemon_status& status, network_user
     std::set<std::optional<net::ip_address>> covered;
     std::set<std::optional<net::ip_address>> silent;
     for (const auto& path : status.peers->paths) {
+        if (path.found.value_or(false) && path.obstacle) {
+            continue;
+        }
         covered.insert(net::parse_ip_address(path.source));
         (works(path) || !is_alive(status, path.node) ? covered : silent)
             .insert(net::parse_ip_address(path.address));

@@ -79,7 +79,9 @@ void look_at_peers(const control::peers_status& peers, const daemon::firewall& f
     daemon::address_pairs sources;
     for (const auto& path : peers.paths) {
         const auto remote = net::parse_ip_address(path.address);
-        if (const auto source = net::parse_ip_address(path.source); source && remote) {
+        // diskhbd judges the subnets that it has found. They never lower the level.
+        if (const auto source = net::parse_ip_address(path.source);
+            source && remote && !path.found.value_or(false)) {
             sources.emplace(*source, *remote);
         }
         if (!path.error.empty()) {

@@ -93,6 +93,86 @@ std::string first_obstacle(const firewall_table& table, firewall_packet packet,
     return {};
 }
 
+bool tells_apart(const firewall_condition& condition, const std::string& one,
+                 const std::string& other) {
+    const bool is_input = condition.field == packet_field::input_interface;
+    const auto direction = is_input ? packet_direction::incoming : packet_direction::outgoing;
+    const firewall_rule test{{condition}, rule_action::none, ""};
+    return (is_input || condition.field == packet_field::output_interface) &&
+           test.matches({direction, one}) != test.matches({direction, other});
+}
+
+bool tells_apart(const firewall_table& table, const std::string& one, const std::string& other) {
+    return std::ranges::any_of(table.chains, [&](const auto& chain) {
+        return std::ranges::any_of(chain.second.rules, [&](const firewall_rule& rule) {
+            return std::ranges::any_of(rule.conditions, [&](const firewall_condition& each) {
+                return tells_apart(each, one, other);
+            });
+        });
+    });
+}
+
+// The same table if each condition that cannot be judged works against the packet. `network`:
+// only in the rules that are for this interface, and not for `ring`.
+firewall_table at_worst(firewall_table table, const std::string& network = "",
+                        const std::string& ring = "") {
+    const auto is_unknown = [](const firewall_condition& each) {
+        return each.field == packet_field::unknown || each.field == packet_field::source_port;
+    };
+    const auto is_for_network = [&](const auto& each) { return tells_apart(each, network, ring); };
+    for (auto& [name, chain] : table.chains) {
+        for (firewall_rule& rule : chain.rules) {
+            if (rule.action != rule_action::accept && rule.action != rule_action::leave &&
+                (network.empty() || std::ranges::any_of(rule.conditions, is_for_network))) {
+                std::erase_if(rule.conditions, is_unknown);
+            }
+        }
+    }
+    return table;
+}
+
+// Each port of a rule is tried with the one before it, which a negated rule treats differently.
+std::vector<firewall_packet> packets_to_try(const firewall_table& table, const peer_network& way) {
+    std::set<std::uint16_t> ports(ports_always_tried.begin(), ports_always_tried.end());
+    for (const std::uint16_t port : table.ports()) {
+        ports.insert({port, std::max<std::uint16_t>(port - 1, 1)});
+    }
+    const char* const icmp = way.local.family == net::ip_family::v4 ? "icmp" : "icmpv6";
+    std::vector<firewall_packet> packets;
+    for (const auto direction : {packet_direction::incoming, packet_direction::outgoing}) {
+        firewall_packet packet{direction, way.interface, way.local.family, way.local, way.remote};
+        for (const std::uint16_t port : ports) {
+            for (const char* const protocol : {"tcp", "udp"}) {
+                std::tie(packet.protocol, packet.port) = std::tie(protocol, port);
+                packets.push_back(packet);
+            }
+        }
+        packet.protocol = icmp;
+        packet.port = 0;
+        packets.push_back(packet);
+    }
+    return packets;
+}
+
+std::string first_opening(const firewall_table& table, const peer_network& network,
+                          const std::string& ring) {
+    for (firewall_packet packet : packets_to_try(table, network)) {
+        if (!table.follow(packet).is_dropped()) {
+            continue;
+        }
+        packet.interface = ring;
+        if (!table.follow(packet).is_dropped()) {
+            return fmt::format(
+                "the firewall table {} may drop {} packets on {} that it passes on {}, for example "
+                "{}",
+                table.name, packet.is_outgoing() ? "outgoing" : "incoming", network.interface, ring,
+                packet.port == 0 ? packet.protocol
+                                 : fmt::format("to port {}/{}", packet.port, packet.protocol));
+        }
+    }
+    return {};
+}
+
 // The higher of the two values applies; 1 is strict (ip-sysctl.rst).
 bool has_strict_rp_filter(const std::string& interface) {
     const auto value = [](const std::string& name) {
@@ -179,6 +259,40 @@ words firewall_obstacles(const std::vector<firewall_table>& tables, const peer_n
     }
     std::erase(found, "");
     return found;
+}
+
+std::string firewall_block(const std::vector<firewall_table>& tables, const peer_network& network,
+                           const std::string& ring_interface) {
+    for (const firewall_table& table : tables) {
+        for (const auto direction : {packet_direction::incoming, packet_direction::outgoing}) {
+            if (std::ranges::all_of(ports_to_try(table), [&](std::uint16_t port) {
+                    return table
+                        .follow({direction, ring_interface, network.local.family, network.local,
+                                 network.remote, "tcp", port, true})
+                        .is_dropped();
+                })) {
+                return fmt::format("the firewall table {} drops all TCP with {} on {}", table.name,
+                                   net::to_string(network.remote), ring_interface);
+            }
+        }
+    }
+    return {};
+}
+
+std::string firewall_opening(const std::vector<firewall_table>& tables, const peer_network& network,
+                             const std::string& ring_interface) {
+    for (const firewall_table& table : tables) {
+        if (!tells_apart(table, network.interface, ring_interface)) {
+            continue;
+        }
+        for (const firewall_table& reading :
+             {table, at_worst(table, network.interface, ring_interface), at_worst(table)}) {
+            if (auto text = first_opening(reading, network, ring_interface); !text.empty()) {
+                return text;
+            }
+        }
+    }
+    return {};
 }
 
 finding peer_advice(const std::string& text) {

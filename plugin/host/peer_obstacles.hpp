@@ -27,6 +27,16 @@ std::vector<std::string> firewall_obstacles(const std::vector<firewall_table>& t
                                             const peer_network& network,
                                             const std::string& ring_interface);
 
+// Names a table that drops even running connections with the other node on the ring's route
+// interface, whatever it does on the network; empty if there is none. A pure function.
+std::string firewall_block(const std::vector<firewall_table>& tables, const peer_network& network,
+                           const std::string& ring_interface);
+
+// Names a packet that a table may drop on the network, but passes on the ring's route interface;
+// empty if there is none. A pure function.
+std::string firewall_opening(const std::vector<firewall_table>& tables, const peer_network& network,
+                             const std::string& ring_interface);
+
 // What source NAT makes of the source of new connections, on the network or on the ring. A pure
 // function.
 std::set<std::string> translated_sources(const std::vector<firewall_table>& tables,

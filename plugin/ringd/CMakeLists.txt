@@ -22,7 +22,7 @@ add_library(diskhb_ringd STATIC
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp
     copy/copy_runner.cpp copy/copy_service.cpp
     kernel/detour_table.cpp kernel/netfilter_socket.cpp kernel/reconciler.cpp kernel/table_keeper.cpp
-    kernel/wish.cpp
+    kernel/chain_reader.cpp kernel/evaded_filters.cpp kernel/wish.cpp
     link/change_log.cpp link/last_resort.cpp link/ring_interface.cpp link/running_ring.cpp
     route/route_message.cpp route/route_service.cpp
     tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp
@@ -31,8 +31,9 @@ add_library(diskhb_ringd STATIC
     path/flow_watch.cpp path/link_muter.cpp path/manager_watch.cpp path/path_report.cpp path/path_service.cpp
     path/services_report.cpp
     peer/floating_claims.cpp peer/host_policy.cpp peer/host_watch.cpp
+    peer/own_subnets.cpp peer/shared_subnets.cpp peer/subnet_list.cpp peer/subnet_survey.cpp peer/subnet_watch.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp
-    relay/address_claims.cpp relay/chain_reader.cpp relay/cut_ports.cpp relay/evaded_filters.cpp relay/lent_port.cpp
+    relay/address_claims.cpp relay/cut_ports.cpp relay/lent_port.cpp
     relay/next_hops.cpp relay/relay_report.cpp relay/port_inlet.cpp relay/relay_message.cpp relay/relay_policy.cpp relay/relay_service.cpp
     control_protocol.cpp daemon.cpp)
 target_link_libraries(diskhb_ringd PUBLIC diskhb_ringd_tunnel)

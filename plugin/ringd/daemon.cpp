@@ -42,6 +42,11 @@ constexpr std::chrono::milliseconds netlink_total_wait{3000};
 // A busy processor causes shorter stalls, which say nothing about drivers.
 constexpr std::chrono::seconds netlink_stall_shown{2};
 
+std::vector<peer_path> configured_in(std::vector<peer_path> paths) {
+    std::erase_if(paths, [](const auto& each) { return each.origin != path_origin::configured; });
+    return paths;
+}
+
 }  // namespace
 
 ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string config_path,
@@ -82,8 +87,8 @@ ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string con
     });
     for (const auto& ring : rings_) {
         if (ring->config().interface == config_.peers.ring) {
-            peers_ = std::make_unique<peer_service>(loop_, config_, *ring, sensor_, reconciler_,
-                                                    kernel_, log_);
+            peers_ = std::make_unique<peer_service>(loop_, config_, *ring, *paths_, sensor_,
+                                                    reconciler_, kernel_, log_);
         }
     }
     for (const auto& ring : rings_) {
@@ -265,8 +270,16 @@ void ring_daemon::follow_settings() {
     }
     config_.paths = next.paths;
     config_.peers.knet_delay = next.peers.knet_delay;
-    paths_->take_config(config_);
+    apply_config();
     resolve_qnetd();
+}
+
+void ring_daemon::apply_config() {
+    if (peers_) {
+        peers_->take_config();
+    } else {
+        paths_->take_config(config_);
+    }
 }
 
 // The sensor asks qnetd, since its vote ends only seconds after Corosync would have acted.
@@ -296,7 +309,8 @@ void ring_daemon::on_reload(const daemon_config& read, const toml::table& root, 
     auto change = ringd::take_nodes(config_, fresh);
     const auto nodes = to_text(change.nodes);
     const auto needs_restart = change.needs_restart;
-    const bool has_other_paths = change.config.peers.paths != config_.peers.paths;
+    const bool has_other_paths =
+        configured_in(change.config.peers.paths) != configured_in(config_.peers.paths);
     const bool has_other_rules = describe(change.config.paths) != describe(config_.paths);
     const bool has_read_paths = change.has_read_paths;
     take_nodes(std::move(change));
@@ -362,10 +376,7 @@ void ring_daemon::take_nodes(node_list_change change) {
     if (has_other_nodes) {
         remove_stale_routes(config_, kernel_);
     }
-    paths_->take_config(config_);
-    if (peers_) {
-        peers_->take_paths();
-    }
+    apply_config();
 }
 
 void ring_daemon::follow_corosync() {

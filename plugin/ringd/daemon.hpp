@@ -56,6 +56,7 @@ class ring_daemon {
     void on_reload(const daemon_config& read, const toml::table& root, bool was_asked);
     daemon_config in_force(const daemon_config& config, const toml::table& root) const;
     void follow_settings();
+    void apply_config();
     void resolve_qnetd();
     void take_nodes(node_list_change change);
     void look_at_nodes();

@@ -14,6 +14,7 @@
 #include "plugin/net/offload.hpp"
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
+#include "plugin/ringd/peer/subnet_list.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
 #include "plugin/ringd/sense/peer_probe.hpp"
 #include "plugin/ringd/tunnel/merged_datagram.hpp"
@@ -367,7 +368,7 @@ std::vector<buffer> seeds() {
 
 }  // namespace gateway_answer
 
-// A probe of `peers`, and the floating addresses that follow it on the ring.
+// A probe of `peers`, and the floating addresses that follow it on the ring, and a list of subnets.
 namespace peer_probe {
 
 void check_claim(input bytes, ip_family family) {
@@ -397,6 +398,15 @@ void test(input bytes) {
                 "a probe survives being written");
         check_claim(bytes.subspan(ringd::peer_probe_bytes), probe->source.family);
     }
+    if (const auto list = ringd::parse_subnet_list(bytes)) {
+        require(!ringd::parse_peer_probe(bytes), "an older diskhbd takes no list for a probe");
+        require(list->entries.size() <= ringd::subnets_most, "a list is bounded");
+        require(ringd::parse_subnet_list(ringd::encode(*list)) == list,
+                "a list survives being written");
+        for (const auto& each : list->entries) {
+            require(each.subnet().contains(each.address), "an entry has a subnet");
+        }
+    }
 }
 
 std::vector<buffer> seeds() {
@@ -406,6 +416,8 @@ std::vector<buffer> seeds() {
         all.push_back(copy_of(ringd::encode(ringd::peer_probe{false, of(2), of(1), 7})));
         all.push_back(copy_of(ringd::encode(ringd::peer_probe{true, of(1), of(2), ~0ULL})));
         ringd::append_claim({of(102), of(3)}, all.back());
+        all.push_back(
+            ringd::encode(ringd::subnet_list{{{of(1), 24, {2, 0, 0, 0, 0, 1}}}, true, true}));
     }
     return all;
 }

@@ -62,6 +62,7 @@ set(single_threaded
     watch/interconnect_test.cpp watch/stream_record_test.cpp
     health/maintenance_check_test.cpp health/dlm_check_test.cpp health/cib_test.cpp
     ringd/peer/host_policy_test.cpp ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp host/firewall_test.cpp
+    ringd/peer/subnets_test.cpp
     engine/poll_budget_test.cpp corosync/conf/iops_advice_test.cpp log/skip_tally_test.cpp
     device/volume_upgrade_test.cpp)
 foreach(source ${single_threaded})

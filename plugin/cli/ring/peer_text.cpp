@@ -31,6 +31,10 @@ std::string peer_path_lines(const control::peers_status& peers) {
                                 path.changes);
         }
         text += path.error.empty() ? "\n" : "\n    " + in_colour(colour::bad, path.error) + "\n";
+        text += path.obstacle ? "    cannot be carried: " + *path.obstacle + "\n" : "";
+    }
+    for (const auto& each : peers.uncovered.value_or(std::vector<std::string>())) {
+        text += "  not covered: " + each + "\n";
     }
     for (const auto& name : peers.unresolved) {
         text += fmt::format(

@@ -105,6 +105,11 @@ class peer_policy {
     bool is_overruled() const noexcept {
         return facts_.link != link_view::down && !trusts_probes();
     }
+    // Whether the network fails the traffic, so that it needs the ring.
+    bool needs_ring() const noexcept {
+        return !is_overruled() &&
+               (facts_.network.is_lost() || is_lossy_ || why_unfit() == unfitness::misleading);
+    }
     // Whether knet has kept reaching the address since the probes stopped.
     bool are_probes_blocked() const noexcept { return is_contradicted_; }
     bool ring_answers(time now) const noexcept { return now < confirmed_until_; }

@@ -98,7 +98,7 @@ kernel_wish peer_routes::wish_for(need wanted) {
     // may be a mistake, and another host's. Floating addresses are left to the cluster manager.
     for (const auto& path : wanted.on_ring) {
         const held_address held{wanted.interface_index, path.source};
-        if ((path.link || homes_.contains(path.source)) &&
+        if ((path.link || path.origin == path_origin::found || homes_.contains(path.source)) &&
             std::ranges::count(wish.addresses, held) == 0) {
             wish.addresses.push_back(held);
         }
@@ -107,6 +107,11 @@ kernel_wish peer_routes::wish_for(need wanted) {
         // A node of an older version rejects floating addresses, which the network may still pass.
         const bool may_float = std::ranges::all_of(
             wanted.on_ring, [&](const auto& path) { return floating_.contains(path.address); });
+        // The addresses of a found subnet talk only to each other.
+        std::erase_if(wanted.all, [&](const peer_path& path) {
+            return path.origin == path_origin::found &&
+                   std::ranges::count(wanted.on_ring, path) == 0;
+        });
         wish.rules =
             rules_for(wanted.all, wanted.network_ports, may_float ? floating_ : floating_map());
     }

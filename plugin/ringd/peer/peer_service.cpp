@@ -80,16 +80,22 @@ std::string route_error_text(const peer_path& path, int error) {
 peer_service::path_state::path_state(const peer_path& chosen)
     : path(chosen), first_token(random_incarnation() % (firewall_test_bit / 2)) {}
 
-peer_service::peer_service(boost::asio::io_context& loop, const daemon_config& config,
-                           running_ring& ring, const sensor& network, reconciler& shared,
+peer_service::peer_service(boost::asio::io_context& loop, daemon_config& config, running_ring& ring,
+                           path_service& choice, const sensor& network, reconciler& shared,
                            net::netlink& kernel, spdlog::logger& log)
     : loop_(loop),
       config_(config),
       ring_(ring),
+      choice_(choice),
       log_(log),
       routes_(kernel),
       reconciler_(shared),
       sensor_(network),
+      subnets_(config, ring.config().route_interface,
+               [this](std::uint32_t to, std::span<const std::byte> bytes) {
+                   (void)ring_.way_to(to).submit_daemon_message(to, packet_type::control,
+                                                                daemon_topic::peers, bytes);
+               }),
       inbox_(loop, peer_messages_most,
              [this](std::uint32_t from, auto bytes) { on_ring_probe(from, bytes); }) {}
 
@@ -103,12 +109,24 @@ void peer_service::start() {
     daemon::repeat(loop_, peer_policy::step_interval, [this] { tick(); });
 }
 
+void peer_service::take_config() {
+    subnets_.take_config();
+    take_paths();
+}
+
 void peer_service::take_paths() {
-    const auto& paths = config_.peers.paths;
+    auto& paths = config_.peers.paths;
+    std::erase_if(paths, [](const auto& each) { return each.origin != path_origin::configured; });
+    learned_ = subnets_.paths();
+    daemon_config probed = config_;
+    std::ranges::copy(learned_, std::back_inserter(probed.peers.paths));
+    choice_.take_config(probed);
+    std::ranges::copy_if(learned_, std::back_inserter(paths),
+                         [](const auto& each) { return each.origin == path_origin::found; });
     std::erase_if(
         paths_, [&](const auto& each) { return std::ranges::count(paths, each.second.path) == 0; });
     for (const auto& path : paths) {
-        paths_.try_emplace(path.address, path);
+        paths_.try_emplace(path.address, path).first->second.filters = subnets_.verdict_on(path);
     }
     want_routes();
     follow_routes();
@@ -128,8 +146,67 @@ void peer_service::compare_hosts() {
     }
 }
 
+// Where no probe has ever passed, Corosync's link tells.
+std::set<std::uint32_t> peer_service::doubted_nodes(const corosync::link_report& links) const {
+    std::set<std::uint32_t> nodes;
+    for (const auto& [address, state] : paths_) {
+        const peer_path& path = state.path;
+        const network_verdict& verdict = state.found.verdict;
+        if (path.link && beating_.contains(path.node_id) && verdict.missed > 1 &&
+            (!state.policy.is_overruled() ||
+             view_of(path.node_id, path.link, links) != link_view::up)) {
+            nodes.insert(path.node_id);
+        }
+    }
+    return nodes;
+}
+
+void peer_service::follow_subnets(const snapshot& seen) {
+    doubted_ = doubted_nodes(seen.peers->corosync.links);
+    if (subnets_.step(seen, beating_, doubted_)) {
+        for (auto& [address, state] : paths_) {
+            state.filters = subnets_.verdict_on(state.path);
+        }
+        has_to_route_ = true;
+    }
+    if (subnets_.paths() != learned_) {
+        take_paths();
+    }
+}
+
+std::string peer_service::obstacle_of(const path_state& state) const {
+    return state.filters.opens.empty()
+               ? state.filters.drops
+               : state.filters.opens + "; to carry it anyway, list it in peer_addresses";
+}
+
+std::string peer_service::why_uncarried() const {
+    for (const auto& [address, state] : paths_) {
+        const peer_path& path = state.path;
+        const network_verdict& verdict = state.found.verdict;
+        // The policy distrusts probes that have not passed since the start, but nothing shows that
+        // such a network works.
+        const bool is_unknown =
+            !path.link && !verdict.is_proven && verdict.is_lost() &&
+            (path.origin == path_origin::found || doubted_.contains(path.node_id));
+        if (!beating_.contains(path.node_id) || !(state.policy.needs_ring() || is_unknown)) {
+            continue;
+        }
+        auto why = obstacle_of(state);
+        if (why.empty() && !state.is_on_ring && !(state.is_shut_out && state.uses_ring)) {
+            why = why_off_ring(state);
+        }
+        if (!why.empty()) {
+            return subnets_.text_of(path) + ": " + why;
+        }
+    }
+    const auto others = subnets_.uncovered(true);
+    return others.empty() ? "" : others.front();
+}
+
 void peer_service::tick() {
-    const auto seen = sensor_.latest().peers;
+    const snapshot latest = sensor_.latest();
+    const auto& seen = latest.peers;
     auto findings = seen->addresses;
     std::set<std::uint32_t> blocked;
     for (auto& [address, state] : paths_) {
@@ -141,6 +218,8 @@ void peer_service::tick() {
         }
     }
     auto on_ring = choose_rings();
+    follow_subnets(latest);
+    const auto shut_out = choice_.shut_out();
     if (config_.paths.has_host_list()) {
         compare_hosts();
     }
@@ -160,6 +239,10 @@ void peer_service::tick() {
         }
         facts.depends_on_ring = view_of(path.node_id, std::nullopt, links) == link_view::down;
         facts.are_others_blocked = !path.link && blocked.contains(path.node_id);
+        if (!state.filters.opens.empty()) {
+            facts.ring = ring_view::absent;
+        }
+        state.is_shut_out = shut_out.contains(path.node_id);
         step(state, facts);
     }
     if (has_to_route_) {
@@ -173,6 +256,7 @@ void peer_service::tick() {
         want_routes();
     }
     follow_routes();
+    choice_.take_uncarried(why_uncarried());
 }
 
 // The engine's statistics are costly, and matter only if a network is in doubt, or for host_watch.
@@ -183,10 +267,13 @@ std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
     };
     std::map<std::uint32_t, running_ring*> ways;
     notes_.clear();
+    const bool is_needed = !std::ranges::all_of(paths_, is_well) || config_.paths.has_host_list() ||
+                           ticks_ % upkeep_ticks == 0;
+    if (!is_needed) {
+        return nodes;
+    }
+    beating_.clear();
     for (running_ring* const ring : rings_) {
-        if (std::ranges::all_of(paths_, is_well) && !config_.paths.has_host_list()) {
-            break;
-        }
         for (const auto& peer : ring->engine().statistics().peers) {
             const auto view =
                 peer.heard_ago < path_policy::falter ? ring_view::beating : ring_view::faltering;
@@ -195,6 +282,9 @@ std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
                 best = view;
                 ways[peer.node_id] = ring;
                 notes_[peer.node_id] = peer.note;
+            }
+            if (best == ring_view::beating) {
+                beating_.insert(peer.node_id);
             }
         }
     }
@@ -230,10 +320,14 @@ void peer_service::step(path_state& state, const peer_facts& facts) {
                            (actions.probe_firewalls ? firewall_test_bit : 0);
         send_over_ring(state.path, {false, state.path.source, state.path.address, token});
     }
-    if (actions.is_cut_off) {
+    if (actions.is_cut_off && !state.is_shut_out) {
         log_change(state);
     }
-    if (std::exchange(state.wants_ring, actions.use_ring) != actions.use_ring) {
+    // The probes go on for a node that is shut out, so that the choice knows what an open ring
+    // would carry, and so that the other node does not suspect a firewall.
+    state.uses_ring = actions.use_ring && state.filters.opens.empty();
+    const bool wants_ring = state.uses_ring && !state.is_shut_out;
+    if (std::exchange(state.wants_ring, wants_ring) != wants_ring) {
         has_to_route_ = true;
     }
 }
@@ -260,8 +354,13 @@ void peer_service::on_firewall_test(const peer_probe& probe) {
 // Does not verify the token: the ring delivers nothing that is old or from another node.
 void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes) {
     const auto probe = parse_peer_probe(bytes);
-    path_state* const state = probe ? find(*probe) : nullptr;
-    if (state == nullptr || state->path.node_id != from) {
+    if (!probe) {
+        subnets_.take_message(from, bytes);
+        return;
+    }
+    subnets_.take_ring_probe(from, *probe);
+    path_state* const state = find(*probe);
+    if (state == nullptr || state->path.node_id != from || !state->filters.opens.empty()) {
         return;
     }
     if (auto claim = parse_claim(bytes.subspan(peer_probe_bytes), probe->source.family)) {
@@ -305,7 +404,9 @@ void peer_service::want_routes() {
     wanted.floating =
         claims_.granted(wanted.all, config_.cluster_addresses, nanoseconds(steady_ns()));
     for (const auto& [address, state] : paths_) {
-        if (state.wants_ring) {
+        if (!state.filters.opens.empty()) {
+            std::erase(wanted.all, state.path);
+        } else if (state.wants_ring) {
             wanted.on_ring.push_back(state.path);
         }
     }
@@ -337,6 +438,9 @@ void peer_service::follow_routes() {
 std::string peer_service::why_off_ring(const path_state& state) const {
     if (state.route_error != 0) {
         return route_error_text(state.path, state.route_error);
+    }
+    if (!state.filters.opens.empty()) {
+        return obstacle_of(state);
     }
     if (state.policy.ban() == ring_ban::network_works) {
         return fmt::format(
@@ -372,6 +476,8 @@ void peer_service::log_change(const path_state& state) {
         daemon::log_event(log_, spdlog::level::info,
                           fmt::format("peers: traffic to {} uses the network again", who),
                           daemon::message_id::peer_by_network);
+    } else if (state.is_shut_out) {
+        log_.info("peers: traffic to {} has left the ring, which is closed to that node", who);
     } else {
         daemon::log_event(log_, spdlog::level::err,
                           fmt::format("peers: {} {}; traffic to it does not use the ring: {}", who,
@@ -428,6 +534,14 @@ control::peers_status peer_service::report() const {
         one.packets_received = traffic.received.packets;
         one.bytes_received = traffic.received.bytes;
         one.error = error_of(state);
+        one.found = path.origin == path_origin::found;
+        if (auto obstacle = obstacle_of(state); !obstacle.empty()) {
+            one.obstacle = std::move(obstacle);
+        }
+    }
+    status.uncovered = subnets_.uncovered(false);
+    if (auto why = why_uncarried(); !why.empty()) {
+        status.uncarried = std::move(why);
     }
     return status;
 }

@@ -15,10 +15,12 @@
 #include "plugin/net/datagram_inbox.hpp"
 #include "plugin/ringd/kernel/reconciler.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/peer/host_watch.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
+#include "plugin/ringd/peer/subnet_watch.hpp"
 #include "plugin/ringd/sense/sensor.hpp"
 
 namespace diskhb::ringd {
@@ -26,15 +28,18 @@ namespace diskhb::ringd {
 class peer_service {
   public:
     // `ring` is the one that config.peers names. All arguments must outlive the use of the service.
-    peer_service(boost::asio::io_context& loop, const daemon_config& config, running_ring& ring,
-                 const sensor& network, reconciler& shared, net::netlink& kernel,
-                 spdlog::logger& log);
+    // It appends the paths that it finds to config.peers.paths, so that the sensor and the relay
+    // treat them as those of peer_addresses.
+    peer_service(boost::asio::io_context& loop, daemon_config& config, running_ring& ring,
+                 path_service& choice, const sensor& network, reconciler& shared,
+                 net::netlink& kernel, spdlog::logger& log);
 
     // A further ring, for when the first does not reach a node. Call before either starts.
     void add_spare(running_ring& ring);
     void start();
-    // Applies a changed config.peers. Addresses that remain keep their state.
-    void take_paths();
+    // Applies a changed configuration, and passes it on to path_service with the found paths.
+    // Addresses that remain keep their state.
+    void take_config();
 
     // Handles a daemon message with the topic `peers`. Called on the engine's threads.
     void on_ring_message(std::uint32_t from, std::span<const std::byte> bytes) noexcept {
@@ -57,6 +62,9 @@ class peer_service {
         // The firewall tests that have not come back yet: a probe, and a reply.
         std::array<std::optional<peer_probe>, 2> injected;
         network_finding found;
+        filter_verdict filters;
+        bool is_shut_out = false;
+        bool uses_ring = false;  // by the policy, even if the node is shut out
         bool wants_ring = false;
         bool is_on_ring = false;  // the kernel has its route
         int route_error = 0;
@@ -65,6 +73,11 @@ class peer_service {
     };
 
     void tick();
+    void take_paths();
+    void follow_subnets(const snapshot& seen);
+    std::set<std::uint32_t> doubted_nodes(const corosync::link_report& links) const;
+    std::string why_uncarried() const;
+    std::string obstacle_of(const path_state& state) const;
     std::map<std::uint32_t, ring_view> choose_rings();
     void compare_hosts();
     link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
@@ -81,8 +94,9 @@ class peer_service {
     void log_change(const path_state& state);
 
     boost::asio::io_context& loop_;
-    const daemon_config& config_;
+    daemon_config& config_;
     running_ring& ring_;
+    path_service& choice_;
     std::vector<running_ring*> rings_{&ring_};
     spdlog::logger& log_;
     peer_routes routes_;
@@ -91,6 +105,10 @@ class peer_service {
     host_watch hosts_{config_};
     std::map<std::uint32_t, node_note> notes_;  // from the chosen rings
     const sensor& sensor_;
+    subnet_watch subnets_;
+    std::vector<peer_path> learned_;   // subnets_.paths(), as last applied
+    std::set<std::uint32_t> beating_;  // up to a second old while all is well
+    std::set<std::uint32_t> doubted_;
     std::map<net::ip_address, path_state> paths_;  // by the peer's address
     bool has_to_route_ = false;
     unsigned ticks_ = 0;

@@ -13,7 +13,7 @@
 
 #include "plugin/config/route_config.hpp"
 #include "plugin/net/neighbour_packet.hpp"
-#include "plugin/ringd/relay/evaded_filters.hpp"
+#include "plugin/ringd/kernel/evaded_filters.hpp"
 #include "plugin/ringd/tunnel/tun_device.hpp"
 
 namespace diskhb::ringd {
@@ -110,7 +110,7 @@ std::string port_inlet::obstacle(net::netlink& kernel, const net::host_ports& ho
     if (!port.up) {
         return "it was taken down; set it up";
     }
-    const auto filter = evaded_filter(kernel, host, port_index);
+    const auto filter = evaded_filter(kernel, host, port_index, packet_entry::port);
     return filter.empty()
                ? ""
                : "relayed packets would evade " + filter + "; see /usr/share/doc/diskhb/relay.md";

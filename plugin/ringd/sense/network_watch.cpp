@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/clock.hpp"
@@ -13,6 +14,15 @@ namespace diskhb::ringd {
 namespace {
 
 constexpr unsigned upkeep_rounds = 10;
+constexpr unsigned resting_rounds = 10;
+// A candidate that stays silent is probably a private subnet of each host.
+constexpr unsigned candidate_eager_probes = 30;
+constexpr unsigned hopeless_rounds = 100;
+
+bool has_same_ends(peer_path one, const peer_path& other) {
+    one.origin = other.origin;
+    return one == other;
+}
 
 }  // namespace
 
@@ -31,13 +41,29 @@ void network_watch::set_paths(const std::vector<peer_path>& paths, std::uint16_t
                               bool tests_size) {
     port_ = port;
     tests_size_ = tests_size;
-    std::erase_if(
-        paths_, [&](const auto& each) { return std::ranges::count(paths, each.second.path) == 0; });
+    auto former = std::exchange(paths_, {});
+    unsigned found = 0;
     for (const auto& path : paths) {
-        paths_.try_emplace(path.address,
-                           watched{.path = path, .first_token = random_incarnation() >> 2});
+        const auto kept = former.find(path.address);
+        watched& each = paths_[path.address];
+        each = kept != former.end() && has_same_ends(kept->second.path, path)
+                   ? kept->second
+                   : watched{.path = path, .first_token = random_incarnation() >> 2};
+        each.path = path;
+        each.may_rest = path.origin == path_origin::found && ++found > found_awake_most;
     }
     keep_sockets();
+}
+
+bool network_watch::is_due(const watched& each, bool is_node_in_doubt) const noexcept {
+    const network_verdict& verdict = each.judge.verdict();
+    if (each.path.origin == path_origin::candidate && !verdict.is_proven) {
+        const unsigned period =
+            each.round < candidate_eager_probes ? resting_rounds : hopeless_rounds;
+        return each.round == 0 || each.is_invited || rounds_ % period == 0;
+    }
+    return !each.may_rest || is_node_in_doubt || verdict.missed != 0 ||
+           verdict.answered < network_judge::steady || rounds_ % resting_rounds == 0;
 }
 
 void network_watch::probe(const std::function<bool(const peer_path&)>& is_down_for_knet) {
@@ -45,10 +71,23 @@ void network_watch::probe(const std::function<bool(const peer_path&)>& is_down_f
     if (is_upkeep) {
         keep_sockets();
     }
+    std::set<std::uint32_t> doubted;
+    for (const auto& [address, each] : paths_) {
+        if (each.judge.verdict().is_proven && each.judge.verdict().missed != 0) {
+            doubted.insert(each.path.node_id);
+        }
+    }
     for (auto& [address, each] : paths_) {
+        if (!is_due(each, doubted.contains(each.path.node_id))) {
+            continue;
+        }
+        each.is_invited = false;
         probe_socket& socket = *sockets_.at(each.path.source);
         if (is_upkeep) {
-            each.large_bytes = tests_size_ ? socket.datagram_bytes_most(address) : 0;
+            each.large_bytes =
+                tests_size_ && each.path.origin != path_origin::candidate && !each.may_rest
+                    ? socket.datagram_bytes_most(address)
+                    : 0;
         }
         each.round = each.judge.begin_round({is_down_for_knet(each.path), each.large_bytes});
         peer_probe probe{false, each.path.source, address, each.first_token + 2 * each.round};
@@ -67,6 +106,9 @@ void network_watch::probe(const std::function<bool(const peer_path&)>& is_down_f
 network_findings network_watch::findings() const {
     network_findings all;
     for (const auto& [address, each] : paths_) {
+        if (each.path.origin == path_origin::candidate && !each.judge.verdict().is_proven) {
+            continue;
+        }
         const auto error = socket_errors_.find(each.path.source);
         all[address] = {each.path, each.judge.verdict(), each.is_unroutable,
                         error == socket_errors_.end() ? std::string() : error->second};
@@ -110,6 +152,8 @@ void network_watch::take(const probe_arrival& arrival) {
     if (probe.tests_firewalls()) {
         on_firewall_test_(probe);
     } else if (!probe.is_reply) {
+        // Not at each probe, or two nodes whose replies are dropped would never slow down.
+        each.is_invited = each.round < candidate_eager_probes;
         const auto held = std::chrono::duration_cast<std::chrono::microseconds>(arrival.waited);
         (void)sockets_.at(own)->send({true, probe.source, probe.target, probe.token},
                                      {static_cast<std::uint32_t>(held.count()), life_},

@@ -41,10 +41,13 @@ class network_watch {
     void set_paths(const std::vector<peer_path>& paths, std::uint16_t port, bool tests_size);
     // Call every network_judge::probe_interval.
     void probe(const std::function<bool(const peer_path&)>& is_down_for_knet);
+    // Leaves out candidates that have never answered.
     network_findings findings() const;
     std::uint16_t port() const noexcept { return port_; }
 
   private:
+    // So many found paths are probed at each interval. The others rest while all is well.
+    static constexpr unsigned found_awake_most = 8;
     // Replies to older probes are too late to time.
     static constexpr std::size_t rounds_timed = 64;
 
@@ -56,8 +59,11 @@ class network_watch {
         std::array<std::uint64_t, rounds_timed> sent_ns{};
         std::uint32_t large_bytes = 0;
         bool is_unroutable = false;
+        bool may_rest = false;
+        bool is_invited = false;  // a probe of the other node has arrived
     };
 
+    bool is_due(const watched& each, bool is_node_in_doubt) const noexcept;
     void keep_sockets();
     void take(const probe_arrival& arrival);
 

@@ -23,14 +23,16 @@ void peer_table::set(const std::vector<peer_path>& paths,
                      const std::set<std::uint16_t>& network_ports, const floating_map& floating) {
     content next{{}, {}, network_ports};
     for (const auto& path : paths) {
-        const entry peer{path.node_id, &traffic_[path.address]};
+        const entry peer{path.node_id, &traffic_[path.address],
+                         path.origin == path_origin::configured ? net::ip_address() : path.source};
         next.peers[path.address] = peer;
         for (const auto& address : floating_of(floating, path.address)) {
             next.peers.emplace(address, peer);
         }
-        const auto& own = floating_of(floating, path.source);
-        next.own.insert(own.begin(), own.end());
-        next.own.insert(path.source);
+        for (const auto& address : floating_of(floating, path.source)) {
+            next.own.emplace(peer.subnet, address);
+        }
+        next.own.emplace(peer.subnet, path.source);
     }
     if (next != content_.get()) {
         content_.set(std::move(next));
@@ -40,7 +42,8 @@ void peer_table::set(const std::vector<peer_path>& paths,
 const peer_table::entry* peer_table::content::find(const net::ip_address& here,
                                                    const net::ip_address& there) const noexcept {
     const auto found = peers.find(there);
-    return found != peers.end() && own.contains(here) ? &found->second : nullptr;
+    return found != peers.end() && own.contains({found->second.subnet, here}) ? &found->second
+                                                                              : nullptr;
 }
 
 // The kernel's rules already keep these packets off the ring, but another program may remove one.

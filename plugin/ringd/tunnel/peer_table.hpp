@@ -53,8 +53,7 @@ class peer_table {
     // Applies from the next packet on. Does nothing if the arguments have not changed.
     void set(const std::vector<peer_path>& paths, const std::set<std::uint16_t>& network_ports,
              const floating_map& floating = {});
-    // REQUIRES: set() was called with this address.
-    const peer_traffic& traffic(const net::ip_address& peer) const { return traffic_.at(peer); }
+    const peer_traffic& traffic(const net::ip_address& peer) { return traffic_[peer]; }
 
     // Both return nullopt unless the packet is between an address of this node and one of another
     // node; an inbound packet must also have been sent by that node.
@@ -66,11 +65,13 @@ class peer_table {
     struct entry {
         std::uint32_t node_id = 0;
         peer_traffic* traffic = nullptr;
+        // Our address in a found subnet, whose packets must stay in it; unset for the others.
+        net::ip_address subnet{};
         bool operator==(const entry&) const = default;
     };
     struct content {
         std::map<net::ip_address, entry> peers;
-        std::set<net::ip_address> own;
+        std::set<std::pair<net::ip_address, net::ip_address>> own;  // after entry::subnet
         std::set<std::uint16_t> network_ports;
         bool operator==(const content&) const = default;
 

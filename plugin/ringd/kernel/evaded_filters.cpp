@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/relay/evaded_filters.hpp"
+#include "plugin/ringd/kernel/evaded_filters.hpp"
 
 #include <arpa/inet.h>  // must come before linux/netfilter.h
 #include <linux/netfilter.h>
@@ -7,13 +7,14 @@
 
 #include <algorithm>
 
-#include "plugin/ringd/relay/chain_reader.hpp"
+#include "plugin/ringd/kernel/chain_reader.hpp"
 
 namespace diskhb::ringd {
 namespace {
 
 struct port_stack {
     std::string port;
+    bool is_bypassed = false;  // the packet does not enter at the port
     std::vector<std::string> lower{};
     bool has_bridge = false;
 
@@ -26,8 +27,10 @@ struct port_stack {
             return has_bridge && chain.hook != std::uint32_t{NF_INET_FORWARD};
         }
         return chain.family == NFPROTO_ARP || std::ranges::any_of(lower, is_hooked) ||
-               (is_hooked(port) && chain.hook == std::uint32_t{NF_NETDEV_EGRESS}) ||
-               (chain.hook == std::uint32_t{NF_INET_POST_ROUTING} && chain.type != "nat");
+               (is_hooked(port) &&
+                (is_bypassed || chain.hook == std::uint32_t{NF_NETDEV_EGRESS})) ||
+               (!is_bypassed && chain.hook == std::uint32_t{NF_INET_POST_ROUTING} &&
+                chain.type != "nat");
     }
 };
 
@@ -47,9 +50,10 @@ std::string evaded_table(const port_stack& stack) {
 
 }  // namespace
 
-std::string evaded_filter(net::netlink& kernel, const net::host_ports& host, int port_index) {
+std::string evaded_filter(net::netlink& kernel, const net::host_ports& host, int port_index,
+                          packet_entry entry) {
     const auto qdiscs = kernel.ingress_qdiscs();
-    port_stack stack{host.link(port_index).name};
+    port_stack stack{host.link(port_index).name, entry == packet_entry::ring};
     for (const int index : host.stack_of(port_index)) {
         const net::link_info link = host.link(index);
         if (link.has_xdp) {
@@ -58,7 +62,8 @@ std::string evaded_filter(net::netlink& kernel, const net::host_ports& host, int
         if (link.kind == "openvswitch") {
             return "the flows of Open vSwitch";
         }
-        if (qdiscs.contains(index) && (index != port_index || qdiscs.at(index) != "ingress")) {
+        if (qdiscs.contains(index) &&
+            (stack.is_bypassed || index != port_index || qdiscs.at(index) != "ingress")) {
             return "the qdisc " + qdiscs.at(index) + " of " + link.name;
         }
         stack.has_bridge |= link.kind == "bridge";
@@ -67,7 +72,10 @@ std::string evaded_filter(net::netlink& kernel, const net::host_ports& host, int
         }
     }
     // Only root can read their rules.
-    std::vector<std::string> modules{"arptable_filter", "iptable_mangle", "ip6table_mangle"};
+    std::vector<std::string> modules{"arptable_filter"};
+    if (!stack.is_bypassed) {
+        modules.insert(modules.end(), {"iptable_mangle", "ip6table_mangle"});
+    }
     if (stack.has_bridge) {
         modules.insert(modules.end(), {"ebtables", "xt_physdev"});
     }
