@@ -227,6 +227,10 @@ add_lab_test(faults_restart 300 faults/test_restraint.py restart)
 add_lab_test(faults_only_ring 300 faults/test_restraint.py only-ring)
 add_lab_test(faults_firewall 300 faults/test_restraint.py firewall)
 add_lab_test(faults_time_limit 400 faults/test_time_limit.py)
+foreach(case cable loss evidence)
+    add_lab_test(closing_${case} 400 faults/test_closing.py ${case})
+    side_by_side(WAITS closing_${case})
+endforeach()
 add_lab_test(faults_stuck_sync 300 faults/test_stuck_sync.py)
 foreach(blow kill stop volume flood join)
     add_lab_test(faults_fail_safe_${blow} 400 faults/test_fail_safe.py ${blow})
@@ -493,7 +497,7 @@ set(law situation_hanging situation_relay services_standby setup_guests relay_fi
 set(ring
     cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_29 story_92
     faults_stutter faults_large copies_told copies_slow-link guest channel seal_packets
-    faults_time_limit)
+    faults_time_limit closing_cable closing_loss closing_evidence)
 set(quorum
     quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2

@@ -13,7 +13,8 @@ from scenario import run, settle
 from watch import Watch
 
 TOKEN_S = 3
-LEAVES_S = 12  # a token, and then token + consensus
+LEAVES_S = 9  # until the ring closes, and then token + consensus
+CLOSED_S = 30  # after the repair
 BRIDGES = """ip link add vmbr0 up type bridge
 ip address flush dev eth0; ip link set eth0 master vmbr0; ip address add {}/24 dev vmbr0"""
 GUEST = "mkdir /etc/pve/ha; echo vm: 100 >/etc/pve/ha/resources.cfg"
@@ -39,7 +40,7 @@ def boot_without_cable(lab, report, watch, lost, other):
         time.sleep(0.5)
     report.check_law(all(state.quorate and state.members == (other.id,) for state in watch.history(other) if state.at_ns > began_ns),
                      f"{other.name} has not stayed alone and quorate")
-    report.check(causes(lab.nodes) == ["time_limit"], f"the status gives the causes {causes(lab.nodes)}")
+    report.check(causes(lab.nodes) == ["closed"], f"the status gives the causes {causes(lab.nodes)}")
 
 
 def body(lab, report):
@@ -71,6 +72,7 @@ def body(lab, report):
         if lost is not first:
             boot_without_cable(lab, report, watch, lost, other)
         lab.heal()
+        time.sleep(CLOSED_S)
     lab.wait_whole(90)
 
 
