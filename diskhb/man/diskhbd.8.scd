@@ -114,6 +114,10 @@ The ring *stands back* from a node without a network if it joins only some of th
 if that node must leave for its services. diskhbd then drops knet's packets and ICMP to and from that node on the ring, and the cluster
 splits as it would without diskhb.
 
+The ring *closes* in a split that may harm a client; _services.md_ has the rule. It then passes no traffic between the partitions. If
+a link loses most of its packets, the faulty node also drops knet's packets that arrive on it, by the nftables table _inet diskhb_avoid_.
+Those rules expire within a second if diskhbd hangs or ends.
+
 With *avoid_faulty_network* in diskhb.toml(5), the nodes acknowledge knet's packets to each other on UDP port 5404, and
 diskhbd duplicates those that get no receipt to the ring. It sees them through the nftables table _inet diskhb_tap_, which it
 makes with nft(8), and through a log group of netfilter from 54040 on. The table never drops or holds a packet of Corosync.
@@ -322,7 +326,7 @@ _/run/diskhb/diskhbd.sock_
 	The control socket.
 
 _/run/diskhb/diskhbd.network_
-	Whether this node is cut off, and since when; for the resource agent, diskhb-quorumd and the next diskhbd. Each of them looks
+	Whether this node is cut off, and to whom its ring is closed; for the resource agent, diskhb-quorumd and the next diskhbd. Each of them looks
 	in the folder of its own socket. diskhbd renews the file every 10 s, and it counts for a minute.
 
 _/run/diskhb-standby/memory_
