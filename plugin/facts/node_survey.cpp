@@ -29,6 +29,7 @@
 #include "plugin/host/peer_obstacles.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
+#include "plugin/text/path_text.hpp"
 #include "plugin/volume/device_facts.hpp"
 #include "plugin/volume/volume_access.hpp"
 
@@ -71,8 +72,9 @@ void look_at_volumes(const std::vector<configured_ring>& rings, const std::strin
     }
 }
 
-void look_at_peers(const control::peers_status& peers, const daemon::firewall& firewall,
-                   std::vector<finding>& found, bool& has_peers) {
+void look_at_peers(const control::peers_status& peers,
+                   std::span<const control::node_path_status> nodes,
+                   const daemon::firewall& firewall, std::vector<finding>& found, bool& has_peers) {
     const auto advise = [&](const std::string& text) {
         found.push_back(daemon::peer_advice(text));
     };
@@ -84,12 +86,14 @@ void look_at_peers(const control::peers_status& peers, const daemon::firewall& f
             source && remote && !path.found.value_or(false)) {
             sources.emplace(*source, *remote);
         }
+        const auto node = std::ranges::find(nodes, path.node, &control::node_path_status::node);
+        const bool is_shut_out = node != nodes.end() && is_closed(*node);  // the status says why
         if (!path.error.empty()) {
             advise(path.error);
         } else if (path.way == "ring") {
             advise(fmt::format("traffic to node {} at {} goes over the ring; repair that network",
                                path.node, path.address));
-        } else if (!path.network_answers) {
+        } else if (!path.network_answers && !is_shut_out) {
             advise(
                 fmt::format("node {} at {} does not answer probes reliably; check that diskhbd "
                             "runs there with peers = "
@@ -108,7 +112,8 @@ void look_at_firewall(const daemon::firewall& firewall, setup_check_facts& input
         return;
     }
     if (input.status->peers) {
-        look_at_peers(*input.status->peers, firewall, input.of_host, input.users.has_peers);
+        look_at_peers(*input.status->peers, node_paths(*input.status), firewall, input.of_host,
+                      input.users.has_peers);
     }
     for (const auto& route : input.status->routes) {
         if (const auto warning = relay_firewall_warning(route, firewall); !warning.empty()) {

@@ -236,12 +236,10 @@ class cluster_judge {
             }
             const auto text = is_own ? note.choice : of(node_id, note.choice);
             if (of_standing_back) {
+                // The text then says when the ring opens.
                 const bool only_waits = note.is_ring_closed && is_network_whole();
                 add(protection::none,
-                    {error, text,
-                     only_waits ? "the network works again, so the ring opens by itself"
-                                : "repair the network",
-                     "network"});
+                    {error, text, only_waits ? "" : "repair the network", "network"});
             } else {
                 add(protection::degraded, {advice, text, "repair the network", "network"});
             }

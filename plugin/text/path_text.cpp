@@ -13,7 +13,7 @@ namespace {
 
 std::string closing_text(const control::services_status& services) {
     if (!services.closes.value_or(false)) {
-        return "the ring stays open in a split, since no cluster manager has services to recover";
+        return "the ring stays open in a split, since there are no HA guests to recover";
     }
     const auto doubt = services.no_evidence.value_or("");
     return fmt::format("the ring closes in a split, unless all clients are still served{}{}{}",

@@ -92,7 +92,7 @@ TEST_F(protection_test, names_a_closed_ring_and_asks_for_a_repair_only_while_the
     note.ring_stands_back = note.is_ring_closed = true;
     EXPECT_THAT(first_line(),
                 StartsWith("not protected: n2: the ring is closed to n1: the reason"));
-    EXPECT_THAT(first_line(), HasSubstr("opens by itself"));
+    EXPECT_THAT(first_line(), Not(HasSubstr("repair")));
     EXPECT_EQ(checked().findings.size(), 1U) << text();
     cut(2, &watch::node_view::on_network);
     EXPECT_THAT(first_line(), HasSubstr("the reason; repair the network"));
