@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What diskhb may cost in a situation, by its manual. README.md has the table."""
-import math
-
 from situation import DATABASES, DEADLINE_S, PORTS_APART_S, RELAY_S
 
 SLACK_S = 2
@@ -10,8 +8,8 @@ CLOSING_S = 2
 NOISE_S = 4
 # So close to a wait, chance decides on which side of it something ends.
 EDGE_S = 1
-# By so much, the moments at which two nodes ask for a fencing vary from run to run.
-RACE_S = 1
+# Two nodes give each other up within some milliseconds. Each Pacemaker then takes up to 1.5 s to ask for a fencing.
+PARTING_S, ASKING_S = 0.25, 1.5
 
 
 def _late_close_s(situation):
@@ -52,11 +50,6 @@ def pause_s(situation):
     if situation.fault == "router" or situation.cuts_clients and (situation.relay == "no" or situation.fault == "switch"):
         return situation.seconds + SLACK_S
     return (RELAY_S if situation.cuts_clients else 0) + SLACK_S
-
-
-def race_s(situation):
-    """By how much more than in the control the wrong node may be ahead. A lost ping or the moment of a retry makes some races a lottery."""
-    return math.inf if situation.is_race_by_chance else RACE_S
 
 
 def rows_in_flight(situation):

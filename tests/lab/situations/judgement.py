@@ -6,7 +6,7 @@ import math
 from dataclasses import dataclass, replace
 
 import bounds
-from bounds import EDGE_S, NOISE_S, SLACK_S
+from bounds import ASKING_S, EDGE_S, NOISE_S, PARTING_S, SLACK_S
 from outcome import Phase, Run, is_protected
 from situation import FENCE_DELAY_S, other_of_two
 
@@ -117,16 +117,20 @@ def losses(situation, ours: Run, control: Run):
 
 
 def _race(situation, ours, control):
-    """The fence device lets one node win in both clusters. How likely that is by itself shows in who has asked first, and by how much."""
+    """The fence device lets one node win in both clusters. How likely that is by itself shows in the head start of the wrong one."""
     right, wrong = situation.right_winner, other_of_two(situation.right_winner)
     if situation.nodes != 2 or not situation.splits or not (ours.asked_s and control.asked_s):
         return
-    ours_s, control_s = (each.asked_s[right] - each.asked_s[wrong] for each in (ours, control))
     # After a reboot of the switch, Pacemaker may fence either node without a request of the other.
     if (ours.loser(), control.loser()) == (right, wrong) and situation.winner == "right" and not situation.fault.startswith("switch"):
         yield Finding(f"{wrong} wins the race to fence; in the control, {right} does")
-    elif ours_s > 0 and (excess_s := round(ours_s - control_s - bounds.race_s(situation), 1)) > 0:
-        yield Finding(f"{wrong} asks for a fencing {ours_s:.1f} s before {right}; in the control {control_s:.1f} s", excess_s > NOISE_S)
+    if situation.is_race_by_chance:
+        return
+    for act, here, there, allowed_s in (("sees the split", ours.parted_s, control.parted_s, PARTING_S), ("asks for a fencing", ours.asked_s, control.asked_s, ASKING_S)):
+        if len(here) == len(there) == 2:
+            ours_s, control_s = (max(0, each[right] - each[wrong]) for each in (here, there))
+            if (excess_s := round(ours_s - control_s - allowed_s, 2)) > 0:
+                yield Finding(f"{wrong} {act} {ours_s:.1f} s before {right}; in the control {control_s:.1f} s", excess_s > NOISE_S)
 
 
 def _statuses(situation, ours):

@@ -12,6 +12,7 @@ class Phase:
     down: list = field(default_factory=list)  # the clients without service at the end
     fenced: list = field(default_factory=list)  # a name for each time
     asked_s: dict = field(default_factory=dict)  # by node: when it asked for the first of these, or else when that was done
+    parted_s: dict = field(default_factory=dict)  # by node: when its Corosync first gave another up, if it did
     places: dict = field(default_factory=dict)  # by service: the nodes on which it has been
     twice_s: dict = field(default_factory=dict)  # by service: for how long it was on two nodes, if it was
     left_twice: list = field(default_factory=list)  # the services that are on two nodes at the end

@@ -129,6 +129,7 @@ class Play:
             down=self.observer.unserved(),
             fenced=[each.victim if each.was_running else "the dead node" for each in fencings],
             asked_s={name: round(at - began_at, 2) for each in fencings[:1] if each.was_running for name, at in each.asked_at.items()},
+            parted_s={node.name: at_s for node in self.lab.nodes if (at_s := self.lab.parted_s(node, began_at)) is not None},
             places={service: each[places[service] - 1:] for service, each in self.observer.places.items()},
             twice_s=self.observer.twice_s(began),
             left_twice=self.observer.doubled(),

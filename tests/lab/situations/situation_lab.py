@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The cluster of a situation. Its nodes can be switched off, and then boot with a new kernel's network and an empty /run."""
 import contextlib
+import datetime
 import os
 import pathlib
 import re
@@ -157,6 +158,14 @@ class SituationLab(DefaultLab):
     def last_monitor(self, node):
         """When the monitor that can notice a fault has last begun, in time.time()."""
         return os.stat(node.holder.path(MONITORED)).st_mtime
+
+    @staticmethod
+    def parted_s(node, since):
+        """How long after `since`, in time.time(), Corosync has first given a node up; or None. Its log has no year."""
+        begin = datetime.datetime.fromtimestamp(since)
+        stamps = re.findall(r"^(\w+ \d+ [\d:.]+) .*Members .*left:", node.log_text(), re.MULTILINE)
+        after_s = [(datetime.datetime.strptime(f"{begin.year} {each}", "%Y %b %d %H:%M:%S.%f") - begin).total_seconds() for each in stamps]
+        return next((round(each, 2) for each in after_s if each >= 0), None)
 
     def status(self, node):
         """The first line of `diskhb status`."""

@@ -158,8 +158,11 @@ class Rules(unittest.TestCase):
             return changed(run, asked_s={"n1": 7, "n2": 7 + lead_s})
 
         control = raced(FAILS_OVER, 0.1)
-        for lead_s, verdict in ((-0.5, Verdict.SAME), (1, Verdict.SAME), (1.3, Verdict.WORSE)):
+        for lead_s, verdict in ((-0.5, Verdict.SAME), (1.6, Verdict.SAME), (1.8, Verdict.WORSE)):
             self.assertIs(self.verdict(raced(FAILS_OVER, lead_s), control, line=RACE), verdict, lead_s)
+        for lead_s, verdict in ((-2, Verdict.SAME), (0.2, Verdict.SAME), (0.3, Verdict.WORSE)):
+            ours, even = (changed(control, parted_s={"n1": 6.6, "n2": 6.6 + each}) for each in (lead_s, 0))
+            self.assertIs(self.verdict(ours, even, line=RACE), verdict, lead_s)
         self.assert_breach("n1 asks for a fencing 6.0 s before n2", raced(FAILS_OVER, 6), control, line=RACE)
         self.assertIs(self.verdict(raced(FAILS_OVER, 6), control, line="fault=loss"), Verdict.SAME)
         for line in (RACE, "fault=loss", f"{RACE} cluster=tie-breaker"):
