@@ -76,7 +76,8 @@ bool subnet_watch::step(const snapshot& seen, const std::set<std::uint32_t>& bea
     if (own_.step(doubted.empty())) {
         look_at_host();
     }
-    follow_networks(seen);
+    follow_probes(seen);
+    guess_subnets(seen);
     const auto todo = shared_.step(beating, doubted.empty());
     for (const std::uint32_t node_id : todo.tell) {
         subnet_list list = told_;
@@ -123,7 +124,7 @@ void subnet_watch::look_at_host() {
     }
 }
 
-void subnet_watch::follow_networks(const snapshot& seen) {
+void subnet_watch::follow_probes(const snapshot& seen) {
     for (const auto& [address, found] : seen.peers->addresses) {
         const auto pair = shared_.all().find(address);
         if (found.verdict.is_proven && pair != shared_.all().end() &&
@@ -132,22 +133,34 @@ void subnet_watch::follow_networks(const snapshot& seen) {
             shared_.take_probe(address);
         }
     }
+}
+
+// An older diskhbd names no address, and reports a network only if it has clients or the relay. So
+// any neighbour in a subnet may be that node.
+void subnet_watch::guess_subnets(const snapshot& seen) {
+    const bool has_mute_node = std::ranges::any_of(
+        beating_, [&](std::uint32_t node_id) { return shared_.list_of(node_id) == nullptr; });
     std::set<std::string> configured;
     for (const peer_path& path : config_.peers.paths) {
         if (path.origin == path_origin::configured && interfaces_.contains(path.source)) {
             configured.insert(interfaces_.at(path.source));
         }
     }
-    const auto former = std::exchange(sensed_, {});
+    const auto former = std::exchange(guessed_, {});
     for (const own_subnet& each : own_.all()) {
         if (each.is_inner || configured.contains(each.interface)) {
             continue;
         }
         const network_facts* const facts = seen.network(each.interface);
-        const bool works = facts != nullptr && facts->is_shared && facts->has_carrier &&
-                           facts->is_lit_elsewhere && !is_lost(facts->view.state);
-        if (works || former.contains(each.interface)) {
-            sensed_[each.interface] = !works;
+        const bool works = facts != nullptr && facts->has_carrier && !is_lost(facts->view.state) &&
+                           (facts->is_lit_elsewhere || !facts->is_shared);
+        const auto is_there = [&](const net::neighbour_entry& one) {
+            return each.entry.subnet().contains(one.address);
+        };
+        if (former.contains(each.interface) ||
+            (has_mute_node && works &&
+             (facts->is_shared || std::ranges::any_of(host_->neighbours, is_there)))) {
+            guessed_[each.interface] = !works;
         }
     }
 }
@@ -284,11 +297,11 @@ void subnet_watch::add_uncovered_of(std::uint32_t node_id, bool only_lost,
         return;
     }
     for (const own_subnet& each : own_.all()) {
-        const auto sensed = sensed_.find(each.interface);
+        const auto guessed = guessed_.find(each.interface);
         const bool is_paired = std::ranges::any_of(shared_.all(), [&](const auto& pair) {
             return pair.second.node_id == node_id && pair.second.source == each.entry.address;
         });
-        if (sensed != sensed_.end() && !is_paired && (!only_lost || sensed->second)) {
+        if (guessed != guessed_.end() && !is_paired && (!only_lost || guessed->second)) {
             texts.push_back(fmt::format(
                 "{} to node {}: that node names no subnets; upgrade diskhb there, and set peers = "
                 "true",

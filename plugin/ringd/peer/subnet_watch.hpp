@@ -42,7 +42,8 @@ class subnet_watch {
 
   private:
     void look_at_host();
-    void follow_networks(const snapshot& seen);
+    void follow_probes(const snapshot& seen);
+    void guess_subnets(const snapshot& seen);
     void ask_by_arp(const std::vector<net::ip_address>& addresses);
     void follow_scope();
     bool follow_filters();
@@ -63,8 +64,8 @@ class subnet_watch {
     std::optional<net::neighbour_socket> arp_;  // only while there are candidates
     std::set<std::uint32_t> beating_;
     std::set<std::uint32_t> doubted_;
-    // Interfaces on which the sensor has seen another node: whether they look lost.
-    std::map<std::string, bool> sensed_;
+    // Interfaces that may lead to a node without a list: whether they look lost.
+    std::map<std::string, bool> guessed_;
     std::map<net::ip_address, std::string> interfaces_;  // of our addresses, as last seen
 
     background_job<subnet_scope> scope_job_;

@@ -3,6 +3,7 @@
 
     test_subnets.py carried    a second network with a virtual IP, a network manager, a restart, a new address
     test_subnets.py guarded    firewalls that the ring would evade, or that drop the probes
+    test_subnets.py left-out   the network under a tunnel of Corosync, and a node that names no subnets
 """
 import sys
 import time
@@ -145,4 +146,40 @@ def guarded(lab, report):
     wait_uncarried(lab, report, ["would evade", "does not answer over the ring"])
 
 
-run(f"peers_subnets_{sys.argv[1]}", {"carried": carried, "guarded": guarded}[sys.argv[1]], nodes=2, ring_options="peers = true\n")
+def restart(node):
+    node.end_process("diskhbd")
+    node.start_diskhbd()
+
+
+def left_out(lab, report):
+    one, two = lab.nodes
+    report.step("n2 names no subnets, as an older diskhbd")
+    two.run(["sed", "-i", "s/^peers = true/peers = false/", "/etc/diskhb/diskhb.toml"])
+    restart(two)
+    lab.add_second_network()
+    report.check(is_reached(one, config.second_address(two.id)), "the second network does not work")
+    wait_until(lambda: "names no subnets" in str(status(one)["uncovered"]), 60, "its former list to expire")
+    report.check("uncarried" not in status(one), "a subnet that works counts as lost")
+    lab.hub_run(["ip", "link", "set", f"port{one.id}b", "down"])
+    wait_until(lambda: "names no subnets" in status(one).get("uncarried", ""), 10, "n1 to miss the subnet")
+    lab.hub_run(["ip", "link", "set", f"port{one.id}b", "up"])
+    two.run(["sed", "-i", "s/^peers = false/peers = true/", "/etc/diskhb/diskhb.toml"])
+    restart(two)
+    wait_second_network(lab)
+
+    report.step("Corosync's link moves into a tunnel over the second network")
+    for node, other in ((one, two), (two, one)):
+        shell(node, f"ip link add vx0 up type vxlan id 7 dstport 4789 remote {config.second_address(other.id)}; "
+                    f"ip address flush dev eth0 scope global; ip address add {config.network_address(node.id)}/24 dev vx0")
+    for node in lab.nodes:
+        restart(node)
+    for node in lab.nodes:
+        wait_found(node, [])
+    peers.wait_way(lab, "network")
+    lab.hub_run(["ip", "link", "set", f"port{one.id}b", "down"])
+    wait_until(lambda: all(map(is_carried, lab.nodes)), 20, "the ring to carry Corosync's subnet")
+    report.check(not is_reached(two, config.second_address(one.id)), "the ring carries the tunnel")
+
+
+WHAT = {"carried": carried, "guarded": guarded, "left-out": left_out}[sys.argv[1]]
+run(f"peers_subnets_{sys.argv[1]}", WHAT, nodes=2, ring_options="peers = true\n")
