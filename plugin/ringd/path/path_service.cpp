@@ -48,6 +48,16 @@ link_set links_up(const link_monitor::answer& answer, std::uint32_t node_id) noe
     return up;
 }
 
+bool has_only(link_set links, const link_monitor::answer& answer) noexcept {
+    unsigned enabled = 0;
+    for (const corosync::node_links& node : answer.links.others) {
+        for (unsigned link = 0; link < node.links.size(); ++link) {
+            enabled |= node.links[link].enabled ? bit_of(link) : 0U;
+        }
+    }
+    return enabled != 0 && (enabled & ~unsigned{links}) == 0;
+}
+
 void log_event(spdlog::logger& log, const path_event& event) {
     daemon::log_event(log, event.is_warning ? spdlog::level::warn : spdlog::level::info, event.text,
                       event.message_id);
@@ -215,8 +225,8 @@ void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     const auto answer = corosync_.latest();
     config_ = with_nodes(loaded_, answer.nodes);
-    if (answer.is_refused) {
-        // Or the ring would wait for Corosync for ever.
+    if (answer.is_refused || has_only(ring_links_, answer)) {
+        // Or the ring would wait for ever: for Corosync, or for a network that it does not have.
         config_.rules.on_ring_most.reset();
         config_.rules.services = service_rule::stay;
     }
