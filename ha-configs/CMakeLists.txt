@@ -148,8 +148,8 @@ alert agent diskhb-alert reports the loss of a network or a spare ring. A
 helper reports the state of Pacemaker to \"diskhb status --cluster\": it is in
 this package so that diskhb does not depend on Pacemaker's libraries.
 
-The unit diskhb-standby puts a node that is cut off into standby, and has it
-fenced if its resources do not stop in time.")
+If you choose so, the unit diskhb-standby puts a node that is cut off into
+standby, and has it fenced if its resources do not stop in time.")
 
 add_maintainer_scripts(RESOURCE-AGENTS postinst prerm postrm)
 

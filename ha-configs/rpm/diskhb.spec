@@ -101,9 +101,9 @@ Requires(postun): systemd
 %description resource-agents
 The resource agents publish the state of a diskhb ring and quorum device as
 node attributes, and run the replication of a ring between two sites. The
-alert agent reports the loss of a network or a spare ring. The unit
-diskhb-standby puts a node that is cut off into standby, and has it fenced if
-its resources do not stop in time.
+alert agent reports the loss of a network or a spare ring. If you choose so,
+the unit diskhb-standby puts a node that is cut off into standby, and has it
+fenced if its resources do not stop in time.
 
 %package qdevice-shim
 Summary:        Quorum device of diskhb under the name that pcs expects
