@@ -87,7 +87,8 @@ word_list price_of_closing(const plan_facts& input, const ringd::path_rules& rul
         input.master
             ? "In a split, the ring stays open only with evidence that HA guests are served."
             : "In a split, the ring stays open only with evidence that clients are served.",
-        "Otherwise it closes within 2 s, and the cluster acts as without diskhb.",
+        input.master ? "Otherwise it closes within 2 s, and the watchdog acts as without diskhb."
+                     : "Otherwise it closes within 2 s, and the cluster acts as without diskhb.",
         fmt::format("After a loss that all share, it waits up to {:.1f} s after the latest port.",
                     wait_s),
         fmt::format("Such a late close may cost that wait, {:.1f} s again, and a stop.", wait_s)};

@@ -506,7 +506,7 @@ set(quorum
     quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
     quorum_succession quorum_tie_breaker ${half_broken} seal_votes)
-set(tools setup_refusals setup_interrupted setup_pcs pacemaker_drill mending_guards mending_status)
+set(tools setup_standby setup_refusals setup_interrupted setup_pcs pacemaker_drill mending_guards mending_status)
 foreach(part law ring quorum tools)
     list(TRANSFORM ${part} PREPEND lab.)
     slow_tests(${part} ${${part}})

@@ -66,15 +66,15 @@ std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
 std::string reason_text(closing_reason reason, const std::string& who) {
     switch (reason) {
         case closing_reason::time_limit:
-            return fmt::format("it closed because {} had no network for max_on_ring_s", who);
+            return fmt::format("{} had no network for max_on_ring_s", who);
         case closing_reason::deadline:
-            return fmt::format("it closed because {} was not empty at stop_deadline_s", who);
+            return fmt::format("{} was not empty at stop_deadline_s", who);
         case closing_reason::unserved:
-            return fmt::format("it closed because clients could not reach {}", who);
+            return fmt::format("clients could not reach {}", who);
         case closing_reason::no_evidence:
-            return fmt::format("it closed because nothing showed that clients reach {}", who);
+            return fmt::format("nothing showed that clients reach {}", who);
         case closing_reason::uncarried_subnet:
-            return fmt::format("it closed because it could not replace a lost subnet of {}", who);
+            return fmt::format("it could not replace a lost subnet of {}", who);
         case closing_reason::by_other:
             return fmt::format("{} has closed it", who);
         case closing_reason::none:
@@ -231,11 +231,14 @@ std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choi
                           daemon::message_id::network_avoided});
     }
     if (now.ring_stands_back && !before.ring_stands_back) {
-        events.push_back({true, fmt::format("the ring stands back from {}: {}", who(), now.detail),
+        const char* const state = facts.closing.empty() ? "stands back from" : "is closed to";
+        events.push_back({true, fmt::format("the ring {} {}: {}", state, who(), now.detail),
                           daemon::message_id::ring_stands_back});
     } else if (!now.ring_stands_back && before.ring_stands_back) {
-        events.push_back({false, fmt::format("the ring no longer stands back from {}", who()),
-                          daemon::message_id::ring_is_back});
+        const char* const state =
+            before.cause == "closed" ? "is open again to" : "no longer stands back from";
+        events.push_back(
+            {false, fmt::format("the ring {} {}", state, who()), daemon::message_id::ring_is_back});
     }
     now.changes = before.changes + events.size();
     before = std::move(now);
