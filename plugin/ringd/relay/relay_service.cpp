@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "plugin/host/relay_scope.hpp"
+#include "plugin/ringd/sense/client_evidence.hpp"
 
 namespace diskhb::ringd {
 namespace {
@@ -454,7 +455,7 @@ void relay_service::report_port(const network_facts& port, control::relay_status
         auto& relayed = status.ports.emplace_back(
             relayed_port(the_.config.paths, own, state.policy.neighbour(), name, state.confirmed));
         relayed.proven = is_proven(port.relay);
-        relayed.shortfall = shortfall_of(port.relay);
+        relayed.shortfall = has_clients(port, seen_.own->use) ? shortfall_of(port.relay) : "";
     }
     if (!state.error.empty()) {
         status.problems.push_back(state.error);
