@@ -459,21 +459,9 @@ void path_service::tell(const path_input& input, const peer_states& peers, const
                                  decision_.blamed.is_cut_off,
                                  input.is_drill ? "" : evidence_text(decision_, config_.names),
                                  services_report(config_, decision_, input.manager, own)};
-    if (blind_for_ == steps_until_blind && decision_.needs_evidence) {
-        status.failures.emplace_back(
-            "diskhbd cannot read the interfaces and routes of this host, so the ring would close "
-            "in a split; look in dmesg for a network driver that hangs");
-        status.problems.push_back(status.failures.back());
-    }
-    if (!config_.has_host_list()) {
-        for (const std::string& each : lost_client_networks(own.networks)) {
-            status.failures.push_back(each);
-            status.problems.push_back(each);
-        }
-    }
-    if (!record_error_.empty()) {
-        status.failures.push_back("services cannot follow the network: " + record_error_);
-        status.problems.push_back(status.failures.back());
+    for (const std::string& each : failures(own)) {
+        status.failures.push_back(each);
+        status.problems.push_back(each);
     }
     // Only this thread changes status_.
     for (const std::string& problem : status.problems) {
@@ -504,6 +492,24 @@ void path_service::name_partners(const link_monitor::answer& answer) {
     }
 }
 
+std::vector<std::string> path_service::failures(const own_states& own) const {
+    auto all =
+        config_.has_host_list() ? std::vector<std::string>() : lost_client_networks(own.networks);
+    if (blind_for_ == steps_until_blind && decision_.needs_evidence) {
+        all.emplace_back(
+            "diskhbd cannot read the interfaces and routes of this host, so the ring would close "
+            "in a split; look in dmesg for a network driver that hangs");
+    }
+    if (const std::lock_guard lock(mutex_);
+        uncarried_for_ == steps_until_uncarried && !uncarried_.empty()) {
+        all.push_back("the ring closes in a split while it does not carry " + uncarried_);
+    }
+    if (!record_error_.empty()) {
+        all.push_back("services cannot follow the network: " + record_error_);
+    }
+    return all;
+}
+
 std::vector<std::string> path_service::problems(const path_input& input,
                                                 const link_monitor::answer& answer,
                                                 const network_findings& findings) const {
@@ -513,10 +519,6 @@ std::vector<std::string> path_service::problems(const path_input& input,
             all.push_back(text);
         }
     };
-    if (uncarried_for_ == steps_until_uncarried) {
-        const std::lock_guard lock(mutex_);
-        add(uncarried_);
-    }
     if (answer.is_refused) {
         add("Corosync refuses the connection, so the states of its links are not known; check "
             "/etc/corosync/uidgid.d/diskhb and the free space in /dev/shm, then run "

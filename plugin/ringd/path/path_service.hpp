@@ -74,6 +74,8 @@ class path_service {
     void tell_manager(const path_input& input);
     void tell(const path_input& input, const peer_states& peers, const own_states& own);
     void name_partners(const link_monitor::answer& answer);
+    // Those problems that degrade the cluster.
+    std::vector<std::string> failures(const own_states& own) const;
     std::vector<std::string> problems(const path_input& input, const link_monitor::answer& answer,
                                       const network_findings& findings) const;
 
