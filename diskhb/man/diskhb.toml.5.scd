@@ -135,7 +135,7 @@ Each ring has a link, a volume and an interface of its own; no two rings may sha
 	See diskhbd(8), "PEERS", and _/usr/share/doc/diskhb/peers.md_.
 
 *peer_addresses* = { _ID_ = ["_ADDRESS_", ...], ... }
-	Up to 8 addresses of each node in addition to those of the nodelist. List them in the same order for each node:
+	Up to 8 addresses of each node in a network that diskhbd does not find by itself, or refuses. List them in the same order for each node:
 	the first ones share a network, and so do the second ones. _systemctl reload diskhbd_ applies a change.
 
 *peer_port* = _1024..65534_

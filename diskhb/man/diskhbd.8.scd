@@ -329,6 +329,9 @@ _/run/diskhb/diskhbd.network_
 	Whether this node is cut off, and to whom its ring is closed; for the resource agent, diskhb-quorumd and the next diskhbd. Each of them looks
 	in the folder of its own socket. diskhbd renews the file every 10 s, and it counts for a minute.
 
+_/run/diskhb/diskhbd.subnets_
+	The subnets that *peers* has found, for the next diskhbd.
+
 _/run/diskhb-standby/memory_
 	While it exists, 20 s without a request count as a failure of diskhb-standby(8), and not as its stop.
 
