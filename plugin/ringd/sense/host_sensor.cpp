@@ -107,6 +107,8 @@ host_states host_sensor::step(const host_input& input, question_list& questions)
         each.state.gateway = each.gateway.state();
     }
     inquire(qnetd_, qnetd_way_ ? qnetd_way_->interface_index : 0, input, questions);
+    had_qnetd_ = !qnetd_.is_overdue() || (had_qnetd_ && input.is_in_doubt);
+    const std::set<int> answered_apart = answered_elsewhere(input.told_apart);
     std::size_t asked = 0;
     for (sensed_network* const each : by_importance()) {
         const bool is_doubted_alone = is_doubted(each->facts(), input);
@@ -115,8 +117,12 @@ host_states host_sensor::step(const host_input& input, question_list& questions)
                                  ++asked <= rules::network_report::asked_most);
         const bool reaches_node = std::ranges::any_of(
             each->facts().addresses, [&](const auto& own) { return input.answered.contains(own); });
+        const bool may_be_divided = (is_doubted_alone || !reaches_node) &&
+                                    answered_apart.contains(each->facts().link.index);
+        const bool misses_qnetd = had_qnetd_ && qnetd_.is_overdue() && qnetd_way_ &&
+                                  qnetd_way_->interface_index == each->facts().link.index;
         each->step({is_calm_, is_doubted_alone || input.is_in_doubt, is_asked && input.may_ask,
-                    input.relay.is_on, is_new_doubt, reaches_node},
+                    input.relay.is_on, is_new_doubt, reaches_node, may_be_divided, misses_qnetd},
                    answers, questions);
         const auto relayed = input.relay.relayed.find(each->facts().link.index);
         each->follow_relay(
@@ -128,7 +134,8 @@ host_states host_sensor::step(const host_input& input, question_list& questions)
     return states(input.relay.is_on);
 }
 
-void host_sensor::hear_nodes(const std::vector<rules::network_report>& told) {
+std::vector<std::vector<const rules::network_view*>> host_sensor::counterparts(
+    const std::vector<rules::network_report>& told) const {
     std::vector<rules::network_key> keys;
     keys.reserve(networks_.size());
     for (const auto& [index, each] : networks_) {
@@ -142,10 +149,29 @@ void host_sensor::hear_nodes(const std::vector<rules::network_report>& told) {
             }
         }
     }
+    return heard;
+}
+
+void host_sensor::hear_nodes(const std::vector<rules::network_report>& told) {
+    const auto heard = counterparts(told);
     auto next = heard.begin();
     for (auto& [index, each] : networks_) {
         each.hear(*next++, *host_);
     }
+}
+
+std::set<int> host_sensor::answered_elsewhere(
+    const std::vector<rules::network_report>& told) const {
+    std::set<int> found;
+    const auto heard = counterparts(told);
+    auto next = heard.begin();
+    for (const auto& [index, each] : networks_) {
+        if (std::ranges::count(*next++, rules::network_state::answers,
+                               &rules::network_view::state) != 0) {
+            found.insert(index);
+        }
+    }
+    return found;
 }
 
 // The answer of a node or a guest says nothing about the way to the clients.

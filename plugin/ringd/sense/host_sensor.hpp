@@ -50,6 +50,7 @@ struct host_input {
     relay_input relay{};
     unsigned nodes_missed = 0;             // living ones
     std::set<net::ip_address> answered{};  // own addresses from which a node is reached now
+    std::vector<rules::network_report> told_apart{};  // by those that are missed
 };
 
 struct host_states {
@@ -87,6 +88,10 @@ class host_sensor {
     void probe(route_probe& route, std::span<const answer> answers, question_list& questions);
     void inquire(inquiry& whom, int interface_index, const host_input& input,
                  question_list& questions) const;
+    // For each of networks_, in their order.
+    std::vector<std::vector<const rules::network_view*>> counterparts(
+        const std::vector<rules::network_report>& told) const;
+    std::set<int> answered_elsewhere(const std::vector<rules::network_report>& told) const;
     bool is_doubted(const network_facts& network, const host_input& input) const;
     std::vector<sensed_network*> by_importance();
     host_states states(bool has_relay);
@@ -101,6 +106,7 @@ class host_sensor {
     unsigned vanished_for_ = 0;  // steps for which a network of clients counts that has gone
     std::optional<way_out> qnetd_way_;
     inquiry qnetd_{inquiry::role::gateways};
+    bool had_qnetd_ = false;  // it answered until the doubt began
     std::vector<route_probe> routes_;
     std::uint32_t tokens_ = 0;
 };

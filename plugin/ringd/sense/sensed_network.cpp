@@ -11,6 +11,8 @@ using rules::witness_proof;
 
 constexpr unsigned ban_lasts = 6000;
 constexpr std::size_t bans_most = 256;
+// The state that another node tells may be overdue for a moment.
+constexpr unsigned comparison_lasts = 10;
 // With the relay, where no probes between nodes would show a silent NIC.
 constexpr unsigned steps_per_watchful_question = 10;
 
@@ -185,9 +187,12 @@ void sensed_network::step(const moment& now, std::span<const answer> answers,
     } else {
         gateways_.rest();
     }
-    // The hosts matter only without a gateway that answers.
-    if (now.is_asked && (gateways_.is_empty() || gateways_.is_overdue())) {
-        hosts_.step(asked, answers, questions);
+    // The hosts matter without a gateway that answers, and where each room may have its own.
+    compares_for_ = now.may_be_divided ? comparison_lasts : std::max(compares_for_, 1U) - 1;
+    if (now.is_asked && (gateways_.is_empty() || gateways_.is_overdue() || compares_for_ != 0)) {
+        inquiry::moment of_hosts = asked;
+        of_hosts.compares = compares_for_ != 0;
+        hosts_.step(of_hosts, answers, questions);
     } else {
         hosts_.rest();
     }
@@ -302,7 +307,10 @@ rules::client_reach sensed_network::reach(const moment& now) const {
         return now.reaches_node ? served : by_carrier;
     }
     if ((gateways_.is_empty() ? hosts_ : gateways_).answers_since_doubt()) {
-        return served;
+        // Each of two rooms may have a router that answers.
+        const bool is_divided =
+            now.misses_qnetd || (compares_for_ != 0 && hosts_.misses_told_witness());
+        return is_divided ? unknown : served;
     }
     return facts_.view.state == network_state::silent && has_worked_ && !now.reaches_node ? lost
                                                                                           : unknown;

@@ -35,7 +35,9 @@ class sensed_network {
         bool is_asked = true;
         bool has_relay = false;
         bool is_new_doubt = false;
-        bool reaches_node = false;  // another node answers the probes on this network
+        bool reaches_node = false;    // another node answers the probes on this network
+        bool may_be_divided = false;  // a node that is missed there says that it is answered too
+        bool misses_qnetd = false;    // which lies behind this network, and answered before
     };
     struct relay_moment {
         bool is_relayed = false;
@@ -76,7 +78,8 @@ class sensed_network {
     std::string own_reason_;
     unsigned sign_left_ = 0;
     bool is_faulty_ = false;
-    bool has_worked_ = false;  // until the doubt began, so that a silence is news
+    unsigned compares_for_ = 0;  // steps for which the hosts are asked beside the gateway
+    bool has_worked_ = false;    // until the doubt began, so that a silence is news
     std::vector<rules::told_witness> told_;
     std::map<net::ip_address, ban_record> bans_;
     inquiry gateways_{inquiry::role::gateways};

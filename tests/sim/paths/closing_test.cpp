@@ -278,6 +278,17 @@ TEST(evidence, is_no_silence_that_is_older_than_the_fault) {
     EXPECT_TRUE(world.closes_in_time());
 }
 
+TEST(evidence, is_not_a_router_in_each_of_two_rooms) {
+    for (const unsigned nodes : {2U, 3U}) {
+        closing_world world(nodes, {shared});
+        world.lans[0].is_first_room_cut = true;
+        EXPECT_TRUE(world.closes_in_time()) << "a host answers only in one room; " << nodes;
+    }
+    closing_world world(2, {{true, true, outsider::answers, outsider::none, true}});
+    world.lans[0].is_first_room_cut = true;
+    EXPECT_TRUE(world.closes_in_time()) << "qnetd answers only in one room";
+}
+
 TEST(evidence, is_missing_from_a_node_that_tells_none) {
     closing_world world(2, {of_cluster, of_clients});
     world.without_report = {2};
