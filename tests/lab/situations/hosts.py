@@ -86,6 +86,9 @@ class NetworkManager(Static):
               "no-auto-default=*", "auth-polkit=false")
         write(self.node, "/etc/firewalld/zones/public.xml", '<zone><service name="ssh"/><service name="high-availability"/>',
               f'<port port="{SERVICE_PORTS}" protocol="tcp"/></zone>')
+        if any(":" in nic.addresses[0] for nic in self.nics):
+            # As diskhb's set-up demands: this filter would drop the traffic between the nodes on the ring.
+            self.node.run(["sed", "-i", "s/^IPv6_rpfilter=.*/IPv6_rpfilter=no/", "/etc/firewalld/firewalld.conf"])
         for nic in self.nics:
             if nic.bridge:
                 self._write_profile(nic.name, "type=ethernet", f"master={nic.bridge}", "slave-type=bridge")
