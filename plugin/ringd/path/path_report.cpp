@@ -234,7 +234,8 @@ std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choi
         const char* const state = facts.closing.empty() ? "stands back from" : "is closed to";
         events.push_back({true, fmt::format("the ring {} {}: {}", state, who(), now.detail),
                           daemon::message_id::ring_stands_back});
-    } else if (!now.ring_stands_back && before.ring_stands_back) {
+    } else if (!now.ring_stands_back && before.ring_stands_back && facts.closing.empty()) {
+        // A node that has only fallen silent finds the ring still closed when it returns.
         const char* const state =
             before.cause == "closed" ? "is open again to" : "no longer stands back from";
         events.push_back(
