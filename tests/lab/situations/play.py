@@ -35,6 +35,7 @@ REOPENS_MOST_S = 45
 HEARTBEAT_DUE_S = (5.2, 7.7)
 CALM_S = 3
 BANNED = 1000000
+DATABASE = "postgres"  # the id of its resource
 
 
 class Play:
@@ -67,6 +68,10 @@ class Play:
         ready = {each.get("name") for each in state.iterfind("nodes/node[@online='true'][@standby='false'][@pending='false']")}
         return [*(f"{name} is offline or in standby" for name in sorted(self.lab.running - ready)),
                 *(text for server in self.lab.servers for text in server.lacks(state))]
+
+    def unbuilt(self):
+        """A fenced node of a database stays off, since its agent would refuse to start it until an administrator has rebuilt it."""
+        return [DATABASE] if self.situation.services in DATABASES and self.off() else []
 
     def is_calm(self):
         """Whether nothing is left to wait for."""
@@ -135,7 +140,7 @@ class Play:
             left_twice=self.observer.doubled(),
             amiss=[*(f"{name} is off" for name in self.off()), *self.lacks(state)] if must_end_whole else [],
             lost_rows=sum(server.lost_rows(set(self.observer.rows)) for server in self.lab.servers),
-            stuck=sorted(stuck(state) if state is not None else []) + by_hand,
+            stuck=sorted(stuck(state) if state is not None else []) + by_hand + self.unbuilt(),
             protected=[(round(at - began, 1), client, is_standby) for at, said, clients, is_standby in self.observer.statuses
                        if at >= began and is_protected(said) for client in clients],
             stall=self.report.stalls.during(began, ended) or "")
@@ -208,7 +213,7 @@ def main():
             began = time.monotonic()
             fault = dataclasses.replace(play.phase(play.fault_and_repair), sessions=sessions.end(began))
             play.await_failover()
-            has_successor = not (situation.services in DATABASES and play.off())
+            has_successor = DATABASE not in fault.stuck
             failover = play.phase(play.failover, must_end_whole=False) if has_successor else Phase()
         logs = copy_logs(lab, name)
         result = json.dumps(dataclasses.asdict(Run(fault, failover, before, play.status_before, play.status_after, logs)))
