@@ -151,7 +151,12 @@ void path_policy::follow_loss(const moment& at, const peer_sight& peer, peer_sta
         blamed.node_id == at.rules.node_id && blamed.cause != shortfall::none;
     const unsigned proven = peer.faulty | (back != nullptr ? back->faulty : 0U) |
                             (state.was_up & ~peer.up) | (do_witnesses_agree ? ~0U : 0U);
-    state.proven_loss = static_cast<link_set>((state.proven_loss | proven) & state.heavy_loss);
+    if (peer.fluent != 0) {
+        state.fluent_at = at.now;
+    }
+    const bool only_flaps = at.now - state.fluent_at < flap_most;
+    state.proven_loss =
+        static_cast<link_set>((state.proven_loss | (only_flaps ? 0U : proven)) & state.heavy_loss);
     state.was_up = (state.was_up | peer.up) & state.heavy_loss;
 }
 

@@ -30,6 +30,7 @@ struct peer_sight {
     link_set lossy = 0;                          // they lose over a quarter of the packets
     std::chrono::nanoseconds unanswered_for{0};  // on all of them; 0 if no probe has ever passed
     link_set clean = 0;                          // they have answered all probes of the last second
+    link_set fluent = 0;                         // or of the last half second
 
     bool is_beating() const noexcept;  // on a ring
     // Whether it has outlived the silence of its network, unlike a node that has died.
@@ -98,6 +99,8 @@ class path_policy {
     // Stalls add up, each less `falter`. The sum shrinks by this part of the time between them.
     static constexpr int forgiven_part = 10;
     static constexpr std::chrono::minutes forget_after{30};
+    // A link that flaps is not muted while it works this often, since Corosync lives with that.
+    static constexpr std::chrono::milliseconds flap_most{2500};
     // A node that has rebooted gets its network within this time after its Corosync has started.
     static constexpr std::chrono::seconds arrival{3};
 
@@ -136,6 +139,7 @@ class path_policy {
         time lossy_for{0};
         time reached_at{0};
         link_set heavy_loss = 0;
+        time fluent_at{0};
         link_set was_up = 0;       // for knet, during that loss
         link_set proven_loss = 0;  // more than the probes has shown it
     };

@@ -83,6 +83,9 @@ host_input doubts_of(const path_input& input, const network_findings& findings,
             input.has_corosync && each.path.link && (peer->up & bit_of(*each.path.link)) == 0;
         if (each.verdict.is_proven ? each.verdict.missed >= port_signs::doubt_after : is_down) {
             found.doubted.insert(each.path.source);
+            if (each.path.link) {
+                found.missed.try_emplace(each.path.source, address);
+            }
         }
     }
     return found;
@@ -96,6 +99,7 @@ bool loses_a_quarter(const network_finding& found) noexcept {
 }
 
 void add_networks(const network_findings& findings, peer_sight& sight) {
+    constexpr unsigned fluent_after = 5;
     constexpr unsigned clean_after = 12;
     std::optional<unsigned> missed;
     for (const auto& [address, found] : findings) {
@@ -107,6 +111,9 @@ void add_networks(const network_findings& findings, peer_sight& sight) {
         }
         if (found.verdict.is_proven && !found.verdict.is_lost()) {
             sight.answering |= bit_of(*found.path.link);
+        }
+        if (found.verdict.answered >= fluent_after && found.verdict.missed <= 1) {
+            sight.fluent |= bit_of(*found.path.link);
         }
         if (found.verdict.answered >= clean_after) {
             sight.clean |= bit_of(*found.path.link);

@@ -23,6 +23,15 @@ bool is_impaired(const network_facts& network) {
     return !network.has_carrier || (is_weak && network.works_elsewhere);
 }
 
+std::optional<net::ip_address> missed_on(const network_facts& network, const host_input& input) {
+    for (const net::ip_address& own : network.fixed) {
+        if (const auto found = input.missed.find(own); found != input.missed.end()) {
+            return found->second;
+        }
+    }
+    return std::nullopt;
+}
+
 port_state port_of(rules::network_state state) {
     using enum rules::network_state;
     if (state == no_carrier || state == unknown) {
@@ -122,7 +131,8 @@ host_states host_sensor::step(const host_input& input, question_list& questions)
         const bool misses_qnetd = had_qnetd_ && qnetd_.is_overdue() && qnetd_way_ &&
                                   qnetd_way_->interface_index == each->facts().link.index;
         each->step({is_calm_, is_doubted_alone || input.is_in_doubt, is_asked && input.may_ask,
-                    input.relay.is_on, is_new_doubt, reaches_node, may_be_divided, misses_qnetd},
+                    input.relay.is_on, is_new_doubt, reaches_node, may_be_divided, misses_qnetd,
+                    missed_on(each->facts(), input)},
                    answers, questions);
         const auto relayed = input.relay.relayed.find(each->facts().link.index);
         each->follow_relay(

@@ -50,7 +50,8 @@ struct host_input {
     relay_input relay{};
     unsigned nodes_missed = 0;             // living ones
     std::set<net::ip_address> answered{};  // own addresses from which a node is reached now
-    std::vector<rules::network_report> told_apart{};  // by those that are missed
+    std::vector<rules::network_report> told_apart{};      // by those that are missed
+    std::map<net::ip_address, net::ip_address> missed{};  // one of them, by our address on its link
 };
 
 struct host_states {

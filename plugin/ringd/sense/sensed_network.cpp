@@ -13,6 +13,8 @@ constexpr unsigned ban_lasts = 6000;
 constexpr std::size_t bans_most = 256;
 // The state that another node tells may be overdue for a moment.
 constexpr unsigned comparison_lasts = 10;
+// One ping may pass just before the probes do again.
+constexpr unsigned filter_after = 2;
 // With the relay, where no probes between nodes would show a silent NIC.
 constexpr unsigned steps_per_watchful_question = 10;
 
@@ -204,6 +206,7 @@ void sensed_network::step(const moment& now, std::span<const answer> answers,
         has_worked_ = false;
     }
     facts_.has_witness = now.is_asked && (gateways_.has_witness() || hosts_.has_witness());
+    follow_filter(now, answers, questions);
     facts_.reach = reach(now);
     const bool is_silent =
         is_watched && facts_.works_elsewhere && facts_.view.state <= network_state::silent;
@@ -294,6 +297,29 @@ network_state sensed_network::state() const {
     return is_lost(host) ? std::max(gateway, host) : gateway;
 }
 
+// If pings reach a node but its probes do not, a firewall drops by protocol. It may drop the
+// clients' packets too, whatever the witnesses answer. The reply may come over the ring.
+void sensed_network::follow_filter(const moment& now, std::span<const answer> answers,
+                                   question_list& questions) {
+    if (!now.missed_node) {
+        missed_for_ = pings_passed_ = 0;
+        return;
+    }
+    pings_passed_ += std::ranges::any_of(answers,
+                                         [&](const answer& each) {
+                                             return each.kind == question_kind::ping &&
+                                                    each.address == *now.missed_node;
+                                         })
+                         ? 1
+                         : 0;
+    // Each ping into the void makes the kernel ask by ARP, so there are few.
+    const unsigned period = missed_for_ < steps_per_watchful_question ? 2 : inquiry::ping_lasts;
+    if (compares_for_ != 0 && now.is_asked && pings_passed_ < filter_after &&
+        missed_for_++ % period == 0) {
+        questions.add({question_kind::ping, facts_.link.index, *now.missed_node});
+    }
+}
+
 // A firewall, or a router that is down, shows neither that clients are served nor that none is.
 rules::client_reach sensed_network::reach(const moment& now) const {
     using enum rules::client_reach;
@@ -310,7 +336,7 @@ rules::client_reach sensed_network::reach(const moment& now) const {
         // Each of two rooms may have a router that answers.
         const bool is_divided =
             now.misses_qnetd || (compares_for_ != 0 && hosts_.misses_told_witness());
-        return is_divided ? unknown : served;
+        return is_divided || pings_passed_ >= filter_after ? unknown : served;
     }
     return facts_.view.state == network_state::silent && has_worked_ && !now.reaches_node ? lost
                                                                                           : unknown;

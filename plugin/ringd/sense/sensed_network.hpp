@@ -38,6 +38,7 @@ class sensed_network {
         bool reaches_node = false;    // another node answers the probes on this network
         bool may_be_divided = false;  // a node that is missed there says that it is answered too
         bool misses_qnetd = false;    // which lies behind this network, and answered before
+        std::optional<net::ip_address> missed_node{};  // its probes fail on this network
     };
     struct relay_moment {
         bool is_relayed = false;
@@ -70,6 +71,8 @@ class sensed_network {
     std::vector<net::ip_address> witnesses_of_relay() const;
     bool can_ask(const net::ip_address& address) const;
     rules::network_state state() const;
+    void follow_filter(const moment& now, std::span<const answer> answers,
+                       question_list& questions);
     rules::client_reach reach(const moment& now) const;
     void write_view();
 
@@ -79,6 +82,8 @@ class sensed_network {
     unsigned sign_left_ = 0;
     bool is_faulty_ = false;
     unsigned compares_for_ = 0;  // steps for which the hosts are asked beside the gateway
+    unsigned missed_for_ = 0;
+    unsigned pings_passed_ = 0;  // to a node whose probes do not
     bool has_worked_ = false;    // until the doubt began, so that a silence is news
     std::vector<rules::told_witness> told_;
     std::map<net::ip_address, ban_record> bans_;

@@ -3,6 +3,8 @@
 
     test_closing.py cable       the ring closes in time, passes nothing, and opens 30 s after the repair
     test_closing.py loss        a node with a lossy NIC leaves once, and a diskhbd that hangs blocks nothing
+    test_closing.py flap        a port that flaps costs no membership, as without diskhb
+    test_closing.py filter      a firewall that passes only pings closes the ring, although the gateway answers
     test_closing.py evidence    Corosync hardly pauses while the witnesses or the carriers speak for the ring
 """
 import signal
@@ -106,6 +108,24 @@ def loss(lab, report):
     lab.wait_whole(90)
 
 
+def flap(lab, report):
+    meter, since = Meter(lab), time.monotonic()
+    for _ in range(12):
+        lab.lose("n1", 99)
+        time.sleep(0.7)
+        lab.stop_dropping()
+        time.sleep(0.9)
+    report.check_law(not meter.missed(lab.nodes[1], since), "a node has left the membership")
+
+
+def protocol_filter(lab, report):
+    lonely = lab.nodes[0]
+    meter, since = Meter(lab), time.monotonic()
+    lonely.run(["nft", "table inet fault { chain in { type filter hook input priority 0; iifname eth0 meta l4proto { tcp, udp } drop; }; }"])
+    await_parting(lab, report, meter, since, CLOSES_MS)
+    check_others(lab, report, meter, since)
+
+
 def evidence(lab, report):
     meter = Meter(lab, rate=100)
     first = lab.nodes[0]
@@ -129,7 +149,7 @@ def evidence(lab, report):
 
 def body(lab, report):
     set_up(lab)
-    {"cable": cable, "loss": loss, "evidence": evidence}[sys.argv[1]](lab, report)
+    {"cable": cable, "loss": loss, "flap": flap, "filter": protocol_filter, "evidence": evidence}[sys.argv[1]](lab, report)
 
 
 run(f"closing_{sys.argv[1]}", body, kind=DefaultLab)

@@ -86,7 +86,7 @@ class closing_world : public host_world {
 
 TEST(closing, takes_two_seconds_for_each_fault_of_a_nic) {
     for (const unsigned nodes : {2U, 3U, 5U}) {
-        for (const nic_fault fault : {cable, silent, firewall, address}) {
+        for (const nic_fault fault : {cable, silent, firewall, firewall_but_pings, address}) {
             for (const lan& network : {shared, bare}) {
                 closing_world world(nodes, {network}, true);
                 world.knet_delay = 3 * token;  // as for a link that is new
@@ -444,6 +444,16 @@ TEST(heavy_loss, mutes_the_link_at_the_worse_node_until_it_is_clean) {
         world.run(200ms);
         EXPECT_EQ(world.choice(1, 2).muted, 0);
     }
+}
+
+TEST(heavy_loss, mutes_no_link_that_only_flaps) {
+    service_world world(2, true);
+    world.ports[1] = ringd::port_state::unknown;
+    world.lossy_links_flap = true;
+    world.lossy = world.faulty = {{1, 2}, {2, 1}};
+    world.run(60s);
+    EXPECT_TRUE(world.choice(1, 2).is_shut);
+    EXPECT_EQ(world.choice(1, 2).muted, 0);
 }
 
 TEST(heavy_loss, of_all_nodes_is_made_up_for) {

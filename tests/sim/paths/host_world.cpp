@@ -157,7 +157,7 @@ std::optional<ringd::answer> host_world::reply_to(unsigned node, const ringd::qu
     const auto passes = [&](unsigned by) {
         const nic_fault fault = fault_of(by, where);
         return fault == nic_fault::none || (fault == nic_fault::loss && random_() % 100 < 16) ||
-               (fault == nic_fault::firewall && !is_ping);
+               (fault == nic_fault::firewall && !is_ping) || fault == nic_fault::firewall_but_pings;
     };
     const auto answers = [&](outsider kind) {
         return kind == outsider::answers || (kind == outsider::ignores_pings && !is_ping);
@@ -218,6 +218,11 @@ void host_world::step_sensor(unsigned node, ringd::path_input& input) {
     read(node, own);
     ringd::host_input sensed = ringd::host_input_of(input.peers, decision(node).blamed);
     sensed.answers = std::exchange(own.answers, {});
+    for (const ringd::peer_sight& peer : input.peers) {
+        if (lans[0].is_of_cluster && peer.unanswered_for >= 200ms && peer.is_beating()) {
+            sensed.missed.try_emplace(address_of(0, node), address_of(0, peer.node_id));
+        }
+    }
     sensed.relay = relay_of(node, own);
     own.questions.begin_step();
     own.states = own.sensor.step(sensed, own.questions);

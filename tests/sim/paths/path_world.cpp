@@ -139,6 +139,7 @@ void path_world::step(unsigned id) {
         sight.faulty = faulty.contains({id, other}) ? 1 : 0;
         sight.lossy = lossy.contains({id, other}) ? 1 : 0;
         sight.clean = sight.answering & ~sight.lossy;
+        sight.fluent = lossy_links_flap && now_ % 2s == 0s ? sight.answering : sight.clean;
     }
     if (sense) {
         sense(id, input);

@@ -68,6 +68,7 @@ class path_world {
     graph ring;
     std::set<ringd::node_pair> faulty;  // the first node finds the network to the second faulty
     std::set<ringd::node_pair> lossy;   // likewise, and it loses many probes
+    bool lossy_links_flap = false;      // they work for half a second now and then
     std::set<unsigned> without_corosync;
     std::set<unsigned> without_tap;
     std::set<unsigned> without_answers;  // to their probes, although knet has a link
