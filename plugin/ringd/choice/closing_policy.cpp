@@ -41,6 +41,18 @@ bool must_give_up_now(const path_rules& settings, const blame& blamed) {
     return own != blamed.roles.end() && own->second == rules::node_role::cut_off;
 }
 
+closing_policy::time undo_time(const path_rules& settings) noexcept {
+    return settings.token * 3 / 4;
+}
+
+// A port may take token + consensus, but each second of that delays a failover if it never returns.
+// So the end of a long wait passes in the time in which the port would still undo the close.
+closing_policy::time patience_for_port(const path_rules& settings) noexcept {
+    constexpr std::chrono::seconds without_pause{8};
+    const closing_policy::time all = settings.token + settings.consensus;
+    return std::min(all, std::max<closing_policy::time>(without_pause, all - undo_time(settings)));
+}
+
 closing_reason reason_of(split_verdict verdict) noexcept {
     switch (verdict) {
         case split_verdict::unserved:
@@ -235,7 +247,7 @@ void closing_policy::follow_evidence(const moment& at) {
     const split_evidence& evidence = input.evidence;
     // A stall of this process must not use up the time in which evidence can undo a close.
     const time passed = std::min<time>(at.passed, grace / 2);
-    const bool waits = ports_.step(evidence, at.settings.token + at.settings.consensus, passed);
+    const bool waits = ports_.step(evidence, patience_for_port(at.settings), passed);
     const bool may_harm = evidence.verdict == split_verdict::uncarried_subnet ||
                           (at.needs_evidence && !is_harmless(evidence.verdict));
     const bool follows = at.needs_evidence || needs_all_subnets(at.settings, input.manager);
@@ -263,7 +275,7 @@ void closing_policy::follow_evidence(const moment& at) {
         return;
     }
     unproven_for_ += passed;
-    if (unproven_for_ >= grace + at.settings.token * 3 / 4) {
+    if (unproven_for_ >= grace + undo_time(at.settings)) {
         close(input.apart, cause, true);
     } else if (unproven_for_ >= grace) {
         suspended_ = input.apart;

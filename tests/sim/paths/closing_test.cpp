@@ -366,11 +366,23 @@ TEST(shared_loss, keeps_the_ring_open_while_the_ports_return) {
             EXPECT_TRUE(world.stays_whole(120s));
             for (unsigned id = nodes; id != 0; --id) {
                 world.lans[0].nics[id] = none;
-                EXPECT_TRUE(world.stays_whole(wait - 1s)) << nodes << ' ' << id;
+                EXPECT_TRUE(world.stays_whole(7s)) << nodes << ' ' << id;
             }
             EXPECT_TRUE(world.is_open());
         }
     }
+}
+
+TEST(shared_loss, only_pauses_for_a_port_that_takes_token_and_consensus) {
+    closing_world world(2, {shared});
+    world.set_switch(cable);
+    world.run(30s);
+    world.lans[0].nics[2] = none;
+    world.run(wait - 500ms);
+    EXPECT_FALSE(world.is_whole());
+    world.repair();
+    world.run(500ms);
+    EXPECT_TRUE(world.is_open());
 }
 
 TEST(shared_loss, ends_when_no_further_port_returns_although_one_flaps) {
