@@ -189,26 +189,10 @@ bool path_policy::is_reached(const moment& at, const peer_sight& peer) {
     return is_so;
 }
 
-void path_policy::follow_closing(const moment& at, const cluster_map& map, path_view& view) {
-    const rules::own_network& own = at.input.network;
-    view.report = own.report;
-    if (view.report) {
-        const bool has_guests = at.input.manager == rules::manager_state::proxmox;
-        view.report->split = {has_guests ? own.of_guests : own.of_services, closing_.gate(),
-                              own.has_uncarried_subnet};
-    }
-    closing_input input{.quorum = {map, decision_.blamed, at.input.votes, own.has_lost_qnetd},
-                        .manager = at.input.manager,
-                        .has_corosync = at.input.has_corosync,
-                        .is_drill = at.input.is_drill};
+void path_policy::weigh_partitions(const moment& at, const path_view& view, closing_input& input) {
     view_map running{{at.rules.node_id, &view}};
     view_map joined = running;  // the ring joins them now, or would if this node opened it
     for (const peer_sight& peer : at.input.peers) {
-        input.has_network |= states_.at(peer.node_id).has_network;
-        input.hears_others |= states_.at(peer.node_id).is_present;
-        if (view.find(peer.node_id)->is_reached) {
-            input.reached.insert(peer.node_id);
-        }
         // Without a view, only knet's link over the ring shows that it has a Corosync.
         if (!at.input.has_corosync || !peer.is_running() || !(peer.view || peer.is_ring_sound)) {
             continue;
@@ -238,6 +222,28 @@ void path_policy::follow_closing(const moment& at, const cluster_map& map, path_
             weigh_split(at.rules, joined, at.input.votes, decision_.blamed, counts_subnets);
     }
     evidence_ = weigh_split(at.rules, running, at.input.votes, decision_.blamed, counts_subnets);
+}
+
+void path_policy::follow_closing(const moment& at, const cluster_map& map, path_view& view) {
+    const rules::own_network& own = at.input.network;
+    view.report = own.report;
+    if (view.report) {
+        const bool has_guests = at.input.manager == rules::manager_state::proxmox;
+        view.report->split = {has_guests ? own.of_guests : own.of_services, closing_.gate(),
+                              own.has_uncarried_subnet};
+    }
+    closing_input input{.quorum = {map, decision_.blamed, at.input.votes, own.has_lost_qnetd},
+                        .manager = at.input.manager,
+                        .has_corosync = at.input.has_corosync,
+                        .is_drill = at.input.is_drill};
+    for (const peer_sight& peer : at.input.peers) {
+        input.has_network |= states_.at(peer.node_id).has_network;
+        input.hears_others |= states_.at(peer.node_id).is_present;
+        if (view.find(peer.node_id)->is_reached) {
+            input.reached.insert(peer.node_id);
+        }
+    }
+    weigh_partitions(at, view, input);
     closing_.step(at.rules, input, at.now, at.passed);
     if (view.report && view.report->split) {
         // The others must not take over a close that ends when they need this node.
@@ -263,14 +269,12 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
                       // Proxmox VE may start a guest here at any time.
                       .is_relayed = at.input.network.is_relayed &&
                                     at.input.manager != rules::manager_state::proxmox};
-    bool does_another_give_up = false;
     for (const peer_sight& peer : at.input.peers) {
         // A view from before a fault would look better than ours.
         if (!at.input.has_corosync || !peer.view || peer.silent_for >= stumble) {
             continue;
         }
         input.views.emplace(peer.node_id, &*peer.view);
-        does_another_give_up |= peer.view->gives_up;
         // After a longer silence, it is the better side that is new, as when a switch returns.
         // But knet may have hidden the loss until now: it is slow to give up a link that is new.
         const bool was_hidden = at.now - states_.at(peer.node_id).reached_at < falter;
@@ -288,6 +292,19 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
         view.report && ends.contains(at.rules.node_id)) {
         view.report->returns_in_s = ends.at(at.rules.node_id);
     }
+    follow_takeover(at, input.views, view);
+}
+
+void path_policy::follow_takeover(const moment& at, const view_map& fresh, path_view& view) {
+    bool does_another_give_up = false;
+    bool do_all_close = true;
+    for (const auto& [node_id, theirs] : fresh) {
+        if (node_id != at.rules.node_id && theirs->gives_up) {
+            does_another_give_up = true;
+            do_all_close &= split_report_of(theirs).closes_at_deadline;
+        }
+    }
+    decision_.do_others_close = does_another_give_up && do_all_close;
 
     const bool has_manager = at.input.manager != rules::manager_state::none &&
                              at.input.manager != rules::manager_state::proxmox_idle;
@@ -301,11 +318,6 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
         view.takes_over = evidence_.rank == tie_rank::better && could_serve &&
                           closing_.gate() != ring_gate::arriving;
     }
-    decision_.do_others_close =
-        does_another_give_up && std::ranges::all_of(input.views, [&](const auto& each) {
-            return each.first == at.rules.node_id || !each.second->gives_up ||
-                   split_report_of(each.second).closes_at_deadline;
-        });
 }
 
 ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {

@@ -160,9 +160,11 @@ class path_policy {
     void follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const;
     void follow_loss(const moment& at, const peer_sight& peer, peer_state& state) const;
     bool is_reached(const moment& at, const peer_sight& peer);
+    void weigh_partitions(const moment& at, const path_view& view, closing_input& input);
     void follow_closing(const moment& at, const cluster_map& map, path_view& view);
     void choose_gate(const moment& at, const peer_sight& peer);
     void follow_blame(const moment& at, path_view& view);
+    void follow_takeover(const moment& at, const view_map& fresh, path_view& view);
     ring_offer offer_to(const moment& at, const peer_sight& peer);
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
                      path_entry& entry);

@@ -177,6 +177,24 @@ void sensed_network::step(const moment& now, std::span<const answer> answers,
     feed(hosts_, seen_.hosts, false);
 
     const bool is_watched = now.has_relay && facts_.fixed.empty() && facts_.is_shared;
+    ask_witnesses(now, is_watched, answers, questions);
+    facts_.is_in_doubt = now.is_in_doubt;
+    write_view();
+    if (!facts_.has_carrier || facts_.view.state == network_state::answers) {
+        has_worked_ = true;
+    } else if (!now.is_in_doubt && is_lost(facts_.view.state)) {
+        has_worked_ = false;
+    }
+    facts_.has_witness = now.is_asked && (gateways_.has_witness() || hosts_.has_witness());
+    follow_filter(now, answers, questions);
+    facts_.reach = reach(now);
+    const bool is_silent =
+        is_watched && facts_.works_elsewhere && facts_.view.state <= network_state::silent;
+    facts_.silent_for = is_silent ? facts_.silent_for + 1 : 0;
+}
+
+void sensed_network::ask_witnesses(const moment& now, bool is_watched,
+                                   std::span<const answer> answers, question_list& questions) {
     const inquiry::moment asked{
         facts_.link.index,
         facts_.has_carrier,
@@ -198,19 +216,6 @@ void sensed_network::step(const moment& now, std::span<const answer> answers,
     } else {
         hosts_.rest();
     }
-    facts_.is_in_doubt = now.is_in_doubt;
-    write_view();
-    if (!facts_.has_carrier || facts_.view.state == network_state::answers) {
-        has_worked_ = true;
-    } else if (!now.is_in_doubt && is_lost(facts_.view.state)) {
-        has_worked_ = false;
-    }
-    facts_.has_witness = now.is_asked && (gateways_.has_witness() || hosts_.has_witness());
-    follow_filter(now, answers, questions);
-    facts_.reach = reach(now);
-    const bool is_silent =
-        is_watched && facts_.works_elsewhere && facts_.view.state <= network_state::silent;
-    facts_.silent_for = is_silent ? facts_.silent_for + 1 : 0;
 }
 
 void sensed_network::follow_relay(const relay_moment& now, question_list& questions) {

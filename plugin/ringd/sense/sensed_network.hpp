@@ -71,6 +71,8 @@ class sensed_network {
     std::vector<net::ip_address> witnesses_of_relay() const;
     bool can_ask(const net::ip_address& address) const;
     rules::network_state state() const;
+    void ask_witnesses(const moment& now, bool is_watched, std::span<const answer> answers,
+                       question_list& questions);
     void follow_filter(const moment& now, std::span<const answer> answers,
                        question_list& questions);
     rules::client_reach reach(const moment& now) const;
