@@ -4,6 +4,7 @@ gets the rule about nodes, and goes back: first carelessly, during a standby, an
 
     test_services_upgrade.py 0.4.0    the processes of that version work beside the unit of another node, and end with
                                       the upgrade, also during a standby
+    test_services_upgrade.py 0.5.0    beside that version, a pulled cable costs what it did, and the ring does not close
 """
 import glob
 import re
@@ -94,14 +95,14 @@ def install_new(lab):
     return f"{new}; cp --remove-destination {lab.binary('bin/diskhb-standby')} {standby_unit.PROGRAM}; systemctl restart diskhb-standby"
 
 
-def set_up_old(lab, report):
+def set_up_old(lab, report, then=":"):
     first = lab.active()
     first.run(["crm_resource", "-r", RESOURCE, "--meta", "-p", "resource-stickiness", "-v", "1"])
     install_programs(lab, True)
     for node in lab.nodes:
         for package in glob.glob(f"{cache}/packages/diskhb_*.deb") + glob.glob(f"{cache}/packages/diskhb-resource-agents_*.deb"):
             node.run(["dpkg-deb", "--extract", package, "/run/earlier"])
-        node.run(["sh", "-ec", f"ln -s {lab.volume.path(node)} {LUN}; {OLD}; systemctl stop diskhb-standby"])
+        node.run(["sh", "-ec", f"ln -s {lab.volume.path(node)} {LUN}; {OLD}; systemctl stop diskhb-standby; {then}"])
     set_up(lab, report, "--volume", LUN)
     lab.ring = True
     wait_status(first, "^protected")
@@ -132,6 +133,21 @@ def from_keeper(lab, report):
     wait_until(lambda: not leftovers(lab, first), 30, "the last shell of 0.4.0 to end", 1)
     wait_status(first, "^protected")
     report.check(len(lab.places) == 4 and not lab.fenced, f"after three cuts, the address was on {lab.places}; fenced: {lab.fenced}")
+
+
+def from_standby(lab, report):
+    first, second = lab.active(), lab.passive()
+    set_up_old(lab, report, f"cp {EARLIER}/libexec/diskhb/diskhb-standby {standby_unit.PROGRAM}; systemctl start diskhb-standby")
+    _, control_s = pull(lab, report, "with 0.5.0")
+    repair(lab)
+    second.run(["sh", "-ec", install_new(lab)])
+    refused = diskhb(second, "setup", "--no-standby", "--apply")
+    report.check(refused.returncode != 0 and first.name in refused.stdout + refused.stderr, f"beside 0.5.0, --no-standby says: {refused}")
+    for age in ("newer", "older"):
+        repair(lab)
+        _, unserved_s = pull(lab, report, f"when the {age} node is cut")
+        report.expect_within("the outage while versions are mixed", 1000 * unserved_s, 1000 * (control_s + SPREAD_S))
+    report.check_law(len(lab.places) == 4 and not lab.fenced, f"after three cuts, the address was on {lab.places}; fenced: {lab.fenced}")
 
 
 def body(lab, report):
@@ -169,4 +185,4 @@ def body(lab, report):
 
 
 cache = subprocess.run([UPGRADE_BUILD, *(sys.argv[1:] or ["0.3.0"])], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-run("_".join(["services_upgrade", *sys.argv[1:]]), from_keeper if sys.argv[1:] else body, kind=ServiceLab, nodes=2)
+run("_".join(["services_upgrade", *sys.argv[1:]]), {"": body, "0.4.0": from_keeper, "0.5.0": from_standby}["".join(sys.argv[1:])], kind=ServiceLab, nodes=2)
