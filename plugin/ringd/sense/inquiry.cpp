@@ -288,8 +288,10 @@ bool inquiry::misses_told_witness() const noexcept {
 }
 
 std::uint8_t inquiry::answered_percent() const noexcept {
-    return counted_ < answered_.size() / 2 ? 100
-                                           : static_cast<std::uint8_t>(100 * answered() / counted_);
+    if (counted_ < answered_.size() / 2) {
+        return 100;
+    }
+    return static_cast<std::uint8_t>(100 * answered() / counted_);
 }
 
 std::vector<net::ip_address> inquiry::addresses() const {
