@@ -200,7 +200,10 @@ but not beyond _quorum.device.timeout_. The unit stops after Pacemaker, DLM, lvm
 quorum after it. *systemctl status* shows vote and grant.
 
 After exit codes 2 and 3 the daemon stays down until it is started manually; after any other error systemd restarts it
-every second. If Corosync ends, the daemon also ends, is restarted, and waits for Corosync.
+every second. If Corosync's process ends, the daemon writes its farewell block, ends, is restarted, and waits for Corosync.
+
+The daemon logs a warning if it cannot watch that process, keep its grant in _/run/diskhb_ or write to _/var/lib/diskhb_. The
+status lists these as _missing_safeguards_, and *diskhb check* reports them.
 
 Restart the daemon only while all nodes are members. Otherwise the node may need the device's votes, and the restart costs
 it its quorum: for a moment if other nodes are present, but for _take_ms_, 15 s or more, on the last remaining node. On that

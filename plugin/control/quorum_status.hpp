@@ -186,11 +186,13 @@ struct quorum_daemon_status : daemon_status {
     quorum_timings timings;
     std::optional<quorum_faults> faults;
     std::optional<quorum_succession> succession;
+    // What the daemon could not set up: a line for each, with the consequence and the remedy.
+    std::optional<std::vector<std::string>> missing_safeguards;
 };
 BOOST_DESCRIBE_STRUCT(quorum_daemon_status, (daemon_status),
                       (program_version, features, features_in_use, features_waiting, mode,
                        device_votes, score, incarnation, state, ready, vote, grant, corosync,
-                       volumes, nodes, volume_set, timings, faults, succession))
+                       volumes, nodes, volume_set, timings, faults, succession, missing_safeguards))
 
 // The output of `diskhb quorum override --json`.
 struct override_outcome : command_output {

@@ -7,4 +7,4 @@ target_sources(diskhb_common PRIVATE
 # Clients of a running Corosync: wrappers around its libraries, based on Boost.Asio.
 target_sources(diskhb_common PRIVATE
     cfg.cpp cmap.cpp connection.cpp cpg.cpp cs_error.cpp link_states.cpp node_paths.cpp quorum.cpp
-    votequorum.cpp maintenance_group.cpp held_requests.cpp)
+    votequorum.cpp maintenance_group.cpp held_requests.cpp process_id.cpp)

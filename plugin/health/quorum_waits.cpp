@@ -59,6 +59,9 @@ std::vector<finding> quorum_waits(const control::quorum_daemon_status& status) {
                  expected, status.nodes.size()),
              "run corosync-cfgtool -R as soon as half of the nodes are back", "quorum"});
     }
+    for (const auto& text : status.missing_safeguards.value_or(std::vector<std::string>())) {
+        found.push_back({error, text, "", "quorum"});
+    }
     if (succession.overridden) {
         found.push_back({advice, "an override is in force",
                          "switch no node on unless its network works", "quorum"});

@@ -133,6 +133,18 @@ quorum_daemon::quorum_daemon(const quorum_config& config, spdlog::logger& log)
       volume_slots_(volumes_max, format::slot_map(0)),
       vote_since_ns_(started_ns_),
       views_(volumes_max) {
+    if (!memory_.works()) {
+        miss_safeguard(fmt::format(
+            "diskhb-quorumd cannot keep its grant in {}.grant, so its crash would cost the last "
+            "node its quorum; check the file's owner and the free space, and restart the daemon",
+            config_.control_socket));
+    }
+    if (const std::error_code error = probe_state(mismatch_path)) {
+        miss_safeguard(fmt::format(
+            "diskhb-quorumd cannot write {} ({}), so a restart would forget nodes with other "
+            "volumes; check the folder's owner and file system, and restart the daemon",
+            mismatch_path, error.message()));
+    }
     open_volumes();
     votes_ = make_vote_thread();
 }
@@ -514,17 +526,25 @@ std::unique_ptr<vote_thread> quorum_daemon::make_vote_thread() {
     listener.on_gather = [this](std::uint64_t due_ns) {
         boost::asio::post(loop_, [=, this] { step(gather_has_begun{due_ns}); });
     };
+    listener.on_process = posted(&quorum_daemon::handle_process);
     listener.on_failure = posted(&quorum_daemon::handle_corosync_failure);
     return std::make_unique<vote_thread>(options, clock_, std::move(listener));
+}
+
+void quorum_daemon::handle_process(const result<pid_t>& pid) {
+    if (const auto error = pid ? corosync_process_.follow(*pid) : pid.error()) {
+        miss_safeguard(fmt::format(
+            "diskhb-quorumd cannot watch Corosync's process ({}), so the other nodes wait longer "
+            "when it ends; let the daemon share Corosync's PID namespace and call pidfd_open(2), "
+            "and restart it",
+            error.message()));
+    }
 }
 
 void quorum_daemon::handle_ring(const membership_id& ring,
                                 const std::vector<std::uint32_t>& members, bool is_waiting) {
     log_.info("Corosync: ring {} with nodes {}{}", ring_text(ring), fmt::join(members, ", "),
               is_waiting && corosync_.ring.known() ? ", waiting for this node's vote" : "");
-    if (!corosync_.ring.known()) {
-        (void)corosync_process_.follow(corosync_pid_file, "corosync");
-    }
     corosync_.ring = ring;
     corosync_.members = members;
     heuristics_.ring_has_changed();
@@ -574,6 +594,12 @@ void quorum_daemon::handle_withdrawn(std::uint64_t generation) {
 }
 
 void quorum_daemon::handle_corosync_failure(const std::string& what, bool is_final) {
+    // The connection to Corosync is lost, but Corosync may still be running and counting this
+    // node's vote. Only when the process has exited is the vote certain to have ended. The lease
+    // needs to know this, because it writes the farewell block only after the vote has ended.
+    if (is_final) {
+        corosync_process_.when_ended([this] { step(ring_has_changed{}); });
+    }
     if (is_stopping_) {
         return;
     }
@@ -582,14 +608,18 @@ void quorum_daemon::handle_corosync_failure(const std::string& what, bool is_fin
         become_ready();
         return;
     }
-    // The connection to Corosync is lost, but Corosync may still be running and counting this
-    // node's vote. Only when the process has exited is the vote certain to have ended. The lease
-    // needs to know this, because it writes the farewell block only after the vote has ended.
-    corosync_process_.when_ended([this] { step(ring_has_changed{}); });
-    log_.error("{}", what);
+    // Corosync may just have been stopped. A lasting fault is an error at the next registration.
+    log_.log(corosync_.ring.known() ? spdlog::level::warn : spdlog::level::err, "{}", what);
     corosync_.ring = {};
     corosync_.members = {};
-    begin_stop(exit_failed);
+    if (corosync_process_.is_watching() || last_order_.vote != format::vote_state::yes) {
+        begin_stop(exit_failed);
+        return;
+    }
+    // Nothing can show that the vote has ended, and each further block would prolong the wait of
+    // the others. sync_timeout covers a node that falls silent with its Corosync, not a later one.
+    exit_code_ = exit_failed;
+    end("stopped without a farewell block: the other nodes wait as after this node's death");
 }
 
 // --- Logging, and status reports to systemd.
@@ -747,6 +777,11 @@ void quorum_daemon::become_ready() {
     }
 }
 
+void quorum_daemon::miss_safeguard(std::string text) {
+    log_.warn("{}", text);
+    missing_safeguards_.push_back(std::move(text));
+}
+
 quorum_snapshot quorum_daemon::snapshot() const {
     quorum_snapshot shown;
     shown.now_ns = clock_->now_ns();
@@ -755,6 +790,7 @@ quorum_snapshot quorum_daemon::snapshot() const {
     shown.incarnation = incarnation_;
     shown.keeps_grants = memory_.works();
     shown.slot_warnings = slot_warnings();
+    shown.missing_safeguards = missing_safeguards_;
     shown.corosync = corosync_;
     const vote_counters& counters = votes_->counters();
     shown.corosync.is_connected = counters.is_connected;

@@ -86,6 +86,7 @@ class quorum_daemon {
 
     // Events from Corosync.
     std::unique_ptr<vote_thread> make_vote_thread();
+    void handle_process(const result<pid_t>& pid);
     void handle_ring(const membership_id& ring, const std::vector<std::uint32_t>& members,
                      bool is_waiting);
     void handle_quorum(const quorum_news& news);
@@ -103,6 +104,7 @@ class quorum_daemon {
     void watch_warnings(std::uint64_t now_ns);
     volume_snapshot look_at_volume(unsigned index) const;
     void become_ready();
+    void miss_safeguard(std::string text);
     quorum_snapshot snapshot() const;
 
     // Time limit for writing the farewell block to the volumes. This block tells the other nodes
@@ -155,6 +157,7 @@ class quorum_daemon {
     std::map<std::string, std::uint64_t> warnings_;
     format::heuristics_result last_result_ = format::heuristics_result::off;
     std::string status_text_;
+    std::vector<std::string> missing_safeguards_;
     struct volume_view {
         std::string state = "opening";
         std::string error;

@@ -49,7 +49,7 @@ void quorum_daemon::handle_options(const device_options& in_force) {
         return;
     }
     if (in_force.model.empty()) {
-        log_.error(
+        log_.warn(
             "corosync.conf no longer has a quorum device: exiting; if this is intended, run "
             "'systemctl disable diskhb-quorumd'");
         begin_stop(exit_failed);
@@ -59,7 +59,7 @@ void quorum_daemon::handle_options(const device_options& in_force) {
         difference(in_force, {config_.device.model, in_force.votes, config_.times.device_timeout,
                               config_.times.sync_timeout, in_force.detection});
     if (!differs.empty()) {
-        log_.error(
+        log_.warn(
             "{}: the value was changed while the device was registered; exiting to restart with "
             "the new values",
             differs);

@@ -321,6 +321,7 @@ std::string quorum_status_reply(const quorum_config& config, const lease& state,
     const lease_counters& counters = state.counters();
     status.faults = {counters.blocks_disappeared, counters.clock_standstills,
                      counters.grants_overruled};
+    status.missing_safeguards = snapshot.missing_safeguards;
     return daemon::to_line(control::as_json(status));
 }
 

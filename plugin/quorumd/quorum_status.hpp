@@ -50,6 +50,7 @@ struct quorum_snapshot {
     std::uint64_t incarnation = 0;
     bool keeps_grants = false;               // whether grants are stored for the next incarnation
     std::vector<std::string> slot_warnings;  // about nodes that have no slot on a volume
+    std::vector<std::string> missing_safeguards;
     corosync_snapshot corosync;
     std::vector<volume_snapshot> volumes;
 };

@@ -36,6 +36,16 @@ std::error_code store_state(const std::string& path, const std::string& text) {
     return error;
 }
 
+std::error_code probe_state(const std::string& path) {
+    std::error_code error;
+    const auto folder = std::filesystem::path(path).parent_path();
+    std::filesystem::create_directory(folder, error);
+    if (!error && ::access(folder.c_str(), W_OK | X_OK) != 0) {
+        return {errno, std::generic_category()};
+    }
+    return error;
+}
+
 std::error_code store_farewells(const std::string& path, const std::set<std::uint64_t>& stopped) {
     return store_state(path,
                        stopped.empty() ? "" : fmt::format("{:016x}\n", fmt::join(stopped, " ")));

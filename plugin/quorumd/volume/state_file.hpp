@@ -12,6 +12,8 @@ namespace diskhb::quorumd {
 // Replaces the file, or removes it if `text` is empty. The change outlives a reset of the node,
 // which may be fenced next.
 std::error_code store_state(const std::string& path, const std::string& text);
+// Whether store_state() is permitted to. Writes no data, so it does not wait for the disk.
+std::error_code probe_state(const std::string& path);
 
 // On a sealed volume, a farewell block may be a replay. So a daemon that stops leaves here the
 // incarnations that it knows to have stopped, in hexadecimal.

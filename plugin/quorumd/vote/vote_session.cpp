@@ -238,7 +238,7 @@ std::optional<session_failure> vote_session::register_device() {
     if (error) {
         return session_failure{
             fmt::format("cannot register the quorum device '{}': {}", name, error.message()),
-            is(error, CS_ERR_TRY_AGAIN)};
+            is(error, CS_ERR_TRY_AGAIN) || is(error, CS_ERR_LIBRARY)};
     }
     is_registered_ = true;
     if (const error_code not_tracked = meter_.measure([&] { return votequorum_.track(); })) {

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "plugin/corosync/client_thread.hpp"
+#include "plugin/corosync/process_id.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/quorumd/lease/withdrawal.hpp"
 #include "plugin/quorumd/vote/settings_watch.hpp"
@@ -331,6 +332,11 @@ void vote_thread::worker::connect() {
     counters_.is_connected = true;
     counters_.is_registered = true;
     early_loop_.stop();
+    // Only now: before the registration, it might be that of an earlier Corosync.
+    if (listener_.on_process) {
+        const result<pid_t> pid = meter_.measure(corosync::process_id);
+        call_listener([&] { listener_.on_process(pid); });
+    }
     send_word();
     drive(time_has_passed{});
 }

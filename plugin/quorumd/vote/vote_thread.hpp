@@ -9,6 +9,8 @@
 // thread-safe, except where noted.
 #pragma once
 
+#include <sys/types.h>
+
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -16,6 +18,7 @@
 #include <string>
 
 #include "base/clock.hpp"
+#include "diskhb/error.hpp"
 #include "plugin/quorumd/lease/lease.hpp"
 
 namespace diskhb::quorumd {
@@ -92,6 +95,8 @@ struct vote_listener {
     std::function<void(const device_options& in_force)> on_settings;
     // Called on the second thread: see gather_has_begun. May be left unset.
     std::function<void(std::uint64_t due_ns)> on_gather;
+    // Called once, after the registration. May be left unset.
+    std::function<void(const result<pid_t>& corosync)> on_process;
     // is_final: whether the vote thread has given up. If so, Corosync has no vote from this node,
     // has exited, or drops the vote after quorum.device.timeout. Otherwise, the thread keeps
     // retrying. `what` is a one-line message for the administrator.

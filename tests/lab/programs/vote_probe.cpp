@@ -102,6 +102,7 @@ class probe {
                 });
             },
             {},
+            {},
             [=, this](const std::string& what, bool is_final) {
                 hand_over([=, this] { print("failure", {{"what", what}, {"final", is_final}}); });
             }};
