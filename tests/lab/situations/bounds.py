@@ -28,6 +28,8 @@ def _standby_s(situation):
 
 def bound_s(situation, has_moved):
     """How much longer than in the control a client may wait because of the fault."""
+    if situation.is_planned:
+        return SLACK_S
     # Without its resource the standby cannot act, so the ring closes.
     if situation.standby == "yes" and situation.change != "cib":
         return SLACK_S + (_standby_s(situation) if has_moved else 0)

@@ -5,6 +5,7 @@ Needs root and a build (tests/build release; DISKHB_BUILD names another).
 
     tests/situations                                  the fixed set; about an hour on two processors, and less once the controls are kept
     tests/situations cable 'host=nm fault=switch'     one of its lines, and one of your own
+    tests/situations --planned                        its planned work and its crashes
     tests/situations --seed 1 --count 30              drawn lines; with --fixed, besides the fixed set
 
 Exit code: 0 if no line is worse, and each keeps the lead that its key `must` names; 99 after a breach of the law; 1 if a line
@@ -64,6 +65,7 @@ def parse_arguments():
     parser.add_argument("--seed", type=int, metavar="N", help="draw the lines of the seeds from N on")
     parser.add_argument("--count", type=int, metavar="N", help="how many lines to draw (default: 1)")
     parser.add_argument("--fixed", action="store_true", help="add the fixed set to the lines that are named or drawn")
+    parser.add_argument("--planned", action="store_true", help="add only the planned work and the crashes of the fixed set")
     parser.add_argument("--resume", action="store_true", help="also take the kept results of these programs, and judge them again")
     parser.add_argument("--programs", metavar="RELEASE", help="judge a release, such as 0.4.0, or a commit; `none` judges a second control")
     parser.add_argument("--new-controls", action="store_true", help="play the controls again, although their results are kept")
@@ -89,6 +91,7 @@ def chosen(arguments):
     found = [known.get(word) or parse(word if "=" not in word.split()[0] else f"typed-{number} {word}") for number, word in enumerate(arguments.lines, 1)]
     if arguments.seed is not None:
         found += map(draw, range(arguments.seed, arguments.seed + (arguments.count or 1)))
+    found += (each for each in known.values() if arguments.planned and each.is_planned)
     found = list(dict.fromkeys([*(known.values() if arguments.fixed or not found else ()), *found]))
     if twice := [name for name, count in collections.Counter(each.name for each in found).items() if count > 1]:
         raise ValueError(f"two lines have the name '{twice[0]}', and would overwrite each other's logs")
@@ -118,6 +121,8 @@ def unpack(release, root):
 
 def length_s(situation):
     """Roughly by how much a line takes longer than the shortest."""
+    if situation.is_planned:
+        return situation.seconds + 25 * ((situation.next == "failover") + (situation.node == "active") + (situation.fault == "rolling-reboot"))
     stops_s = min(situation.stops_s, 40) * (situation.services != "hanging")
     return situation.seconds + situation.late + stops_s + 30 * (situation.services == "several") + 40 * situation.has_qnetd + 2 * situation.detection_s
 

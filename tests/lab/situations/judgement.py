@@ -8,9 +8,10 @@ from dataclasses import dataclass, replace
 import bounds
 from bounds import ASKING_S, EDGE_S, NOISE_S, PARTING_S, SLACK_S
 from outcome import Phase, Run, is_protected
-from situation import FENCE_DELAY_S, other_of_two
+from situation import FENCE_DELAY_S, WORK, other_of_two
 
 QUICKER = "a shorter outage"
+NO_CONTROLLER = "peer process is no longer available"  # why Pacemaker fences a node whose respawn is late
 
 
 class Verdict(enum.Enum):
@@ -142,6 +143,18 @@ def _statuses(situation, ours):
         yield Finding(f"after the repair, the status stays '{ours.status_after}'")
 
 
+def _disturbances(situation, ours):
+    """A crash may raise an alarm, but nothing of diskhb may be why a node is fenced."""
+    for reason in ours.fencing_reasons:
+        if "diskhb" in reason:
+            yield Finding(f"a node is fenced because {reason}")
+    if situation.fault in WORK:
+        for what, texts in (("an error is logged by", ours.errors), ("an action fails or is degraded:", ours.failed_actions),
+                            ("a transition is aborted by", ours.interruptions), ("an alert reports", ours.alerts)):
+            if texts:
+                yield Finding(f"{what} {texts[0]}" + f" (and {len(texts) - 1} more)" * (len(texts) > 1))
+
+
 def gains(ours, control):
     """In what the fault has done less harm than to one control."""
     ours, control = ours.fault, control.fault
@@ -155,9 +168,10 @@ def gains(ours, control):
         (is_quicker, QUICKER)) if is_so]
 
 
-def counterpart(ours, controls):
+def counterpart(situation, ours, controls):
     """The control that has gone the way of this run. Of several or none, it is the one that was best for the clients."""
-    return min(controls, key=lambda each: (bool(ours.fault.moved()) and not each.fault.moved(), each.fault.loser() != ours.fault.loser(), each.fault.longest_s()))
+    has_moved = bool(ours.fault.moved()) and not situation.is_planned  # after a crash, only the fencing is chance
+    return min(controls, key=lambda each: (has_moved and not each.fault.moved(), each.fault.loser() != ours.fault.loser(), each.fault.longest_s()))
 
 
 def second_control(situation, ours, control):
@@ -166,6 +180,9 @@ def second_control(situation, ours, control):
     first = situation.without_diskhb()
     if here and there and here != there and first.favourite:
         return replace(first, winner="wrong" if here == first.right_winner else "right")
+    if situation.is_planned:
+        is_by_race = situation.is_respawn_a_race and bool(here) != bool(there) and set(ours.fault.fencing_reasons) == ({NO_CONTROLLER} if here else set())
+        return replace(first, respawn="late" if here else "early") if is_by_race else None
     is_more_upset = here and not there or ours.fault.moved() and not control.fault.moved()
     if is_more_upset and (situation.seconds <= situation.detection_s + EDGE_S or situation.fault == "loss"):
         return replace(first, seconds=round(situation.seconds + EDGE_S, 1))
@@ -174,10 +191,10 @@ def second_control(situation, ours, control):
 
 def judge(situation, ours, controls):
     """Returns the verdict, its findings and its gains."""
-    control = counterpart(ours, controls)
+    control = counterpart(situation, ours, controls)
     best = min(controls, key=lambda each: (each.fault.loser() == situation.right_winner, each.fault.longest_s()))
-    found = [*losses(situation, ours, control), *_race(situation, ours.fault, best.fault), *_statuses(situation, ours)]
-    gained = gains(ours, control)
+    found = [*losses(situation, ours, control), *_race(situation, ours.fault, best.fault), *_statuses(situation, ours), *_disturbances(situation, ours.fault)]
+    gained = [] if situation.is_respawn_a_race else gains(ours, control)
     return Verdict.WORSE if found else Verdict.BETTER if gained else Verdict.SAME, found, gained
 
 

@@ -22,6 +22,12 @@ class Phase:
     stall: str = ""
     sessions: dict = field(default_factory=dict)  # by program: the longest pause, or None if it has broken
     lost_rows: int = 0  # that were confirmed to a client, and that the primary lacks at the end
+    # From the logs of planned work and crashes
+    errors: list = field(default_factory=list)  # of diskhb
+    failed_actions: list = field(default_factory=list)  # of its agents, also degraded ones
+    interruptions: list = field(default_factory=list)  # of transitions, by diskhb
+    alerts: list = field(default_factory=list)
+    fencing_reasons: list = field(default_factory=list)
 
     def unserved_s(self, client, until=math.inf):
         return self.scattered_s.get(client, 0) + sum(min(end, until) - min(begin, until) for begin, end in self.outages.get(client, ()))

@@ -12,16 +12,19 @@ import sys
 import time
 
 from blows import BLOWS, THEN, cable
+from crashes import crash, running_daemons
 from measure import RESULT
 from observer import Observer
 from outcome import Phase, Run, is_protected
+from records import Records, ask_for_priorities
 from resources import MONITOR_S
 from sandbox import LabError, wait_until
 from scenario import BACKOFF_S, copy_logs, run
 from sensors import Sensor
 from sessions import Sessions
-from situation import DATABASES, DEADLINE_S, FENCE_DELAY_S, SERVICES, THEN_AFTER_S, parse
+from situation import DAEMONS, DATABASES, DEADLINE_S, FENCE_DELAY_S, SERVICES, THEN_AFTER_S, parse
 from situation_lab import SituationLab
+from work import WORK
 
 BLIP_S = 2
 # The next monitor comes this long after the fault has begun. Otherwise chance would decide whether it sees a short one.
@@ -34,6 +37,8 @@ REOPENS_MOST_S = 45
 # noticed by qnetd and Corosync at the same time; one at another moment would cost up to 5 s more.
 HEARTBEAT_DUE_S = (5.2, 7.7)
 CALM_S = 3
+# After planned work: an attribute comes with a dampening of 5 s, and its alert with it.
+AFTERMATH_S = 5
 BANNED = 1000000
 DATABASE = "postgres"  # the id of its resource
 
@@ -43,6 +48,7 @@ class Play:
         self.lab, self.report, self.observer, self.situation = lab, report, observer, lab.situation
         services = SERVICES[self.situation.services]
         self.starts_s = max(each.start_s for each in services)
+        self.recovery_s = RECOVERY_MOST_S - WATCH_LEAST_S + self.starts_s + 40 * (self.situation.services == "slow")
         self.victim = lab.node("n1" if self.situation.node == "active" else "n2")
         # ocf:pacemaker:ping takes 2 s, which Pacemaker adds to the interval.
         self.period_s = MONITOR_S + 2 * (self.situation.rule == "ping")
@@ -67,6 +73,8 @@ class Play:
             return ["Pacemaker does not answer"]
         ready = {each.get("name") for each in state.iterfind("nodes/node[@online='true'][@standby='false'][@pending='false']")}
         return [*(f"{name} is offline or in standby" for name in sorted(self.lab.running - ready)),
+                *(f"{node.name} lacks {name}" for node in self.lab.nodes if self.situation.fault == "kill" and node.name in self.lab.running
+                  for name in sorted(set(DAEMONS).difference(running_daemons(self.lab, node)))),
                 *(text for server in self.lab.servers for text in server.lacks(state))]
 
     def unbuilt(self):
@@ -92,6 +100,11 @@ class Play:
             raise LabError(f"{what}, the services do not all run on n1:\n" + self.lab.nodes[0].run(["crm_mon", "-1rf"], check=False).stdout)
 
     def prepare(self, has_diskhb):
+        if has_diskhb and self.situation.is_planned:
+            self.lab.add_alert()
+            for node in self.lab.nodes:
+                ask_for_priorities(node)
+        self.lab.keep_owners_cib()
         if has_diskhb:
             self.sensor.before_set_up()
             self.lab.set_up()
@@ -158,10 +171,35 @@ class Play:
         idle = [node for node in self.lab.nodes if node.name in self.lab.running and not node.is_up("pacemakerd") and not self.lab.power.is_busy()]
         for node in idle:
             self.lab.start_cluster(node)
-        is_calm = self.wait(RECOVERY_MOST_S - WATCH_LEAST_S + self.starts_s + 40 * (self.situation.services == "slow"), self.is_calm)
+        self.await_recovery()
+        return [f"the cluster on {node.name}" for node in idle]
+
+    def rest(self, until_idle=True, until_whole=False):
+        """Between two steps of planned work. It lasts `seconds`, unless it only waits for a node to return."""
+        pacemaker, end = self.lab.pacemaker, time.monotonic() + self.situation.seconds * (not until_whole)
+        if until_idle:
+            self.wait(self.recovery_s, self.is_calm if until_whole else lambda: not self.observer.unserved() and pacemaker.is_idle(pacemaker.state()))
+        self.wait(end - time.monotonic())
+
+    def planned(self):
+        self.report.step(f"the work: {self.situation}")
+        if self.situation.fault == "kill":
+            crash(self.lab, self.victim)
+            self.wait(self.situation.seconds)
+        else:
+            WORK[self.situation.fault](self.lab, self.victim, self.rest)
+        self.await_recovery()
+        self.wait(AFTERMATH_S)
+        self.wait(self.recovery_s * (not self.is_calm()), self.is_calm)
+
+    def planned_phase(self):
+        records = Records(self.lab)
+        return dataclasses.replace(self.phase(self.planned), **records.read())
+
+    def await_recovery(self):
+        is_calm = self.wait(self.recovery_s, self.is_calm)
         if self.status_before is not None:
             self.status_after = self.await_protection(REOPENS_MOST_S if is_calm and not self.situation.stays_broken and not self.off() else 0)
-        return [f"the cluster on {node.name}" for node in idle]
 
     def await_protection(self, most_s):
         """Returns the last status. The opening of the ring can do harm too, so the cluster must be calm again afterwards."""
@@ -209,11 +247,12 @@ def main():
                 sessions.start()
             if situation.services == "apache":
                 sessions.download()
-            play.await_moment()
+            if not situation.is_planned:
+                play.await_moment()
             began = time.monotonic()
-            fault = dataclasses.replace(play.phase(play.fault_and_repair), sessions=sessions.end(began))
+            fault = dataclasses.replace(play.planned_phase() if situation.is_planned else play.phase(play.fault_and_repair), sessions=sessions.end(began))
             play.await_failover()
-            has_successor = DATABASE not in fault.stuck
+            has_successor = DATABASE not in fault.stuck and situation.next == "failover"
             failover = play.phase(play.failover, must_end_whole=False) if has_successor else Phase()
         logs = copy_logs(lab, name)
         result = json.dumps(dataclasses.asdict(Run(fault, failover, before, play.status_before, play.status_after, logs)))

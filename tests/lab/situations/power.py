@@ -30,11 +30,12 @@ class Power:
         self.requests = os.path.join(lab.dir, "shared", "requests")
         self.fencings = []
         self.favourite = None  # the name of the node that wins the next race
+        self.supervise = lambda: None  # restarts what has crashed
         self.failure = None  # of a thread
         self._boot_at = {}
         self._asked_at = {}  # by node, since the last fencing
         self._is_over = threading.Event()
-        self._threads = [threading.Thread(target=self._repeat, args=(step,), daemon=True) for step in (self._fence, self._boot)]
+        self._threads = [threading.Thread(target=self._repeat, args=(step,), daemon=True) for step in (self._fence, self._boot, lambda: self.supervise())]
 
     def start(self):
         self.lab.hub_run(["mkdir", self.requests])

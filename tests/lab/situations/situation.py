@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What a situation is: one line of KEY=VALUE words, which README.md explains. Reads, checks and draws them."""
+import itertools
 import pathlib
 import random
 import re
@@ -66,10 +67,18 @@ MADE_UP = {
     "hanging": (Service("web", (390,)),),
     "needs-network": (Service("web", needs_network=True),),
 }
-SERVICES = {**MADE_UP, "apache": (Service("web", needs_network=True, agent="apache"),), **{name: (each,) for name, each in DATABASES.items()}}
+# An interrupted transition keeps `web` down until `other` has started.
+TWO = (Service("web", (2, 2), start_s=2), Service("other", start_s=15))
+SERVICES = {**MADE_UP, "two": TWO, "apache": (Service("web", needs_network=True, agent="apache"),), **{name: (each,) for name, each in DATABASES.items()}}
 OF_A_NODE = ("cable", "silent", "firewall", "peer", "loss", "light-loss", "address", "cable-and-lun")
 OF_A_NETWORK = ("switch", "switch-by-port", "router")
 OF_NO_NETWORK = ("shutdown", "death", "lun")
+WORK = ("standby", "move", "maintenance", "stop", "stop-all", "rolling-reboot", "push", "push-old")
+PLANNED = (*WORK, "kill")
+DAEMONS = ("corosync", "pacemakerd", "based", "fenced", "execd", "attrd", "schedulerd", "controld")
+# The controller ends with each of these. Its node is fenced, unless it is back before the DC has decided.
+RACING = ("based", "execd", "schedulerd", "controld")
+FULL_SET_UP = {"cluster": "tie-breaker", "relay": "yes", "standby": "yes"}
 PARTING = ("cable", "silent", "firewall", "peer", "loss", "address", "cable-and-lun", "switch", "switch-by-port")
 DRAWN = {
     "networks": tuple(name for name in LAYOUTS if name != "replication"),
@@ -91,7 +100,10 @@ VALUES = {
     "stonith": (*DRAWN["stonith"], "fabric"),
     "change": (*DRAWN["change"], "cib"),
     "services": tuple(SERVICES),
-    "fault": (*DRAWN["fault"], "full-nic", "probes"),
+    "fault": (*DRAWN["fault"], "full-nic", "probes", *PLANNED),
+    "daemon": DAEMONS,
+    "respawn": ("by-chance", "early", "late"),
+    "next": ("failover", "nothing"),
     "on": (*DRAWN["on"], "all"),
     "must": ("match", "be-better", "be-quicker", "stay"),
     "standby": ("no", "yes"),
@@ -123,6 +135,8 @@ class Situation:
     rule: str = "none"
     before: str = "nothing"
     fault: str = "cable"
+    daemon: str = "corosync"
+    respawn: str = "by-chance"
     on: str = "clients"
     node: str = "active"
     seconds: float = 25
@@ -133,6 +147,7 @@ class Situation:
     server: str = "host"
     switch: str = "plain"
     then: str = "nothing"
+    next: str = "failover"
 
     def __str__(self):
         """The line without its name and its defaults."""
@@ -186,9 +201,17 @@ class Situation:
         return self.fault in PARTING and self.fault != "peer" and self.on in ("clients", "all", "uplink") and self.node == "active"
 
     @property
+    def is_planned(self):
+        return self.fault in PLANNED
+
+    @property
+    def is_respawn_a_race(self):
+        return self.fault == "kill" and self.daemon in RACING and self.respawn == "by-chance"
+
+    @property
     def stays_broken(self):
         """Whether the line breaks a part of diskhb for good, so that the status may say so."""
-        return self.sensor == "no-probes" or (self.change, self.standby) == ("cib", "yes")
+        return self.sensor == "no-probes" or self.standby == "yes" and (self.change == "cib" or self.fault == "push-old")
 
     @property
     def right_winner(self):
@@ -216,8 +239,14 @@ class Situation:
             (self.on not in networks, f"networks={self.networks} has no on={self.on}; it has {', '.join(networks)}"),
             (self.on == "uplink" and (self.fault not in ("cable", "silent", "loss") or self.node != "active"),
              "on=uplink needs fault=cable, silent or loss, and node=active"),
-            (self.fault in OF_NO_NETWORK and self.on != "clients", f"fault={self.fault} concerns no network; leave out on={self.on}"),
+            (self.fault in OF_NO_NETWORK + PLANNED and self.on != "clients", f"fault={self.fault} concerns no network; leave out on={self.on}"),
             (self.fault in (*OF_A_NETWORK, "lun") and self.node != "active", f"fault={self.fault} concerns all nodes; leave out node="),
+            (self.fault in ("move", "stop-all", "push", "push-old") and self.node != "active", f"fault={self.fault} concerns all services; leave out node="),
+            (self.fault in ("move", "push", "push-old") and self.rule in ("preferred", "apart"), f"with rule={self.rule}, fault={self.fault} would move nothing"),
+            (self.is_planned and (self.services in DATABASES or self.then != "nothing" or self.sensor == "stale"),
+             f"fault={self.fault} goes with no database, no then= and no sensor=stale"),
+            (self.daemon != "corosync" and self.fault != "kill", "daemon= needs fault=kill"),
+            (self.respawn != "by-chance" and self.daemon not in RACING, f"respawn={self.respawn} needs fault=kill, and daemon={' or '.join(RACING)}"),
             (self.fault == "router" and self.on != self.layout.gateway, f"there is no router on={self.on}"),
             (self.fault == "peer" and self.on not in self.layout.links, f"fault=peer needs a network of Corosync, not on={self.on}"),
             (self.fault in OF_A_NETWORK and is_on_mesh, "a mesh has no switch"),
@@ -255,8 +284,8 @@ def parse(line):
     """[NAME] KEY=VALUE... Raises ValueError, which names the wrong word."""
     words = line.split()
     given = {"name": words.pop(0)} if words and "=" not in words[0] else {}
-    if not re.fullmatch(r"[a-z0-9][a-z0-9_-]{0,31}", given.get("name", Situation.name)):
-        raise ValueError(f"'{given['name']}': a name has up to 32 small letters, digits, '-' and '_'")
+    if not re.fullmatch(r"[a-z0-9][a-z0-9_-]{0,47}", given.get("name", Situation.name)):
+        raise ValueError(f"'{given['name']}': a name has up to 48 small letters, digits, '-' and '_'")
     for word in words:
         key, _, value = word.partition("=")
         if key in given:
@@ -276,10 +305,21 @@ def parse(line):
     return situation
 
 
+def expand(line):
+    """KEY=A,B stands for a line with each value, whose name ends with it. Planned work is also played with the full set-up."""
+    name, *words = line.split()
+    keys, choices = zip(*((key, values.split(",")) for key, _, values in (word.partition("=") for word in words)))
+    for values in itertools.product(*choices):
+        its_name = "-".join([name, *(value for value, among in zip(values, choices) if len(among) > 1)])
+        yield (situation := parse(" ".join([its_name, *map("=".join, zip(keys, values))])))
+        if situation.is_planned:
+            yield replace(situation, name=f"{its_name}-full", **FULL_SET_UP)
+
+
 def fixed():
     """The situations of fixed.txt, by name."""
     lines = (line.partition("#")[0] for line in FIXED.read_text("utf-8").splitlines())
-    return {each.name: each for each in map(parse, filter(str.strip, lines))}
+    return {each.name: each for line in filter(str.strip, lines) for each in expand(line)}
 
 
 def draw(seed):

@@ -30,6 +30,7 @@ INSTALL = f"""
 install -D {HERE}/member /usr/lib/ocf/resource.d/lab/member
 install {HERE}/fence_device /usr/sbin/fence_device
 install {HERE}/endpoint /usr/sbin/lab-endpoint
+[ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger  # a Pacemaker that panics would reset this machine
 sed -i '1a [ "$1" != monitor ] || : >{MONITORED}' /usr/lib/ocf/resource.d/$1
 """
 BOOT = "hostname {}; mount -t sysfs sysfs /sys; ip link set lo up"
@@ -43,6 +44,9 @@ PUBLISH = """ip link add docker0 up type bridge; ip address add 172.17.0.1/16 de
 ip link add box up master docker0 type veth peer name eth0 netns "$1"; echo 1 >/proc/sys/net/ipv4/ip_forward
 nft "table ip docker { chain in { type nat hook prerouting priority -100; fib daddr type local tcp dport $2 dnat to 172.17.0.2; }; }"
 """
+# As diskhb-alert(8) has it.
+ALERT = ('<configuration><alerts><alert id="diskhb-alert" path="/usr/sbin/diskhb-alert"><select><select_attributes/></select>'
+         '<recipient id="alert-file" value="{}"/></alert></alerts></configuration>')
 # As long as network-online.target waits for a NIC without carrier.
 ONLINE_S = 5
 
@@ -61,12 +65,12 @@ class SituationLab(DefaultLab):
         self.endpoints = resources.endpoints(situation, self.wiring)
         self.servers = [SERVERS[service.agent](self, service, address, port) for service, address, port in self.endpoints]
         self.pacemaker = Pacemaker(self)
-        self.pacemaker.any_node = lambda: self.node(min(self.running, default="n1"))
+        self.pacemaker.any_node = lambda: self.node(min(self.running, key=lambda name: (not self.node(name).is_up("pacemakerd"), name), default="n1"))
         self.power = Power(self)
         self.hosts = {}
         self.running = frozenset(node.name for node in self.nodes)
         self.uses_qnetd = situation.cluster == "qnetd"
-        self._locks = {node.name: threading.RLock() for node in self.nodes}
+        self.locks = {node.name: threading.RLock() for node in self.nodes}
         self._saving = threading.Lock()
         self._switching = threading.Lock()
 
@@ -118,14 +122,18 @@ class SituationLab(DefaultLab):
         self.power.stop()
         super().stop()
 
+    def add_alert(self):
+        self.nodes[0].run(["cibadmin", "--modify", "--xml-text", ALERT.format(self.pacemaker.alert_file)])
+
+    def keep_owners_cib(self):
+        self.nodes[0].run(["sh", "-ec", f"cibadmin --query --scope configuration >{OWNERS_CIB}"])
+
     def set_up(self, say=print, options=()):
         if self.situation.cluster == "tie-breaker":
             add_shim(self)
             options = [*options, TIE_BREAKER]
         if self.situation.standby == "yes" and self._knows("--standby"):
             options = [*options, "--standby"]
-        if self.situation.change == "cib":
-            self.nodes[0].run(["sh", "-ec", f"cibadmin --query --scope configuration >{OWNERS_CIB}"])
         super().set_up(say, [*options, *["--relay"] * (self.situation.relay == "yes")])
 
     def _knows(self, option):
@@ -182,7 +190,7 @@ class SituationLab(DefaultLab):
 
     def switch_off(self, node):
         """No process may notice that its NICs go, and no last packet may leave."""
-        with self._locks[node.name]:
+        with self.locks[node.name]:
             if node.name not in self.running:
                 return
             self._signal_all(node, signal.SIGSTOP)
@@ -193,17 +201,34 @@ class SituationLab(DefaultLab):
             wait_until(lambda: not self._signal_all(node, signal.SIGKILL), 30, f"the end of all processes of {node.name}", 0.02)
             node.pids.clear()
 
-    def shut_down(self, node):
-        node.end_process("pacemakerd", timeout_s=120)
+    def stop_pacemaker(self, node):
+        """A unit that is PartOf another and After it ends first."""
+        if self.ring:
+            node.run(["systemctl", "stop", "diskhb-standby"])
+        if node.is_up("pacemakerd"):
+            node.end_process("pacemakerd", timeout_s=120)
+
+    def stop_corosync(self, node):
+        """With the ExecStop of its unit. diskhbd and diskhb-watch run on."""
         if node.is_up("qdevice"):
             node.end_process("qdevice")
+        if self.ring:
+            node.run(["systemctl", "stop", "diskhb-quorumd"])
+        node.run(["corosync-cfgtool", "-H", "--force"])
+        wait_until(lambda: not node.is_up("corosync"), 20, f"the end of Corosync on {node.name}", 0.02)
+
+    def shut_down(self, node):
+        self.stop_pacemaker(node)
+        if self.ring:
+            node.run(["systemctl", "stop", "diskhb-watch"])
+        self.stop_corosync(node)
         super().shut_down(node)
         self.switch_off(node)
 
     def boot(self, node):
         """The fence device may switch the node off again between two steps."""
         host = self.hosts[node.name]
-        with self._locks[node.name]:
+        with self.locks[node.name]:
             former, node.holder = node.holder, Holder.start(self.dir, False, BOOT.format(node.name), "nmui", inside=node.holder)
             os.kill(former.pid, signal.SIGKILL)
             node.run(["sh", "-ec", FORGET])
@@ -213,23 +238,32 @@ class SituationLab(DefaultLab):
             self._start_container(node)
         with contextlib.suppress(LabError):
             wait_until(lambda: host.has_addresses(host.nics), ONLINE_S, "the addresses", 0.3)
-        with self._locks[node.name]:
+        with self.locks[node.name]:
             if node.name in self.running:
                 self.start_cluster(node)
 
-    def start_cluster(self, node):
-        """Starts the units in their order. Corosync ends at once if the node lacks its address."""
+    def start_cluster(self, *nodes):
+        """Starts the units in their order, on all these nodes side by side."""
+        for node in nodes:
+            self._start_corosync(node)
+        for node in nodes:
+            self._start_after_corosync(node)
+
+    def _start_corosync(self, node):
         if self.ring:
             self.start_diskhbd(node)
             with contextlib.suppress(LabError):
                 wait_until(node.daemon_status, 10, "diskhbd", 0.2)
         if not node.is_up("corosync"):
             node.start_corosync()
-            wait_until(lambda: node.members() or not node.is_up("corosync"), 60, f"Corosync on {node.name}", 0.2)
+
+    def _start_after_corosync(self, node):
+        """Corosync ends at once if the node lacks its address."""
+        wait_until(lambda: node.members() or not node.is_up("corosync"), 60, f"Corosync on {node.name}", 0.2)
         if not node.is_up("corosync"):
             return
         if self.ring:
-            node.run(["sh", "-c", "! systemctl is-enabled diskhb-quorumd || systemctl start diskhb-quorumd; systemctl start diskhb-watch"])
+            node.run([*node.daemon_prefix, "sh", "-c", "! systemctl is-enabled diskhb-quorumd || systemctl start diskhb-quorumd; systemctl start diskhb-watch"])
         if self.uses_qnetd and not node.is_up("qdevice"):
             self._start_qdevice(node)
         self.pacemaker.start_on(node)
@@ -257,9 +291,13 @@ class SituationLab(DefaultLab):
         """Spares nbdfuse, which stands for the node's HBA."""
         pids = [pid for pid, line in self.processes(node).items() if not line.startswith("nbdfuse")]
         for pid in pids:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, number)
+            self.signal_if_running(pid, number)
         return pids
+
+    @staticmethod
+    def signal_if_running(pid, number):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
 
     def _with_qnetd(self, conf):
         return conf.replace("two_node: 1", DEVICE.format(self.wiring.address(self.wiring.tools_network, TOOLS)))

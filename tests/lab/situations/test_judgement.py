@@ -6,10 +6,11 @@ import unittest
 from dataclasses import replace
 
 import law
+import records
 from comparison import Line, exit_code
-from judgement import Verdict, judge, lost_lead, second_control
+from judgement import NO_CONTROLLER, Verdict, judge, lost_lead, second_control
 from outcome import Phase, Run
-from situation import DRAWN, VALUES, Situation, draw, fixed, parse
+from situation import DAEMONS, DRAWN, FULL_SET_UP, VALUES, WORK, Situation, draw, expand, fixed, parse
 
 CLIENT = "web@near"
 
@@ -34,7 +35,7 @@ def later_by(seconds, run=FAILS_OVER):
     return changed(run, outages={CLIENT: [(0, run.fault.longest_s() + seconds)]})
 
 
-class Rules(unittest.TestCase):
+class Judging(unittest.TestCase):
     def verdict(self, ours, *controls, line=""):
         return judge(parse(line), ours, controls)[0]
 
@@ -43,15 +44,17 @@ class Rules(unittest.TestCase):
         self.assertIs(verdict, Verdict.WORSE)
         self.assertRegex("; ".join(each.text for each in findings if each.is_breach), text)
 
-    def test_a_run_is_the_same_as_itself(self):
-        broken = changed(FAILS_OVER, down=[CLIENT], twice_s={"web": 9}, left_twice=["web"], stuck=["web-ip"], amiss=["n1 is off"], lost_rows=3)
-        for run in (FAILS_OVER, UNHARMED, broken):
-            self.assertIs(self.verdict(run, run), Verdict.SAME)
-
     def assert_bound(self, line, bound_s):
         self.assertIs(self.verdict(later_by(bound_s), FAILS_OVER, line=line), Verdict.SAME, line)
         self.assertIs(self.verdict(later_by(bound_s + 0.2), FAILS_OVER, line=line), Verdict.WORSE, line)
         self.assert_breach("waits", later_by(bound_s + 5), FAILS_OVER, line=line)
+
+
+class Rules(Judging):
+    def test_a_run_is_the_same_as_itself(self):
+        broken = changed(FAILS_OVER, down=[CLIENT], twice_s={"web": 9}, left_twice=["web"], stuck=["web-ip"], amiss=["n1 is off"], lost_rows=3)
+        for run in (FAILS_OVER, UNHARMED, broken):
+            self.assertIs(self.verdict(run, run), Verdict.SAME)
 
     def test_closing_gets_no_time_for_stops(self):
         for line in ("", "services=several", "services=hanging", "services=apache", "change=token", "fault=switch", "relay=yes", "sensor=blind"):
@@ -244,6 +247,90 @@ class Rules(unittest.TestCase):
         self.assertIs(self.verdict(later_by(5, spared), FAILS_OVER), Verdict.WORSE)
 
 
+class Planned(Judging):
+    ALARMS = (("errors", "an error is logged"), ("failed_actions", "an action fails"), ("interruptions", "a transition is aborted"), ("alerts", "an alert"))
+    FENCED = changed(FAILS_OVER, fencing_reasons=[NO_CONTROLLER])
+
+    def test_each_line_gets_only_the_slack(self):
+        for line in (each for each in fixed().values() if each.is_planned):
+            self.assert_bound(str(line), 2)
+
+    def test_nobody_else_is_fenced(self):
+        self.assert_breach("fenced: n1", changed(UNHARMED, fenced=["n1"]), UNHARMED, line="fault=standby")
+        self.assert_breach("fenced: n1, n2", changed(FAILS_OVER, fenced=["n1", "n2"]), FAILS_OVER, line="fault=kill")
+
+    def test_only_a_crash_may_raise_an_alarm(self):
+        for member, text in self.ALARMS:
+            ours = changed(UNHARMED, **{member: ["one", "two"]})
+            for work in WORK:
+                self.assert_breach(f"^{text}.* one .and 1 more", ours, UNHARMED, line=f"fault={work}")
+            self.assertIs(self.verdict(ours, UNHARMED, line="fault=kill"), Verdict.SAME)
+
+    def test_no_node_is_fenced_for_a_resource_of_ours(self):
+        self.assert_breach("fenced because diskhb-ring", changed(FAILS_OVER, fencing_reasons=["diskhb-ring:0 failed there"]), FAILS_OVER, line="fault=kill")
+
+    def test_only_the_race_of_a_respawn_gets_a_second_control(self):
+        for line, ours, control, respawn in (
+                ("daemon=execd", self.FENCED, UNHARMED, "late"), ("daemon=based", UNHARMED, self.FENCED, "early"),
+                ("daemon=execd", self.FENCED, self.FENCED, None), ("daemon=execd", later_by(9, UNHARMED), UNHARMED, None),
+                ("daemon=execd", changed(FAILS_OVER, fencing_reasons=["termination was requested"]), UNHARMED, None),
+                ("daemon=execd", FAILS_OVER, UNHARMED, None), ("daemon=execd respawn=early", self.FENCED, UNHARMED, None),
+                *((f"daemon={name}", self.FENCED, UNHARMED, None) for name in ("corosync", "pacemakerd", "fenced", "attrd"))):
+            found = second_control(parse(f"fault=kill seconds=1 {line}"), ours, control)
+            self.assertEqual(found and found.respawn, respawn, line)
+        self.assertIsNone(second_control(parse("fault=standby seconds=1"), self.FENCED, UNHARMED))
+
+    def test_the_race_excuses_only_what_it_does_to_the_control(self):
+        line, controls = "fault=kill daemon=execd", (UNHARMED, self.FENCED)
+        for ours in controls:
+            self.assertIs(self.verdict(ours, *controls, line=line), Verdict.SAME)
+        self.assertIs(self.verdict(UNHARMED, self.FENCED, line=line), Verdict.SAME)
+        self.assert_breach("waits 8", later_by(8, UNHARMED), *controls, line=line)
+        self.assert_breach("waits 15", later_by(7, self.FENCED), *controls, line=line)
+        self.assert_breach("fenced: n2", changed(self.FENCED, fenced=["n2"]), *controls, line=line)
+        self.assert_breach("web moves", changed(FAILS_OVER, fenced=[]), *controls, line=line)
+        self.assert_breach("lacks attrd", changed(UNHARMED, amiss=["n1 lacks attrd"]), *controls, line=line)
+
+
+class Logs(unittest.TestCase):
+    """The lines are those of Pacemaker 2.1.5, without their time and origin."""
+    BEGINS = "notice: Initiating start operation other-0_start_0 on n2 | action 18"
+    ENDS = "info: Transition 16 action 18 (other-0_start_0 on n2) confirmed: ok | rc=0 call-id=39"
+    ABORTS = "notice: Transition 16 aborted by deletion of nvpair[@id='status-1-diskhb-network']: Transient attribute change | cib=0.11.26"
+    PROBE = "notice: Transition 16 aborted by operation {}_monitor_0 'modify' on n1: Event failed | magic=0:0;5:16:7"
+
+    def count(self, *lines):
+        return len(records.interruptions("\n".join(lines)))
+
+    def test_an_abort_counts_if_it_is_ours_and_an_action_of_the_owner_runs(self):
+        for begins in (self.BEGINS, self.BEGINS.replace(" on n2", " locally on n1")):
+            self.assertEqual(self.count(begins, self.ABORTS, self.ENDS), 1)
+        self.assertEqual(self.count(self.BEGINS, self.ENDS.replace("n2", "n1"), self.ABORTS), 1)
+        self.assertEqual(self.count(self.ABORTS, self.BEGINS, self.ENDS, self.ABORTS), 0)
+        self.assertEqual(self.count(self.BEGINS, "notice: Transition 16 (Complete=11, Pending=0): Stopped", self.ABORTS), 0)
+        self.assertEqual(self.count(self.BEGINS.replace("other-0", "diskhb-ring"), self.ABORTS), 0)
+        self.assertEqual(self.count(self.BEGINS, self.ABORTS.replace("diskhb-network", "pingd") + " path=diskhb-ring"), 0)
+
+    def test_our_probe_may_abort_only_what_one_of_the_owner_does(self):
+        ours, owners = self.PROBE.format("diskhb-ring"), self.PROBE.format("web-ip")
+        self.assertEqual([self.count(self.BEGINS, ours), self.count(self.BEGINS, ours, owners), self.count(self.BEGINS, self.ABORTS, owners)], [1, 0, 1])
+
+    def test_each_result_of_ours_but_the_expected_one_counts(self):
+        for action, resource, result, count in (("monitor", "diskhb-ring", "OCF_DEGRADED (the network is lost)", 1), ("stop", "diskhb-quorum", "Timed Out after 20s", 1),
+                                                ("monitor", "diskhb-ring", "not running", 1), ("probe", "diskhb-ring", "not running", 0),
+                                                ("monitor", "diskhb-ring", "Cancelled", 0), ("start", "diskhb-ring", "ok", 0), ("start", "web-ip", "error", 0)):
+            self.assertEqual(len(records.failed_actions(f"notice: Result of {action} operation for {resource} on n1: {result} | call=51\n")), count, result)
+
+    def test_errors_are_found_in_each_kind_of_log(self):
+        loud = ("2027-01-04 19:12:16.710 error: one", "2027-01-04 19:12:16.710 critical: two", "<3>2027-01-04T19:12:17.780Z three", "diskhbd: four", "Jan 04 ERROR: five")
+        quiet = ("2027-01-04 19:12:16.710 warning: an error: of no weight", "<4>2027-01-04T19:12:17.780Z ring-lost: n2")
+        self.assertEqual(records.errors("\n".join(loud + quiet)), ["one", "two", "three", "four", "five"])
+        self.assertEqual(records.agent_errors("ring(diskhb-ring)[7]: ERROR: lost\nring(diskhb-ring)[7]: INFO: back\nIPaddr2(web-ip)[8]: ERROR: no"), ["lost"])
+
+    def test_the_reason_of_a_fencing_is_found(self):
+        self.assertEqual(records.fencing_reasons("warning: Cluster node n1 will be fenced: peer process is no longer available\n"), [NO_CONTROLLER])
+
+
 class ExitCode(unittest.TestCase):
     @staticmethod
     def code(ours, line="", is_busy=False):
@@ -280,10 +367,24 @@ class Lines(unittest.TestCase):
 
     def test_each_line_of_the_standby_is_also_played_with_the_default_and_one_control(self):
         lines = fixed()
-        for line in (each for each in lines.values() if each.standby == "yes" and each.name != "at-deadline-standby"):
+        for line in (each for each in lines.values() if each.standby == "yes" and not each.is_planned and each.name != "at-deadline-standby"):
             twin = lines[line.name.removesuffix("-standby")]
             self.assertEqual(twin, replace(line, name=twin.name, standby="no", must="match"))
             self.assertEqual(twin.without_diskhb(), line.without_diskhb())
+
+    def test_each_planned_line_has_both_set_ups_and_one_control(self):
+        lines = {name: each for name, each in fixed().items() if each.is_planned}
+        defaults = [each for name, each in lines.items() if not name.endswith("-full")]
+        for line in defaults:
+            full = lines[f"{line.name}-full"]
+            self.assertEqual(full, replace(line, name=full.name, **FULL_SET_UP))
+            self.assertEqual((full.flaw(), full.without_diskhb()), (None, replace(line, name="control")))
+        self.assertEqual({(each.daemon, each.node) for each in defaults if each.fault == "kill" and each.respawn == "by-chance"},
+                         {(daemon, node) for daemon in DAEMONS for node in VALUES["node"]})
+
+    def test_a_line_with_several_values_stands_for_their_product(self):
+        self.assertEqual([f"{each.name}: {each}" for each in expand("cut host=nm fault=cable,silent seconds=4,9")],
+                         [f"cut-{fault}-{seconds}: host=nm fault={fault} seconds={seconds}" for fault in ("cable", "silent") for seconds in (4, 9)])
 
     def test_drawn_lines_can_be_typed_and_have_every_value(self):
         drawn = list(map(draw, range(500)))
@@ -297,7 +398,7 @@ class Lines(unittest.TestCase):
         for line, cause in (("hosts=nm", "the keys are"), ("host=NM", "one of static"), ("host=nm host=nm", "twice"), ("seconds=²", "a number"),
                             ("seconds=1.25", "one decimal"), ("winner=wrong cluster=three", "needs a race"), ("services=paf", "networks=replication"),
                             ("stonith=fabric", "cluster=three"), ("late=9", "switch-by-port"), ("on=cluster", "has no on=cluster"), ("a b", "'b'"),
-                            ("../b", "a name has")):
+                            ("../b", "a name has"), ("daemon=execd", "needs fault=kill"), ("fault=kill respawn=late", "daemon=based")):
             with self.assertRaisesRegex(ValueError, cause):
                 parse(line)
 
