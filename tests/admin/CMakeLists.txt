@@ -43,6 +43,7 @@ add_admin_test(first_setup 1500 crm)
 add_admin_test(standby 1800 faults)
 add_admin_test(standby 3600 upgrade)
 add_admin_test(upgrade 1800)
+add_admin_test(corosync_crash 1800)
 add_admin_test(life 3000 ring)
 add_admin_test(life 3000 tie-breaker)
 
@@ -53,7 +54,8 @@ set_tests_properties(admin.setup_files_Apply PROPERTIES ${DISKHB_WAITS})
 set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
 # Clusters in containers.
 set(clusters admin.from_clone admin.machines admin.first_setup_pcs admin.first_setup_crm
-    admin.life_ring admin.life_tie-breaker admin.standby_faults admin.standby_upgrade admin.upgrade)
+    admin.life_ring admin.life_tie-breaker admin.standby_faults admin.standby_upgrade admin.upgrade
+    admin.corosync_crash)
 set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
 set_property(TEST admin.rootless admin.setup_files_Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)

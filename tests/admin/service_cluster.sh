@@ -146,6 +146,7 @@ serves() { [ -e "$1/srv/runs" ] && in_switch ping -c 1 -W 1 $vip; } # NAME
 is_served() { serves n1 || serves n2; }
 standbys() { on n1 cibadmin --query --scope status | grep -c 'name="standby"'; }
 is_protected() { on "$1" diskhb status | tee said && grep -q '^protected: ' said; }
+has_vote() { on "$1" diskhb quorum status | tee said && grep -Eq 'vote +yes' said; }
 is_well() {
     online && is_served && is "$(standbys)" 0 && on n1 crm_resource --wait --timeout 5s && both is_protected &&
         [ "$(on n1 crm_mon -1 --output-as=xml | grep -c '<resource id="diskhb-ring".* role="Started"')" = 2 ]
