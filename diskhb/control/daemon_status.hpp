@@ -44,10 +44,12 @@ struct daemon_status {
     std::string name;  // name of the node
     std::string corosync_conf;
     std::optional<unsigned> schema_version;
+    // The keys of diskhb.toml with which the daemon runs. Missing before version 0.6.0.
+    std::optional<named<std::string>> settings;
 };
 BOOST_DESCRIBE_STRUCT(daemon_status, (),
                       (ok, version, pid, uptime_s, cluster_name, node, name, corosync_conf,
-                       schema_version))
+                       schema_version, settings))
 
 // An on-disk format feature that this node supports, but some live nodes do not.
 struct waiting_feature {

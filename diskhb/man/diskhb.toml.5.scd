@@ -16,7 +16,8 @@ same on all nodes, or on all nodes of a site: nodes, node ids, ring addresses, U
 corosync.conf(5). Each daemon reads its own tables and ignores those of the others.
 
 Each daemon reads it at start. A change needs a restart of the daemon, except for the nodes of a ring, *peer_addresses* and *[paths]*, which
-_systemctl reload diskhbd_ applies. An unknown key, or a value of a wrong type or out of range, ends
+_systemctl reload diskhbd_ applies. *diskhb check* names each key with which a daemon does not run yet, and each that differs between nodes
+although they need the same value. An unknown key, or a value of a wrong type or out of range, ends
 the daemon with exit code 3 and a one-line error that names file, line, column, key, value
 and the allowed values. The option *--check* of each daemon finds such errors without starting it.
 
@@ -264,7 +265,7 @@ Whether Corosync uses network or ring: see diskhbd(8), "PATHS".
 
 *stop_deadline_s* = _1..86400_
 	How long a node in standby may take to stop its resources, before this node has it fenced. Default: 10. Set it on all nodes, and
-	reload diskhbd. *diskhb check* says if the nodes differ, if diskhbd runs with another value, or if *services* gives it no effect.
+	reload diskhbd. *diskhb check* says if *services* gives it no effect.
 
 *relay* = true | false
 	While a node's NIC has failed, a neighbour on the same subnet answers for its addresses, and passes its packets through the volume. Services stay while that works; see _relay.md_

@@ -302,6 +302,10 @@ quorum_config config_in(const toml::table& root, const std::string& path, const 
     config.heuristics =
         read_heuristics(section.section("heuristics", "[quorum.heuristics]"), config.device);
     section.refuse_unknown_keys();
+    config.settings = config::settings_in(root);
+    std::erase_if(config.settings, [](const auto& each) {
+        return !config::is_read_by(config::program::quorumd, each.first);
+    });
     return config;
 }
 

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "plugin/config/cluster_config.hpp"
+#include "plugin/config/settings.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/rules/partition.hpp"
 #include "plugin/rules/timing.hpp"
@@ -82,6 +83,7 @@ struct quorum_config {
     device_config device;
     heuristics_config heuristics;
     volume_key key{};
+    config::settings settings{};  // for the status
 };
 
 // `sbd_watchdog` returns SBD's watchdog timeout; nullopt if there is none, or it is not known.

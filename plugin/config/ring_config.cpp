@@ -355,6 +355,9 @@ daemon_config build(const toml::table& root, const std::string& path,
     } else {
         config.request_port = 0;
     }
+    config.settings = config::settings_in(root);
+    std::erase_if(config.settings,
+                  [](const auto& each) { return each.first.starts_with("quorum."); });
     return config;
 }
 

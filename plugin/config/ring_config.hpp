@@ -17,6 +17,7 @@
 #include "plugin/config/path_config.hpp"
 #include "plugin/config/peer_config.hpp"
 #include "plugin/config/route_config.hpp"
+#include "plugin/config/settings.hpp"
 #include "plugin/config/volume_roles.hpp"
 #include "plugin/net/packet.hpp"
 
@@ -97,6 +98,7 @@ struct daemon_config {
     // Host names that do not resolve yet. The rings do not need them; diskhbd looks them up again
     // later.
     std::vector<std::string> unresolved;
+    config::settings settings;  // for the status
 };
 
 // Whether any ring has receive volumes.

@@ -17,8 +17,6 @@ constexpr nanoseconds beat_min = std::chrono::milliseconds(5);
 constexpr nanoseconds poll_work_default = std::chrono::milliseconds(2);
 // With a budget, only a cluster that has fallen silent is polled this slowly.
 constexpr nanoseconds poll_silent_default = std::chrono::milliseconds(20);
-// More than a flood needs, so by default only the polls that find nothing are limited.
-constexpr std::int64_t max_iops_default = 20'000;
 
 double to_ms(nanoseconds value) { return std::chrono::duration<double, std::milli>(value).count(); }
 

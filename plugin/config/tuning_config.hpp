@@ -9,6 +9,9 @@
 
 namespace diskhb::ringd {
 
+// More than a flood needs, so by default only the polls that find nothing are limited.
+inline constexpr std::int64_t max_iops_default = 20'000;
+
 // `engine` must already have its receive volumes, and the defaults of ttl and poll_spare. Throws
 // setup_error(exit_config).
 void read_tuning(daemon::toml_section& section, node_options& engine);

@@ -31,14 +31,13 @@ struct cluster_check_output : check_output {
     std::vector<node_row> nodes;
     std::uint32_t corosync_conf_digest = 0;  // the same for files with the same values
     std::vector<named_volumes> volumes{};
-    std::optional<std::vector<std::string>> config_lines{};  // diskhb.toml, for a new node
+    std::optional<std::vector<std::string>> config_lines{};  // diskhb.toml
     std::optional<std::string>
         shared_keys{};  // of diskhb.toml, which must be the same on all nodes
-    std::optional<std::string> service_keys{};  // the same, of those about services
 };
 BOOST_DESCRIBE_STRUCT(cluster_check_output, (check_output),
                       (state, reason, nodes, corosync_conf_digest, volumes, config_lines,
-                       shared_keys, service_keys))
+                       shared_keys))
 
 // A ring on which Corosync has no connection to a node, although it has one on another ring.
 struct lost_link {

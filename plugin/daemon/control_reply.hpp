@@ -49,6 +49,7 @@ void identify(control::daemon_status& status, const Config& config,
     status.name = config.node_name;
     status.corosync_conf = config.corosync_conf_path;
     status.schema_version = control::schema_version;
+    status.settings.emplace(config.settings.begin(), config.settings.end());
 }
 
 }  // namespace diskhb::daemon

@@ -5,11 +5,14 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <sstream>
 #include <utility>
 
 #include "base/content_of.hpp"
+#include "control/copy_status.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/config/host_list.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
@@ -19,8 +22,10 @@
 #include "plugin/health/dlm_check.hpp"
 #include "plugin/health/relay_firewall.hpp"
 #include "plugin/health/service_check.hpp"
+#include "plugin/health/settings_check.hpp"
 #include "plugin/health/stonith_check.hpp"
 #include "plugin/host/corosync_answer.hpp"
+#include "plugin/host/daemon_status.hpp"
 #include "plugin/host/dlm.hpp"
 #include "plugin/host/firewall_reader.hpp"
 #include "plugin/host/key_maker.hpp"
@@ -174,6 +179,42 @@ void look_at_files(const host_config& config, bool is_watch, setup_check_facts& 
     }
 }
 
+std::optional<control::copy_daemon_status> ask_copyd(const host_config& config) {
+    if (!config.has_copy_target()) {
+        return std::nullopt;
+    }
+    const auto socket = config.root["control"]["copy_socket"].value_or(
+        std::string(ringd::copy_socket_path_default));
+    try {
+        return ask_status_if_any<control::copy_daemon_status>(socket, std::chrono::seconds(1))
+            .status;
+    } catch (const setup_error&) {
+        return std::nullopt;  // it may run under an account of its own
+    }
+}
+
+void look_at_settings(const host_config& config, setup_check_facts& input) {
+    const auto compare = [&, file = config::settings_in(config.root)](config::program reader,
+                                                                      const auto& status) {
+        if (status) {
+            std::ranges::move(health::compare_with_daemon(file, reader, *status),
+                              std::back_inserter(input.of_host));
+        }
+    };
+    compare(config::program::diskhbd, input.status);
+    compare(config::program::copyd, ask_copyd(config));
+    compare(config::program::quorumd, config.has_quorum ? input.cluster.quorum : std::nullopt);
+    constexpr std::size_t config_bytes_max = 16 << 10;  // leaves room in one message
+    if (const auto text = config.text.value_or(""); text.size() <= config_bytes_max) {
+        auto& lines = input.config_lines.emplace();
+        std::istringstream rest(text);
+        for (std::string line; std::getline(rest, line);) {
+            std::ranges::replace(line, '\t', ' ');
+            lines.push_back(line.substr(0, line.find('\r')));
+        }
+    }
+}
+
 // A daemon that runs has its key, but needs the file again when it starts or reopens a volume.
 void look_at_key(const volume_key& key, setup_check_facts& input) {
     const auto add = [&](finding::severity how_bad, const std::string& text) {
@@ -225,7 +266,6 @@ void look_at_relay(const host_config& config, setup_check_facts& input) {
 void look_at_services(const host_config& config, setup_check_facts& input) {
     const auto found = std::back_inserter(input.of_host);
     const auto keys = health::service_keys_in(config);
-    input.service_keys = to_text(keys);
     std::ranges::move(health::check_idle_keys(keys, input.has_master), found);
     if (input.status && input.status->paths && input.status->paths->services) {
         const auto& services = *input.status->paths->services;
@@ -233,7 +273,6 @@ void look_at_services(const host_config& config, setup_check_facts& input) {
         const auto agents = services.rule.empty() ? agents_in(stored_cib()) : cib_agents();
         std::ranges::move(health::check_services(services, has_pacemaker, agents), found);
         std::ranges::move(health::service_notes(services, has_pacemaker), found);
-        std::ranges::move(health::check_unloaded_keys(keys, services), found);
         std::ranges::move(health::check_older_nodes(services, input.status->rings), found);
         const bool needs_fencing = services.would_move || services.rule == "close";
         if (const auto off = health::check_stonith(needs_fencing ? stored_cib() : "")) {
@@ -280,6 +319,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     input.links = answers.links;
     input.cluster = answers.cluster;
     look_at_files(config, is_watch, input);
+    look_at_settings(config, input);
     look_at_key(config.key, input);
     survey_start(config, is_watch, input);
     if (daemon::is_in_maintenance()) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "plugin/health/findings.hpp"
+#include "plugin/health/settings_check.hpp"
 #include "plugin/health/stonith_check.hpp"
 #include "plugin/text/text.hpp"
 
@@ -38,13 +39,10 @@ std::vector<finding> differences_of(const std::string& name,
                                      *theirs.shared_keys, *own.shared_keys),
                          "make them the same", "configuration"});
     }
-    // Only advice, since a cluster with this difference was safe for earlier versions.
-    if (theirs.service_keys && own.service_keys && theirs.service_keys != own.service_keys) {
-        found.push_back({finding::severity::advice,
-                         fmt::format("diskhb.toml on {} has {}, but here {}", name,
-                                     *theirs.service_keys, *own.service_keys),
-                         "make them the same and reload diskhbd, since either may count in a split",
-                         "configuration"});
+    if (theirs.config_lines && own.config_lines) {
+        if (auto other = health::compare_with_node(name, *theirs.config_lines, *own.config_lines)) {
+            found.push_back(std::move(*other));
+        }
     }
     for (const auto& there : theirs.volumes) {
         const auto here = std::ranges::find(own.volumes, there.use, &control::named_volumes::use);

@@ -45,6 +45,16 @@ std::optional<finding> finding_for(const health::gap& gap, const setup_check_fac
         case sites_unloaded:
             return finding{error, "diskhb.toml has other nodes at the sites than diskhbd",
                            run_setup_text, "ring"};
+        case rule_unloaded:
+        case relay_differs:
+            // From version 0.6.0 on, diskhbd tells its settings, and all of them are compared.
+            if (!input.status || input.status->settings) {
+                return std::nullopt;
+            }
+            return finding{finding::severity::advice,
+                           fmt::format("diskhb.toml has another value for {} than diskhbd",
+                                       gap.kind == rule_unloaded ? "services" : "relay"),
+                           run_setup_text};
         case table_unwritten:
             return of_quorum(
                 "diskhb.toml has no [quorum], but corosync.conf has the quorum device");
@@ -80,6 +90,14 @@ void compare_corosync(const setup_check_facts& input, const values_in_force& run
     if (version != 0) {
         compare("config_version", std::min(version, running.config_version),
                 running.config_version);
+    }
+    // Without the key, the default of this Corosync may be another than ours.
+    if (conf.find("totem.token") && running.token_ms != 0 &&
+        running.token_ms != conf.totem.token_ms) {
+        found.push_back({finding::severity::advice,
+                         fmt::format("{} gives a token of {} ms, but Corosync runs with {} ms",
+                                     conf.path, conf.totem.token_ms, running.token_ms),
+                         "put the value back, or run corosync-cfgtool -R"});
     }
     for (unsigned link = 0; link < conf.links.size(); ++link) {
         if (const auto given = running.ports.find(link); conf.links.at(link).configured) {

@@ -102,19 +102,6 @@ service_keys service_keys_in(const cli::host_config& config) {
             paths["cut_off_after_s"].value<std::int64_t>()};
 }
 
-std::string to_text(const service_keys& keys) {
-    auto text = keys.rule.empty() ? "no key services" : fmt::format("services = \"{}\"", keys.rule);
-    if (asks_for_standby(keys.rule)) {
-        text +=
-            fmt::format(", stop_deadline_s = {}",
-                        keys.stop_deadline_s.value_or(ringd::path_rules().stop_deadline.count()));
-    }
-    if (keys.cut_off_after_s && keys.rule != "close") {
-        text += fmt::format(", cut_off_after_s = {}", *keys.cut_off_after_s);
-    }
-    return text;
-}
-
 std::vector<finding> check_idle_keys(const service_keys& keys, bool is_proxmox) {
     const bool has_standby = asks_for_standby(keys.rule) && !is_proxmox;
     const bool closes = keys.rule == "close" || (asks_for_standby(keys.rule) && is_proxmox);
@@ -137,21 +124,6 @@ std::vector<finding> check_idle_keys(const service_keys& keys, bool is_proxmox) 
         add("cut_off_after_s", *keys.cut_off_after_s);
     }
     return found;
-}
-
-std::vector<finding> check_unloaded_keys(const service_keys& keys,
-                                         const control::services_status& services) {
-    // Earlier versions do not tell their timers.
-    const auto in_force = to_text(
-        services.stop_deadline_s
-            ? service_keys{services.rule, services.stop_deadline_s, services.cut_off_after_s}
-            : service_keys{services.rule, keys.stop_deadline_s, keys.cut_off_after_s});
-    if (in_force == to_text(keys)) {
-        return {};
-    }
-    return {{finding::severity::advice,
-             fmt::format("diskhb.toml has {}, but diskhbd runs with {}", to_text(keys), in_force),
-             "run systemctl reload diskhbd", "configuration"}};
 }
 
 }  // namespace diskhb::health

@@ -25,12 +25,7 @@ struct service_keys {
     std::optional<std::int64_t> cut_off_after_s{};
 };
 service_keys service_keys_in(const cli::host_config& config);
-// With the default of the deadline, so that the same settings give the same text.
-std::string to_text(const service_keys& keys);
 // The keys that are set, although the mode gives them no effect.
 std::vector<finding> check_idle_keys(const service_keys& keys, bool is_proxmox);
-// Whether diskhbd runs with other values.
-std::vector<finding> check_unloaded_keys(const service_keys& keys,
-                                         const control::services_status& services);
 
 }  // namespace diskhb::health

@@ -54,7 +54,7 @@ struct setup_check_facts {
     std::vector<finding> of_local_files;  // these name no master
     std::vector<control::named_volumes> volumes;  // that all nodes share
     std::optional<std::string> shared_keys;       // see cluster_check_output
-    std::optional<std::string> service_keys;
+    std::optional<std::vector<std::string>> config_lines;
 };
 
 cluster_picture picture_of(const setup_check_facts& input);

@@ -107,6 +107,12 @@ result<values_in_force> read_values() {
     if (const auto version = map.number("totem.config_version")) {
         values.config_version = *version;
     }
+    for (const auto& [key, value] :
+         {std::pair("token", &values.token_ms), std::pair("consensus", &values.consensus_ms)}) {
+        if (const auto number = map.number(fmt::format("runtime.config.totem.{}", key))) {
+            *value = *number;
+        }
+    }
     return values;
 }
 

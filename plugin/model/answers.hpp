@@ -56,6 +56,8 @@ struct values_in_force {
     std::map<std::string, std::string> crypto;  // as given, by key
     std::map<unsigned, std::uint64_t> ports;    // likewise, by link
     std::uint64_t config_version = 0;
+    std::uint64_t token_ms = 0;  // these two as Corosync has derived them; 0 if it does not tell
+    std::uint64_t consensus_ms = 0;
 };
 
 }  // namespace diskhb::cli

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb check: checks configuration, ring, quorum, storage and firewall on all nodes.
 #include <fmt/format.h>
-#include <sstream>
 
 #include "diskhb/copy.hpp"
 #include "plugin/cli/common/verbs.hpp"
@@ -37,17 +36,7 @@ control::cluster_check_output check_this_node(const check_command& command) {
             ask_others(input.cluster, config, command.socket);
             add_dlm_of_cluster(input);
         }
-        auto output = check_node(input);
-        constexpr std::size_t config_bytes_max = 16 << 10;  // leaves room in one message
-        if (const auto text = config.text.value_or(""); text.size() <= config_bytes_max) {
-            auto& lines = output.config_lines.emplace();
-            std::istringstream rest(text);
-            for (std::string line; std::getline(rest, line);) {
-                std::ranges::replace(line, '\t', ' ');
-                lines.push_back(line.substr(0, line.find('\r')));
-            }
-        }
-        return output;
+        return check_node(input);
     } catch (const setup_error& problem) {
         return {output_of(std::vector{finding_of(problem)}), "", "", {}};
     }

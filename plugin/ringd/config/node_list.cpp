@@ -188,6 +188,7 @@ node_list_change take_nodes(const daemon_config& running, const daemon_config& r
         next.cluster_addresses = fresh.cluster_addresses;
         next.unresolved = fresh.unresolved;
         next.paths = fresh.paths;
+        next.settings = config::after_reload(running.settings, fresh.settings);
         change.has_read_paths = true;
         if (next.peers.ring == fresh.peers.ring && next.peers.port == fresh.peers.port) {
             next.peers = fresh.peers;

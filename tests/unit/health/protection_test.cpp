@@ -99,15 +99,16 @@ TEST_F(protection_test, names_a_closed_ring_and_asks_for_a_repair_only_while_the
     EXPECT_THAT(text(), Not(HasSubstr("firewall")));
 }
 
-TEST_F(protection_test, advises_the_same_keys_for_services_on_all_nodes_that_tell_them) {
-    const auto tell = [&](std::uint32_t id, const char* keys) {
-        picture_.notes[id].check.emplace().service_keys = keys;
+TEST_F(protection_test, advises_the_same_keys_on_all_nodes_that_tell_them) {
+    const auto tell = [&](std::uint32_t id, const char* key) {
+        picture_.notes[id].check.emplace().config_lines = std::vector<std::string>{"[paths]", key};
     };
     tell(1, "stop_deadline_s = 120");
     EXPECT_TRUE(checked().findings.empty());
-    tell(2, "stop_deadline_s = 10");
-    EXPECT_THAT(to_text(checked(), false),
-                HasSubstr("on n2 has stop_deadline_s = 10, but here stop_deadline_s = 120"));
+    tell(2, "");
+    EXPECT_THAT(
+        to_text(checked(), false),
+        HasSubstr("on n2 has paths.stop_deadline_s = 10, but here paths.stop_deadline_s = 120"));
     EXPECT_EQ(nagios(), 0);
 }
 

@@ -79,16 +79,5 @@ TEST(service_check, names_each_key_that_the_mode_ignores) {
     EXPECT_EQ(check_idle_keys({"stay", 120, 5}, false).size(), 1U);
 }
 
-TEST(service_check, compares_the_file_with_the_daemon) {
-    auto services = closing("auto");
-    EXPECT_EQ(to_text(service_keys{"auto"}), to_text(service_keys{"auto", 10}));
-    EXPECT_EQ(harmless(check_unloaded_keys({"auto"}, services)), "");
-    EXPECT_THAT(harmless(check_unloaded_keys({"auto", 120}, services)),
-                testing::ContainsRegex("= 120, but diskhbd runs with .* = 10; run .* reload"));
-    EXPECT_EQ(check_unloaded_keys({"close"}, services).size(), 1U);
-    services.stop_deadline_s.reset();
-    EXPECT_EQ(harmless(check_unloaded_keys({"auto", 120}, services)), "") << "an earlier version";
-}
-
 }  // namespace
 }  // namespace diskhb::health::service_check_tests
