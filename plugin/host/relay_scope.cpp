@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "plugin/host/path_silence.hpp"
+#include "plugin/net/interface_name.hpp"
 
 namespace diskhb::daemon {
 namespace {
@@ -52,6 +53,9 @@ std::string why_not_covered(const net::attached_network& network, const net::hos
     };
     if (to_volumes.contains(network.link.name)) {
         return "the ring's volume is reached through it";
+    }
+    if (!net::can_nft_quote(network.link.name)) {
+        return "nftables cannot take its name";
     }
     if (!network.link.mac) {
         return "it is no Ethernet with ARP";

@@ -25,7 +25,7 @@ icmpv6 type 133-137 accept
 nft_table table_with(const std::string& ports, const kernel_wish& rules,
                      const std::set<std::string>& guarded,
                      const std::vector<net::ip_address>& cluster) {
-    nft_table table{.sets = {{"renewed", rules.routed}}};
+    nft_table table{.sets = {{"renewed", rules.routed}}, .named = guarded};
     std::string marking;
     std::set marks{net::peer_expired_mark};
     for (const std::string& interface : guarded) {

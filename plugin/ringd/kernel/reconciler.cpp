@@ -204,9 +204,9 @@ std::string reconciler::table_error() const {
                ? problem
                : fmt::format(
                      "traffic stays on the ring if diskhbd freezes, and none is taken from a "
-                     "failed NIC, because the table inet diskhb_peers cannot be set up: {}; is "
-                     "the package nftables installed?",
-                     problem);
+                     "failed NIC, because the table inet diskhb_peers cannot be set up: {}{}",
+                     problem,
+                     problem.starts_with("nft") ? "" : "; is the package nftables installed?");
 }
 
 }  // namespace diskhb::ringd

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "plugin/host/programs.hpp"
+#include "plugin/net/interface_name.hpp"
 #include "plugin/ringd/kernel/netfilter_socket.hpp"
 
 namespace diskhb::ringd {
@@ -63,6 +64,17 @@ void put_element(nlmsghdr* message, std::string interface, std::chrono::millisec
 }
 
 }  // namespace
+
+std::string why_unwritable(const nft_table& table) {
+    auto names = table.named;
+    for (const auto& [set, elements] : table.sets) {
+        names.insert(elements.begin(), elements.end());
+    }
+    const auto found = std::ranges::find_if_not(names, net::can_nft_quote);
+    return found == names.end()
+               ? ""
+               : fmt::format("nftables cannot take the name {}, so rename that interface", *found);
+}
 
 class table_keeper::worker {
   public:
@@ -166,7 +178,16 @@ class table_keeper::worker {
 
     // Returns the problem, if any.
     std::string load(const nft_table& table) const {
-        return daemon::run_one({{"nft", "-f", "-"}, script_of(name_, table)}, nft_timeout).problem;
+        if (auto why = why_unwritable(table); !why.empty()) {
+            return why;
+        }
+        const auto done =
+            daemon::run_one({{"nft", "-f", "-"}, script_of(name_, table)}, nft_timeout);
+        // nft ends an error with the faulty line and a marker below it.
+        return done.exit_code == 1 && !done.errors.empty()
+                   ? "nft: " +
+                         done.errors.substr(0, std::min<std::size_t>(done.errors.find('\n'), 200))
+                   : done.problem;
     }
 
     // An earlier diskhbd may have left the table.

@@ -14,9 +14,13 @@ struct nft_table {
     std::string chains{};  // in the words of nft(8); empty: no table
     // Sets of interface names. The kernel empties them 0.9 s after the last keep().
     std::map<std::string, std::set<std::string>> sets{};
-    std::size_t rule_count = 0;  // shows a flush of a table without sets
+    std::size_t rule_count = 0;     // shows a flush of a table without sets
+    std::set<std::string> named{};  // interfaces that the chains name, and that may be in no set
     bool operator==(const nft_table&) const = default;
 };
+
+// Why the table must not be given to nft(8), with the remedy; usually empty.
+std::string why_unwritable(const nft_table& table);
 
 class table_keeper {
   public:

@@ -64,7 +64,7 @@ FIREWALLS = {
                  "nft delete table inet shut"),
     "ufw": ("""mkdir -p /run/ufw-etc; cp -a /etc/ufw/. /run/ufw-etc; mount --bind /run/ufw-etc /etc/ufw
             sed -i 's,^IPT_SYSCTL=.*,,' /etc/default/ufw
-            for rule in 5404:5412/udp 7008/tcp 'in on dhb0r'; do ufw allow $rule; done; ufw logging off; ufw --force enable""", "ufw --force disable"),
+            for rule in 5404:5412/udp 5404/tcp 7008/tcp; do ufw allow $rule; done; ufw logging off; ufw --force enable""", "ufw --force disable"),
     "firewalld": ("""rm -f /etc/machine-id; echo 0123456789abcdef0123456789abcdef >/etc/machine-id; mkdir -p /run/dbus; dbus-daemon --system --nosyslog
                   echo '<zone><service name="high-availability"/><port port="7008" protocol="tcp"/></zone>' >/etc/firewalld/zones/public.xml
                   firewalld --nopid; until firewall-cmd --state; do sleep 1; done""", ":"),
@@ -148,12 +148,14 @@ def set_second_cable(lab, state):
 def second_nic(lab, report):
     first, second = lab.nodes
     client = add_second_network(lab)
+    first.run(["sh", "-ec", """ip link add 'la"n0' up type veth peer name end0; ip link set end0 up; ip address add 10.79.0.1/24 dev 'la"n0'"""])
     settle(lab)
     said = " ".join(diskhb(first, "status", "-v").stdout.split())
     report.check(said.startswith("protected") and all(words in said for words in ("covers eth0", "covers eth1", "not cover docker0: it is a bridge")), said)
 
     said = " ".join(diskhb(first, "setup", "--relay").stdout.split())
     report.check("covers eth0, eth1" in said and "not docker0, since" in said, f"the plan: {said}")
+    report.check('not la"n0, since nftables cannot take its name' in said, f"the plan: {said}")
 
     report.step("the cable of the clients' NIC is pulled")
     set_second_cable(lab, "down")

@@ -90,5 +90,18 @@ TEST(detour_table_test, gives_the_diversions_of_a_ring_one_way_with_the_smallest
     EXPECT_EQ(ways.rules[0].mark, 0xdb000000);
 }
 
+TEST(detour_table, is_not_given_to_nft_with_a_name_that_it_would_misread) {
+    for (const std::string name : {"la\"n0", "eth*", "a\\", "lan0", "$(x);{ä}"}) {
+        kernel_wish diverting;
+        diverting.diverted.emplace_back().port = name;
+        kernel_wish taking;
+        taking.taken[name].addresses = {other};
+        for (const auto& table : {detour_table(diverting, {}, {}), detour_table(taking, {}, {}),
+                                  detour_table({}, {name}, {})}) {
+            EXPECT_EQ(why_unwritable(table).empty(), name == "lan0" || name[0] == '$') << name;
+        }
+    }
+}
+
 }  // namespace
 }  // namespace diskhb::ringd::wish_tests
