@@ -8,11 +8,8 @@
 #include "plugin/text/reply_text.hpp"
 
 namespace diskhb::health {
-namespace {
 
 bool asks_for_standby(const std::string& rule) { return rule == "auto" || rule == "move"; }
-
-}  // namespace
 
 std::vector<finding> check_services(const control::services_status& services, bool has_pacemaker,
                                     const cli::cib_agents& agents) {

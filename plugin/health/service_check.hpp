@@ -9,6 +9,9 @@
 
 namespace diskhb::health {
 
+// `rule` is the value of the key `services`.
+bool asks_for_standby(const std::string& rule);
+
 // `has_pacemaker`: it runs here.
 std::vector<finding> check_services(const control::services_status& services, bool has_pacemaker,
                                     const cli::cib_agents& agents = {});

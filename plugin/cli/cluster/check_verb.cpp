@@ -8,8 +8,10 @@
 #include "plugin/facts/node_survey.hpp"
 #include "plugin/facts/protection_survey.hpp"
 #include "plugin/health/cluster_check.hpp"
+#include "plugin/host/daemon_status.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/table.hpp"
+#include "plugin/text/waiting.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -42,6 +44,29 @@ control::cluster_check_output check_this_node(const check_command& command) {
     }
 }
 
+bool has_just_started(const std::string& socket) {
+    constexpr unsigned start_s = 3;
+    try {
+        const auto status = ask_status_if_any<control::ring_daemon_status>(socket).status;
+        return status && (status->uptime_s < start_s ||
+                          std::ranges::count(status->rings, "watching_slot",
+                                             &control::ring_status::state) != 0);
+    } catch (const setup_error&) {
+        return false;  // the check tells why
+    }
+}
+
+// An upgrade runs --local right after the package has restarted diskhbd.
+cluster_check check_after_start(const host_config& config, const check_command& command) {
+    const bool waits = command.local && !command.nagios && has_just_started(command.socket);
+    cluster_check check;
+    wait_while(std::chrono::seconds(waits ? 10 : 0), false, [&] {
+        check = check_cluster(config, command.socket, !command.local);
+        return check.is_fine() ? "" : check.state.reason;
+    });
+    return check;
+}
+
 int run_check(const check_command& command) {
     if (command.ring_idle) {
         const auto picture = survey_cluster(read_host_config(command.config), command.socket);
@@ -62,7 +87,7 @@ int run_check(const check_command& command) {
         const auto config = read_host_config(command.config);
         check = command.for_metrics
                     ? cluster_check{survey_protection(config, command.socket, true), {}}
-                    : check_cluster(config, command.socket, !command.local);
+                    : check_after_start(config, command);
     } catch (const setup_error& problem) {
         check = {protection_without_files(problem, command.socket), {finding_of(problem)}};
     }
