@@ -20,25 +20,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Reads a time the way SBD does (crm_get_msec in Pacemaker's library): a number with an optional
-// unit, by default seconds. SBD ignores fractions, and uses 0 for a string that is not a time.
-milliseconds sbd_time(std::string text) {
-    std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
-    boost::to_lower(text);
-    std::int64_t number = 0;
-    std::from_chars(text.data(), text.data() + text.size(), number);
-    number = std::min<std::int64_t>(number, UINT32_MAX);
-    const auto unit = std::min(text.size(), text.find_first_not_of("0123456789."));
-    constexpr std::array<std::pair<std::string_view, std::int64_t>, 4> units_ms = {
-        {{"ms", 1}, {"m", 60'000}, {"h", 3'600'000}, {"s", 1000}}};
-    for (const auto& [name, factor] : units_ms) {
-        if (text.compare(unit, name.size(), name) == 0) {
-            return milliseconds(number * factor);
-        }
-    }
-    return milliseconds(unit == text.size() ? number * 1000 : 0);
-}
-
 // The last value of NAME=value in the settings, without quotes, as systemd reads such files.
 std::optional<std::string> value_of(const std::string& settings, std::string_view name) {
     std::optional<std::string> value;
@@ -64,6 +45,23 @@ bool is_sbd_used() {
 }
 
 }  // namespace
+
+milliseconds pacemaker_time(std::string text) {
+    std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
+    boost::to_lower(text);
+    std::int64_t number = 0;
+    std::from_chars(text.data(), text.data() + text.size(), number);
+    number = std::min<std::int64_t>(number, UINT32_MAX);
+    const auto unit = std::min(text.size(), text.find_first_not_of("0123456789."));
+    constexpr std::array<std::pair<std::string_view, std::int64_t>, 4> units_ms = {
+        {{"ms", 1}, {"m", 60'000}, {"h", 3'600'000}, {"s", 1000}}};
+    for (const auto& [name, factor] : units_ms) {
+        if (text.compare(unit, name.size(), name) == 0) {
+            return milliseconds(number * factor);
+        }
+    }
+    return milliseconds(unit == text.size() ? number * 1000 : 0);
+}
 
 std::string sbd_settings() {
     if (!is_sbd_used()) {
@@ -100,7 +98,7 @@ std::optional<milliseconds> watchdog_of(const std::string& settings) {
     }
     // SBD uses its default timeout if the variable is unset or empty.
     const std::string value = value_of(settings, "SBD_WATCHDOG_TIMEOUT").value_or("");
-    const auto timeout = value.empty() ? milliseconds(5000) : sbd_time(value);
+    const auto timeout = value.empty() ? milliseconds(5000) : pacemaker_time(value);
     return timeout == milliseconds(0) ? std::nullopt : std::optional(timeout);
 }
 

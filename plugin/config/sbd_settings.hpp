@@ -12,6 +12,10 @@
 
 namespace diskhb::quorumd {
 
+// Reads a time the way Pacemaker and SBD do (crm_get_msec): a number with an optional unit, by
+// default seconds. Ignores fractions, and gives 0 for a string that is not a time.
+std::chrono::milliseconds pacemaker_time(std::string text);
+
 // The contents of SBD's configuration file; empty if SBD is not used on this node.
 std::string sbd_settings();
 

@@ -24,12 +24,14 @@
 #include "plugin/health/service_check.hpp"
 #include "plugin/health/settings_check.hpp"
 #include "plugin/health/stonith_check.hpp"
+#include "plugin/health/warnings.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/dlm.hpp"
 #include "plugin/host/firewall_reader.hpp"
 #include "plugin/host/key_maker.hpp"
 #include "plugin/host/last_drill.hpp"
+#include "plugin/host/network_record.hpp"
 #include "plugin/host/path_silence.hpp"
 #include "plugin/host/peer_obstacles.hpp"
 #include "plugin/host/programs.hpp"
@@ -252,15 +254,11 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
     }
 }
 
-// Clients would fare as without the relay, so this does not lower the state.
 void look_at_relay(const host_config& config, setup_check_facts& input) {
-    for (const auto& each :
-         survey_relay(config, input.links.value_or(corosync::link_report()), {})) {
-        if (!each.withdrawn_by.empty()) {
-            input.of_host.push_back(
-                {finding::severity::advice, each.withdrawal(), each.setting, "network"});
-        }
-    }
+    const auto interfaces = survey_relay(config, input.links.value_or(corosync::link_report()), {});
+    std::ranges::move(health::relay_warnings(interfaces), std::back_inserter(input.of_host));
+    input.of_host.push_back({finding::severity::note,
+                             "the relay " + health::relay_coverage(interfaces), "", "network"});
 }
 
 void look_at_services(const host_config& config, setup_check_facts& input) {
@@ -360,6 +358,36 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
         corosync::set_crypto(input.conf.totem, running.crypto, corosync::is_encryption_enforced());
     }
     return input;
+}
+
+void add_warnings(const host_config& config, setup_check_facts& input) {
+    auto& found = input.of_host;
+    if (const auto pair = health::pair_warning(input.conf)) {
+        found.push_back(*pair);
+    }
+    if (!input.rules || !is_pacemaker_running()) {
+        return;
+    }
+    const auto& rules = *input.rules;
+    const auto cib = stored_cib();
+    const auto use = rules.moves_services() && input.links
+                         ? survey_network_use(config, *input.links, cib)
+                         : net::network_use();
+    std::ranges::move(health::service_warnings(
+                          {input.conf, rules, use, cib, input.has_master, config.has_relay()}),
+                      std::back_inserter(found));
+    const auto agents = agents_in(cib);
+    const bool closes = rules.services == ringd::service_rule::close;
+    if (closes && !cib.empty() && agents.types.empty()) {
+        found.push_back(health::no_agents_warning(""));
+    }
+    const std::string unit_folder = fs::path(daemon::standby_memory_path).parent_path();
+    if (!agents.types.empty() && !exists_anywhere({unit_folder.c_str()})) {
+        found.push_back(health::stopped_unit_warning());
+    }
+    if (agents.has_former_rules && (closes || rules.moves_services())) {
+        found.push_back(health::former_rules_warning(""));
+    }
 }
 
 void add_dlm_of_cluster(setup_check_facts& input) {

@@ -12,6 +12,9 @@ namespace diskhb::cli {
 setup_check_facts survey_node(const host_config& config, const std::string& socket,
                               bool is_watch = false);
 
+// Adds the notes of health/warnings.hpp. That can take seconds, and no level depends on it.
+void add_warnings(const host_config& config, setup_check_facts& input);
+
 // Compares the protocols of DLM on all nodes, if this one has DLM. Call after ask_others().
 void add_dlm_of_cluster(setup_check_facts& input);
 

@@ -104,6 +104,7 @@ cluster_check check_cluster(const host_config& config, const std::string& socket
         return check_hosts(config, socket);
     }
     auto input = survey_node(config, socket);
+    add_warnings(config, input);
     auto& picture = input.cluster;
     if (with_others || input.users.has_dlm || input.users.dlm_uses_sctp) {
         ask_others(picture, config, socket, with_others ? check_timeout : std::chrono::seconds(0));

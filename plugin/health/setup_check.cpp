@@ -15,6 +15,7 @@
 #include "plugin/health/protection.hpp"
 #include "plugin/health/reboot_check.hpp"
 #include "plugin/health/seal_check.hpp"
+#include "plugin/health/warnings.hpp"
 
 namespace diskhb::cli {
 
@@ -333,9 +334,7 @@ class setup_checker {
             }
         }
         if (!paths.avoid_faulty_network) {
-            add(severity::note,
-                "Corosync stalls on a network that loses packets or flaps; on all nodes, set "
-                "avoid_faulty_network = true under [paths] in diskhb.toml, and reload diskhbd");
+            found_.add(health::faulty_network_warning());
         }
         check_former_timeouts(paths.avoid_faulty_network);
     }

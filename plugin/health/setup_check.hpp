@@ -16,6 +16,7 @@
 #include "plugin/health/layout_gaps.hpp"
 #include "plugin/health/network_needs.hpp"
 #include "plugin/model/storage_facts.hpp"
+#include "plugin/rules/path_rules.hpp"
 
 namespace diskhb::cli {
 
@@ -55,6 +56,8 @@ struct setup_check_facts {
     std::vector<control::named_volumes> volumes;  // that all nodes share
     std::optional<std::string> shared_keys;       // see cluster_check_output
     std::optional<std::vector<std::string>> config_lines;
+    // By diskhb.toml; unset or empty if diskhbd would refuse it.
+    std::optional<ringd::path_rules> rules;
 };
 
 cluster_picture picture_of(const setup_check_facts& input);

@@ -7,6 +7,7 @@
 #include "diskhb/node_options.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/facts/quorum_survey.hpp"
+#include "plugin/health/warnings.hpp"
 #include "plugin/setup/firewall_plan.hpp"
 #include "plugin/setup/planned_conf.hpp"
 #include "plugin/setup/relay_plan.hpp"
@@ -98,10 +99,7 @@ void add_ring_notes(plan_round& round) {
             "on all nodes, and restart diskhbd");
     }
     if (!round.config.root["paths"]["avoid_faulty_network"]) {
-        plan.notes.emplace_back(
-            "the ring can also make up for a network that loses packets; to ask for that, set "
-            "avoid_faulty_network = true under [paths] in diskhb.toml on all nodes, and reload "
-            "diskhbd");
+        plan.notes.push_back(health::faulty_network_warning().line());
     }
     if (round.adds_link() &&
         std::ranges::any_of(input.host.firewall.tables, &daemon::firewall_table::is_of_proxmox)) {
@@ -136,11 +134,9 @@ void add_removal_notes(plan_round& round) {
         }
         plan.notes.push_back(text + "; the timers stay, unless another node has one");
     }
-    if (round.removes_device() && !round.target.quorum && round.conf.nodes.size() == 2 &&
-        !round.conf.find("quorum.two_node")) {
-        plan.notes.emplace_back(
-            "quorum now needs both nodes; if fencing works, add two_node: 1 to the quorum section "
-            "on both, and reload");
+    if (const auto pair = health::pair_warning(round.conf);
+        pair && round.removes_device() && !round.target.quorum) {
+        plan.notes.push_back(pair->line());
     }
 }
 
@@ -156,8 +152,9 @@ void describe_round(plan_round& round) {
         describe_relay(round.input, round.plan);
     }
     if (!round.target.rings.empty()) {
+        const auto daemon = planned_daemon(round);
         add_ring_notes(round);
-        describe_services(round.input, planned_daemon(round).paths.rules, round.plan);
+        describe_services(round.input, daemon.paths.rules, round.plan);
     }
 }
 

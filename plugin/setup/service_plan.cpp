@@ -6,17 +6,11 @@
 
 #include "plugin/health/cib.hpp"
 #include "plugin/health/service_check.hpp"
-#include "plugin/model/xml.hpp"
+#include "plugin/health/warnings.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 
 namespace diskhb::cli {
 namespace {
-
-// Guests, and what has a minute or more to stop.
-constexpr const char* slow_stop_xpath =
-    "//primitive[not(@provider='diskhb')][@type='VirtualDomain' or @type='Xen' or @type='lxc' or "
-    "operations/op[@name='stop'][number(translate(@timeout,'s',''))>=60 or "
-    "(contains(@timeout,'m') and not(contains(@timeout,'ms')))]]/@id";
 
 // Nodes that do not act as a team may all have found that it is missing.
 setup_action create_in_cib(const std::string& scope, const std::string& xml,
@@ -117,43 +111,6 @@ word_list price_of_rule(const plan_facts& input, const ringd::path_rules& rules)
     return price;
 }
 
-// With two_node, each node keeps its quorum when the ring closes.
-bool could_both_fence(const plan_facts& input, const ringd::path_rules& rules) {
-    return !input.master && input.conf.nodes.size() == 2 &&
-           input.conf.find("quorum.two_node") == "1" &&
-           rules.arbiter == ringd::quorum_arbiter::none && rules.tie_winner == 0 &&
-           property_against_stonith(input.pacemaker.cib).empty();
-}
-
-// What the owner should know before the first fault.
-void add_warnings(const plan_facts& input, const ringd::path_rules& rules, word_list& notes) {
-    const net::network_use& use = input.host.network_use;
-    if (rules.services == ringd::service_rule::close && could_both_fence(input, rules)) {
-        notes.emplace_back(
-            "when the ring closes, either node may fence the other, as without diskhb; add "
-            "--quorum=tie-breaker, so that the one with the better network wins");
-    }
-    if (!sets_standby(input, rules) || use.users == net::port_users::nodes_alone) {
-        return;
-    }
-    const bool has_qdevice = rules.arbiter == ringd::quorum_arbiter::qdevice ||
-                             rules.arbiter == ringd::quorum_arbiter::qdevice_by_heuristics;
-    if (use.users == net::port_users::clients && !use.has_gateway && !has_qdevice &&
-        rules.all_votes() % 2 == 0) {
-        notes.emplace_back(
-            "Corosync's network has no gateway. If a NIC fails but keeps its carrier while no "
-            "other host answers there, diskhb cannot tell whose it is, and services stay until the "
-            "repair; a gateway, a QDevice or a third node would tell");
-    }
-    const auto slow = model::xml_node(input.pacemaker.cib).values(slow_stop_xpath);
-    if (!slow.empty()) {
-        notes.push_back(fmt::format(
-            "{} may need more than {} s to stop. Keep that stop_deadline_s for a quick failover, "
-            "raise it for a clean stop, or add --relay, with which services stay",
-            slow.front(), rules.stop_deadline.count()));
-    }
-}
-
 }  // namespace
 
 bool deletes_former_rules(const plan_facts& input) {
@@ -201,7 +158,10 @@ setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has
 void describe_services(const plan_facts& input, const ringd::path_rules& rules, setup_plan& plan) {
     if (changes_service_rule(input)) {
         std::ranges::move(price_of_rule(input, rules), std::back_inserter(plan.price));
-        add_warnings(input, rules, plan.notes);
+        std::ranges::transform(health::service_warnings(
+                                   {input.conf, rules, input.host.network_use, input.pacemaker.cib,
+                                    input.master.has_value(), plan.wanted.has_relay}),
+                               std::back_inserter(plan.notes), &finding::line);
     } else if (lacks_service_rule(input) && has_declined_agents(input)) {
         plan.notes.emplace_back(
             "services stay on a node that has lost its network; add --no-standby to close the ring "
@@ -218,19 +178,15 @@ void describe_services(const plan_facts& input, const ringd::path_rules& rules, 
     }
     if (input.pacemaker.runs && !input.wish.is_repair() && !input.wish.without_agents &&
         does_without_agents(input)) {
-        plan.notes.emplace_back(
-            "Pacemaker gets no attributes from diskhb, since a node lacks the package "
-            "diskhb-resource-agents; closing the ring does not need it");
+        plan.notes.push_back(
+            health::no_agents_warning("a node lacks the package diskhb-resource-agents").line());
     }
     auto keys = health::service_keys_in(input.config);
     keys.rule = name_of(rules.services);
     std::ranges::transform(health::check_idle_keys(keys, input.master.has_value()),
                            std::back_inserter(plan.notes), &finding::line);
     if (will_follow_network(input) && !input.pacemaker.effect_of_rules.empty()) {
-        plan.notes.push_back(fmt::format(
-            "the rules diskhb-follow-* are not needed, but without them Pacemaker would act ({}); "
-            "set a resource-stickiness, and run this again",
-            input.pacemaker.effect_of_rules));
+        plan.notes.push_back(health::former_rules_warning(input.pacemaker.effect_of_rules).line());
     }
 }
 

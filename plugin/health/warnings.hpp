@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What the owner of a healthy cluster should know before the first fault. The plan of the set-up
+// prints these findings, and `diskhb check` finds them again when the cluster has changed. None of
+// them lowers the level. Pure functions; thread-safe.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "plugin/control/finding.hpp"
+#include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/model/relay_interface.hpp"
+#include "plugin/net/network_use.hpp"
+#include "plugin/rules/path_rules.hpp"
+
+namespace diskhb::health {
+
+struct service_facts {
+    const corosync::corosync_conf& conf;
+    const ringd::path_rules& rules;
+    const net::network_use& use;  // needed only for a standby
+    const std::string& cib;       // empty if it is unknown
+    bool is_proxmox = false;
+    bool has_relay = false;
+};
+// The risks of the chosen value of `services`.
+std::vector<finding> service_warnings(const service_facts& facts);
+
+// A network manager that defeats the relay.
+std::vector<finding> relay_warnings(const std::vector<cli::relay_interface>& interfaces);
+// Such as "covers eth0, if another node is in the same subnet; not eth1, since ...".
+std::string relay_coverage(const std::vector<cli::relay_interface>& interfaces);
+
+// For two nodes of which neither has quorum alone.
+std::optional<finding> pair_warning(const corosync::corosync_conf& conf);
+
+// For a cluster without avoid_faulty_network.
+finding faulty_network_warning();
+// For a Pacemaker without the agents of diskhb. `cause` may be empty.
+finding no_agents_warning(const std::string& cause);
+// For a Pacemaker with those agents, while diskhb-standby does not run.
+finding stopped_unit_warning();
+// For location rules of version 0.3.0 beside the key `services`. `effect`: what Pacemaker would do
+// without them; empty if that is nothing, or unknown.
+finding former_rules_warning(const std::string& effect);
+
+}  // namespace diskhb::health
