@@ -5,4 +5,4 @@ target_sources(diskhb_cli PRIVATE
     faults.cpp findings.cpp maintenance_check.cpp
     network_needs.cpp host_protection.cpp layout.cpp layout_gaps.cpp protection.cpp quorum_check.cpp quorum_waits.cpp relay_firewall.cpp
     reboot_check.cpp seal_check.cpp service_check.cpp settings_check.cpp setup_check.cpp stonith_check.cpp verdict.cpp
-    warnings.cpp)
+    warnings.cpp watchdog_check.cpp)

@@ -16,6 +16,7 @@
 #include "plugin/health/reboot_check.hpp"
 #include "plugin/health/seal_check.hpp"
 #include "plugin/health/warnings.hpp"
+#include "plugin/health/watchdog_check.hpp"
 
 namespace diskhb::cli {
 
@@ -33,6 +34,7 @@ class setup_checker {
     std::vector<finding> make() {
         found_.turn_to("configuration");
         found_.add(check_reboot(input_));
+        check_watchdog();
         found_.add(input_.of_host);
         if (!input_.ring_links.empty()) {
             check_corosync_conf();
@@ -114,6 +116,27 @@ class setup_checker {
                              : std::span<const control::ring_status>();
     }
 
+    corosync::timers advice_for(const corosync::ring_times& times) const {
+        const auto nodes =
+            static_cast<unsigned>(std::max<std::size_t>(input_.conf.nodes.size(), 2));
+        const auto advised = corosync::advise_timers(times, nodes);
+        return input_.has_master ? corosync::within_watchdog(advised, nodes, input_.conf.totem)
+                                 : advised;
+    }
+
+    // The file counts after the next reload, and the running Corosync until then.
+    void check_watchdog() {
+        const auto paths = input_.status ? input_.status->paths : std::nullopt;
+        const bool has_ha_guests = paths && paths->services && paths->services->has_ha_guests;
+        const auto running = input_.in_force.value_or(values_in_force());
+        const auto found = health::check_watchdog(std::max(corosync::stop_ms_of(input_.conf.totem),
+                                                           running.token_ms + running.consensus_ms),
+                                                  has_ha_guests);
+        if (found && (has_ha_guests || input_.has_master)) {
+            found_.add(*found);
+        }
+    }
+
     // The slowest I/O comes and goes with the load, so it gives only a note. If diskhbd is not
     // responding, assumes a fast volume.
     void check_timers(unsigned link) {
@@ -133,9 +156,7 @@ class setup_checker {
                 static_cast<std::uint64_t>(is_usual ? seen.read_latency_us_p50
                                                     : seen.read_latency_us_p99),
                 ring == rings().end() ? 0 : input_.poll_idle_us);
-            const auto advised = corosync::advise_timers(
-                {us, us},
-                static_cast<unsigned>(std::max<std::size_t>(input_.conf.nodes.size(), 2)));
+            const auto advised = advice_for({us, us});
             const auto sample = is_usual ? ""
                                          : fmt::format(
                                                " (by the slowest 1 % of the recent I/O, {} ms one "

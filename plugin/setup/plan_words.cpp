@@ -8,6 +8,7 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/health/warnings.hpp"
+#include "plugin/health/watchdog_check.hpp"
 #include "plugin/setup/firewall_plan.hpp"
 #include "plugin/setup/planned_conf.hpp"
 #include "plugin/setup/relay_plan.hpp"
@@ -113,6 +114,22 @@ void add_ring_notes(plan_round& round) {
     }
 }
 
+// HA guests may come at any time, so the set-up never raises the timers that far on Proxmox VE.
+void heed_watchdog(plan_round& round) {
+    const auto planned_ms = corosync::stop_ms_of(round.conf.totem);
+    const auto found = health::check_watchdog(planned_ms, false);
+    if (!round.input.master || !found) {
+        return;
+    }
+    if (planned_ms <= corosync::stop_ms_of(round.input.conf.totem)) {
+        round.plan.notes.push_back(found->line());
+        return;
+    }
+    round.plan.obstacles.emplace_back(
+        exit_unsafe,
+        fmt::format("with the timers that this ring needs, {}; use a faster volume", found->text));
+}
+
 // What a removal leaves for the administrator.
 void add_removal_notes(plan_round& round) {
     const auto& input = round.input;
@@ -154,6 +171,7 @@ void describe_round(plan_round& round) {
     if (!round.target.rings.empty()) {
         const auto daemon = planned_daemon(round);
         add_ring_notes(round);
+        heed_watchdog(round);
         describe_services(round.input, daemon.paths.rules, round.plan);
     }
 }

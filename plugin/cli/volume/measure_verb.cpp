@@ -147,6 +147,9 @@ diagnostics gather(const measure_command& command) {
         ring.one_way_us_max = std::max(ring.one_way_us_max, found.copies->us_max);
     }
     found.advised = corosync::advise_timers(found.ring, found.nodes);
+    if (conf && access(corosync::proxmox_master_path, F_OK) == 0) {
+        found.advised = corosync::within_watchdog(found.advised, found.nodes, conf->totem);
+    }
     found.iops = corosync::iops_needed(found.nodes, conf && conf->has_our_device());
     found.iops_given = corosync::iops_given(read.p50_us, factor * write.p50_us);
     if (conf) {

@@ -174,11 +174,15 @@ class checker {
         const std::uint64_t over_ms = detection_ms + knet_tick_ms + totem.token_retransmit_ms +
                                       rotation_ms(times_, node_count());
         const std::string value = fmt::format("{} ms in force", totem.token_ms);
-        const std::string fix = fmt::format(
-            "token: {}, token_retransmits_before_loss_const: {}, and for the network "
-            "links knet_ping_interval: {}, knet_ping_timeout: {}",
-            advised_.token_ms, advised_.token_retransmits_before_loss,
-            advised_.network_ping_interval_ms, advised_.network_ping_timeout_ms);
+        const std::string fix =
+            advised_.is_at_watchdog
+                ? "none; use a faster volume, since the token that this one needs would outlast "
+                  "the watchdog of Proxmox VE"
+                : fmt::format(
+                      "token: {}, token_retransmits_before_loss_const: {}, and for the network "
+                      "links knet_ping_interval: {}, knet_ping_timeout: {}",
+                      advised_.token_ms, advised_.token_retransmits_before_loss,
+                      advised_.network_ping_interval_ms, advised_.network_ping_timeout_ms);
         // The spare interval does not add to a stall of the volume: a read is then in flight.
         const std::uint64_t least_ms = over_ms + spare_poll_ms(node_count());
         const std::uint64_t beside_stall_ms =
@@ -280,6 +284,26 @@ timers advise_timers(const ring_times& times, unsigned nodes) {
     chosen.network_ping_timeout_ms = in_force_ms / chosen.pong_count;
     chosen.node_death_ms = in_force_ms + in_force_ms * 12 / 10;
     return chosen;
+}
+
+timers within_watchdog(timers advised, unsigned nodes, const totem_values& totem) {
+    constexpr std::uint32_t step_ms = 500;
+    constexpr std::uint32_t in_force_ms_max = proxmox_stop_ms_max * 10 / 22;
+    const std::uint64_t added_ms = std::uint64_t{nodes - 2} * totem.token_coefficient_ms;
+    if (advised.token_ms + added_ms <= in_force_ms_max) {
+        return advised;
+    }
+    // In a cluster so large that the coefficient alone is too long, no token is right.
+    const auto left_ms = static_cast<std::uint32_t>(
+        in_force_ms_max - std::min<std::uint64_t>(added_ms, in_force_ms_max));
+    const std::uint32_t token_ms = std::max(step_ms, left_ms / step_ms * step_ms);
+    const std::uint32_t in_force_ms = round_up(token_ms + added_ms, 1);
+    advised.survived_stall_ms -= std::min(advised.survived_stall_ms, advised.token_ms - token_ms);
+    advised.token_ms = token_ms;
+    advised.network_ping_timeout_ms = in_force_ms / advised.pong_count;
+    advised.node_death_ms = in_force_ms + in_force_ms * 12 / 10;
+    advised.is_at_watchdog = true;
+    return advised;
 }
 
 timers needed_timers(const corosync_conf& conf, const ring_times& times) {

@@ -52,10 +52,23 @@ struct timers {
     // alone, and the time until Corosync declares a dead node lost (effective token + consensus).
     std::uint32_t survived_stall_ms = 0;
     std::uint32_t node_death_ms = 0;
+    bool is_at_watchdog = false;  // the volume needs a longer token; see within_watchdog()
 };
+
+// How long the death of a node stops the others.
+inline std::uint64_t stop_ms_of(const totem_values& totem) noexcept {
+    return std::uint64_t{totem.token_ms} + totem.consensus_ms;
+}
+// The watchdog of Proxmox VE resets a host 60 s after its HA manager last renewed its lock. The
+// manager does that every 10 s, and needs some seconds after the new membership.
+inline constexpr std::uint32_t proxmox_stop_ms_max = 45'000;
 
 // `nodes` must be at least 2.
 timers advise_timers(const ring_times& times, unsigned nodes);
+
+// Shortens an advised token that would stop the cluster for longer than proxmox_stop_ms_max.
+// `totem` is that of the cluster's corosync.conf.
+timers within_watchdog(timers advised, unsigned nodes, const totem_values& totem);
 
 // The timers that a ring needs in this cluster. token_ms is 0 if the present token will do: it
 // must outlast the switch to the ring and the stalls that were measured, but no longer one.
