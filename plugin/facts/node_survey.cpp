@@ -115,6 +115,8 @@ void look_at_peers(const control::peers_status& peers,
 }
 
 void look_at_firewall(const daemon::firewall& firewall, setup_check_facts& input) {
+    std::ranges::move(closed_ports(input.needed_ports, firewall),
+                      std::back_inserter(input.of_host));
     if (!input.status) {
         return;
     }

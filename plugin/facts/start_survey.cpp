@@ -63,6 +63,7 @@ void start_rings(const host_config& config, const daemon::host_questions& host,
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     const auto present = ringd::host_addresses(kernel);
     input.rules = settings.paths.rules;
+    input.needed_ports = ports_between_nodes(settings, present);
     for (const auto& ring : settings.rings) {
         daemon::refuse_invisible(config.path, volume_paths(ring.roles));
         input.refusals.push_back(address_conflict(ring, present));

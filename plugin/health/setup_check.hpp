@@ -15,6 +15,7 @@
 #include "plugin/health/findings.hpp"
 #include "plugin/health/layout_gaps.hpp"
 #include "plugin/health/network_needs.hpp"
+#include "plugin/health/relay_firewall.hpp"
 #include "plugin/model/storage_facts.hpp"
 #include "plugin/rules/path_rules.hpp"
 
@@ -58,6 +59,7 @@ struct setup_check_facts {
     std::optional<std::vector<std::string>> config_lines;
     // By diskhb.toml; unset or empty if diskhbd would refuse it.
     std::optional<ringd::path_rules> rules;
+    std::vector<needed_port> needed_ports;
 };
 
 cluster_picture picture_of(const setup_check_facts& input);

@@ -11,6 +11,7 @@
 
 #include "base/content_of.hpp"
 #include "base/printable.hpp"
+#include "plugin/host/programs.hpp"
 #include "plugin/net/floating.hpp"
 
 namespace diskhb::daemon {
@@ -30,7 +31,18 @@ std::string remedy_for(const firewall_table& table, const std::string& chain,
         return fmt::format(
             "run: firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface={} || "
             "firewall-cmd --get-default-zone) --change-interface={} && firewall-cmd --reload",
-            network, on_ring.interface);
+            command_line({network}), command_line({on_ring.interface}));
+    }
+    if (table.is_of_ufw()) {
+        const auto command = ufw_copy_command(network, on_ring.interface);
+        return !command.empty() && !table.with_ufw_copies(network, on_ring.interface)
+                                        .follow(on_ring)
+                                        .is_dropped()
+                   ? "run: " + command
+                   : fmt::format(
+                         "insert a rule for {} before the one that drops them; see ufw "
+                         "status numbered, and /etc/ufw/before.rules",
+                         on_ring.interface);
     }
     return fmt::format("accept all traffic on {} and save the rules: {}", on_ring.interface,
                        table.accept_command(chain, on_ring));
@@ -295,6 +307,22 @@ std::string firewall_opening(const std::vector<firewall_table>& tables, const pe
     return {};
 }
 
+std::vector<finding> ufw_openings(const std::vector<firewall_table>& tables,
+                                  const peer_network& network, const std::string& ring_interface) {
+    std::vector<finding> found;
+    for (const auto& table : tables) {
+        const auto text = table.is_of_ufw() ? first_opening(table, network, ring_interface) : "";
+        if (!text.empty()) {
+            found.push_back({finding::severity::note, "peers: " + printable(text),
+                             fmt::format("if ufw status has a rule that allows all on {}, delete "
+                                         "it; diskhb setup then prints a narrower command",
+                                         ring_interface),
+                             "firewall"});
+        }
+    }
+    return found;
+}
+
 finding peer_advice(const std::string& text) {
     return {finding::severity::advice, "peers: " + printable(text), "", "firewall"};
 }
@@ -340,6 +368,7 @@ std::vector<finding> peer_obstacles(const address_pairs& sources, const std::str
             !why.empty()) {
             all.push_back(peer_advice(why).leaving(protection::degraded));
         }
+        const bool is_first = !followed.contains(source);
         for (const auto& local : {source, ordinary.value_or(source)}) {
             if (followed.insert(local).second) {
                 std::ranges::move(
@@ -347,6 +376,10 @@ std::vector<finding> peer_obstacles(const address_pairs& sources, const std::str
                                        ring_interface),
                     std::inserter(closed, closed.end()));
             }
+        }
+        if (is_first) {
+            std::ranges::move(ufw_openings(of_host.tables, way, ring_interface),
+                              std::back_inserter(all));
         }
         if (source.family == net::ip_family::v4 && has_strict_rp_filter(own->interface)) {
             strict.insert(own->interface);

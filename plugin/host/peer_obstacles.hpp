@@ -37,6 +37,10 @@ std::string firewall_block(const std::vector<firewall_table>& tables, const peer
 std::string firewall_opening(const std::vector<firewall_table>& tables, const peer_network& network,
                              const std::string& ring_interface);
 
+// The same as notes, for ufw: up to version 0.5.0, the set-up's command opened every port there.
+std::vector<finding> ufw_openings(const std::vector<firewall_table>& tables,
+                                  const peer_network& network, const std::string& ring_interface);
+
 // What source NAT makes of the source of new connections, on the network or on the ring. A pure
 // function.
 std::set<std::string> translated_sources(const std::vector<firewall_table>& tables,

@@ -9,6 +9,8 @@
 #include <iterator>
 #include <sstream>
 
+#include "plugin/net/interface_name.hpp"
+
 namespace diskhb::daemon {
 
 namespace {
@@ -152,28 +154,77 @@ std::set<std::uint16_t> firewall_table::ports() const {
 std::string firewall_table::accept_command(const std::string& chain, const firewall_packet& packet,
                                            const std::string& protocol) const {
     const bool is_outgoing = packet.is_outgoing();
+    const bool has_port = protocol == "tcp" || protocol == "udp";
+    if (!net::is_plain_name(packet.interface)) {
+        return "write that rule by hand, since the name of the interface needs quotes";
+    }
     if (is_of_proxmox()) {
         return fmt::format(
             "add \"{} ACCEPT -i {}{}\" under [RULES] in /etc/pve/firewall/cluster.fw",
             is_outgoing ? "OUT" : "IN", packet.interface,
             protocol.empty() ? "" : fmt::format(" -p {} -dport {}", protocol, packet.port));
     }
-    if (is_of_ufw()) {
-        return fmt::format("ufw prepend allow {} on {}", is_outgoing ? "out" : "in",
-                           packet.interface);
+    if (is_of_ufw() && has_port) {
+        return fmt::format("ufw prepend allow {} on {} to any port {} proto {}",
+                           is_outgoing ? "out" : "in", packet.interface, packet.port, protocol);
     }
+    // The command ufw knows no SCTP.
+    if (is_of_ufw()) {
+        return fmt::format(
+            "add \"-A ufw{0}-before-{1} {2} -p {3} --dport {4} -j ACCEPT\" before COMMIT in "
+            "/etc/ufw/before{0}.rules, and run ufw reload",
+            packet.family == net::ip_family::v6 ? "6" : "", is_outgoing ? "output -o" : "input -i",
+            packet.interface, protocol, packet.port);
+    }
+    const auto only = [&](const char* protocol_word, const char* port_word) {
+        return (protocol.empty() ? "" : protocol_word + protocol) +
+               (has_port ? port_word + std::to_string(packet.port) : "");
+    };
     // Chains in capitals are those of iptables-nft, which cannot read all rules that nft adds.
     const bool is_of_iptables = name.starts_with("ip") && (chain == "INPUT" || chain == "OUTPUT");
     if (program == "nft" && !is_of_iptables) {
         return fmt::format("nft insert rule {} {} {} {}{} accept", name, chain,
                            is_outgoing ? "oifname" : "iifname", packet.interface,
-                           protocol.empty() ? "" : " meta l4proto " + protocol);
+                           only(" meta l4proto ", " th dport "));
     }
     const auto table = name.substr(name.find(' ') + 1);
     return fmt::format("{}{} -I {} {} {}{} -j ACCEPT",
                        is_of_iptables ? name.substr(0, name.find(' ')) + "tables" : program,
                        table == "filter" ? "" : " -t " + table, chain, is_outgoing ? "-o" : "-i",
-                       packet.interface, protocol.empty() ? "" : " -p " + protocol);
+                       packet.interface, only(" -p ", " --dport "));
+}
+
+firewall_table firewall_table::with_ufw_copies(const std::string& network,
+                                               const std::string& ring) const {
+    const auto names_network = [&](const firewall_condition& each) {
+        return (each.field == packet_field::input_interface ||
+                each.field == packet_field::output_interface) &&
+               each.values == std::vector{network};
+    };
+    auto copy = *this;
+    for (const auto& [chain_name, chain] : chains) {
+        if (!chain_name.ends_with("-user-input") && !chain_name.ends_with("-user-output")) {
+            continue;
+        }
+        for (firewall_rule rule : chain.rules) {
+            if (const auto test = std::ranges::find_if(rule.conditions, names_network);
+                test != rule.conditions.end()) {
+                test->values = {ring};
+                copy.chains[chain_name].rules.push_back(std::move(rule));
+            }
+        }
+    }
+    return copy;
+}
+
+// The lines are such as "ufw allow in on eth0 to any port 22". Those with "route" stay out.
+std::string ufw_copy_command(const std::string& network, const std::string& ring) {
+    if (!net::is_plain_name(network) || !net::is_plain_name(ring)) {
+        return {};
+    }
+    return fmt::format(
+        R"(ufw show added | awk '$4 == "on" && $5 == "{}" {{ $5 = "{}"; print }}' | sh -e)",
+        network, ring);
 }
 
 std::vector<firewall_table> parse_nft(const std::string& ruleset) {

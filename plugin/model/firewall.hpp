@@ -43,10 +43,17 @@ struct firewall_table {
     }
     bool is_of_firewalld() const { return name.ends_with(" firewalld"); }
     // The command that lets `chain` accept all packets with this packet's interface and direction,
-    // or only those of one IP protocol, if the program can do that.
+    // or only those of one IP protocol, and then for TCP and UDP only to this packet's port. ufw
+    // needs a protocol.
     std::string accept_command(const std::string& chain, const firewall_packet& packet,
                                const std::string& protocol = "") const;
+    // This table after ufw_copy_command().
+    firewall_table with_ufw_copies(const std::string& network, const std::string& ring) const;
 };
+
+// Repeats ufw's rules for one interface for another. The copies come last, so they never pass what
+// the first interface does not. Empty if a name would need quotes.
+std::string ufw_copy_command(const std::string& network, const std::string& ring);
 
 // These parse the output of `nft list ruleset` and of `iptables-save`. Pure functions.
 std::vector<firewall_table> parse_nft(const std::string& ruleset);

@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "plugin/config/ring_config.hpp"
 #include "plugin/health/relay_firewall.hpp"
 #include "plugin/host/peer_obstacles.hpp"
 #include "plugin/host/programs.hpp"
+#include "plugin/net/interface_name.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -29,74 +29,153 @@ daemon::peer_network first_network(const plan_facts& input) {
     return network;
 }
 
-// `packets`: one for each interface; that of a route interface has no port.
-word_list opening_commands(const daemon::firewall_table& table, const std::string& network,
-                           std::vector<daemon::firewall_packet> packets) {
-    word_list commands;
-    if (table.is_of_ufw()) {
-        for (auto& packet : packets) {
-            commands.push_back(table.accept_command("", packet));
-            packet.direction = daemon::packet_direction::outgoing;
+struct needed_traffic {
+    daemon::peer_network network;
+    std::vector<daemon::firewall_packet> of_rings{};
+    std::vector<needed_port> between_nodes{};
+    std::string route_interface{};                 // empty without `peers`
+    std::vector<daemon::peer_network> of_peers{};  // one for each NIC
+};
+
+needed_traffic traffic_of(const plan_round& round, const ringd::daemon_config& planned) {
+    needed_traffic traffic{first_network(round.input)};
+    for (const auto& ring : round.config.rings) {
+        traffic.of_rings.push_back(packet_on(ring, round.conf, planned.node_id));
+    }
+    if (!planned.peers.ring.empty()) {
+        traffic.route_interface = ringd::route_interface_of(planned.peers.ring);
+    }
+    traffic.between_nodes = ports_between_nodes(planned, round.input.host.addresses);
+    for (const auto& [user, packet, route_interface] : traffic.between_nodes) {
+        if (!route_interface.empty() && std::ranges::count(traffic.of_peers, packet.interface,
+                                                           &daemon::peer_network::interface) == 0) {
+            traffic.of_peers.push_back({packet.interface, packet.local, packet.remote});
+        }
+    }
+    return traffic;
+}
+
+void add_once(word_list& list, const std::string& text) {
+    if (std::ranges::count(list, text) == 0) {
+        list.push_back(text);
+    }
+}
+
+// As diskhb check says it.
+word_list what_is_closed(const daemon::firewall_table& table, const needed_traffic& traffic) {
+    const daemon::firewall alone{{table}, {}};
+    word_list closed;
+    for (const auto& packet : traffic.of_rings) {
+        std::ranges::transform(obstacles_for("Corosync", packet, alone), std::back_inserter(closed),
+                               &finding::line);
+    }
+    std::ranges::transform(closed_ports(traffic.between_nodes, alone), std::back_inserter(closed),
+                           &finding::line);
+    for (const auto& network : traffic.of_peers) {
+        std::ranges::move(daemon::firewall_obstacles({table}, network, traffic.route_interface),
+                          std::back_inserter(closed));
+    }
+    return closed;
+}
+
+// Opens only our ports, and on the route interface what is open on the NICs.
+void open_in_ufw(const daemon::firewall_table& table, const needed_traffic& traffic,
+                 word_list& commands, word_list& notes) {
+    const auto open = [&](daemon::firewall_packet packet) {
+        for (const auto direction :
+             {daemon::packet_direction::incoming, daemon::packet_direction::outgoing}) {
+            packet.direction = direction;
             if (table.follow(packet).is_dropped()) {
-                commands.push_back(table.accept_command("", packet));
+                add_once(commands, table.accept_command("", packet, packet.protocol));
             }
         }
-        return commands;
-    }
-    const auto zone = fmt::format(
-        "firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface={} || "
-        "firewall-cmd --get-default-zone)",
-        daemon::command_line({network}));
-    std::string interfaces;
-    std::string ports;
-    for (auto& packet : packets) {
-        interfaces += " " + daemon::command_line({"--change-interface=" + packet.interface});
-        packet.interface = network;
-        if (packet.port != 0 && table.follow(packet).is_dropped()) {
-            ports += fmt::format(" --add-port={}/udp", packet.port);
+    };
+    std::ranges::for_each(traffic.of_rings, open);
+    for (auto [user, packet, route_interface] : traffic.between_nodes) {
+        open(packet);
+        if (!route_interface.empty()) {
+            packet.interface = route_interface;
+            open(packet);
         }
     }
-    commands = {zone + interfaces, zone + ports, "firewall-cmd --reload"};
-    std::erase(commands, zone);
-    return commands;
+    const auto& routed = traffic.route_interface;
+    for (const auto& network : traffic.of_peers) {
+        if (!daemon::firewall_obstacles({table}, network, routed).empty()) {
+            add_once(commands, daemon::ufw_copy_command(network.interface, routed));
+            std::ranges::move(
+                daemon::firewall_obstacles({table.with_ufw_copies(network.interface, routed)},
+                                           network, routed),
+                std::back_inserter(notes));
+        }
+    }
+}
+
+// Our interfaces join the zone of the first network, so its ports count for them too.
+void open_in_firewalld(const daemon::firewall_table& table, const needed_traffic& traffic,
+                       word_list& commands) {
+    const auto in_zone_of = [](const std::string& interface, const word_list& options) {
+        return fmt::format(
+            "firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface={} || "
+            "firewall-cmd --get-default-zone) {}",
+            daemon::command_line({interface}), daemon::command_line(options));
+    };
+    word_list joining;
+    std::map<std::string, word_list> ports;  // by NIC
+    const auto open = [&](const daemon::firewall_packet& packet) {
+        if (table.follow(packet).is_dropped()) {
+            add_once(ports[packet.interface],
+                     fmt::format("--add-port={}/{}", packet.port, packet.protocol));
+        }
+    };
+    for (auto packet : traffic.of_rings) {
+        joining.push_back("--change-interface=" +
+                          std::exchange(packet.interface, traffic.network.interface));
+        open(packet);
+    }
+    if (!traffic.route_interface.empty()) {
+        joining.push_back("--change-interface=" + traffic.route_interface);
+    }
+    for (const auto& each : traffic.between_nodes) {
+        open(each.packet);
+    }
+    add_once(commands, in_zone_of(traffic.network.interface, joining));
+    for (const auto& [interface, options] : ports) {
+        add_once(commands, in_zone_of(interface, options));
+    }
+    add_once(commands, "firewall-cmd --reload");
+}
+
+bool has_plain_names(const needed_traffic& traffic) {
+    return std::ranges::all_of(traffic.of_rings, net::is_plain_name,
+                               &daemon::firewall_packet::interface) &&
+           std::ranges::all_of(traffic.between_nodes, [](const needed_port& each) {
+               return net::is_plain_name(each.packet.interface);
+           });
 }
 
 }  // namespace
 
-void describe_firewall(plan_round& round) {
-    const auto& input = round.input;
-    if (input.host.firewall.tables.empty()) {
+void describe_firewall(plan_round& round, const ringd::daemon_config& planned) {
+    const auto& tables = round.input.host.firewall.tables;
+    if (tables.empty()) {
         return;
     }
-    const auto network = first_network(input);
-    const auto own = input.node.value_or(corosync::conf_node()).node_id;
+    const auto traffic = traffic_of(round, planned);
     word_list commands;
-    for (const auto& table : input.host.firewall.tables) {
-        word_list closed;
-        std::vector<daemon::firewall_packet> packets;
-        for (const auto& ring : round.config.rings) {
-            const auto packet = packets.emplace_back(packet_on(ring, round.conf, own));
-            std::ranges::transform(obstacles_for("Corosync", packet, {{table}, {}}),
-                                   std::back_inserter(closed), &finding::line);
-            if (ring.has_peers && !network.interface.empty()) {
-                const auto routed = ringd::route_interface_of(ring.interface);
-                packets.push_back({daemon::packet_direction::incoming, routed, network.local.family,
-                                   network.local, network.remote, "tcp", 0});
-                std::ranges::move(daemon::firewall_obstacles({table}, network, routed),
-                                  std::back_inserter(closed));
-            }
+    for (const auto& table : tables) {
+        auto closed = what_is_closed(table, traffic);
+        if (closed.empty()) {
+            continue;
         }
-        if (!table.is_of_ufw() && (!table.is_of_firewalld() || network.interface.empty())) {
+        if (table.is_of_ufw() && has_plain_names(traffic)) {
+            open_in_ufw(table, traffic, commands, round.plan.notes);
+        } else if (table.is_of_firewalld() && !traffic.network.interface.empty()) {
+            open_in_firewalld(table, traffic, commands);
+        } else {
             std::ranges::move(closed, std::back_inserter(round.plan.notes));
-        } else if (!closed.empty()) {
-            std::ranges::copy_if(
-                opening_commands(table, network.interface, packets), std::back_inserter(commands),
-                [&](const auto& each) { return std::ranges::count(commands, each) == 0; });
         }
     }
-    if (!commands.empty()) {
-        round.plan.firewall_command = fmt::to_string(fmt::join(commands, " && "));
-    }
+    round.plan.firewall_command = fmt::to_string(fmt::join(commands, " && "));
 }
 
 }  // namespace diskhb::cli

@@ -83,7 +83,6 @@ void add_price(plan_round& round) {
 void add_ring_notes(plan_round& round) {
     const auto& input = round.input;
     auto& plan = round.plan;
-    describe_firewall(round);
     auto found = slow_links(round.conf, round.config.links(), round.config.avoids_faulty_network());
     if (const auto place = quorum_in_one_room(round.config); place && round.target.has_device) {
         found.push_back(*place);
@@ -170,6 +169,7 @@ void describe_round(plan_round& round) {
     }
     if (!round.target.rings.empty()) {
         const auto daemon = planned_daemon(round);
+        describe_firewall(round, daemon);
         add_ring_notes(round);
         heed_watchdog(round);
         describe_services(round.input, daemon.paths.rules, round.plan);

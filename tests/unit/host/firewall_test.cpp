@@ -158,11 +158,19 @@ TEST(firewall_test, follows_the_zones_of_firewalld) {
 TEST(firewall_test, follows_the_chains_of_ufw) {
     const auto closed = parse_nft(recorded("ufw.nft"));
     const auto open = parse_iptables("iptables", recorded("ufw.iptables"));
-    EXPECT_THAT(obstacles(closed), HasSubstr("ufw prepend allow in on dhb0r"));
+    EXPECT_THAT(obstacles(closed), HasSubstr(ufw_copy_command("eth0", "dhb0r")));
+    EXPECT_EQ(obstacles({closed.at(0).with_ufw_copies("eth0", "dhb0r")}), "");
     EXPECT_EQ(obstacles(open), "");
     const firewall_packet dlm{.interface = "dhb0", .protocol = "sctp", .port = 21064};
     EXPECT_TRUE(closed.at(0).follow(dlm).is_dropped());
     EXPECT_FALSE(open.at(0).follow(dlm).is_dropped());
+    EXPECT_THAT(closed.at(0).accept_command("INPUT", dlm, "sctp"),
+                HasSubstr("-A ufw-before-input -i dhb0 -p sctp --dport 21064 -j ACCEPT"));
+    const auto openings = [&](const char* nic) {
+        return ufw_openings(open, {nic, *net::parse_ip_address("192.0.2.1"), {}}, "dhb0r").size();
+    };
+    EXPECT_EQ(openings("eth0"), 0U);
+    EXPECT_EQ(openings("eth1"), 1U);
 }
 
 }  // namespace

@@ -175,8 +175,6 @@ TEST(firewall, gets_one_command_for_both_interfaces) {
             "\t\tjump {1}\n\t}}\n\tchain {1} {{\n\t\tiifname \"eth0\" accept\n\t}}\n}}\n",
             table, chain);
     };
-    EXPECT_EQ(command_for(closed("ip filter", "ufw-user-input")),
-              "ufw prepend allow in on dhb0 && ufw prepend allow in on dhb0r");
     EXPECT_THAT(command_for(closed("inet firewalld", "zones")),
                 testing::ContainsRegex("interface=eth0 .* --change-interface=dhb0 "
                                        "--change-interface=dhb0r && firewall-cmd --reload$"));
