@@ -9,12 +9,12 @@ file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/wants)
 file(CREATE_LINK ../diskhb-standby.service ${CMAKE_CURRENT_BINARY_DIR}/wants/diskhb-standby.service SYMBOLIC)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/wants/diskhb-standby.service
     DESTINATION ${DISKHB_UNIT_DIR}/pacemaker.service.wants COMPONENT resource-agents)
-install_for_prefix(PROGRAM ${DISKHB_LIBEXEC_DIR} diskhb units/trigger-volumes package-hook)
+install_for_prefix(PROGRAM ${DISKHB_LIBEXEC_DIR} diskhb units/trigger-volumes units/admit-group package-hook)
+install_for_prefix(FILE ${DISKHB_UNIT_DIR}/corosync.service.d diskhb units/corosync.service.d/diskhb.conf)
 install(PROGRAMS check-agents-removal DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)
 install_for_prefix(FILE ${DISKHB_UDEV_DIR} diskhb units/66-diskhb.rules)
 install(FILES units/diskhb.sysusers DESTINATION lib/sysusers.d RENAME diskhb.conf COMPONENT diskhb)
-# Corosync and the daemons look in /etc, whatever the prefix.
-install(FILES units/corosync-uidgid DESTINATION /etc/corosync/uidgid.d RENAME diskhb COMPONENT diskhb)
+# The daemons look in /etc, whatever the prefix.
 install(DIRECTORY DESTINATION /etc/diskhb COMPONENT diskhb)
 install(FILES bash-completion DESTINATION share/bash-completion/completions RENAME diskhb
     COMPONENT diskhb)
@@ -132,7 +132,7 @@ itself.
 
 This package contains the daemons diskhbd, diskhb-quorumd and diskhb-copyd
 and the command diskhb.")
-add_maintainer_scripts(DISKHB preinst postinst prerm postrm conffiles)
+add_maintainer_scripts(DISKHB preinst postinst prerm postrm)
 
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_NAME diskhb-resource-agents)
 set(CPACK_DEBIAN_RESOURCE-AGENTS_PACKAGE_SECTION admin)

@@ -145,7 +145,7 @@ mkdir -p %{buildroot}%{units}-preset
 printf 'enable %%s\n' %{daemons} >%{buildroot}%{units}-preset/80-diskhb.preset
 
 %pre
-# Corosync does not start while a file in uidgid.d names an unknown user.
+# The udev rule and Corosync's drop-in name the account.
 echo 'u diskhb - "diskhb daemons" /run/diskhb' | systemd-sysusers --replace=%{_prefix}/lib/sysusers.d/diskhb.conf -
 
 # In a scriptlet, $1 is the number of versions of the package that are installed after this step.
@@ -187,6 +187,9 @@ if [ "$1" -ne 0 ] && grep -qs '^[^#]*\<services\W*=\W*close' /etc/diskhb/diskhb.
 fi
 %{reload_units}
 
+%posttrans
+%{helpers}/package-hook clear-uidgid
+
 %post resource-agents
 %{reload_units}
 [ ! -d /run/systemd/system ] || %{helpers}/package-hook restart-standby || :
@@ -218,17 +221,16 @@ fi
 
 %files
 %license LICENSE
-%dir %{_sysconfdir}/corosync
-%dir %{_sysconfdir}/corosync/uidgid.d
-%config(noreplace) %{_sysconfdir}/corosync/uidgid.d/diskhb
 %dir %{_sysconfdir}/diskhb
 %{programs}/diskhb
 %{programs}/diskhbd
 %{programs}/diskhb-copyd
 %{programs}/diskhb-quorumd
 %dir %{helpers}
+%{helpers}/admit-group
 %{helpers}/package-hook
 %{helpers}/trigger-volumes
+%{units}/corosync.service.d
 %{units}/diskhb*
 %exclude %{units}/diskhb-standby.service
 %{units}-preset/80-diskhb.preset

@@ -33,7 +33,8 @@ bool is(const error_code& error, cs_error_t value) { return error == to_error(va
 
 session_failure cannot_connect(const char* service, const error_code& error) {
     const bool is_forbidden = is(error, CS_ERR_ACCESS) || is(error, CS_ERR_SECURITY);
-    return {fmt::format("cannot connect to Corosync's {}: {}", service, error.message()),
+    return {fmt::format("cannot connect to Corosync's {}: {}{}", service, error.message(),
+                        is_forbidden ? "; run /usr/libexec/diskhb/admit-group running" : ""),
             !is_forbidden};
 }
 
