@@ -16,6 +16,7 @@ import signal
 import subprocess
 import sys
 
+import account
 import config
 from node import Node
 from quorum import QuorumDisk
@@ -107,8 +108,7 @@ class Lab:
 
     def start(self):
         """Starts everything and waits until the cluster is complete."""
-        self._claim()
-        self.hub = Holder.start(self.dir, self.detached, HUB.format(dir=self.dir), "nm")
+        self._start_hub()
         self.save()
         for node in self.nodes:
             node.create()
@@ -125,6 +125,11 @@ class Lab:
         self.wait_whole(60)
         self.save()
         return self
+
+    def _start_hub(self):
+        self._claim()
+        self.hub = Holder.start(self.dir, self.detached, HUB.format(dir=self.dir), "nm")
+        account.give_folder(self.hub.path(os.path.join(self.dir, "shared")))
 
     def _create_volumes(self):
         # A lab with neither a ring nor a quorum disk also gets the volume, for the test's own use.
@@ -370,12 +375,14 @@ class Lab:
                 raise LabError(f"the lab's folder {self.dir} cannot be in {folder}: "
                                "each node has its own")
         remove_abandoned(os.path.dirname(self.dir))
+        os.umask(0o022)  # the daemons must be able to read their configuration
         try:
             os.makedirs(self.dir)
         except FileExistsError:
             raise LabError(f"{self.dir} exists: the lab is up already (tests/lab/down ends it)") \
                 from None
         self.save()
+        account.give_folder(self.dir)
 
     def save(self):
         """Writes the state file, from which another process can load the lab."""

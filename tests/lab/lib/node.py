@@ -1,16 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """One node of a lab: its namespaces, its daemons, and queries to its Corosync."""
-import contextlib
 import json
 import os
 import re
-import shutil
 import signal
 import socket
 import subprocess
 import time
 from dataclasses import dataclass
 
+import account
 import config
 import schema
 from sandbox import Holder, LabError, is_running, spawn, wait_until
@@ -18,6 +17,7 @@ from sandbox import Holder, LabError, is_running, spawn, wait_until
 # Private folders of a node. /etc is an overlay, so that the machine's files do not change. In a user
 # namespace, an overlay cannot change the files of root, so it is a copy. A folder of links stands in
 # for /var/lib, which may lack mount points. No node has SBD, even if it is installed on this machine.
+# The mounts are shared, so that later ones reach the sandboxes of the daemons.
 SETUP = """
 hostname {name}
 for folder in /run /dev/shm /var/log; do
@@ -41,6 +41,7 @@ mount --bind {dir}/etc/corosync /etc/corosync
 mount --bind {dir}/etc/diskhb /etc/diskhb
 mount -t sysfs sysfs /sys
 ip link set lo up
+mount --make-rshared /
 """
 COROSYNC_LOG = "/var/log/corosync/corosync.log"
 # The processes that kill() and freeze() stop. Other processes in a node only watch it, or simulate
@@ -77,6 +78,7 @@ class Node:
 
     def create(self):
         """Creates the namespaces, the network port and the key files."""
+        account.make_plain_folder(os.path.join(self.dir, "etc"))
         for folder in ("corosync", "diskhb"):
             os.makedirs(os.path.join(self.dir, "etc", folder))
         with open(os.path.join(self.dir, "etc/corosync/authkey"), "wb") as file:
@@ -87,6 +89,7 @@ class Node:
         self.holder = Holder.start(self.lab.dir, self.lab.detached,
                                    SETUP.format(name=self.name, dir=self.dir), "nmui",
                                    inside=self.lab.hub)
+        account.add_to(self)
         self.lab.hub_run(["ip", "link", "add", f"port{self.id}", "type", "veth",
                           "peer", "name", "eth0", "netns", self.holder.pid])
         self.lab.hub_run(["ip", "link", "set", f"port{self.id}", "master", "switch", "up"])
@@ -96,12 +99,12 @@ class Node:
         self.run(["ip", "link", "set", "eth0", "up"])
 
     def write_key(self, text):
-        """Writes /etc/diskhb/key, readable for the daemons' account if this machine has it."""
+        """Writes /etc/diskhb/key, readable for the daemons' account."""
         with open(self.key_file, "w", encoding="utf-8") as file:
             os.fchmod(file.fileno(), 0o640)
             file.write(text)
-        with contextlib.suppress(LookupError, OSError):  # a user namespace has no other group
-            shutil.chown(self.key_file, group="diskhb")
+        if account.is_possible():
+            os.chown(self.key_file, -1, account.group_id())
 
     def write_config(self, corosync_conf, diskhb_toml):
         """Writes both configuration files; the daemons read them at their next start."""
@@ -130,11 +133,15 @@ class Node:
         return spawn(self.holder.enter() + list(argv), self.lab.dir, self.lab.detached,
                      **options)
 
+    def as_shipped(self, name, argv):
+        """The command that starts a process; a daemon gets the account and the sandbox of its unit."""
+        unit = name if name in DAEMONS else "diskhb-watch" if "watch" in argv and "--serve" in argv else None
+        return [*self.daemon_prefix, account.AS_UNIT, unit, *argv] if unit else argv
+
     def start_process(self, name, argv):
         """Starts a daemon; its output goes to /var/log/NAME.log in the node."""
         with open(self.holder.path(f"/var/log/{name}.log"), "ab") as log:
-            child = self.popen([*(self.daemon_prefix if name in DAEMONS else []), *argv],
-                               stdout=log, stderr=log)
+            child = self.popen(self.as_shipped(name, argv), stdout=log, stderr=log)
         self._children[name] = child
         self.pids[name] = child.pid
         self.lab.save()

@@ -25,6 +25,7 @@ ln -sf {diskhb} /usr/sbin/diskhb
 # The real sshd, with one key for all nodes and for root. /etc is the node's own.
 SSHD = """
 mkdir -p /run/sshd
+chmod 600 {key}  # no umask applies in the lab's folder
 install -m 600 {key} /run/ssh-key
 printf 'HostKey /run/ssh-key\\nAuthorizedKeysFile {key}.pub\\nStrictModes no\\nUsePAM no\\n' >/etc/ssh/sshd_config
 printf 'IdentityFile /run/ssh-key\\nUserKnownHostsFile /run/known-ssh-hosts\\n' >/etc/ssh/ssh_config

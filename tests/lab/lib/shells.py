@@ -9,12 +9,13 @@ import json
 import os
 
 import config
+from account import AS_UNIT
 from sandbox import wait_until
 
 TOKEN = "bGFib3JhdG9yeSBvZiBkaXNraGIsIG5vIHNlY3JldA=="
 STARTED = "/run/started"
 SYSTEMCTL = """#!/bin/sh
-# Stands in for systemctl(1): units are files, the daemons of diskhb are started as they are.
+# Stands in for systemctl(1): units are files, the daemons of diskhb are started as those say.
 units= now= verb=
 for word in "$@"; do
     case $word in
@@ -27,7 +28,7 @@ is_there() { [ -e "/etc/systemd/system/$1.service" ] || [ -e "/lib/systemd/syste
 detach() { # UNIT COMMAND...: returns when the end of this script's process group cannot reach it
     name=$1
     shift
-    setsid "$@" >>/var/log/$name.log 2>&1 &
+    setsid "AS_UNIT" $name "$@" >>/var/log/$name.log 2>&1 &
     echo $! >/run/$name.pid
     while session=$(cut -d' ' -f6 /proc/$!/stat 2>/dev/null) && [ $session != $! ]; do sleep 0.01; done
 }
@@ -90,7 +91,7 @@ case $verb in
         done
         ;;
 esac
-""".replace("STARTED", STARTED)
+""".replace("STARTED", STARTED).replace("AS_UNIT", AS_UNIT)
 SCP = """#!/bin/sh
 # Stands in for scp(1): SOURCE NODE:TARGET, the last two words.
 for word in "$@"; do source=$last last=$word; done

@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 import config
 from lab import Lab
 from sandbox import wait_until
-from volume import DELAY_FILTER, write_delay
+from volume import DELAY_FILTER, NBDFUSE, write_delay
 
 FAR = "10.78.0."
 PORT = 10809
@@ -143,7 +143,7 @@ class Sites(Lab):
             "retries=100000", "retry-delay=1", "retry-exponential=no"])
         wait_until(lambda: os.path.exists(path), 10, f"nbdkit on {node.name}")
         os.makedirs(os.path.dirname(self.target(node)), exist_ok=True)
-        node.start_process("nbdfuse-target", ["nbdfuse", self.target(node), "--unix", path])
+        node.start_process("nbdfuse-target", [*NBDFUSE, self.target(node), "--unix", path])
         wait_until(lambda: os.path.exists(node.holder.path(self.target(node))), 10,
                    f"nbdfuse on {node.name}")
 

@@ -12,11 +12,13 @@ import pathlib
 import socket
 import subprocess
 
+import account
 from sandbox import Holder, LabError, wait_until
 
 KINDS = ("file", "tmpfs", "loop", "loop4k", "nbd", "slow")
 REMOTE = ("nbd", "slow")
 FAULTS = ("eio", "read-only", "hang", "heal")
+NBDFUSE = ("nbdfuse", "-o", "allow_other")  # the daemons are not root
 DELAY_FILTER = os.path.join(os.path.dirname(__file__), "delay_filter")
 
 
@@ -81,8 +83,7 @@ class Volume:
     def mount(self, node):
         """Makes the path to a remote volume appear in a node, also after umount(8)."""
         os.makedirs(os.path.dirname(self.path(node)), exist_ok=True)
-        node.start_process("nbdfuse-" + self.name, ["nbdfuse", self.path(node), "--unix",
-                                                    self._socket(node.name)])
+        node.start_process("nbdfuse-" + self.name, [*NBDFUSE, self.path(node), "--unix", self._socket(node.name)])
         wait_until(lambda: os.path.exists(node.holder.path(self.path(node))), 10,
                    f"nbdfuse on {node.name}")
 
@@ -155,3 +156,5 @@ class Volume:
             Holder.start(self.lab.dir, self.lab.detached, f"exec 9<>{self.device}", "")
         finally:
             subprocess.run(["losetup", "--detach", self.device], check=True)
+        for node in self.lab.nodes:
+            account.give_device(node, self.device)

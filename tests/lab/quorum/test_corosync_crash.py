@@ -6,6 +6,7 @@ process, which the journal and `diskhb check` then report.
 import signal
 import time
 
+import account
 from quorum_scenario import detection_ms, patience_s, run_quorum
 from sandbox import wait_until
 
@@ -32,8 +33,16 @@ def checked(node):
     return " ".join(node.run([node.program("bin/diskhb"), "check", "--local"], check=False).stdout.split())
 
 
+def check_sandbox(report, node):
+    """As root, the daemon could read Corosync's pid file."""
+    process = f"/proc/{node.pids['diskhb-quorumd']}"
+    for file, text in (("status", f"Gid:\t{account.group_id()}\t"), ("status", "CapEff:\t0000000000002000"), ("status", "Seccomp:\t2"), ("mounts", "hidepid=")):
+        report.check(text in node.log_text(f"{process}/{file}") or not account.is_possible(), f"the daemon's {file} lacks {text!r}")
+
+
 def corosync_crash(case):
     lab, report = case.lab, case.report
+    check_sandbox(report, lab.nodes[0])
     for dead, alive in (lab.nodes[::-1], lab.nodes):
         report.check(BLIND not in checked(dead), f"{dead.name} {BLIND}")
         logged = crash(case, dead, alive, detection_ms(lab) + LATER_MS)
@@ -43,6 +52,8 @@ def corosync_crash(case):
 
     report.step("the daemon of n1 runs in a PID namespace of its own")
     blind, alive = lab.nodes
+    report.check(not blind.run(["ls", "/etc/corosync/uidgid.d"]).stdout, "a backup of /etc/corosync would admit the group")
+    blind.run(["corosync-cfgtool", "-R"])  # which must not end the admission
     blind.end_process("diskhb-quorumd")
     blind.daemon_prefix = ["unshare", "--pid", "--fork", "--kill-child"]
     blind.start_quorumd()
@@ -52,6 +63,7 @@ def corosync_crash(case):
     crash(case, blind, alive, case.limit_ms)
     for node in lab.nodes:
         report.check(" error: " not in node.log_text(LOG), f"{node.name} has logged an error")
+        report.check("Denied connection attempt" not in node.log_text(), f"Corosync has refused a daemon on {node.name}")
 
 
 run_quorum("quorum_corosync_crash", corosync_crash, nodes=2, timers={"token": 3000}, quorum={"mode": "tie-breaker", "timings": TIMINGS})

@@ -34,6 +34,7 @@ printf '%s\\n' '# {secret}' '[quorum.heuristics]' 'mode = "sync"' 'commands.web 
 def prepare(lab):
     key = os.path.join(lab.dir, "key")
     lab.nodes[0].run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key])
+    os.chmod(key, 0o600)
     hosts = "".join(f"{config.network_address(node.id)} {node.name}\\n" for node in lab.nodes)
     for node in lab.nodes:
         node.run(["sh", "-ec", PREPARE.format(key=key, hosts=hosts, id=node.id, secret=SECRET)])

@@ -12,19 +12,6 @@ from quorum_scenario import TIMERS, Case
 from sandbox import wait_until
 from scenario import run
 
-USER = 61321  # no account is needed for a test
-AS_USER = f"""[ "$0" != corosync ] || exec "$0" "$@"
-exec setpriv --reuid={USER} --regid={USER} --clear-groups --pdeathsig keep --inh-caps=+net_admin --ambient-caps=+net_admin "$0" "$@"
-"""
-PREPARE = f"""
-install -d -o {USER} /run/diskhb /var/lib/diskhb /etc/corosync/uidgid.d
-printf 'uidgid {{\\nuid: {USER}\\n}}\\n' >/etc/corosync/uidgid.d/diskhb
-chgrp {USER} /etc/diskhb/key "$0"
-chmod 660 "$0"
-mount -t tmpfs tmpfs /dev/net
-mknod -m 666 /dev/net/tun c 10 200
-"""
-
 
 class Rootless(Lab):
     """It does not require a seal, so that only the memory of the daemons keeps them from an unsealed volume."""
@@ -32,9 +19,7 @@ class Rootless(Lab):
     def write_configs(self):
         super().write_configs()
         for node in self.nodes:
-            node.run(["sh", "-ec", PREPARE, self.volume.device])
             node.run(["sed", "-i", "/^required = /d", "/etc/diskhb/diskhb.toml"])
-            node.daemon_prefix = ["sh", "-c", AS_USER]
 
 
 def content_of(lab, path):
@@ -94,7 +79,7 @@ def body(lab, report):
     first = lab.nodes[0]
     case = Case(lab, report)
     for name in ("diskhbd", "diskhb-quorumd"):
-        report.check(f"Uid:\t{USER}\t" in first.log_text(f"/proc/{first.pids[name]}/status"), f"{name} runs as root")
+        report.check("Uid:\t0\t" not in first.log_text(f"/proc/{first.pids[name]}/status"), f"{name} runs as root")
     for words in (["dump", lab.volume.device], ["quorum", "dump", lab.volume.device]):
         done = diskhb(first, *words)
         report.check(done.returncode == 0 and done.stdout.count("running") == 2, f"diskhb {words[0]} says {done.stdout}{done.stderr}")

@@ -44,7 +44,7 @@ def start_pacemaker(lab):
     pacemaker.start()
     pacemaker.configure("property stonith-enabled=false", "primitive web-ip ocf:heartbeat:IPaddr2 params ip=10.77.0.100 cidr_netmask=24")
     for node in lab.nodes:
-        node.run(["mkdir", "/etc/corosync/uidgid.d"])
+        node.run(["mkdir", "-p", "/etc/corosync/uidgid.d"])
         node.run(["rm", "/usr/sbin/crm" if KIND == "pcs" else "/usr/sbin/pcs"])
     if KIND == "pcs":
         add_shim(lab)

@@ -2,15 +2,14 @@
 """The lab for the cluster of a story: its networks, volumes, programs and files. units.py starts the daemons."""
 import glob
 import os
-import pathlib
 
 import config
 from fault_lab import AVOID, reference_build, slew_clock
 from hardened import harden
 from installed import LUN_BYTES
-from lab import HUB, Lab
+from lab import Lab
 from plain_lab import install_programs
-from sandbox import Holder, LabError
+from sandbox import LabError
 from story import SLOW
 from volume import Volume
 
@@ -58,8 +57,7 @@ class StoryLab(Lab):
 
     def start(self):
         """Makes everything but the daemons."""
-        self._claim()
-        self.hub = Holder.start(self.dir, self.detached, HUB.format(dir=self.dir), "nm")
+        self._start_hub()
         self.save()
         for node in self.nodes:
             node.create()
@@ -81,8 +79,7 @@ class StoryLab(Lab):
         key = os.urandom(32).hex() + "\n"
         for node in self.nodes:
             if self.is_sealed and not self.cluster["bare"]:
-                pathlib.Path(node.dir, "etc/diskhb/key").touch(0o600)
-                pathlib.Path(node.dir, "etc/diskhb/key").write_text(key)
+                node.write_key(key)
             if not self.encrypted:
                 os.unlink(os.path.join(node.dir, "etc/corosync/authkey"))
         for name, volume in self.volumes.items():

@@ -119,7 +119,7 @@ class Unit:
             self.host.record.add_stream(self.node, log, argv)
         else:
             argv = {"corosync": ["corosync", "-f"], "diskhb-watch": [self.node.program("bin/diskhb"), "watch", "--serve"]}.get(self.name)
-            argv, log = [*self.node.daemon_prefix, *(argv or [self.node.program(f"bin/{self.name}"), "--config", "/etc/diskhb/diskhb.toml"])], self.name
+            argv, log = self.node.as_shipped(self.name, argv or [self.node.program(f"bin/{self.name}"), "--config", "/etc/diskhb/diskhb.toml"]), self.name
         with open(self.node.holder.path(f"/var/log/{log}.log"), "ab") as file:
             self.child = self.node.popen(argv, stdout=file, stderr=file)
         if self.name in DISKHB:
