@@ -27,6 +27,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "base/content_of.hpp"
 #include "base/printable.hpp"
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
@@ -105,7 +106,9 @@ void use_small_stacks() {
 }
 
 void keep_memory(spdlog::logger& log) {
-    if (!(std::ofstream("/proc/self/oom_score_adj") << "-1000" << std::flush)) {
+    // The unit has set it. Once a process has read a key, only root may write to this file.
+    constexpr const char* oom_path = "/proc/self/oom_score_adj";
+    if (content_of(oom_path) != "-1000\n" && !(std::ofstream(oom_path) << "-1000" << std::flush)) {
         log.warn("the OOM killer may kill this daemon: cannot set oom_score_adj to -1000");
     }
     rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
