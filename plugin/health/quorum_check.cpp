@@ -87,7 +87,9 @@ class checker {
         const auto remedy =
             longest >= std::chrono::seconds(1)
                 ? fmt::format("lower quorum.device.timeout to {} ms", longest.count() / 100 * 100)
-                : std::string("raise totem.token");
+                : std::string(
+                      "raise totem.token (on Proxmox VE, token + consensus must stay within 45 s), "
+                      "or lower drop_ms");
         if (config.times.sync_timeout < needed &&
             quorumd::majority_needs_device(config.how, config.nodes.size())) {
             add(severity::error,

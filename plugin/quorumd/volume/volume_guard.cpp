@@ -102,7 +102,8 @@ std::optional<volume_guard::refusal> volume_guard::check_superblock(
     if (found.cluster_name != options_.cluster_name) {
         return refusal{exit_cluster,
                        fmt::format("belongs to cluster '{}', but corosync.conf is for cluster "
-                                   "'{}': set the right volume in diskhb.toml",
+                                   "'{}': set the right volume in diskhb.toml, or run diskhb setup "
+                                   "--apply if the cluster was renamed",
                                    found.cluster_name, options_.cluster_name)};
     }
     if (const auto why =
