@@ -209,6 +209,14 @@ struct peers_status {
 BOOST_DESCRIBE_STRUCT(peers_status, (),
                       (ring, interface, port, paths, unresolved, uncovered, uncarried))
 
+// The paths to another node whose loss that node has outlived. Any other that is down may only mean
+// that the node stops, has died, or starts.
+struct loss_status {
+    bool network = false;
+    std::vector<unsigned> rings{};  // their links
+};
+BOOST_DESCRIBE_STRUCT(loss_status, (), (network, rings))
+
 // Which path Corosync has to one other node.
 struct node_path_status {
     std::uint32_t node = 0;
@@ -228,10 +236,13 @@ struct node_path_status {
     // Of the worst network to the node that this node finds faulty; otherwise empty and 0.
     std::string interface {};
     double loss_ratio = 0;
+    // Missing before version 0.6.0, and if this node cannot tell, as without its volume.
+    std::optional<loss_status> lost{};
 };
 BOOST_DESCRIBE_STRUCT(node_path_status, (),
                       (node, name, way, ring_stands_back, avoided_links, cause, detail, changes,
-                       packets_acknowledged, packets_lost, packets_copied, interface, loss_ratio))
+                       packets_acknowledged, packets_lost, packets_copied, interface, loss_ratio,
+                       lost))
 
 // What becomes of this node's services if it is cut off.
 struct services_status {

@@ -8,6 +8,7 @@
 
 #include "plugin/corosync/node_paths.hpp"
 #include "plugin/model/answers.hpp"
+#include "plugin/model/proven_loss.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/text.hpp"
 
@@ -34,6 +35,7 @@ ring_facts facts_of_ring(const control::ring_status& ring) {
                                     ring.io_pending_ms / 1000);
     }
     facts.works = facts.problem.empty();
+    facts.is_starting = ring.state == "watching_slot" && ring.error.empty() && ring.interface_up;
     return facts;
 }
 
@@ -206,6 +208,21 @@ void apply_maintenance(const node_facts& facts, const fault_list& faults, node_r
     }
 }
 
+// A node that stops, dies or starts loses or gains its paths one after the other.
+bool is_coming_or_going(const node_facts& facts, const peer_facts& peer) {
+    const auto proven = watch::loss_of(peer.path, links_of(facts.rings));
+    return peer.on_network ? !proven.ring && !peer.in_maintenance && !(peer.heard && peer.on_ring)
+                           : !proven.network;
+}
+
+// diskhbd tells a boot, which is no fault, from its own restart beside a running Corosync.
+bool is_booting(const node_facts& facts, const ring_facts& ring) {
+    return ring.is_starting && !facts.peers.empty() &&
+           std::ranges::none_of(facts.peers, [&](const peer_facts& peer) {
+               return watch::loss_of(peer.path, {ring.link}).ring;
+           });
+}
+
 // The time of one write and one read on the slowest ring that works.
 std::uint64_t slowest_ring_us(const node_facts& facts) {
     std::uint64_t slowest = 0;
@@ -332,7 +349,9 @@ fault_list faults_of(const node_facts& facts) {
     return found;
 }
 
-node_report judge(const node_facts& facts) {
+namespace {
+
+node_report judge_all_of(const node_facts& facts) {
     using enum fault_kind;
     const auto faults = faults_of(facts);
     node_report report;
@@ -366,6 +385,31 @@ node_report judge(const node_facts& facts) {
     apply_standing_back(facts, report);
     apply_maintenance(facts, faults, report);
     report.reason = with_choices(reason_of(report, facts, faults), facts);
+    return report;
+}
+
+}  // namespace
+
+node_report judge(const node_facts& facts) {
+    node_facts settled = facts;
+    for (ring_facts& ring : settled.rings) {
+        ring.works = ring.works || is_booting(facts, ring);
+    }
+    if (std::ranges::none_of(settled.rings, &ring_facts::works)) {
+        return judge_all_of(facts);
+    }
+    const auto is_in_doubt = [&](const peer_facts& peer) {
+        return is_coming_or_going(facts, peer);
+    };
+    std::erase_if(settled.peers, is_in_doubt);
+    node_report report = judge_all_of(settled);
+    report.peers_heard =
+        static_cast<unsigned>(std::ranges::count(facts.peers, true, &peer_facts::heard));
+    if (const auto names = names_where(facts, is_in_doubt);
+        report.reason.empty() && !names.empty()) {
+        report.reason = fmt::format("not counted, as they may be stopped, dead or starting: {}",
+                                    fmt::join(names, ", "));
+    }
     return report;
 }
 

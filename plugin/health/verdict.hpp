@@ -36,6 +36,7 @@ struct ring_facts {
     std::string problem;  // why the ring is not working; one line
     double write_us = 0;  // median write latency
     double read_us = 0;
+    bool is_starting = false;  // it checks its slot, as it does for a moment after each start
 };
 
 // Another node in the nodelist.

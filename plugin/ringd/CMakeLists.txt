@@ -29,7 +29,7 @@ add_library(diskhb_ringd STATIC
     sense/link_monitor.cpp sense/network_watch.cpp sense/peer_probe.cpp sense/probe_socket.cpp sense/roll_call.cpp
     sense/forwarding_watch.cpp sense/host_reader.cpp sense/reading_plan.cpp sense/sensor.cpp sense/snapshot.cpp
     path/flow_watch.cpp path/link_muter.cpp path/manager_watch.cpp path/path_report.cpp path/path_service.cpp
-    path/services_report.cpp
+    path/loss_proof.cpp path/loss_report.cpp path/services_report.cpp
     peer/floating_claims.cpp peer/host_policy.cpp peer/host_watch.cpp
     peer/own_subnets.cpp peer/shared_subnets.cpp peer/subnet_list.cpp peer/subnet_survey.cpp peer/subnet_watch.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp

@@ -55,7 +55,7 @@ set(single_threaded
     config/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
     ringd/kernel/wish_test.cpp
-    ringd/link/change_log_test.cpp ringd/path/path_report_test.cpp
+    ringd/link/change_log_test.cpp ringd/path/loss_proof_test.cpp ringd/path/path_report_test.cpp
     ringd/relay/proof_test.cpp
     ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
     ringd/tunnel/packet_sender_test.cpp ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp

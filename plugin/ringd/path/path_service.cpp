@@ -12,6 +12,7 @@
 #include "base/clock.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/drill_mark.hpp"
 #include "plugin/ringd/choice/ring_choice.hpp"
 #include "plugin/ringd/path/nodes_on_ring.hpp"
@@ -184,6 +185,7 @@ void path_service::start(const daemon_config& config, const daemon::network_reco
     }
     policy_.resume(closing, {former.is_cut_off, former.gives_up},
                    nanoseconds(system_clock().now_ns()));
+    faults_ = loss_report(cli::is_corosync_running());
     manager_.start();
     take_config(config);
     daemon::repeat(loop_, path_policy::step_interval, [this] { step(); });
@@ -445,6 +447,51 @@ void path_service::tell_manager(const path_input& input) {
     manager_.publish(outlook);
 }
 
+loss_sight path_service::loss_sight_of(std::uint32_t node_id,
+                                       const link_monitor::answer& answer) const {
+    const peer_choice& choice = decision_.peers.at(node_id);
+    loss_sight sight{.is_member = std::ranges::count(members_, node_id) != 0,
+                     .rings_up = static_cast<link_set>(links_up(answer, node_id) & ring_links_),
+                     .avoided = choice.avoided,
+                     .is_kept_out = choice.is_in_effect};
+    for (const ring_state& each : rings_) {
+        const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
+        const auto state = peer == each.engine.peers.end() ? peer_state::unknown : peer->state;
+        if (state == peer_state::alive || state == peer_state::late) {
+            sight.rings_heard |= bit_of(each.link);
+        }
+        sight.has_stopped |= state == peer_state::stopped;
+    }
+    return sight;
+}
+
+std::vector<control::node_path_status> path_service::with_losses(
+    const path_input& input, const link_monitor::answer& answer) {
+    // A new connection to the same Corosync names no members at first.
+    if (!input.has_corosync || !answer.members.empty()) {
+        members_ = input.has_corosync ? answer.members : std::vector<std::uint32_t>();
+    }
+    const auto is_read = [](const ring_state& each) {
+        return each.engine.state == diskhb::ring_state::running &&
+               std::ranges::count(each.engine.peers, peer_state::unseen, &peer_status::state) == 0;
+    };
+    const auto has_no_error = [](const ring_state& each) { return each.engine.ring_error.empty(); };
+    faults_.begin(answer.is_refused  ? corosync_sight::refuses
+                  : members_.empty() ? corosync_sight::none
+                                     : corosync_sight::answers,
+                  std::ranges::any_of(rings_, is_read), std::ranges::any_of(rings_, has_no_error));
+    const loss_rules rules{config_.rules.node_id, ring_links_, loss_report::patience_of(config_)};
+    const nanoseconds now(system_clock().now_ns());
+    auto nodes = words_.status();
+    for (control::node_path_status& node : nodes) {
+        const auto peer = std::ranges::find(input.peers, node.node, &peer_sight::node_id);
+        if (peer != input.peers.end()) {
+            node.lost = faults_.judge(rules, *peer, loss_sight_of(node.node, answer), now);
+        }
+    }
+    return nodes;
+}
+
 void path_service::tell(const path_input& input, const peer_states& peers, const own_states& own) {
     const link_monitor::answer& answer = peers.corosync;
     const network_findings& findings = peers.addresses;
@@ -459,7 +506,7 @@ void path_service::tell(const path_input& input, const peer_states& peers, const
         }
     }
     control::paths_status status{config_.avoids_faulty_network,
-                                 words_.status(),
+                                 with_losses(input, answer),
                                  problems(input, answer, findings),
                                  flows_.obstacles(),
                                  name_of(input.network.port),

@@ -14,6 +14,7 @@
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/flow_watch.hpp"
 #include "plugin/ringd/path/link_muter.hpp"
+#include "plugin/ringd/path/loss_report.hpp"
 #include "plugin/ringd/path/manager_watch.hpp"
 #include "plugin/ringd/path/path_report.hpp"
 #include "plugin/ringd/sense/sensor.hpp"
@@ -72,6 +73,9 @@ class path_service {
     void apply(const path_decision& decision);
     void keep_record(const path_input& input, nanoseconds now);
     void tell_manager(const path_input& input);
+    loss_sight loss_sight_of(std::uint32_t node_id, const link_monitor::answer& answer) const;
+    std::vector<control::node_path_status> with_losses(const path_input& input,
+                                                       const link_monitor::answer& answer);
     void tell(const path_input& input, const peer_states& peers, const own_states& own);
     void name_partners(const link_monitor::answer& answer);
     // Those problems that degrade the cluster.
@@ -97,6 +101,8 @@ class path_service {
     path_policy policy_;
     path_decision decision_;
     path_report words_;
+    loss_report faults_;
+    std::vector<std::uint32_t> members_;  // the last that this Corosync has named
     unsigned steps_ = 0;
     unsigned losses_ = 0;
     unsigned uncarried_for_ = 0;  // steps

@@ -214,6 +214,51 @@ node_report judged_with(const view& seen, const std::vector<control::node_path_s
     return judge(facts);
 }
 
+// `lost`: what diskhbd has proven of nodes 2, 3 and so on.
+node_facts facts_with(const view& seen, const std::vector<control::loss_status>& lost) {
+    auto status = seen.status();
+    status.paths.emplace();
+    for (const auto& each : lost) {
+        auto& path = status.paths->nodes.emplace_back();
+        path.node = static_cast<std::uint32_t>(status.paths->nodes.size() + 1);
+        path.lost = each;
+    }
+    return facts_of(status, seen.links(), "");
+}
+
+TEST(verdict, is_healthy_whatever_is_left_of_a_node_that_stops_dies_or_starts) {
+    for (unsigned left = 0; left < 8; ++left) {
+        auto facts = facts_with({.peers = {well}}, {{}});
+        facts.peers[0].on_network = (left & 1U) != 0;
+        facts.peers[0].on_ring = (left & 2U) != 0;
+        facts.peers[0].heard = (left & 4U) != 0;
+        const auto report = judge(facts);
+        EXPECT_EQ(report.how, verdict::ok) << left;
+        EXPECT_FALSE(report.is_degraded()) << left;
+        EXPECT_EQ(report.peers_heard, left / 4);
+        EXPECT_EQ(report.reason,
+                  left == 7 ? "" : "not counted, as they may be stopped, dead or starting: n2");
+    }
+}
+
+TEST(verdict, reports_a_proven_loss_also_beside_a_stopped_node) {
+    const control::loss_status network{true, {}};
+    const control::loss_status ring{false, {1}};
+    EXPECT_EQ(judge(facts_with({.peers = {cut, cut}}, {network, {}})).reason,
+              "the network is lost; reachable only over the volume: n2");
+    EXPECT_FALSE(judge(facts_with({.peers = {silent, cut}}, {ring, {}})).spare);
+    EXPECT_FALSE(judge(facts_with({.peers = {cut, silent}}, {ring, network})).is_degraded());
+    EXPECT_FALSE(judge(facts_with({.peers = {well}}, {{true, {1}}})).is_degraded());
+}
+
+TEST(verdict, gives_its_ring_time_only_at_a_boot) {
+    const view starting{.ring_state = "watching_slot", .peers = {silent}};
+    EXPECT_FALSE(judge(facts_with(starting, {{}})).is_degraded());
+    EXPECT_EQ(starting.judged().how, verdict::storage_lost);
+    EXPECT_EQ(judge(facts_with({.ring_state = "volume_lost", .peers = {silent}}, {{}})).how,
+              verdict::storage_lost);
+}
+
 TEST(verdict, is_never_ok_on_a_node_that_the_ring_has_given_up) {
     const auto alone = judged_with({.peers = {cut, gone}}, {given_up(2)}, false);
     EXPECT_EQ(alone.how, verdict::isolated);
