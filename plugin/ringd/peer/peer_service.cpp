@@ -62,6 +62,12 @@ std::string peer_text(const peer_path& path) {
                        net::to_string(path.address));
 }
 
+bool stands_back_from(const control::paths_status& paths, std::uint32_t node_id) {
+    return std::ranges::any_of(paths.nodes, [&](const control::node_path_status& path) {
+        return path.node == node_id && path.ring_stands_back;
+    });
+}
+
 std::string route_error_text(const peer_path& path, int error) {
     if (error == reconciler::bypassed) {
         return fmt::format(
@@ -478,6 +484,8 @@ void peer_service::log_change(const path_state& state) {
                           daemon::message_id::peer_by_network);
     } else if (state.is_shut_out) {
         log_.info("peers: traffic to {} has left the ring, which is closed to that node", who);
+    } else if (state.route_error == 0 && stands_back_from(choice_.report(), state.path.node_id)) {
+        log_.info("peers: {} {}, and the ring stands back from that node", who, loss);
     } else {
         daemon::log_event(log_, spdlog::level::err,
                           fmt::format("peers: {} {}; traffic to it does not use the ring: {}", who,
