@@ -147,8 +147,8 @@ int priority_of(kind which) noexcept {
     switch (which) {
         case kind::network_lost:
         case kind::cut_off:
-        case kind::inquorate:
             return LOG_ERR;
+        case kind::inquorate:  // also follows from a planned stop of other nodes
         case kind::on_ring:
         case kind::ring_lost:
         case kind::corosync_silent:

@@ -118,7 +118,8 @@ void interconnect::answered(steady_time now) {
     if (before == corosync_state::gone || before == corosync_state::silent) {
         add_event(kind::corosync_back, {});
     }
-    if (before == corosync_state::gone || was_shm_full) {
+    // A Corosync that has just started has not lost its quorum: it waits for it.
+    if (was_shm_full || (before == corosync_state::gone && state_.is_quorate)) {
         add_event(state_.is_quorate ? kind::quorate : kind::inquorate, {});
     }
     look_at_ways(now);

@@ -13,6 +13,7 @@
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/drill_mark.hpp"
 #include "plugin/text/path_text.hpp"
+#include "plugin/watch/alarm_gate.hpp"
 #include "plugin/watch/event_hook.hpp"
 #include "plugin/watch/level_server.hpp"
 
@@ -21,6 +22,19 @@ namespace {
 
 // A diskhbd that hangs delays an event by no more than this.
 constexpr std::chrono::milliseconds cause_timeout{50};
+
+// A busy host must cause no alarm. After so many questions in vain, diskhbd counts as absent.
+constexpr unsigned unanswered_most = 12;
+
+watch::alarm_gate::proof_map proofs_in(const control::ring_daemon_status& status) {
+    std::vector<unsigned> rings;
+    std::ranges::transform(status.rings, std::back_inserter(rings), &control::ring_status::link);
+    watch::alarm_gate::proof_map proofs;
+    for (const auto& path : node_paths(status)) {
+        proofs[path.node] = watch::loss_of(path, rings);
+    }
+    return proofs;
+}
 
 // Empty unless diskhbd has closed the link that the event is about.
 std::string cause_of(const watch::interconnect_event& event, const std::string& socket) {
@@ -83,23 +97,54 @@ class watcher {
 
     cluster_session::handlers handlers() {
         cluster_session::handlers call;
-        call.on_event = [this](const auto& event) { report_event(event); };
+        call.on_event = [this](const auto& event) { take_event(event); };
+        call.on_tick = [this] { release_alarms(); };
         call.group.on_activity = [this](const auto& activity) { print_activity(activity); };
         return call;
     }
 
-    void report_event(watch::interconnect_event event) {
-        const auto at = std::chrono::system_clock::now();
+    void take_event(const watch::interconnect_event& event) {
         if (levels_) {
             levels_->forget();
         }
+        daemon::notify_status(watch::state_text(session_.state(), session_.names()));
+        if (const auto news = alarms_.take(event)) {
+            report_event(*news);
+        } else {
+            release_alarms();
+        }
+    }
+
+    void release_alarms() {
+        if (!alarms_.is_waiting(session_.state())) {
+            unanswered_ = 0;
+            return;
+        }
+        status_answer<control::ring_daemon_status> answer;
+        try {
+            answer = ask_status_if_any<control::ring_daemon_status>(command_.socket, cause_timeout);
+        } catch (const setup_error&) {
+            answer.why = absence::stopped;  // for lack of permission; the watch needs no diskhbd
+        }
+        const bool is_busy = !answer.status && answer.why == absence::busy;
+        unanswered_ = is_busy ? unanswered_ + 1 : 0;
+        if (is_busy && unanswered_ < unanswered_most) {
+            return;
+        }
+        const auto proofs = proofs_in(answer.status.value_or(control::ring_daemon_status()));
+        for (const auto& event : alarms_.release(session_.state(), proofs)) {
+            report_event(event);
+        }
+    }
+
+    void report_event(watch::interconnect_event event) {
+        const auto at = std::chrono::system_clock::now();
         event.cause = cause_of(event, command_.socket);
         if (event.cause.empty() && drilled_node()) {
             event.cause = "a drill is running";
         }
         const auto& state = session_.state();
         const auto& names = session_.names();
-        daemon::notify_status(watch::state_text(state, names));
         print(at, watch::priority_of(event.kind), watch::event_text(event, state, names),
               watch::output_of(event, state, names, at));
         if (hook_) {
@@ -135,6 +180,8 @@ class watcher {
 
     watch_command command_;
     cluster_session session_;
+    watch::alarm_gate alarms_;
+    unsigned unanswered_ = 0;
     std::optional<watch::event_hook> hook_;
     std::optional<level_server> levels_;
     const bool is_journal_ = daemon::is_journal(STDOUT_FILENO);

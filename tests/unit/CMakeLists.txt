@@ -60,7 +60,7 @@ set(single_threaded
     ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
     ringd/tunnel/packet_sender_test.cpp ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
-    watch/interconnect_test.cpp watch/stream_record_test.cpp
+    watch/alarm_gate_test.cpp watch/interconnect_test.cpp watch/stream_record_test.cpp
     health/maintenance_check_test.cpp health/dlm_check_test.cpp health/cib_test.cpp
     ringd/peer/host_policy_test.cpp ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp host/firewall_test.cpp
     ringd/peer/subnets_test.cpp

@@ -3,7 +3,7 @@
 
 Each cut must be detected within 500 ms after knet logs "link: 0 is down" in Corosync's log. Without
 a cut nothing may be reported, even under load. Corosync and diskhb watch take their time stamps
-from the same clock.
+from the same clock. The probes of `peers` tell the cut from a crash of Corosync in that time.
 """
 import datetime
 import json
@@ -170,4 +170,4 @@ def other_views(lab, report, watchers):
 
 
 if __name__ == "__main__":
-    run("watch", watch)
+    run("watch", watch, ring_options="peers = true\n")

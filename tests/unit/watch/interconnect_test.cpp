@@ -221,11 +221,20 @@ TEST_F(interconnect_test, resets_its_state_when_corosync_exits) {
     EXPECT_EQ(step(links({{2, true, true}, {3, true, true}})), (texts{"corosync-back", "quorate"}));
 }
 
+TEST_F(interconnect_test, reports_no_loss_of_a_quorum_that_a_new_corosync_never_had) {
+    begin();
+    step(corosync_gone{});
+    step(quorum_report{false, {1}});
+    EXPECT_EQ(step(links({{2, false, false}, {3, false, false}})), texts{"corosync-back"});
+    EXPECT_EQ(step(quorum_report{true, {1, 2}}), (texts{"members 1 2", "quorate"}));
+}
+
 TEST(event_text, logs_failures_at_warning_priority_or_above) {
-    for (const auto each : {kind::network_lost, kind::cut_off, kind::inquorate}) {
+    for (const auto each : {kind::network_lost, kind::cut_off}) {
         EXPECT_EQ(priority_of(each), LOG_ERR) << name_of(each);
     }
-    for (const auto each : {kind::on_ring, kind::ring_lost, kind::corosync_silent}) {
+    for (const auto each :
+         {kind::on_ring, kind::ring_lost, kind::corosync_silent, kind::inquorate}) {
         EXPECT_EQ(priority_of(each), LOG_WARNING) << name_of(each);
     }
     for (const auto each : {kind::started, kind::network_back, kind::quorate, kind::members}) {
