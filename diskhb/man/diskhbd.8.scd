@@ -88,6 +88,9 @@ diskhbd follows the node list by itself. It checks corosync.conf every two secon
 Corosync has the nodes of that file. Until then, the log and *diskhb status* show which nodes were added, removed or changed
 (*node_list* with *--json*). A reload that fails, as for want of a slot, is tried again.
 
+For a host name in the node list, diskhbd uses the address that the running Corosync has, whatever the name service says.
+While Corosync does not run, it follows the addresses in corosync.conf, and looks up the names every ten seconds.
+
 If corosync.conf is gone and Corosync does not run for about ten seconds, as on a node that pcs has removed, diskhbd stops.
 
 _operating.md_ of the documentation has the steps to add and remove a node.

@@ -18,7 +18,7 @@ target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 # layers, each of which uses only the layers before it: choice; config; sense, kernel, tunnel and copy; link; tap; path;
 # route and peer; relay; the files in this directory.
 add_library(diskhb_ringd STATIC
-    config/node_list.cpp config/running_settings.cpp
+    config/node_list.cpp config/running_addresses.cpp config/running_settings.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp
     copy/copy_runner.cpp copy/copy_service.cpp
     kernel/detour_table.cpp kernel/netfilter_socket.cpp kernel/reconciler.cpp kernel/table_keeper.cpp

@@ -188,7 +188,8 @@ void ring_daemon::run() {
         follow_corosync();
     });
     daemon::repeat(loop_, resolve_interval, [this] {
-        if (!config_.unresolved.empty()) {
+        if (!config_.unresolved.empty() ||
+            (has_host_names(config_.nodes) && is_between_corosyncs())) {
             reload(reload_cause::names);
         }
         resolve_qnetd();
@@ -210,7 +211,9 @@ void ring_daemon::reload(reload_cause cause) {
         }
         return;
     }
-    asio::post(ping_threads_, [this, cause, was_asked, root = root_]() mutable {
+    const auto host = with_addresses(daemon::real_host(),
+                                     running_addresses(config_.nodes, paths_->corosync().links));
+    asio::post(ping_threads_, [this, cause, was_asked, host, root = root_]() mutable {
         auto fresh = std::make_shared<std::optional<daemon_config>>();
         std::string error;
         try {
@@ -219,7 +222,7 @@ void ring_daemon::reload(reload_cause cause) {
             // waits for the administrator.
             root = cause == reload_cause::administrator ? std::move(now)
                                                         : with_paths_of(root, std::move(now));
-            *fresh = config_in(root, config_path_, daemon::real_host());
+            *fresh = config_in(root, config_path_, host);
         } catch (const setup_error& problem) {
             error = problem.what();
         }
@@ -389,10 +392,16 @@ void ring_daemon::follow_corosync() {
     const bool is_due = difference.empty()
                             ? has_failed && is_new
                             : is_new || (has_failed && ++looks_since_followed_ % patience == 0);
-    if (is_due && is_in_force(nodes_.nodes_in_file(), running)) {
+    // The address of a stopped cluster's node may go to another host long before Corosync starts.
+    const bool has_moved = is_new && has_same_links(config_.nodes, nodes_.nodes_in_file());
+    if (is_due &&
+        (is_in_force(nodes_.nodes_in_file(), running) || (has_moved && is_between_corosyncs()))) {
         followed_ = nodes_.nodes_in_file();
         reload(reload_cause::nodes);
         return;
+    }
+    if (difference.empty()) {
+        follow_addresses(running);
     }
     look_at_nodes();
     // pcs deletes the file of a node that it removes. The next node with this id needs the slot.
@@ -407,6 +416,20 @@ void ring_daemon::follow_corosync() {
             config_.corosync_conf_path);
         loop_.stop();
     }
+}
+
+void ring_daemon::follow_addresses(const corosync::link_report& running) {
+    const auto addresses = running_addresses(config_.nodes, running);
+    if (std::exchange(followed_addresses_, addresses) != addresses && !uses(config_, addresses)) {
+        log_.info("following Corosync: a host name in its nodelist has another address");
+        reload(reload_cause::nodes);
+    }
+}
+
+// Then no address is in force, and the next Corosync will take those of its file.
+bool ring_daemon::is_between_corosyncs() const {
+    return !config_.paths.has_host_list() && paths_->corosync().links.local_node_id == 0 &&
+           !cli::is_corosync_running();
 }
 
 void ring_daemon::look_at_nodes() {

@@ -22,6 +22,7 @@
 #include "plugin/daemon/control_server.hpp"
 #include "plugin/net/netlink.hpp"
 #include "plugin/ringd/config/node_list.hpp"
+#include "plugin/ringd/config/running_addresses.hpp"
 #include "plugin/ringd/control_protocol.hpp"
 #include "plugin/ringd/copy/copy_service.hpp"
 #include "plugin/ringd/kernel/reconciler.hpp"
@@ -61,6 +62,8 @@ class ring_daemon {
     void take_nodes(node_list_change change);
     void look_at_nodes();
     void follow_corosync();
+    void follow_addresses(const corosync::link_report& running);
+    bool is_between_corosyncs() const;
     control::node_list_status node_list();
     // Logs what has changed in the rings. Returns one line for systemd with the state of each ring.
     std::string log_changes();
@@ -91,6 +94,7 @@ class ring_daemon {
     std::string nodes_text_;    // the last text that was logged about the node list
     std::string reload_error_;  // error from the last reload; empty if it succeeded
     std::vector<corosync::conf_node> followed_ = config_.nodes;  // what the last reload has tried
+    address_book followed_addresses_;                            // likewise
     unsigned looks_since_followed_ = 0;
     unsigned looks_without_cluster_ = 0;
     bool is_reloading_ = false;

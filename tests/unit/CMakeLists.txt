@@ -51,6 +51,7 @@ set(single_threaded
     quorumd/volume/mismatch_file_test.cpp quorumd/vote/word_exchange_test.cpp
     ringd/config/address_conflict_test.cpp config/ring_config_test.cpp
     ringd/config/node_list_test.cpp config/route_config_test.cpp
+    ringd/config/running_addresses_test.cpp
     ringd/config/running_settings_test.cpp ringd/path/nodes_on_ring_test.cpp
     config/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
