@@ -205,6 +205,7 @@ void closing_policy::follow_arrival(const moment& at, bool is_corosync_new) {
     const closing_input& input = at.input;
     const bool has_network =
         at.needs_evidence ? !input.reached.empty() : is_joined(at.settings, input);
+    has_arrived_ = !is_corosync_new && (has_arrived_ || !is_arriving_);
     // With quorum, only diskhbd is new, or the others need this node.
     if (has_network || (input.has_corosync && input.quorum.votes.is_quorate) || input.is_drill ||
         !at.settings.may_leave()) {
@@ -236,7 +237,9 @@ bool closing_policy::may_join(const moment& at) const {
         return false;
     }
     if (!at.needs_evidence) {
-        return !at.settings.on_ring_most && !at.input.quorum.blamed.is_affected;
+        // After a stall of the volume nobody starts, and a watchdog may be running out.
+        const bool is_awaited = has_arrived_ && at.now - others_would_win_at_ >= at.settings.token;
+        return is_awaited || (!at.settings.on_ring_most && !at.input.quorum.blamed.is_affected);
     }
     const split_verdict verdict = at.input.evidence.verdict;
     return verdict == split_verdict::all_are_served || verdict == split_verdict::none_could_serve;

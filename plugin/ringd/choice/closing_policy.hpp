@@ -113,6 +113,7 @@ class closing_policy {
     port_wait ports_;
 
     bool is_arriving_ = true;
+    bool has_arrived_ = false;  // since this Corosync started
     time had_corosync_at_{0};
     time waited_{0};  // for the views of the others, while arriving
 

@@ -101,6 +101,39 @@ TEST(arrival, admits_a_node_that_the_others_need) {
     }
 }
 
+// Without a switch, the volume stalls for all nodes. A watchdog may be running by then.
+TEST(arrival, does_not_hold_up_a_cluster_whose_volume_has_only_stalled) {
+    for (const bool has_limit : {true, false}) {
+        limited_world world(3);
+        world.network = {};
+        for (unsigned id = 1; id <= 3; ++id) {
+            world.ports[id] = ringd::port_state::no_carrier;
+            world.managers[id] = diskhb::rules::manager_state::proxmox;
+            world.rules(id).services = ringd::service_rule::by_host;
+            if (!has_limit) {
+                world.rules(id).on_ring_most.reset();
+            }
+        }
+        world.run(60s);
+        ASSERT_EQ(world.time_to_join(), 0s) << has_limit;
+        world.ring = {};
+        world.run(30s);
+        world.ring = graph::whole(3);
+        EXPECT_LE(world.time_to_join().count(), 2500) << has_limit;
+    }
+}
+
+TEST(arrival, keeps_out_a_node_whose_volume_has_stalled_while_the_others_went_on) {
+    limited_world world(3);
+    world.ring.set_all_of(1, 3, false);
+    world.run(10s);
+    world.restart(2);  // or they would keep it out for its unsteady ring
+    world.restart(3);
+    world.run(10s);
+    world.ring = graph::whole(3);
+    EXPECT_EQ(world.time_to_join(), world.never);
+}
+
 TEST(arrival, admits_the_better_one_of_two_nodes) {
     limited_world world(2);
     world.ports = {{2, ringd::port_state::no_carrier}};
