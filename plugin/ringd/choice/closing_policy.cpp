@@ -14,10 +14,6 @@ bool is_proxmox(manager_state manager) noexcept {
     return manager == manager_state::proxmox || manager == manager_state::proxmox_idle;
 }
 
-bool has_manager(manager_state manager) noexcept {
-    return manager != manager_state::none && manager != manager_state::proxmox_idle;
-}
-
 // max_on_ring_s alone is about a node without any network. A side has several nodes.
 bool is_joined(const path_rules& settings, const closing_input& input) {
     const cluster_map& map = input.quorum.map;
@@ -70,6 +66,10 @@ closing_reason reason_of(split_verdict verdict) noexcept {
 }
 
 }  // namespace
+
+bool has_manager(manager_state manager) noexcept {
+    return manager != manager_state::none && manager != manager_state::proxmox_idle;
+}
 
 bool needs_evidence(const path_rules& settings, manager_state manager,
                     const blame& blamed) noexcept {

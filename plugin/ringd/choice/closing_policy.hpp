@@ -39,6 +39,8 @@ struct closing_input {
     bool is_drill = false;
 };
 
+// Whether anything would start the services of a lost node elsewhere.
+bool has_manager(rules::manager_state manager) noexcept;
 // Whether the ring may carry a split only with evidence. Otherwise a standby moves the services, or
 // they stay.
 bool needs_evidence(const path_rules& settings, rules::manager_state manager,

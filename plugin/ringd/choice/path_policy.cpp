@@ -306,12 +306,11 @@ void path_policy::follow_takeover(const moment& at, const view_map& fresh, path_
     }
     decision_.do_others_close = does_another_give_up && do_all_close;
 
-    const bool has_manager = at.input.manager != rules::manager_state::none &&
-                             at.input.manager != rules::manager_state::proxmox_idle;
     // During a ballot, quorum may be missing for a moment.
     const bool could_serve = at.input.votes.is_quorate || at.input.votes.of_device != 0;
-    view.takes_over = decision_.blamed.is_better && could_serve &&
-                      (at.rules.on_ring_most || (has_manager && does_another_give_up));
+    view.takes_over =
+        decision_.blamed.is_better && could_serve &&
+        (at.rules.on_ring_most || (has_manager(at.input.manager) && does_another_give_up));
     const bool closes = at.needs_evidence || closing_.is_lasting() ||
                         evidence_.verdict == split_verdict::uncarried_subnet;
     if (closes && evidence_.rank != tie_rank::no_tie) {
