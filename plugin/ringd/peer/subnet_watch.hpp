@@ -6,9 +6,9 @@
 
 #include "plugin/config/ring_config.hpp"
 #include "plugin/net/neighbour_socket.hpp"
-#include "plugin/ringd/peer/background_job.hpp"
 #include "plugin/ringd/peer/shared_subnets.hpp"
 #include "plugin/ringd/peer/subnet_survey.hpp"
+#include "plugin/ringd/sense/background_job.hpp"
 #include "plugin/ringd/sense/snapshot.hpp"
 
 namespace diskhb::ringd {

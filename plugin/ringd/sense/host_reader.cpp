@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/ringd/sense/host_reader.hpp"
 
-#include <sched.h>
-
 #include <cerrno>
 #include <ctime>
-#include <thread>
 
 namespace diskhb::ringd {
 namespace {
@@ -32,11 +29,18 @@ void host_reader::step(bool is_due, const std::set<std::string>& ignored) {
     const bool begins = plan_.begin_whole(reading_clock());
     std::chrono::milliseconds wait{0};
     if (begins) {
-        running_ = begin_whole(ignored);
+        job_.start([ignored] {
+            net::netlink kernel;
+            auto host = net::read_host_network(kernel, ignored);
+            return whole_reading{std::move(host), processor_time_of_thread()};
+        });
         wait = std::exchange(is_first_, false) ? first_reading_wait : reading_wait;
     }
-    if (running_.valid() && running_.wait_for(wait) == std::future_status::ready) {
-        take_whole(begins);
+    if (begins || job_.is_running()) {
+        // A job that has failed ends without a result.
+        if (auto read = job_.take(wait); !job_.is_running()) {
+            take_whole(std::move(read).value_or(whole_reading()), begins);
+        }
     }
     if (plan_.are_ports_due(reading_clock())) {
         renew_ports(ignored);
@@ -46,31 +50,7 @@ void host_reader::step(bool is_due, const std::set<std::string>& ignored) {
     }
 }
 
-// The thread is detached, since a driver can hold it up for minutes.
-std::future<host_reader::whole_reading> host_reader::begin_whole(std::set<std::string> ignored) {
-    const auto result = std::make_shared<std::promise<whole_reading>>();
-    auto future = result->get_future();
-    const auto read = [result, ignored = std::move(ignored)] {
-        const sched_param ordinary{};  // the thread may have inherited real-time priority
-        (void)sched_setscheduler(0, SCHED_OTHER, &ordinary);
-        try {
-            net::netlink kernel;
-            auto host = net::read_host_network(kernel, ignored);
-            result->set_value({std::move(host), processor_time_of_thread()});
-        } catch (const std::exception&) {
-            result->set_value({});
-        }
-    };
-    try {
-        std::thread(read).detach();
-    } catch (const std::system_error&) {
-        result->set_value({});
-    }
-    return future;
-}
-
-void host_reader::take_whole(bool is_prompt) {
-    whole_reading read = running_.get();
+void host_reader::take_whole(whole_reading read, bool is_prompt) {
     plan_.end_whole(read.host.has_value(), read.cost, reading_clock());
     if (!read.host) {
         return;

@@ -3,10 +3,10 @@
 // thread of their own, for which the caller waits only briefly. Main thread only.
 #pragma once
 
-#include <future>
 #include <memory>
 
 #include "plugin/net/network_use.hpp"
+#include "plugin/ringd/sense/background_job.hpp"
 #include "plugin/ringd/sense/question.hpp"
 #include "plugin/ringd/sense/reading_plan.hpp"
 
@@ -30,14 +30,13 @@ class host_reader {
         std::chrono::nanoseconds cost{0};
     };
 
-    static std::future<whole_reading> begin_whole(std::set<std::string> ignored);
-    void take_whole(bool is_prompt);
+    void take_whole(whole_reading read, bool is_prompt);
     void renew_ports(const std::set<std::string>& ignored);
     void publish();
 
     net::netlink& kernel_;
     reading_plan plan_;
-    std::future<whole_reading> running_;
+    background_job<whole_reading> job_{job_niceness::of_daemon};
     net::host_network latest_;
     std::shared_ptr<const net::host_network> tables_;
     std::set<std::pair<int, net::mac_address>> looked_up_;  // since the last whole reading

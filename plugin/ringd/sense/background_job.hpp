@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Runs a function that may hang on a thread of its own, one call at a time. Nothing ever waits for
-// that thread, so the function must own all that it uses. Not thread-safe.
+// Runs a function that may hang on a thread of its own, one call at a time. Nothing waits for the
+// end of that thread, so the function must own all that it uses. Not thread-safe.
 #pragma once
 
 #include <pthread.h>
@@ -14,9 +14,14 @@
 
 namespace diskhb::ringd {
 
+// A job never has real-time priority.
+enum class job_niceness { ordinary, of_daemon };
+
 template <class Result>
 class background_job {
   public:
+    explicit background_job(job_niceness niceness = job_niceness::ordinary) : niceness_(niceness) {}
+
     bool is_running() const noexcept { return result_.valid(); }
 
     // REQUIRES: !is_running().
@@ -24,11 +29,13 @@ class background_job {
         std::packaged_task<Result()> task(std::move(work));
         result_ = task.get_future();
         try {
-            std::thread([task = std::move(task)]() mutable {
+            std::thread([task = std::move(task), niceness = niceness_]() mutable {
                 // It must not take the processor from the cluster.
                 const sched_param ordinary{};
                 (void)pthread_setschedparam(pthread_self(), SCHED_OTHER, &ordinary);
-                (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), 0);
+                if (niceness == job_niceness::ordinary) {
+                    (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), 0);
+                }
                 task();
             }).detach();
         } catch (const std::system_error&) {
@@ -37,9 +44,8 @@ class background_job {
     }
 
     // Returns the result once. A function that throws has none.
-    std::optional<Result> take() {
-        if (!is_running() ||
-            result_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+    std::optional<Result> take(std::chrono::milliseconds wait = {}) {
+        if (!is_running() || result_.wait_for(wait) != std::future_status::ready) {
             return std::nullopt;
         }
         try {
@@ -50,6 +56,7 @@ class background_job {
     }
 
   private:
+    job_niceness niceness_;
     std::future<Result> result_;
 };
 
