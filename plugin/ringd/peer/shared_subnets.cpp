@@ -53,6 +53,7 @@ void shared_subnets::tell_all() {
 
 void shared_subnets::take_probe(const net::ip_address& address) {
     if (const auto found = pairs_.find(address); found != pairs_.end()) {
+        revision_ += found->second.proof != subnet_proof::probe ? 1 : 0;
         found->second.proof = subnet_proof::probe;
     }
 }
@@ -60,6 +61,7 @@ void shared_subnets::take_probe(const net::ip_address& address) {
 void shared_subnets::take_arp(const net::ip_address& address, const net::mac_address& mac) {
     const auto found = pairs_.find(address);
     if (found != pairs_.end() && found->second.mac == mac) {
+        revision_ += found->second.proof == subnet_proof::none ? 1 : 0;
         found->second.proof = std::max(found->second.proof, subnet_proof::arp);
         found->second.arp_missed = 0;
     }
@@ -67,6 +69,7 @@ void shared_subnets::take_arp(const net::ip_address& address, const net::mac_add
 
 void shared_subnets::remember(const net::ip_address& address, const shared_subnet& pair) {
     pairs_.emplace(address, pair);
+    ++revision_;
 }
 
 const subnet_list* shared_subnets::list_of(std::uint32_t node_id) const {
@@ -79,6 +82,7 @@ const subnet_list* shared_subnets::list_of(std::uint32_t node_id) const {
 }
 
 void shared_subnets::pair_up() {
+    ++revision_;
     for (auto& [address, pair] : pairs_) {
         pair.is_listed = false;
     }

@@ -66,6 +66,8 @@ class shared_subnets {
 
     // By the other node's address.
     const std::map<net::ip_address, shared_subnet>& all() const noexcept { return pairs_; }
+    // Grows with each take_own(), and whenever a pair or its proof may have changed.
+    std::uint64_t revision() const noexcept { return revision_; }
     // Null if the node has sent none.
     const subnet_list* list_of(std::uint32_t node_id) const;
 
@@ -86,6 +88,7 @@ class shared_subnets {
     std::map<std::uint32_t, other_node> nodes_;
     std::map<net::ip_address, shared_subnet> pairs_;
     unsigned calm_for_ = 0;
+    std::uint64_t revision_ = 1;
 };
 
 }  // namespace diskhb::ringd

@@ -244,14 +244,17 @@ bool subnet_watch::follow_filters() {
     return fresh.has_value();
 }
 
-std::vector<peer_path> subnet_watch::paths() const {
-    std::vector<peer_path> all;
+const std::vector<peer_path>& subnet_watch::paths() const {
+    if (std::exchange(paths_revision_, shared_.revision()) == shared_.revision()) {
+        return paths_;
+    }
+    paths_.clear();
     for (const auto& [address, pair] : shared_.all()) {
-        all.push_back(
+        paths_.push_back(
             {pair.node_id, name_of(pair.node_id), pair.source, address, std::nullopt,
              pair.proof == subnet_proof::probe ? path_origin::found : path_origin::candidate});
     }
-    return all;
+    return paths_;
 }
 
 filter_verdict subnet_watch::verdict_on(const peer_path& path) const {
@@ -341,6 +344,9 @@ void subnet_watch::read_file() {
 
 // If that fails, the next diskhbd learns from the other nodes.
 void subnet_watch::write_file() {
+    if (std::exchange(written_revision_, shared_.revision()) == shared_.revision()) {
+        return;
+    }
     std::string text;
     for (const own_subnet& each : own_.all()) {
         text += fmt::format("own {} {} {}\n", net::to_string(each.entry.address),

@@ -32,7 +32,7 @@ class subnet_watch {
               const std::set<std::uint32_t>& doubted);
 
     // Those that are found, and the candidates.
-    std::vector<peer_path> paths() const;
+    const std::vector<peer_path>& paths() const;
     filter_verdict verdict_on(const peer_path& path) const;
     // The subnets that paths() does not cover although the nodes may share them, in words: those
     // that look lost now, or all.
@@ -77,6 +77,10 @@ class subnet_watch {
     unsigned filters_age_;
     bool has_new_doubt_ = false;
     std::string written_;
+    // These follow shared_subnets::revision().
+    std::uint64_t written_revision_ = 0;
+    mutable std::uint64_t paths_revision_ = 0;
+    mutable std::vector<peer_path> paths_;
 };
 
 }  // namespace diskhb::ringd

@@ -192,6 +192,22 @@ TEST_F(shared_subnets_test, notices_a_loss_where_only_arp_passes) {
     EXPECT_FALSE(second().is_silent());
 }
 
+TEST_F(shared_subnets_test, has_a_new_revision_only_after_a_change) {
+    auto seen = shared_.revision();
+    const auto has_changed = [&] {
+        return std::exchange(seen, shared_.revision()) != shared_.revision();
+    };
+    hear(2, {"10.1.0.2"});
+    EXPECT_TRUE(has_changed());
+    shared_.take_arp(ip("10.1.0.2"), their_mac);
+    EXPECT_TRUE(has_changed());
+    shared_.take_probe(ip("10.1.0.2"));
+    EXPECT_TRUE(has_changed());
+    shared_.take_probe(ip("10.1.0.2"));
+    run(5, false);
+    EXPECT_FALSE(has_changed());
+}
+
 TEST_F(shared_subnets_test, forgets_no_subnet_during_a_fault) {
     hear(2, {"10.1.0.2"});
     shared_.take_probe(ip("10.1.0.2"));
