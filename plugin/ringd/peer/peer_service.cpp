@@ -68,6 +68,11 @@ bool stands_back_from(const control::paths_status& paths, std::uint32_t node_id)
     });
 }
 
+bool has_stopped(const statistics& ring, std::uint32_t node_id) {
+    const auto peer = std::ranges::find(ring.peers, node_id, &peer_status::node_id);
+    return peer != ring.peers.end() && peer->state == peer_state::stopped;
+}
+
 std::string route_error_text(const peer_path& path, int error) {
     if (error == reconciler::bypassed) {
         return fmt::format(
@@ -486,6 +491,9 @@ void peer_service::log_change(const path_state& state) {
         log_.info("peers: traffic to {} has left the ring, which is closed to that node", who);
     } else if (state.route_error == 0 && stands_back_from(choice_.report(), state.path.node_id)) {
         log_.info("peers: {} {}, and the ring stands back from that node", who, loss);
+    } else if (has_stopped(ring_.engine().statistics(), state.path.node_id)) {
+        // A host that shuts down may take its network down first.
+        log_.info("peers: traffic to {} has left the ring, as diskhbd has stopped there", who);
     } else {
         daemon::log_event(log_, spdlog::level::err,
                           fmt::format("peers: {} {}; traffic to it does not use the ring: {}", who,
