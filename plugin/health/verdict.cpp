@@ -81,6 +81,15 @@ corosync::link_report without_closed_links(corosync::link_report links,
     return links;
 }
 
+// A node that dies misses the read deadline before it counts as silent. But it acknowledges nothing
+// late, and its beats have ended.
+bool has_outlived_deadline(const control::ring_status& ring,
+                           const control::ring_peer_status& node) {
+    const double deadline_ms = ring.read_deadline_ms.value_or(0);
+    return node.heard_ago_ms.value_or(0) <= deadline_ms / 2 ||
+           node.lag_us_recent_most.value_or(node.lag_us_most) / 1000 >= deadline_ms;
+}
+
 void add_what_is_heard(const control::ring_status& ring, std::vector<peer_facts>& peers) {
     for (const auto& node : ring.peers) {
         for (auto& peer : peers) {
@@ -92,6 +101,7 @@ void add_what_is_heard(const control::ring_status& ring, std::vector<peer_facts>
                 // A peer is late only if it misses the read deadline on every ring on which it is
                 // heard.
                 peer.late = is_late ? !peer.heard || peer.late : peer.late && !is_in_time;
+                peer.reads_late |= is_late && has_outlived_deadline(ring, node);
                 peer.heard = peer.heard || is_in_time || is_late;
                 peer.unseen = !peer.heard && (peer.unseen || node.state == "unseen");
             }
@@ -211,8 +221,8 @@ void apply_maintenance(const node_facts& facts, const fault_list& faults, node_r
 // A node that stops, dies or starts loses or gains its paths one after the other.
 bool is_coming_or_going(const node_facts& facts, const peer_facts& peer) {
     const auto proven = watch::loss_of(peer.path, links_of(facts.rings));
-    return peer.on_network ? !proven.ring && !peer.in_maintenance && !(peer.heard && peer.on_ring)
-                           : !proven.network;
+    const bool is_whole = peer.heard && peer.on_ring && (!peer.late || peer.reads_late);
+    return peer.on_network ? !proven.ring && !peer.in_maintenance && !is_whole : !proven.network;
 }
 
 // diskhbd tells a boot, which is no fault, from its own restart beside a running Corosync.

@@ -50,7 +50,8 @@ struct peer_facts {
     bool late = false;        // reads our writes later than read_deadline_ms on every ring
     bool in_maintenance = false;
     control::node_path_status path;  // as diskhbd reports it; the defaults if it does not
-    bool falters = true;  // no beat in the last second, although it may still count as heard
+    bool falters = true;      // no beat in the last second, although it may still count as heard
+    bool reads_late = false;  // `late` is no mere sign that it has just died
 };
 
 struct node_facts {

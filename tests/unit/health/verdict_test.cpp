@@ -251,6 +251,21 @@ TEST(verdict, reports_a_proven_loss_also_beside_a_stopped_node) {
     EXPECT_FALSE(judge(facts_with({.peers = {well}}, {{true, {1}}})).is_degraded());
 }
 
+TEST(verdict, takes_no_node_that_has_just_died_for_a_late_one) {
+    const view seen{.peers = {late}};
+    auto status = seen.status();
+    status.paths.emplace().nodes = {facts_with(seen, {{}}).peers[0].path};
+    status.rings[0].read_deadline_ms = 500;
+    const auto late_with = [&](double heard_ago_ms, double lag_ms) {
+        status.rings[0].peers[0].heard_ago_ms = heard_ago_ms;
+        status.rings[0].peers[0].lag_us_recent_most = 1000 * lag_ms;
+        return judge(facts_of(status, seen.links(), "")).peers_late;
+    };
+    EXPECT_EQ(late_with(600, 100), 0U);
+    EXPECT_EQ(late_with(100, 100), 1U);
+    EXPECT_EQ(late_with(600, 700), 1U);
+}
+
 TEST(verdict, gives_its_ring_time_only_at_a_boot) {
     const view starting{.ring_state = "watching_slot", .peers = {silent}};
     EXPECT_FALSE(judge(facts_with(starting, {{}})).is_degraded());
