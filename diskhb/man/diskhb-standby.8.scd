@@ -2,7 +2,7 @@ diskhb-standby(8)
 
 # NAME
 
-diskhb-standby - move Pacemaker's services off a node that has lost its network
+diskhb-standby - write diskhb's node attributes, and move services off a node without network
 
 # SYNOPSIS
 
@@ -12,22 +12,36 @@ diskhb-standby - move Pacemaker's services off a node that has lost its network
 
 # DESCRIPTION
 
-The unit diskhb-standby.service starts and stops with Pacemaker, and need not be enabled. It asks diskhbd(8) which nodes are
-cut off, and follows the CIB. While the cluster has a resource ocf_diskhb_ring(7), it
+The unit diskhb-standby.service starts and stops with Pacemaker, and need not be enabled. It follows the CIB, and writes the node
+attributes of diskhb's resource agents while Pacemaker is idle. While the cluster has a resource ocf_diskhb_ring(7), it also
 
-- puts a node that is cut off into a transient standby with the value _Y_, and ends that when the network is steady again, or as soon as it is back if a managed service that should run runs nowhere;
-- asks for the STONITH of such a node if it is not empty after *stop_deadline_s*;
-- has diskhb's agents report before the standby, and keeps their attributes and the copy between sites going while the standby has stopped them;
 - deletes a managed virtual IP that has neither a carrier nor a route, once Pacemaker has given it up: IPaddr2 without _nic_ would leave it on an interface that is down;
 - cleans up what has failed during an outage, and clears the degraded results of diskhb's agents.
 
+After *diskhb setup --standby*, it asks diskhbd(8) which nodes are cut off, and
+
+- puts such a node into a transient standby with the value _Y_, and ends that when the network is steady again, or as soon as it is back if a managed service that should run runs nowhere;
+- asks for the STONITH of that node if it is not empty after *stop_deadline_s*;
+- ends a diskhb-copyd that has outlasted this standby, if Pacemaker has not started its resource 30 s later.
+
 Each event is one line of *journalctl -u diskhb-standby*. _services.md_ of the documentation has the rule.
 
-# TURNING IT OFF
+# NODE ATTRIBUTES
+
+The unit asks diskhb(8) for the values of each started agent at the interval of its monitor, and more often during a fault. It takes the
+agent's parameters from the CIB. Of the sets of parameters that have a rule, it uses only those whose rule compares _#uname_ by _eq_ or _ne_.
+
+Pacemaker counts as idle when the CIB has not changed for 2 s, the DC says so, and messages pass between the nodes. If the CIB keeps changing for a minute,
+the last two suffice. If a rule or *health* makes Pacemaker act on the attributes, attrd collects those of all nodes for up to 2 s more, so that no resource
+moves to the node that is the first to write. _pacemaker.md_ of the documentation lists the values that do not wait.
+
+A change that lasts for _dampen_, or for 5 s if that is shorter, goes to the journal with its MESSAGE_ID, whatever Pacemaker is doing.
+
+# TURNING THE STANDBY OFF
 
 Set *services* = "stay" in diskhb.toml(5) on all nodes, and reload diskhbd. That ends a standby and cancels its deadline, and services then stay on a node without network.
 
-A stop of the resource diskhb-ring only ends its reports. A stop of the unit leaves its work to those of the other nodes, and
+A stop of the resource diskhb-ring only ends its reports. A stop of the unit leaves the attributes as they are, and the standby to the other nodes;
 a restart or a crash keeps the standby and its deadline.
 
 # FENCING
@@ -63,8 +77,11 @@ systemd starts it again.
 _/run/diskhb-standby/memory_
 	The deadlines and the last outage, for the next process. While the file exists, diskhbd expects to hear from the unit.
 
-_/run/resource-agents/diskhb-\*.call_
-	How to call each of diskhb's agents; the agent writes it.
+_/run/diskhb-standby/RESOURCE.result_
+	What the monitor of that resource reports to Pacemaker: the reason why it is degraded, or an empty line. Without the file, the monitor asks diskhb(8).
+
+_/run/resource-agents/diskhb-AGENT-RESOURCE.state_
+	An empty file of the agent, which exists while the resource is started.
 
 # SEE ALSO
 

@@ -65,6 +65,8 @@ Paths must be absolute. _behind_max_ and _dampen_ take effect without a restart.
 
 # ATTRIBUTES
 
+diskhb-standby(8) sets them while the resource is started.
+
 *diskhb-copy-state*
 	_copying_, _proving_, _waiting_for_target_, _waiting_for_source_, _stopped_ or _refused_, see diskhb-copyd(8);
 	with several rings the worst state. After *diskhb maintenance on* it is _maintenance_, which does not set

@@ -14,7 +14,7 @@ interval=10s timeout=20s++
 
 # DESCRIPTION
 
-Monitors the quorum device on shared volumes (diskhb-quorumd(8)). Each monitor operation sets node
+Monitors the quorum device on shared volumes (diskhb-quorumd(8)). While it runs, diskhb-standby(8) sets node
 attributes that show whether the device votes for this node, whether its blocks reach the volumes, and which node holds
 the grant. Run it as a clone on all nodes.
 

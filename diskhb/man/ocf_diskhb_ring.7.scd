@@ -14,23 +14,20 @@ interval=5s timeout=20s++
 
 # DESCRIPTION
 
-Monitors a Corosync link that runs over a shared volume (diskhbd(8)), and the network. Each
-monitor operation sets node attributes that show whether this node reaches the others over the network and over the
+Monitors a Corosync link that runs over a shared volume (diskhbd(8)), and the network. While it runs,
+diskhb-standby(8) sets node attributes that show whether this node reaches the others over the network and over the
 volume. Location rules can use them to place resources, and an alert can report a broken spare link
 before it is needed. Run it as a clone on all nodes.
 
-While the cluster has this resource, even a stopped one, diskhb-standby(8) puts a node that is cut off into standby.
+The standby that *diskhb setup --standby* chooses needs this resource in the configuration, even a stopped one.
 Start, stop and recovery do not affect diskhbd or the ring. While the cluster runs
 on the ring alone, has no spare link, or a node reads later than *read_deadline_ms* of diskhb.toml(5) allows, the
 monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the fault, diskhb-standby(8) clears that result
 when Pacemaker is idle.
 
-Start and each monitor set the attributes; stop deletes them, with effect after _dampen_. A stop waits at most 5 s for attrd, and always succeeds.
-During *diskhb drill*, the paths that it cuts count as working, so no attribute changes.
-
-A new value or result would interrupt a failover. So a monitor holds both while Pacemaker is busy, for 60 s at most, and for 15 s after a node's death.
-The monitor never holds _diskhb-cut-off_, or a change of _diskhb-storage_ or to or from red health. Before a standby of diskhb's, the attributes are written without _dampen_. That standby stops the resource, but its attributes
-go on. They are deleted if no start follows within 30 s of its end.
+No action of the agent writes an attribute, and a stop always succeeds. A new attribute or result would interrupt Pacemaker, so both
+wait until it is idle; only lost storage and red health do not. A monitor that you run by hand tells the present state. A node keeps its attributes in a standby, and loses them
+after any other stop. During *diskhb drill*, the paths that it cuts count as working, so no attribute changes.
 
 # PARAMETERS
 
@@ -50,7 +47,7 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 	Whether to also set _#health-PREFIX_: red if the node is isolated and has no quorum, otherwise yellow while the
 	resource is degraded, otherwise green. The cluster property _node-health-strategy_ determines the consequences.
 	Set the meta attribute *allow-unhealthy-nodes=true* on the clone. Without it, Pacemaker stops the agent on a node
-	that its health bans; the stop deletes the attribute, and all resources start and stop there in a loop.
+	that its health bans; the attribute is then deleted, and all resources start and stop there in a loop.
 	A change to false deletes the attribute.
 
 *follow* (false)
@@ -77,7 +74,7 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 
 *diskhb-cut-off*
 	1 if this node has lost its network, and another is better off; see _services.md_ of the documentation. Unset counts as 0.
-	It has no _dampen_, and diskhb-standby(8) has it set without waiting for a monitor. If it is 1 at a stop while that unit runs, it stays until the fault is over.
+	It has no _dampen_. The value 1 is set even while the agent is stopped, and at once if a rule names one of these attributes.
 
 *diskhb-on-ring*
 	1 if this node reaches at least one node over the ring only.

@@ -12,6 +12,10 @@ constexpr const char* history_path =
     "lrm/*/lrm_resource[not(@class='stonith' or @provider='diskhb')]"
     "/lrm_rsc_op[not(contains(@id,'_last_failure_'))]";
 
+constexpr const char* true_standby =
+    "nvpair[@name='standby'][contains(' true on yes y 1 ',"
+    "concat(' ',translate(@value,'TRUEONYS','trueonys'),' '))]";
+
 std::uint32_t count_in(const std::string& text) {
     return static_cast<std::uint32_t>(std::strtoul(text.c_str(), nullptr, 10));
 }
@@ -103,10 +107,7 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
     found.cluster.has_homeless_service = has_homeless_service(state, cib);
     const bool is_frozen = state.has("summary/cluster_options[@maintenance-mode='true']");
     const auto ours = nodes_in_our_standby(cib);
-    const auto transient =
-        nodes_with(cib,
-                   "transient_attributes/*/nvpair[@name='standby'][contains(' true on yes y 1 ',"
-                   "concat(' ',translate(@value,'TRUEONYS','trueonys'),' '))]");
+    const auto transient = nodes_with(cib, std::string("transient_attributes/*/") + true_standby);
     // crm_mon shows no node for a resource that is stopping, and a failed stop as unmanaged.
     const auto pending = fmt::format("{}[@op-status='-1']", history_path);
     const auto stops = pending + "[contains('stop demote migrate_to',@operation)]";
@@ -144,6 +145,13 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
     return found;
 }
 
+bool is_in_standby(const xml_node& cib, std::uint32_t node_id) {
+    return cib.has(
+        fmt::format("/cib/configuration/nodes/node[@id='{0}']/*/{1}|"
+                    "/cib/status/node_state[@id='{0}']/transient_attributes/*/{1}",
+                    node_id, true_standby));
+}
+
 std::set<std::uint32_t> nodes_in_our_standby(const xml_node& cib) {
     return nodes_with(
         cib,
@@ -166,17 +174,6 @@ std::string standby_update(const xml_node& cib, std::uint32_t node_id) {
         R"(<instance_attributes id="{1}"><nvpair id="{2}" name="standby" value="{3}"/>)"
         R"(</instance_attributes></transient_attributes></node_state>)",
         node_id, id_or("../@id", usual), id_or("@id", usual + "-standby"), our_standby);
-}
-
-std::string attribute_lines(const xml_node& cib, std::uint32_t node_id) {
-    std::string lines;
-    // Ours are short, and the lines must fit into a variable of the environment.
-    for (const xml_node& pair :
-         cib.all(attributes_path(node_id) +
-                 "[string-length(@value) < 32][not(contains(substring(@name,2),'#'))]")) {
-        lines += fmt::format("{}={}\n", pair["name"], pair["value"]);
-    }
-    return lines;
 }
 
 }  // namespace diskhb::model

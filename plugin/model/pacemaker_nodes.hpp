@@ -12,7 +12,7 @@
 namespace diskhb::model {
 
 // Pacemaker takes it for true, and no tool writes it. So the attribute itself says whose it is, and
-// an administrator who sets it takes it over. resource-agents/diskhb-agent.sh has it too.
+// an administrator who sets it takes it over. resource-agents/copy has it too.
 inline constexpr const char* our_standby = "Y";
 
 struct pacemaker_nodes {
@@ -25,14 +25,13 @@ struct pacemaker_nodes {
 // Unset if crm_mon has not answered. has_homeless_service holds only if the DC is idle too.
 std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& cib);
 
+// By anybody.
+bool is_in_standby(const xml_node& cib, std::uint32_t node_id);
 std::set<std::uint32_t> nodes_in_our_standby(const xml_node& cib);
 // One request tests the value and deletes it, so the administrator's standby is safe.
 std::string our_standby_xpath(std::uint32_t node_id);
 // For the status section. The attribute daemon must not know our standby: crmsh goes past it, so it
 // would later write its own value, or none, over the administrator's.
 std::string standby_update(const xml_node& cib, std::uint32_t node_id);
-
-// The transient attributes of a node, as lines of NAME=VALUE.
-std::string attribute_lines(const xml_node& cib, std::uint32_t node_id);
 
 }  // namespace diskhb::model

@@ -42,15 +42,6 @@ std::string shown_as(const std::string& resource) {
 
 }  // namespace
 
-std::optional<std::string> ring_socket_in(const xml_node& cib) {
-    const auto rings = cib.all("/cib/configuration/resources//*[@provider='diskhb'][@type='ring']");
-    if (rings.empty()) {
-        return std::nullopt;
-    }
-    const auto sockets = rings.front().values("instance_attributes/nvpair[@name='socket']/@value");
-    return sockets.empty() ? "" : sockets.front();
-}
-
 std::multimap<std::string, std::string> virtual_addresses_in(const xml_node& cib) {
     std::multimap<std::string, std::string> found;
     for (const xml_node& each : cib.all("/cib/configuration/resources//primitive"
@@ -113,26 +104,6 @@ std::vector<std::string> cleanup_command(const xml_node& cib, const rules::clean
         words.emplace_back("--force");
     }
     return words;
-}
-
-std::vector<degraded_result> former_degraded_results(const xml_node& cib, std::uint32_t node_id) {
-    const auto degraded = fmt::format("lrm_rsc_op[@rc-code='190'][{}]", is_failure);
-    // The results of one recurring monitor share their call.
-    const auto is_over = fmt::format(
-        "lrm_rsc_op[@interval>0][@rc-code='0'][@call-id>../{0}/@call-id or "
-        "@call-id=../{0}/@call-id and @last-rc-change>../{0}/@last-rc-change]",
-        degraded);
-    const auto of_probe = fmt::format("lrm_rsc_op[@rc-code='190'][not({})]", is_failure);
-    std::vector<degraded_result> found;
-    for (const xml_node& each :
-         cib.all(fmt::format("{}[@provider='diskhb'][{}]", resources_on(node_id), is_over))) {
-        // The request tests again whether it is over.
-        found.push_back({each["id"],
-                         fmt::format("{}[@id='{}'][{}]/{}", resources_on(node_id), each["id"],
-                                     is_over, degraded),
-                         each.has(of_probe)});
-    }
-    return found;
 }
 
 std::string node_name_in(const xml_node& cib, std::uint32_t node_id) {

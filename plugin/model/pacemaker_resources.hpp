@@ -12,9 +12,6 @@
 
 namespace diskhb::model {
 
-// The parameter `socket` of ocf:diskhb:ring, which may be empty. Unset without such a resource.
-std::optional<std::string> ring_socket_in(const xml_node& cib);
-
 // The resources that may be virtual IPs, by their addresses.
 std::multimap<std::string, std::string> virtual_addresses_in(const xml_node& cib);
 // It counts as unmanaged unless its agent is IPaddr or IPaddr2.
@@ -26,14 +23,6 @@ std::vector<rules::open_operation> open_operations_in(const xml_node& state, con
 // The command that cleans up only that operation, and only on that node.
 std::vector<std::string> cleanup_command(const xml_node& cib, const rules::cleanup_order& order,
                                          std::uint32_t node_id);
-
-// Pacemaker lists it as a failed action, although a later monitor of our agent has succeeded.
-struct degraded_result {
-    std::string resource;
-    std::string xpath;
-    bool is_of_probe = false;  // the only record that the resource runs, so it cannot just go
-};
-std::vector<degraded_result> former_degraded_results(const xml_node& cib, std::uint32_t node_id);
 
 std::string node_name_in(const xml_node& cib, std::uint32_t node_id);
 

@@ -47,11 +47,12 @@ void address_sweeper::settle(pacemaker_view& view, const net::interface_address&
                              bool is_stranded) {
     const auto address = net::to_string(found.address);
     const auto resource = view.latest().virtual_addresses.find(address)->second;
-    if (!view.follow({})) {
+    const model::xml_node* const state = view.follow({}) ? view.state() : nullptr;
+    if (state == nullptr) {
         return;
     }
     const auto fate = rules::fate_of_address(
-        model::place_of_address(view.state(), resource, view.own_id()), is_stranded);
+        model::place_of_address(*state, resource, view.own_id()), is_stranded);
     if (fate == rules::address_fate::keep) {
         watched_until_.erase(found.address);
     } else if (fate == rules::address_fate::remove &&

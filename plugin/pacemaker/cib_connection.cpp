@@ -52,6 +52,8 @@ void cib_connection::wait(std::chrono::milliseconds most) {
     }
 }
 
+unsigned long cib_connection::changes_so_far() { return changes; }
+
 bool cib_connection::has_changed() const { return changes != changes_at_query || !is_open(); }
 
 std::optional<std::string> cib_connection::query() {

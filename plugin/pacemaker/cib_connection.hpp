@@ -18,6 +18,7 @@ class cib_connection {
 
     // Takes the notifications. Returns early after a new one.
     static void wait(std::chrono::milliseconds most);
+    static unsigned long changes_so_far();
     // Since the last query; also if the connection is lost.
     bool has_changed() const;
     // Connects if necessary. Unset if Pacemaker does not answer.

@@ -10,7 +10,7 @@
 
 #include "base/content_of.hpp"
 #include "plugin/host/network_record.hpp"
-#include "plugin/pacemaker/agent_caller.hpp"
+#include "plugin/pacemaker/agent_files.hpp"
 
 namespace diskhb::pacemaker {
 namespace {

@@ -26,6 +26,9 @@ void result_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring, bool is_
         running_.reset();
         commands_.pop_front();
     }
+    if (has_found_any_ && policy_.current() && policy_.current()->eased_at) {
+        (void)view.is_idle();  // so that the next round has the answer
+    }
     if (commands_.empty() && policy_.is_round_due(now)) {
         sweep(view, now);
     } else if (commands_.empty() && is_calm && !view.latest().degraded.empty() &&
@@ -38,16 +41,18 @@ void result_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring, bool is_
 }
 
 void result_cleaner::sweep(pacemaker_view& view, std::chrono::seconds now) {
-    if (!view.follow({})) {
+    const model::xml_node* const state = view.follow({}) ? view.state() : nullptr;
+    if (state == nullptr) {
         return;
     }
     const model::xml_node& cib = view.latest().cib;
-    const auto nodes = model::pacemaker_nodes_in(view.state(), cib);
+    const auto nodes = model::pacemaker_nodes_in(*state, cib);
     if (!nodes) {
         return;
     }
-    const auto found = model::open_operations_in(view.state(), cib, view.own_id());
-    const bool is_idle = !found.empty() && view.is_idle();
+    const auto found = model::open_operations_in(*state, cib, view.own_id());
+    has_found_any_ = !found.empty();
+    const bool is_idle = has_found_any_ && view.is_idle();
     for (const auto& order : policy_.sweep(found, nodes->cluster.can_fence, is_idle, now)) {
         constexpr std::array what{"fail count", "start", "stop"};
         log_.info("cleaning up the {} of {}, which has failed without the network",
@@ -59,10 +64,10 @@ void result_cleaner::sweep(pacemaker_view& view, std::chrono::seconds now) {
 // A cleanup would bring a probe, whose result interrupts a recovery that begins just then. So only
 // the record goes. A new DC gets it back from the controller, and it is then deleted again.
 void result_cleaner::forget_degraded(pacemaker_view& view) {
-    forget_at_ = this_moment() + forget_again_after;
     if (!view.is_idle()) {
         return;
     }
+    forget_at_ = this_moment() + forget_again_after;
     for (const model::degraded_result& each : view.latest().degraded) {
         if (each.is_of_probe) {
             commands_.push_back({"crm_resource", "--refresh", "--force", "--resource",

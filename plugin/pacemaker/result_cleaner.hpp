@@ -31,6 +31,7 @@ class result_cleaner {
     rules::outage_cleanup policy_;
     std::deque<std::vector<std::string>> commands_;  // the first one is running
     std::optional<tool_run> running_;
+    bool has_found_any_ = false;  // in the last round
     moment forget_at_{0};
 };
 

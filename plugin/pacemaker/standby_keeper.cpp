@@ -14,11 +14,10 @@ using rules::standby_action;
 // The fencer ends a request itself, after the sum of the timeouts of all devices that it tries.
 constexpr std::chrono::seconds fencer_patience{3600};
 constexpr std::chrono::seconds write_again_after{1};
-constexpr std::chrono::milliseconds ask_dc_after{500};
 
 }  // namespace
 
-manager_state standby_keeper::step(diskhbd_link& diskhbd, bool is_reporting) {
+std::optional<manager_state> standby_keeper::step(diskhbd_link& diskhbd, bool is_writing) {
     const std::optional<rules::node_roles>& seen = diskhbd.outlook().roles;
     if (!seen) {
         retire();
@@ -34,18 +33,28 @@ manager_state standby_keeper::step(diskhbd_link& diskhbd, bool is_reporting) {
         }
         return manager_state::pacemaker_busy;
     }
-    auto nodes = read_nodes(*seen);
+    if (view_.state() == nullptr) {
+        return std::nullopt;
+    }
+    auto nodes = read_nodes(*view_.state(), *seen);
     const moment now = this_moment();
     const auto may_give = [&](rules::standby_order order) {
-        return order.first == standby_action::fence || (!is_reporting && now >= write_at_);
+        return order.first == standby_action::fence || (!is_writing && now >= write_at_);
     };
     // Each order needs the latest news of Pacemaker, and then of the network.
     if (auto trial = policy_;
-        nodes && std::ranges::any_of(trial.step(*seen, nodes->cluster, now).orders, may_give)) {
+        nodes && !view_.has_state_just_come() &&
+        std::ranges::any_of(trial.step(*seen, nodes->cluster, now).orders, may_give)) {
         if (!view_.latest().in_our_standby.empty()) {
             view_.forget_state();
         }
-        nodes = view_.renew() ? read_nodes(*seen) : std::nullopt;
+        if (!view_.renew()) {
+            return manager_state::pacemaker_busy;
+        }
+        if (view_.state() == nullptr) {
+            return std::nullopt;
+        }
+        nodes = read_nodes(*view_.state(), *seen);
         diskhbd.ask();
     }
     if (!nodes || !seen) {
@@ -61,17 +70,14 @@ manager_state standby_keeper::step(diskhbd_link& diskhbd, bool is_reporting) {
 }
 
 // The question to the DC costs a process, so it is asked only when the answer matters.
-std::optional<model::pacemaker_nodes> standby_keeper::read_nodes(const rules::node_roles& seen) {
-    auto nodes = model::pacemaker_nodes_in(view_.state(), view_.latest().cib);
-    if (!nodes || !nodes->cluster.has_homeless_service) {
-        return nodes;
+std::optional<model::pacemaker_nodes> standby_keeper::read_nodes(const model::xml_node& state,
+                                                                 const rules::node_roles& seen) {
+    auto nodes = model::pacemaker_nodes_in(state, view_.latest().cib);
+    if (nodes && nodes->cluster.has_homeless_service) {
+        nodes->cluster.has_homeless_service =
+            seen.of(seen.own_id) == rules::node_role::recovering &&
+            view_.latest().in_our_standby.contains(seen.own_id) && view_.is_idle();
     }
-    if (this_moment() - asked_dc_at_ >= ask_dc_after) {
-        is_dc_idle_ = seen.of(seen.own_id) == rules::node_role::recovering &&
-                      view_.latest().in_our_standby.contains(seen.own_id) && view_.is_idle();
-        asked_dc_at_ = this_moment();
-    }
-    nodes->cluster.has_homeless_service = is_dc_idle_;
     return nodes;
 }
 

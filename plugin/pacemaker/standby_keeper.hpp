@@ -17,14 +17,16 @@ class standby_keeper {
 
     // Before step() or retire().
     void follow_fencings();
-    // Returns the word for diskhbd. While the agents report, no standby begins or ends.
-    rules::manager_state step(diskhbd_link& diskhbd, bool is_reporting);
+    // Returns the word for diskhbd; none while it waits for crm_mon. While attributes are being
+    // written, no standby begins or ends.
+    std::optional<rules::manager_state> step(diskhbd_link& diskhbd, bool is_writing);
     // For a node whose services do not follow the network.
     void retire();
     const rules::standby_policy& policy() const noexcept { return policy_; }
 
   private:
-    std::optional<model::pacemaker_nodes> read_nodes(const rules::node_roles& seen);
+    std::optional<model::pacemaker_nodes> read_nodes(const model::xml_node& state,
+                                                     const rules::node_roles& seen);
     void give(rules::standby_order order, const model::pacemaker_nodes& nodes);
     void fence(std::uint32_t node_id, const model::pacemaker_nodes& nodes);
     void tell(const std::string& event, const std::string& problem);
@@ -36,8 +38,6 @@ class standby_keeper {
     rules::standby_policy policy_;
     std::map<std::uint32_t, tool_run> fencings_;
     moment write_at_{0};
-    moment asked_dc_at_{0};
-    bool is_dc_idle_ = false;
     std::string last_failure_;
 };
 

@@ -11,11 +11,11 @@
 #include "plugin/host/file.hpp"
 #include "plugin/host/network_record.hpp"
 #include "plugin/pacemaker/address_sweeper.hpp"
-#include "plugin/pacemaker/agent_caller.hpp"
+#include "plugin/pacemaker/agent_files.hpp"
+#include "plugin/pacemaker/attribute_writer.hpp"
 #include "plugin/pacemaker/result_cleaner.hpp"
 #include "plugin/pacemaker/standby_keeper.hpp"
 #include "plugin/pacemaker/unit_memory.hpp"
-#include "plugin/rules/report_schedule.hpp"
 
 namespace diskhb::pacemaker {
 namespace {
@@ -23,9 +23,10 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr const char* usage =
-    "Puts a Pacemaker node that has lost its network into standby, and has it fenced if its\n"
-    "services do not stop in time. systemd starts it with Pacemaker; see diskhb-standby(8).\n"
-    "To turn it off, set services = \"stay\" in diskhb.toml, and reload diskhbd.\n"
+    "Writes the node attributes of diskhb's resource agents while Pacemaker is idle. After\n"
+    "diskhb setup --standby, it also puts a node that has lost its network into standby, and has\n"
+    "it fenced if its services do not stop in time. systemd starts it with Pacemaker; see\n"
+    "diskhb-standby(8).\n"
     "Usage: diskhb-standby [OPTIONS]\n\n"
     "Options:\n"
     "  -h,--help                   Print this help message and exit\n"
@@ -37,7 +38,8 @@ class standby_unit {
         : log_(log),
           keeper_(loop_, log, view_, former.deadlines),
           cleaner_(loop_, log, former.outage),
-          addresses_(log) {}
+          addresses_(log),
+          attributes_(loop_, log, view_) {}
 
     // Returns when another program has taken the place of this one, and that is safe.
     void run() {
@@ -60,24 +62,34 @@ class standby_unit {
 
   private:
     void step() {
+        view_.collect();
         const bool has_cib_changed = view_.connection().has_changed();
         if (!view_.follow(is_calm() ? 1000ms : 500ms)) {
             return;  // diskhbd notices the silence
         }
         follow_configuration();
-        agents_.step(view_.latest().in_our_standby.contains(view_.own_id()));
         keeper_.follow_fencings();
         if (diskhbd_) {
-            follow_network(*diskhbd_, has_cib_changed);
-        } else {
-            keeper_.retire();
+            diskhbd_->ask(word_);
+            outlook_ = diskhbd_->outlook();
         }
+        attributes_.step(outlook_);
+        if (!diskhbd_) {
+            keeper_.retire();
+        } else if (!diskhbd_->has_own_keeper()) {
+            follow_network(*diskhbd_, has_cib_changed);
+        }
+        end_kept_copies();
         cleaner_.step(view_, outlook_.nodes_on_ring, is_calm());
         remember();
     }
 
     void follow_configuration() {
-        if (std::exchange(socket_, view_.latest().ring_socket) == view_.latest().ring_socket) {
+        const auto& agents = view_.latest().agents;
+        const auto ring = std::ranges::find(agents, rules::agent_kind::ring,
+                                            [](const auto& each) { return each.agent.kind; });
+        const auto socket = ring == agents.end() ? std::nullopt : std::optional(ring->socket);
+        if (std::exchange(socket_, socket) == socket) {
             return;
         }
         diskhbd_.reset();
@@ -90,25 +102,33 @@ class standby_unit {
     }
 
     void follow_network(diskhbd_link& diskhbd, bool has_cib_changed) {
-        diskhbd.ask(word_);
-        outlook_ = diskhbd.outlook();
-        if (diskhbd.has_own_keeper()) {
-            return;
-        }
-        if (const auto lasting =
-                diskhbd.answers()
-                    ? schedule_.step(outlook_, view_.latest().in_our_standby, this_moment())
-                    : std::nullopt) {
-            (void)view_.follow({});
-            agents_.report(*lasting, model::attribute_lines(view_.latest().cib, view_.own_id()));
-        }
         if (has_cib_changed || outlook_.is_cut_off || addresses_.is_watching()) {
             addresses_.step(view_);
         }
         // What was decided without diskhbd would mislead the next one.
-        if (const auto word = keeper_.step(diskhbd, agents_.is_reporting()); diskhbd.answers()) {
+        if (const auto word = keeper_.step(diskhbd, attributes_.is_writing());
+            word && diskhbd.answers()) {
             word_ = word;
         }
+    }
+
+    // If Pacemaker wants the copy after our standby, it has taken the process over when it is idle.
+    void end_kept_copies() {
+        if (view_.latest().in_our_standby.contains(view_.own_id())) {
+            look_for_copies_at_ = this_moment() + 30s;
+        }
+        if (this_moment() < look_for_copies_at_) {
+            return;
+        }
+        const auto copies = kept_copy_daemons();
+        if (!copies.empty() && !view_.is_idle()) {
+            return;
+        }
+        for (const pid_t pid : copies) {
+            log_.info("ending diskhb-copyd, since its resource was not started after the standby");
+            (void)kill(pid, SIGTERM);
+        }
+        look_for_copies_at_ = moment::max();
     }
 
     void remember() {
@@ -134,17 +154,20 @@ class standby_unit {
     }
 
     std::chrono::milliseconds pause() const {
-        return agents_.is_reporting() ? 20ms : is_calm() ? 400ms : 100ms;
+        if (view_.is_asking() || attributes_.is_writing()) {
+            return 20ms;
+        }
+        return is_calm() && !attributes_.is_reading() ? 400ms : 100ms;
     }
 
     spdlog::logger& log_;
     boost::asio::io_context loop_;  // only collects the programs that have ended
-    pacemaker_view view_;
+    pacemaker_view view_{loop_};
     standby_keeper keeper_;
     result_cleaner cleaner_;
     address_sweeper addresses_;
-    agent_caller agents_{loop_};
-    rules::report_schedule schedule_;
+    attribute_writer attributes_;
+    moment look_for_copies_at_{0};
     std::optional<std::string> socket_;
     std::optional<diskhbd_link> diskhbd_;  // while the cluster has the resource
     rules::network_outlook outlook_;
@@ -171,7 +194,7 @@ int main(int argc, char** argv) try {
     }
     if (geteuid() != 0) {
         throw setup_error(exit_permission,
-                          "the resource agents need root: run systemctl start diskhb-standby");
+                          "this program needs root: run systemctl start diskhb-standby");
     }
     (void)std::signal(SIGPIPE, SIG_IGN);
     const auto log = daemon::make_logger("diskhb-standby");

@@ -28,10 +28,13 @@ void transition_delay::step(bool is_needed) {
     if (!is_needed && this_moment() < look_at_) {
         return;
     }
-    look_at_ = this_moment() + look_again_after;
-    if (!is_needed && view_.latest().cib.has(delay_xpath) && view_.is_idle()) {
+    if (!is_needed && view_.latest().cib.has(delay_xpath)) {
+        if (!view_.is_idle()) {
+            return;
+        }
         (void)view_.connection().remove(delay_xpath);
     }
+    look_at_ = this_moment() + look_again_after;
 }
 
 }  // namespace diskhb::pacemaker

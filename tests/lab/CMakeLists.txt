@@ -373,6 +373,7 @@ foreach(case frozen faulty mixed)
 endforeach()
 # Tests with Pacemaker and the resource agents.
 add_lab_test(pacemaker 900 pacemaker/test_pacemaker.py)
+add_lab_test(pacemaker_attributes 900 pacemaker/test_attributes.py)
 add_lab_test(pacemaker_drill 600 pacemaker/test_pacemaker.py drill)
 add_lab_test(pacemaker_last_node 600 pacemaker/test_pacemaker.py last-node)
 add_lab_test(pacemaker_copy 900 pacemaker/test_copy.py)
@@ -483,7 +484,7 @@ side_by_side(STREAMS readme_sites sites_20_ms sites_command sites_deadline
 set_tests_properties(lab.readme_sites lab.sites_20_ms lab.sites_command lab.sites_deadline
     PROPERTIES RESOURCE_LOCK two_sites ${DISKHB_LOADED})
 side_by_side(LOADED readme routes channel demo demo_two_sites)
-side_by_side(PACEMAKER pacemaker pacemaker_drill pacemaker_last_node pacemaker_copy
+side_by_side(PACEMAKER pacemaker pacemaker_attributes pacemaker_drill pacemaker_last_node pacemaker_copy
     pacemaker_setup_pcs pacemaker_setup_crm lifecycle)
 
 # tests/run has what the README promises, as installed.
@@ -507,7 +508,7 @@ set(quorum
     quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
     quorum_succession quorum_tie_breaker ${half_broken} seal_votes)
-set(tools setup_standby setup_refusals setup_interrupted setup_pcs pacemaker_drill mending_guards mending_status)
+set(tools setup_standby setup_refusals setup_interrupted setup_pcs pacemaker_attributes pacemaker_drill mending_guards mending_status)
 foreach(part law ring quorum tools)
     list(TRANSFORM ${part} PREPEND lab.)
     slow_tests(${part} ${${part}})

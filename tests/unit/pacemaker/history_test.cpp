@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
+#include "plugin/model/pacemaker_agents.hpp"
 #include "plugin/model/pacemaker_resources.hpp"
 
 namespace diskhb::model::history_tests {

@@ -137,7 +137,8 @@ TEST(pacemaker_nodes, have_one_standby_among_their_attributes) {
     EXPECT_TRUE(xml_node(standby_update(cib, 7)).has("//*[@id='s']/nvpair[@id='p']"));
     EXPECT_TRUE(cib.has(our_standby_xpath(7)));
     EXPECT_FALSE(cib.has(our_standby_xpath(1)));
-    EXPECT_EQ(attribute_lines(cib, 7), "standby=Y\n#health-x=red\n");
+    EXPECT_TRUE(is_in_standby(cib, 7));
+    EXPECT_FALSE(is_in_standby(cib, 3));
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 
 #include <functional>
 
-#include "plugin/rules/report_schedule.hpp"
+#include "plugin/rules/pause_watch.hpp"
 #include "plugin/rules/silence.hpp"
 
 namespace diskhb::rules::standby_policy_tests {
@@ -339,24 +339,25 @@ network_outlook with_role(node_role role) {
     return {node_roles{2, 10s, {{1, role}, {2, sound}}}, false, 1};
 }
 
-TEST(report_schedule, reports_before_the_standby_and_not_during_it) {
-    report_schedule schedule;
-    EXPECT_FALSE(schedule.step(with_role(sound), {}, 0s));
-    EXPECT_FALSE(schedule.step(with_role(apart), {}, 4s));
-    EXPECT_EQ(schedule.step(with_role(apart), {}, 5s), report_schedule::early);
-    EXPECT_FALSE(schedule.step(with_role(apart), {}, 6s));
-    EXPECT_EQ(schedule.step(with_role(cut_off), {}, 7s), report_schedule::undampened);
-    EXPECT_FALSE(schedule.step(with_role(recovering), {1}, 8s));
-    EXPECT_FALSE(schedule.step(with_role(cut_off), {}, 9s));
-    EXPECT_FALSE(report_schedule().step(with_role(cut_off), {1}, 9s));
+TEST(pause_watch, waits_until_a_standby_that_is_near_has_had_its_time) {
+    pause_watch watch;
+    auto outlook = with_role(apart);
+    outlook.roles.value().lost_after = 7s;
+    EXPECT_FALSE(watch.step(0, outlook, 100s));
+    EXPECT_FALSE(watch.step(0, outlook, 108s));
+    EXPECT_TRUE(watch.step(0, outlook, 109s));
+    EXPECT_FALSE(watch.step(0, with_role(sound), 110s));
+    EXPECT_TRUE(watch.step(0, with_role(sound), 112s));
 }
 
-TEST(report_schedule, reports_only_the_mark_if_no_standby_is_near) {
-    report_schedule schedule;
-    EXPECT_FALSE(schedule.step({{}, false, 1}, {}, 0s));
-    EXPECT_FALSE(schedule.step({{}, false, 1}, {}, 6s));
-    EXPECT_EQ(schedule.step({{}, true, 1}, {}, 7s), 0s);
-    EXPECT_EQ(schedule.step({}, {}, 50s), 0s);
+TEST(pause_watch, waits_for_the_next_command_but_not_for_ever) {
+    pause_watch watch;
+    EXPECT_FALSE(watch.step(1, {}, 100s));
+    EXPECT_FALSE(watch.step(1, {}, 101s));
+    EXPECT_TRUE(watch.step(1, {}, 102s));
+    for (unsigned second = 0; second <= 60; ++second) {
+        EXPECT_EQ(watch.step(2 + second, {}, 200s + second * 1s), second == 60) << second;
+    }
 }
 
 }  // namespace

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Whether an idle Pacemaker is likely to stay idle. It is also idle between two commands of an
+// administrator, and just before a standby of diskhb's. A pure state machine; not thread-safe.
+#pragma once
+
+#include <algorithm>
+#include <utility>
+
+#include "plugin/rules/node_role.hpp"
+
+namespace diskhb::rules {
+
+class pause_watch {
+  public:
+    using time = std::chrono::nanoseconds;
+    static constexpr std::chrono::seconds pause{2};
+    // Some agents change the CIB so often that it never pauses.
+    static constexpr std::chrono::seconds patience{60};
+
+    // `changes` counts those of the CIB.
+    bool step(unsigned long changes, const network_outlook& outlook, time now) {
+        if (std::exchange(changes_, changes) != changes) {
+            restless_since_ = now - changed_at_ >= pause ? now : restless_since_;
+            changed_at_ = now;
+        }
+        if (std::exchange(outlook_, outlook) != outlook) {
+            const node_roles seen = outlook.roles.value_or(node_roles());
+            const bool is_standby_near = std::ranges::any_of(
+                seen.roles, [](auto each) { return each.second == node_role::apart; });
+            settles_at_ = now + pause + (is_standby_near ? seen.lost_after : time(0));
+        }
+        return now >= settles_at_ &&
+               (now - changed_at_ >= pause || now - restless_since_ >= patience);
+    }
+
+  private:
+    unsigned long changes_ = 0;
+    time changed_at_{0};
+    time restless_since_{0};
+    network_outlook outlook_;
+    time settles_at_{0};
+};
+
+}  // namespace diskhb::rules
