@@ -134,7 +134,8 @@ class Story:
         time.sleep(DAMPEN_S + 4)
         self.lab.heal("all")
         wait_until(lambda: all(os.path.exists(self.first.holder.path(f"/run/hangs.{tool}")) for tool in tools), PATIENCE_S, "both tools to hang", 0.3)
-        unit = standby_unit.pids(self.lab, self.first)[0]
+        supervisor = self.first.log_text("/run/diskhb-standby.pid").strip()
+        unit = self.first.run(["pgrep", "--session", supervisor, "--exact", "diskhb-standby"]).stdout.split()[0]
         # The loop sleeps for 0.4 s at most, and a wait for a tool would be one sleep.
         switches = []
         for _ in range(6):
