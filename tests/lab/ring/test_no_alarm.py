@@ -16,7 +16,8 @@ from scenario import BACKOFF_S, run, wait_link
 
 HEALTHY = {"verdict=ok", "storage=1", "network=1", "on-ring=0", "spare=1", "health=green", "degraded=0"}
 ALARMS = r"network-lost|on-ring|ring-lost|cut-off"
-VERDICTS, EVENTS = "/var/log/verdicts.log", "/var/log/events.log"
+VERDICTS = "/var/log/verdicts.log"
+EVENTS = "/dev/shm/events.log"  # the sandbox of the watch may write there
 HOOK = f'#!/bin/sh\necho "$DISKHB_EVENT $DISKHB_EVENT_NODES" >>{EVENTS}\n'
 # The command fails while Corosync does not run. A node that is down gives no answer that counts.
 SAMPLER = """
@@ -93,7 +94,9 @@ class Cluster:
             self.report.check(verdicts, f"{what}: {node.name} has given no verdict")
             wrong = [line for line in verdicts if not HEALTHY <= set(line.split())]
             wrong += re.findall(ERROR, self.news(node, "/var/log/diskhbd.log") + self.news(node, "/var/log/diskhb-watch.log"))
-            wrong += re.findall(ALARMS, self.news(node, EVENTS))
+            events = self.news(node, EVENTS)
+            self.report.check("members" in events or "corosync-back" in events, f"{what}: the hook of {node.name} has not run")
+            wrong += re.findall(ALARMS, events)
             self.report.check(not wrong, f"{what}: {node.name} raises {len(wrong)} alarms, such as {wrong[:1] + wrong[-1:]}")
         self.report.step(f"{what}: {count} verdicts")
 
