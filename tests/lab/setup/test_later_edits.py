@@ -8,7 +8,7 @@ import sys
 
 from installed import DefaultLab, DefaultSites
 from pacemaker import Pacemaker
-from plain_lab import CONF, MASTER, PlainLab, diskhb
+from plain_lab import CONF, MASTER, PlainLab, add_shim, diskhb
 from sandbox import wait_until
 from scenario import run
 
@@ -71,7 +71,8 @@ def pacemaker(lab, report):
     manager.start()
     manager.configure("property stonith-enabled=false")
     lab.install(True)
-    done = diskhb(first, "setup", "--volume", lab.volume.path(first), "--seconds", "0", "--standby", "--quorum=tie-breaker", "--shell", "crm", "--apply")
+    add_shim(lab)
+    done = diskhb(first, "setup", "--volume", lab.volume.path(first), "--seconds", "0", "--standby", "--quorum=tie-breaker", "--apply")
     report.check(done.returncode == 0, done.stdout + done.stderr)
     expect(first, "!may need more")
     report.step("a service that is slow to stop")
