@@ -368,6 +368,7 @@ void ring_daemon::take_nodes(node_list_change change) {
     std::swap(config_.peers.paths, change.config.peers.paths);
     std::swap(config_.peers.network_ports, change.config.peers.network_ports);
     config_.paths = change.config.paths;
+    config_.settings = change.config.settings;
     config_.peers.knet_delay = change.config.peers.knet_delay;
     for (std::size_t index = 0; index < rings_.size(); ++index) {
         set_nodes(config_.rings[index], change.config.rings[index]);

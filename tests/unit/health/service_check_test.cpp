@@ -15,7 +15,6 @@ using testing::HasSubstr;
 control::services_status closing(const std::string& rule) {
     control::services_status services{rule, true, "", true};
     services.closes = true;
-    services.stop_deadline_s = 10;
     return services;
 }
 
