@@ -46,10 +46,12 @@ struct daemon_status {
     std::optional<unsigned> schema_version;
     // The keys of diskhb.toml with which the daemon runs. Missing before version 0.6.0.
     std::optional<named<std::string>> settings;
+    // What the host has refused the process, such as locked memory. Missing before version 0.6.0.
+    std::optional<std::vector<std::string>> limitations;
 };
 BOOST_DESCRIBE_STRUCT(daemon_status, (),
                       (ok, version, pid, uptime_s, cluster_name, node, name, corosync_conf,
-                       schema_version, settings))
+                       schema_version, settings, limitations))
 
 // An on-disk format feature that this node supports, but some live nodes do not.
 struct waiting_feature {

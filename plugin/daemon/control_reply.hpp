@@ -10,6 +10,7 @@
 #include <string>
 
 #include "control/copy_status.hpp"
+#include "plugin/daemon/limitations.hpp"
 
 namespace diskhb::daemon {
 
@@ -50,6 +51,7 @@ void identify(control::daemon_status& status, const Config& config,
     status.corosync_conf = config.corosync_conf_path;
     status.schema_version = control::schema_version;
     status.settings.emplace(config.settings.begin(), config.settings.end());
+    status.limitations = limitations();
 }
 
 }  // namespace diskhb::daemon

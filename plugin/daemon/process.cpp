@@ -30,6 +30,7 @@
 #include "base/content_of.hpp"
 #include "base/printable.hpp"
 #include "plugin/config/cluster_config.hpp"
+#include "plugin/daemon/limitations.hpp"
 #include "plugin/daemon/maintenance.hpp"
 
 namespace diskhb::daemon {
@@ -46,6 +47,12 @@ int priority_of(spdlog::level::level_enum level) {
     constexpr std::array priorities = {LOG_DEBUG, LOG_DEBUG, LOG_INFO, LOG_WARNING,
                                        LOG_ERR,   LOG_CRIT,  LOG_INFO};
     return priorities.at(static_cast<std::size_t>(level));
+}
+
+void do_without(spdlog::logger& log, const std::string& text,
+                spdlog::level::level_enum level = spdlog::level::warn) {
+    log.log(level, "{}", text);
+    limitations().push_back(text);
 }
 
 // Messages quote paths, names and the output of programs, which must not forge a line of the log.
@@ -109,32 +116,35 @@ void keep_memory(spdlog::logger& log) {
     // The unit has set it. Once a process has read a key, only root may write to this file.
     constexpr const char* oom_path = "/proc/self/oom_score_adj";
     if (content_of(oom_path) != "-1000\n" && !(std::ofstream(oom_path) << "-1000" << std::flush)) {
-        log.warn("the OOM killer may kill this daemon: cannot set oom_score_adj to -1000");
+        do_without(log, "the OOM killer may kill this daemon: cannot set oom_score_adj to -1000");
     }
     rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
     if (setrlimit(RLIMIT_MEMLOCK, &unlimited) != 0) {
         rlimit limit{};
         (void)getrlimit(RLIMIT_MEMLOCK, &limit);
         if (limit.rlim_cur != RLIM_INFINITY) {
-            log.warn(
-                "memory is not locked: RLIMIT_MEMLOCK is {} B and cannot be raised; this daemon "
-                "may stall when the host swaps",
-                limit.rlim_cur);
+            do_without(log, fmt::format("memory is not locked: RLIMIT_MEMLOCK is {} B and cannot "
+                                        "be raised; this daemon "
+                                        "may stall when the host swaps",
+                                        limit.rlim_cur));
             return;
         }
     }
     if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0) {
-        log.warn("memory is not locked: {}; this daemon may stall when the host swaps",
-                 std::strerror(errno));
+        do_without(
+            log, fmt::format("memory is not locked: {}; this daemon may stall when the host swaps",
+                             std::strerror(errno)));
     }
 }
 
 void become_io_flusher(spdlog::logger& log) {
     if (prctl(PR_SET_IO_FLUSHER, 1UL, 0UL, 0UL, 0UL) != 0) {
-        log.info(
-            "cannot set PR_SET_IO_FLUSHER: {}; if DRBD or a cluster file system uses the ring, a "
-            "lack of memory can stall it: see PEERS in diskhbd(8)",
-            std::strerror(errno));
+        do_without(log,
+                   fmt::format("cannot set PR_SET_IO_FLUSHER: {}; if DRBD or a cluster file system "
+                               "uses the ring, a "
+                               "lack of memory can stall it: see PEERS in diskhbd(8)",
+                               std::strerror(errno)),
+                   spdlog::level::info);
     }
 }
 
@@ -142,7 +152,8 @@ void become_realtime(spdlog::logger& log) {
     sched_param parameters{};
     parameters.sched_priority = realtime_priority;
     if (sched_setscheduler(0, SCHED_RR, &parameters) != 0) {
-        log.warn("cannot enable real-time scheduling: {}", std::strerror(errno));
+        do_without(log,
+                   fmt::format("cannot enable real-time scheduling: {}", std::strerror(errno)));
     }
 }
 
