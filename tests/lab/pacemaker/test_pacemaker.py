@@ -337,9 +337,15 @@ def reloaded(pacemaker, node, report):
                   "--parameter-value", value])
 
     starts = pacemaker.starts("diskhb-ring")
+    set_parameter("dampen", "60min")
+    pacemaker.lab.cut("all")
+    wait_until(pacemaker.failures, SLACK_S, "a degraded monitor", 0.5)
+    time.sleep(2 * (INTERVAL_S + DAMPEN_S))
+    report.check(set(pacemaker.written_attributes("diskhb-on-ring").values()) == {"0"}, "the long dampening has no effect")
     set_parameter("dampen", "1s")
-    wait_until(lambda: "Update attribute diskhb-verdict delay to 1000ms" in node.log_text(LOG), SLACK_S,
-               "attrd to take the new dampening", 0.5)
+    wait_until(lambda: set(pacemaker.written_attributes("diskhb-on-ring").values()) == {"1"}, SLACK_S, "the short dampening", 0.5)
+    pacemaker.lab.heal("all")
+    wait_until(lambda: not pacemaker.failures(), SLACK_S, "the failed actions to be cleared", 0.5)
     set_parameter("health", "false")
     wait_health(pacemaker, {})
     set_parameter("health", "true")

@@ -185,6 +185,7 @@ def removal(lab, report):
     home, _ = prefer_active(lab)
     lab.cut(home.name)
     wait_until(lambda: lab.standbys() and lab.active() is not home, 40, "the standby")
+    wait_until(lambda: lab.pacemaker.attributes("diskhb-cut-off")[home.name] == "1", 40, "the mark", 0.5)
     lab.heal()
     wait_until(lambda: diskhb(home, "setup", "--remove").returncode == 0, 20, "the removal to be safe", 1)
     report.check(lab.pacemaker.attributes("diskhb-cut-off")[home.name] == "1", "the mark has gone too early for this test")
