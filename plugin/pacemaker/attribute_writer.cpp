@@ -60,7 +60,7 @@ void attribute_writer::step(const rules::network_outlook& outlook) {
     needs_idle_ = false;
     for (auto& [key, set] : sets_) {
         if (has_network_changed) {
-            set.policy.read_soon();
+            set.policy.watch_closely(this_moment());
         }
         needs_idle_ |= step(set, is_idle);
     }

@@ -98,6 +98,7 @@ agent_decision attribute_policy::step(const agent_in_cib& agent, agent_situation
     const bool is_degraded = seen_.contains("degraded") && seen_.at("degraded").value == "1";
     time interval = agent.interval.value_or(usual_interval);
     interval = is_degraded ? std::min<time>(interval, gathering) : interval;
+    interval = now < watched_until_ ? std::min<time>(interval, changing_interval) : interval;
     for (const auto& [name, attribute] : attribute_names(agent.kind, agent.prefix)) {
         const auto value = wanted(name, agent, situation);
         const auto send = [&, name = name, attribute = attribute](std::chrono::milliseconds delay) {
@@ -126,8 +127,7 @@ agent_decision attribute_policy::step(const agent_in_cib& agent, agent_situation
                 break;
         }
     }
-    decision.needs_reading =
-        situation.is_active && (std::exchange(is_reading_due_, false) || age >= interval);
+    decision.needs_reading = situation.is_active && age >= interval;
     decide_result(agent, situation.is_idle, decision);
     return decision;
 }

@@ -50,6 +50,7 @@ class attribute_policy {
     // All nodes must see the end of a fault within `gathering`.
     static constexpr std::chrono::seconds gathering{2};
     static constexpr std::chrono::seconds changing_interval{1};
+    static constexpr std::chrono::seconds close_watch{5};
     static constexpr std::chrono::milliseconds reading_lasts{1500};
     // A longer dampening delays only the attributes, and neither the journal nor the result.
     static constexpr std::chrono::seconds news_wait_most{5};
@@ -57,8 +58,8 @@ class attribute_policy {
 
     // Takes the values that diskhb has printed; none if it has failed.
     std::vector<agent_event> take(value_map reading, const agent_in_cib& agent, time now);
-    // For a hint that the values have changed.
-    void read_soon() { is_reading_due_ = true; }
+    // For a hint that the values are changing. diskhbd needs a moment to prove a loss.
+    void watch_closely(time now) { watched_until_ = now + close_watch; }
     agent_decision step(const agent_in_cib& agent, agent_situation situation, time now);
 
   private:
@@ -80,7 +81,7 @@ class attribute_policy {
     value_map news_;                           // the values that the journal has been told
     std::optional<time> read_at_;
     bool has_failed_ = false;
-    bool is_reading_due_ = false;
+    time watched_until_{0};
 };
 
 }  // namespace diskhb::rules

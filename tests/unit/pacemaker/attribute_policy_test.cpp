@@ -32,7 +32,7 @@ class node_attributes : public testing::Test {
         for (const auto& [name, value] : values_in(lines)) {
             values[name] = value;
         }
-        policy.read_soon();
+        policy.watch_closely(now);
     }
 
     void live(std::chrono::milliseconds duration) {
@@ -132,6 +132,14 @@ TEST_F(node_attributes, ignore_a_change_that_is_shorter_than_the_dampening) {
     live(1min);
     EXPECT_THAT(writes, IsEmpty());
     EXPECT_THAT(events, IsEmpty());
+}
+
+TEST_F(node_attributes, follow_a_loss_that_is_proven_a_moment_after_its_hint) {
+    change("");
+    live(2s);
+    values["network"] = "0";
+    live(7s);
+    EXPECT_THAT(writes, ElementsAre("diskhb-network=0 after 0 ms"));
 }
 
 TEST_F(node_attributes, are_read_again_before_they_are_written) {
