@@ -63,13 +63,17 @@ description describe(errc code) noexcept {
         case errc::not_joined:
             return {"not_joined", "The volume is missing, or the node has not joined yet."};
         case errc::slot_in_use:
-            return {"slot_in_use", "Another daemon is using this node's slot."};
+            return {"slot_in_use",
+                    "Another daemon is using this node's slot; stop diskhbd on any other host that "
+                    "has or had this node id."};
         case errc::slot_stolen:
             return {"slot_stolen", "Another daemon has started to write to this node's slot."};
         case errc::volume_changed:
             return {"volume_changed", "The volume that came back is not the one that was lost."};
         case errc::wrong_cluster:
-            return {"wrong_cluster", "The volume belongs to a cluster with a different name."};
+            return {"wrong_cluster",
+                    "The volume belongs to a cluster with a different name; correct diskhb.toml, "
+                    "or run diskhb setup --apply if the cluster was renamed."};
         case errc::io_failed:
             return {"io_failed", "The device reported an error."};
         case errc::same_volume:

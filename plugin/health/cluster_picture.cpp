@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "format/program_version.hpp"
+#include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/health/seal_check.hpp"
 #include "plugin/health/verdict.hpp"
 #include "plugin/model/answers.hpp"
@@ -30,8 +31,11 @@ std::string ring_use_of(const control::ring_daemon_status& status) {
     }
     for (const auto& path : status.peers.value_or(control::peers_status()).paths) {
         if (path.way == "ring") {
-            return fmt::format("traffic to {} uses the ring now; repair that network",
-                               path.address);
+            return fmt::format("traffic to {} uses the ring now; {}repair that network",
+                               path.address,
+                               corosync::is_usual_ring_address(path.address)
+                                   ? "if that is a former ring, run diskhb setup --apply, or else "
+                                   : "");
         }
     }
     return {};
@@ -241,6 +245,10 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
     picture.views[own] = view_of(daemon, links, ring_links);
     picture.notes[own] = note_of(daemon, links);
     picture.unsealed = daemon.status ? unsealed_rings(*daemon.status) : std::vector<finding>();
+    picture.unloaded_rings = ring_links;
+    std::erase_if(picture.unloaded_rings, [&](unsigned link) {
+        return links.others.empty() || links.others.front().links.at(link).enabled;
+    });
     picture.in_maintenance = links.in_maintenance;
     if (daemon.why == absence::maintenance && !links.is_in_maintenance(own)) {
         picture.in_maintenance.push_back(own);

@@ -32,6 +32,8 @@ struct cluster_picture {
     bool is_unfinished = false;         // a set-up or a removal
     bool wants_vote = false;            // corosync.conf has our quorum device
 
+    std::vector<unsigned> unloaded_rings;  // their links, which Corosync lacks on this node
+
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
     answer disk_vote(std::uint32_t node_id) const;
 };

@@ -41,6 +41,7 @@ class cluster_judge {
 
     cluster_state make() {
         judge_corosync();
+        judge_unloaded_rings();
         // A site that is down takes no copy, so its absence is the cause.
         const bool is_whole = members_.size() == picture_.names.size() || has_lost_ring();
         if (is_whole) {
@@ -183,6 +184,15 @@ class cluster_judge {
                std::ranges::any_of(picture_.quorum->nodes, [&](const auto& each) {
                    return each.node == node_id && each.state == "stopped";
                });
+    }
+
+    // It comes before the lost connections that it causes, and so needs their level.
+    void judge_unloaded_rings() {
+        for (const unsigned link : picture_.unloaded_rings) {
+            add(has_lost_ring() ? protection::none : protection::degraded,
+                {error, fmt::format("the running Corosync lacks link {}, a ring", link),
+                 run_setup_text, "ring"});
+        }
     }
 
     void judge_corosync() {
@@ -395,7 +405,11 @@ class cluster_judge {
         }
         const bool cannot_tell =
             is_blind(picture_.local_node_id) || std::ranges::count(picture_.unseen, node_id) != 0;
-        return is_heard(node_id) ? "ok" : cannot_tell ? not_known : "silent";
+        if (!is_heard(node_id)) {
+            return cannot_tell ? not_known : "silent";
+        }
+        // Another host may be heard in its slot.
+        return is_cut_off(node_id, by_ring) && !does_ring_stand_back() ? not_known : "ok";
     }
 
     void judge_network(member& row) {
@@ -429,6 +443,23 @@ class cluster_judge {
              "repair the network", "network"});
     }
 
+    // Without a view of its own, the node may run no diskhbd, and another host is heard in its
+    // place.
+    void judge_unconnected(std::uint32_t node_id) {
+        if (!picture_.unloaded_rings.empty()) {
+            return;
+        }
+        add(protection::none,
+            {error,
+             picture_.name(node_id) +
+                 " is heard over the volume, but Corosync has no connection over the ring",
+             view(node_id) == nullptr ? "run diskhb setup --apply there, which finds another host "
+                                        "in its slot, or let the firewall accept UDP"
+                                      : "check that corosync.conf has the same addresses on all "
+                                        "nodes and that the firewall allows UDP",
+             "ring"});
+    }
+
     // Adds nothing if another finding has the cause.
     void judge_ring(const member& row) {
         auto missing = where(row.node, by_ring, answer::no);
@@ -455,13 +486,7 @@ class cluster_judge {
                                  name),
                      "", "storage"});
             } else if (is_heard(node_id)) {
-                add(protection::none,
-                    {error,
-                     name +
-                         " is heard over the volume, but Corosync has no connection over the ring",
-                     "check that corosync.conf has the same addresses on all nodes and that the "
-                     "firewall allows UDP",
-                     "ring"});
+                judge_unconnected(node_id);
             } else {
                 add(protection::none,
                     {error, name + " is not heard over the volume",

@@ -22,7 +22,11 @@ ring_facts facts_of_ring(const control::ring_status& ring) {
     facts.link = ring.link;
     facts.write_us = ring.write_latency_us_p50;
     facts.read_us = ring.read_latency_us_p50;
-    if (ring.state != "running") {
+    if (ring.state == "watching_slot") {
+        facts.problem = fmt::format(
+            "ring {} has just started, and makes sure that no other host uses its slot.",
+            ring.interface);
+    } else if (ring.state != "running") {
         const auto state = ring.state == "volume_lost"          ? "has lost its volume"
                            : ring.state == "waiting_for_volume" ? "waits for its volume"
                                                                 : "is " + ring.state;

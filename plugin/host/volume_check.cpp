@@ -30,7 +30,8 @@ std::optional<checked_volume> check_volume(const std::string& path, const volume
     if (found.cluster_name != demand.cluster_name) {
         throw setup_error(exit_cluster,
                           fmt::format("{}: belongs to cluster '{}', but corosync.conf is for "
-                                      "cluster '{}': set the right volume in diskhb.toml",
+                                      "cluster '{}': set the right volume in diskhb.toml, or run "
+                                      "diskhb setup --apply if the cluster was renamed",
                                       path, found.cluster_name, demand.cluster_name));
     }
     for (const auto& why : {why_closed_to_service(path, demand.access),

@@ -5,6 +5,11 @@
 
 namespace diskhb::corosync {
 
+bool is_usual_ring_address(const std::string& address) {
+    return address.starts_with(ring_ipv6_stem) ||
+           std::ranges::count(ring_ipv4_stems, address.substr(0, address.rfind('.'))) != 0;
+}
+
 std::vector<unsigned> network_links(const corosync_conf& conf,
                                     const std::vector<unsigned>& ring_links) {
     std::vector<unsigned> links;

@@ -3,11 +3,23 @@
 // thread-safe.
 #pragma once
 
+#include <array>
+#include <string>
 #include <vector>
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
 
 namespace diskhb::corosync {
+
+inline constexpr const char* ring_ipv6_stem = "fd5d:91c4:7b3e:";  // unique local, RFC 4193
+
+// Candidates for a ring's network: /24 networks from the private ranges (RFC 1918) that are rarely
+// in use.
+inline constexpr std::array ring_ipv4_stems = {"10.255.77", "10.254.77", "10.253.77",
+                                               "172.31.77", "172.30.77", "192.168.177"};
+
+// Whether the set-up gives such addresses to a ring, unless --network names others.
+bool is_usual_ring_address(const std::string& address);
 
 // The configured links that are not among `ring_links`, in ascending order.
 std::vector<unsigned> network_links(const corosync_conf& conf,

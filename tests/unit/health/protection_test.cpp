@@ -85,6 +85,26 @@ class protection_test : public testing::Test {
     control::quorum_daemon_status& disk_ = picture_.quorum.emplace();
 };
 
+TEST_F(protection_test, blames_no_firewall_for_a_link_that_corosync_lacks) {
+    for (std::uint32_t id = 1; id <= 5; ++id) {
+        cut(id, &watch::node_view::on_ring);
+    }
+    picture_.unloaded_rings = {1};
+    EXPECT_EQ(
+        first_line(),
+        "not protected: the running Corosync lacks link 1, a ring; run diskhb setup --apply\n");
+    EXPECT_THAT(text(), Not(HasSubstr("firewall")));
+}
+
+TEST_F(protection_test, points_to_the_setup_for_a_node_that_is_heard_but_does_not_answer) {
+    cut(3, &watch::node_view::on_ring);
+    EXPECT_THAT(first_line(), Not(HasSubstr("another host")));
+    picture_.views.erase(3);
+    EXPECT_THAT(first_line(),
+                HasSubstr("run diskhb setup --apply there, which finds another host"));
+    EXPECT_EQ(row(3), "ok lost unknown yes");
+}
+
 TEST_F(protection_test, names_a_closed_ring_and_asks_for_a_repair_only_while_the_network_is_lost) {
     cut(2, &watch::node_view::on_ring);
     auto& note = picture_.notes[2];
