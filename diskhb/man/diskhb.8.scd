@@ -188,7 +188,8 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	documentation.
 
 	Without *--volume*, it repairs a cluster that has diskhb: slots, votes, priorities of links, a missing diskhb.toml or key, the
-	access to these files, the key *services* and daemons. It then never formats, and never replaces a key.
+	access to these files, the key *services* and daemons. It deletes the link of a former ring, as *--remove* does. It then never
+	formats, and never replaces a key. It exits with 7 if another host writes to this node's slot, and with 6 after a rename of the cluster; both name the next command.
 	A value of *services* changes only with *--standby* or *--no-standby*. If there is nothing to change,
 	the plan says how to add a node, with a free ring address. See _operating.md_ of the documentation.
 
@@ -208,7 +209,8 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 	*--volume* _VOLUME_
 		The shared block device, by an absolute path that is the same on all nodes. Given several times, each volume gets a ring, and a new
-		volume replaces one that is not named. Given once, it replaces the volume of a ring that has lost it. That restarts diskhbd, and exits with 10 while a node needs the ring. With *--remove*, only the ring of this
+		volume replaces one that is not named. Given once, it replaces the volume of a ring that has lost it. That restarts diskhbd, and exits with 10 while a node needs the ring.
+		A volume of diskhb.toml that has the former name of the cluster is formatted anew, unless another host writes to it. With *--remove*, only the ring of this
 		volume goes, unless it is the last that works. See _two-sites.md_ of the documentation.
 
 	*--copy-to* _TARGET_, *--receive* _COPY_
@@ -690,9 +692,11 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 		the paths that it cuts count as working, and a line says _drill=1_.
 
 *watch*
-	Reports whether the cluster runs on network or ring, and each change, within about 100 ms after knet notices it. Prints
-	a line for each event, with the time in UTC and the new state, until SIGTERM or SIGINT. Needs no diskhbd. Only members
-	of the cluster count. A dead node remains a member until totem removes it, so its loss appears as _network-lost_ first.
+	Reports whether the cluster runs on network or ring, and each change. Prints a line for each event, with the time in UTC
+	and the new state, until SIGTERM or SIGINT. Only members of the cluster count. A node that stops, dies or starts appears
+	only in _members_: a lost path is reported once diskhbd has seen the node outlive it. For the network that is about 100 ms
+	after knet notices it, or up to 2 s without *peers* and *avoid_faulty_network*. Without diskhbd or its volume, a dead
+	node appears as _network-lost_ first.
 	If diskhbd finds the link faulty or the ring stands back, _network-lost_ and _ring-lost_ name the cause.
 	It also logs the begin and the end of a drill; the events between them end in "a drill is running".
 
@@ -707,7 +711,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	_cut-off_
 		This node reaches no other node over any link.
 	_inquorate_, _quorate_
-		The state that votequorum reports.
+		This node has lost its quorum, or has gained it. A Corosync that has just started reports only the gain.
 	_members_
 		The membership has changed; the line lists the new members.
 	_corosync-silent_, _corosync-gone_, _corosync-back_

@@ -5,6 +5,7 @@
 
 #include "plugin/host/units.hpp"
 #include "plugin/setup/conf_agreement.hpp"
+#include "plugin/setup/former_rings.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -26,6 +27,7 @@ mv "$2.diskhb" "$2")";
 // A node that has lost its diskhb.toml cannot tell the rings from the further networks.
 std::vector<unsigned> rings_in(const plan_facts& input, const setup_plan& plan) {
     auto links = input.config.links();
+    std::ranges::copy(former_rings(input), std::back_inserter(links));
     if (!input.wish.remove) {
         links.push_back(plan.link);
         std::ranges::transform(plan.wanted.rings, std::back_inserter(links),

@@ -2,6 +2,7 @@
 #include "plugin/setup/plan_facts.hpp"
 
 #include "device/same_place.hpp"
+#include "diskhb/copy.hpp"
 
 namespace diskhb::cli {
 
@@ -27,6 +28,36 @@ word_list setup_wish::all_volumes() const {
         all.push_back(copy_to);
     }
     return all;
+}
+
+word_list arguments_of(const setup_wish& wish) {
+    const setup_wish usual;
+    word_list words{"setup"};
+    const auto add = [&](bool is_given, const word_list& more) {
+        words.insert(words.end(), more.begin(), is_given ? more.end() : more.begin());
+    };
+    add(!wish.shell.empty(), {"--" + wish.shell});
+    add(wish.remove, {"--remove"});
+    for (const auto& volume : wish.volumes) {
+        add(true, {"--volume", volume});
+    }
+    add(wish.has_sites(), {"--copy-to", wish.copy_to, "--receive", wish.receive});
+    add(!wish.quorum_volume.empty(), {"--quorum-volume", wish.quorum_volume});
+    add(wish.interface != usual.interface, {"--interface", wish.interface});
+    add(wish.link.has_value(), {"--link", std::to_string(wish.link.value_or(0))});
+    add(!wish.network.empty(), {"--network", wish.network});
+    add(wish.with_quorum, {wish.quorum_mode.empty() ? "--quorum" : "--quorum=" + wish.quorum_mode});
+    add(wish.without_quorum, {"--quorum=none"});
+    add(wish.without_agents, {"--no-agents"});
+    add(wish.without_peers, {"--no-peers"});
+    add(wish.relay.has_value(), {wish.relay.value_or(false) ? "--relay" : "--no-relay"});
+    add(wish.standby.has_value(), {wish.standby.value_or(false) ? "--standby" : "--no-standby"});
+    add(wish.keep_timers, {"--keep-timers"});
+    add(wish.seconds != usual.seconds, {"--seconds", std::to_string(wish.seconds)});
+    add(!wish.conf.empty(), {"--corosync", wish.conf});
+    add(wish.config != usual.config, {"--config", wish.config});
+    add(!wish.socket.empty() && wish.socket != control_socket_default, {"--socket", wish.socket});
+    return words;
 }
 
 std::string plan_facts::leading_volume() const {

@@ -57,6 +57,7 @@ struct setup_wish {
     std::string conf;      // empty: the corosync.conf that the daemons read
     std::string config = daemon::config_path_default;
     std::string socket;
+    bool is_sent_by_ssh = false;  // from or to this node, so the others have the same paths
 
     bool has_sites() const { return !receive.empty(); }
     bool has_target() const { return has_sites() && copy_to != "storage"; }
@@ -66,6 +67,9 @@ struct setup_wish {
     word_list own_volumes() const;  // also that of the quorum disk
     word_list all_volumes() const;  // also the copies
 };
+
+// The arguments that ask for the same on another node.
+word_list arguments_of(const setup_wish& wish);
 
 enum class unit_state { absent, masked, stopped, running };
 
@@ -77,6 +81,9 @@ struct surveyed_host {
     std::set<std::string> programs;      // those that are installed, also "ocf:diskhb"
     std::set<std::string> active_units;  // enabled and running
     std::set<std::string> running_units;
+    std::set<std::string> enabled_units;
+    std::string served_name;                         // the cluster's, as the running diskhbd has it
+    std::map<unsigned, std::string> link_addresses;  // this node's, in the running Corosync
     unit_state standby_unit = unit_state::absent;
     qdevice_unit qdevice = qdevice_unit::none;
     bool has_relay_drop_in = false;
@@ -98,11 +105,13 @@ struct surveyed_volumes {
     // By path. A volume that is in neither is empty.
     std::map<std::string, std::string> uuids;     // of those that work
     std::map<std::string, setup_error> problems;  // why this node cannot use one
-    word_list fresh;                              // were named and empty at some look of this run
-    std::uint64_t log_bytes = 0;                  // that this site's send volume has, or gets
-    std::uint16_t slots = 0;                      // to format one with
-    bool lacks_slots = false;                     // a node needs `diskhb slot add`
-    std::vector<std::uint32_t> departed;          // nodes whose slots are needed
+    word_list former;  // are named, and have the former name of the cluster; they count as empty
+    word_list fresh;   // were named and empty at some look of this run
+    std::uint64_t log_bytes = 0;          // that this site's send volume has, or gets
+    std::uint16_t slots = 0;              // to format one with
+    bool lacks_slots = false;             // a node needs `diskhb slot add`
+    bool is_slot_taken = false;           // this node's, by another host
+    std::vector<std::uint32_t> departed;  // nodes whose slots are needed
     std::optional<corosync::ring_times> measured;
     std::chrono::microseconds usual_lag{0};  // from a write until another node has read it
     bool is_slow = false;                    // in each of several measurements
@@ -127,6 +136,7 @@ struct surveyed_others {
     std::vector<net::ip_prefix> networks;
     std::set<std::uint32_t> site;       // the nodes that share our send volume
     std::optional<std::string> agreed;  // the new corosync.conf
+    std::set<unsigned> kept_links;      // some node does not take them for former rings
     bool drop_device = false;
     bool lack_agents = false;  // the package is not installed on some node
 };

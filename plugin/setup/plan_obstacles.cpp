@@ -6,6 +6,7 @@
 
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/former_rings.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/wanted_layout.hpp"
@@ -57,7 +58,7 @@ void object_to_removal(plan_round& round) {
     const auto& input = round.input;
     auto& plan = round.plan;
     const bool loses_ring =
-        input.wish.drops_ring() ||
+        input.wish.drops_ring() || !round.former_rings.empty() ||
         std::ranges::any_of(round.gaps.links(health::gap_kind::ring_surplus),
                             [&](unsigned link) { return is_loaded(input, link); });
     if (input.wish.drops_ring()) {
@@ -66,7 +67,7 @@ void object_to_removal(plan_round& round) {
         }
     }
     if (guard_of(round) != precondition::none) {
-        object_to(why_dependent(round.conf, input.cluster, loses_ring), plan);
+        object_to(why_dependent(round.conf, picture_for_guards(input), loses_ring), plan);
     }
     if (input.wish.drops_ring()) {
         object_to(why_last_ring(round), plan);
@@ -130,6 +131,13 @@ void object_to_volumes(plan_round& round) {
             needed.push_back(ring.volume);
         }
     }
+    // The daemons would not start again with one that keeps the former name.
+    for (const auto& [volume, problem] : input.volumes.problems) {
+        if (!input.volumes.former.empty() && problem.exit_code() == exit_cluster &&
+            (is_among(of_rings, volume) || is_among(of_quorum, volume))) {
+            needed.push_back(volume);
+        }
+    }
     const auto need_one_of = [&](const word_list& volumes) {
         if (!volumes.empty() &&
             std::ranges::none_of(volumes, [&](const auto& each) { return round.can_use(each); })) {
@@ -178,6 +186,12 @@ void object_to_additions(plan_round& round) {
     object_if(round.target.has_relay && round.target.rings.empty(), exit_config,
               "the relay needs a ring; add --volume", plan);
     object_to_volumes(round);
+    object_if(
+        input.volumes.is_slot_taken, exit_in_use,
+        fmt::format("another host writes to the slot of node {}, probably the one that had this id "
+                    "before; first run there: systemctl disable --now diskhbd diskhb-quorumd",
+                    input.node.value_or(corosync::conf_node()).node_id),
+        plan);
     require_programs(input, {"systemctl", "corosync", "corosync-cfgtool"}, plan);
     object_if(
         !plan.steps.back().actions.empty() && !input.host.programs.contains("ocf:diskhb"),
@@ -202,8 +216,8 @@ void object_to_additions(plan_round& round) {
     if (round.must_reload || round.restarts_rings() || seeks_sites) {
         object_to(missing_members(input.cluster), plan);
     }
-    if (round.restarts_rings()) {
-        object_to(ring_need(input.cluster, true), plan);
+    if (round.restarts_rings() || !round.former_rings.empty()) {
+        object_to(ring_need(picture_for_guards(input), true), plan);
     }
 }
 
@@ -226,6 +240,21 @@ void refuse_files(const plan_round& round) {
     if (!refusals.empty()) {
         throw setup_error(exit_config, refusals.front());
     }
+}
+
+bool is_heard_without_writing(const plan_facts& input) {
+    const auto own = input.cluster.local_node_id;
+    const auto may_write = [](const auto& each) {
+        return each.second.condition == health::ring_condition::working ||
+               each.second.condition == health::ring_condition::stalled;
+    };
+    if (input.running.rings.empty() ? input.host.running_units.contains("diskhbd")
+                                    : std::ranges::any_of(input.running.rings, may_write)) {
+        return false;
+    }
+    return std::ranges::any_of(input.cluster.views, [&](const auto& each) {
+        return std::ranges::count(each.second.heard, own) != 0;
+    });
 }
 
 void add_obstacles(plan_round& round) {

@@ -12,4 +12,7 @@ void refuse_files(const plan_round& round);
 // Adds those that can pass. Needs the steps.
 void add_obstacles(plan_round& round);
 
+// Whether other nodes hear this one over a volume, although its own diskhbd does not write.
+bool is_heard_without_writing(const plan_facts& input);
+
 }  // namespace diskhb::cli

@@ -15,6 +15,7 @@ struct plan_round {
     health::layout target;  // what the node has when the round ends
     health::gap_list gaps;  // between that and now
     setup_plan plan{};
+    std::vector<unsigned> former_rings{};  // their links leave corosync.conf
 
     // The files afterwards.
     host_config config{};

@@ -19,6 +19,12 @@ std::string with_link(const plan_round& round, const std::string& text, unsigned
     auto so_far = round.input;
     so_far.conf =
         corosync::parse_corosync_conf(text, so_far.conf.path, corosync::is_encryption_enforced());
+    // diskhbd may carry these addresses until Corosync has let go of them.
+    for (const unsigned former : round.former_rings) {
+        const auto address = so_far.node.value_or(corosync::conf_node()).ring_address.at(former);
+        so_far.host.networks.push_back(
+            net::parse_ip_prefix(address + "/32").value_or(net::ip_prefix()));
+    }
     const auto& conf = so_far.conf;
     const auto times = so_far.volumes.measured.value_or(unmeasured);
     conf_change change{link,
@@ -48,6 +54,9 @@ std::string with_missing(const plan_round& round) {
             "/etc/dlm/dlm.conf on all nodes, start the cluster, and run this again");
     }
     auto text = input.conf_text;
+    if (!round.former_rings.empty()) {
+        text = undone(text, input.conf, round.former_rings, false, {text, text});
+    }
     for (const unsigned link : round.gaps.links(health::gap_kind::link_unwritten)) {
         text = with_link(round, text, link);
     }
@@ -61,7 +70,8 @@ std::string with_missing(const plan_round& round) {
 std::string without_surplus(const plan_round& round) {
     const auto& input = round.input;
     const auto& conf = input.conf;
-    const auto links = round.gaps.links(health::gap_kind::ring_surplus);
+    auto links = round.gaps.links(health::gap_kind::ring_surplus);
+    links.insert(links.end(), round.former_rings.begin(), round.former_rings.end());
     const bool has_device = round.removes_device();
     if (has_device && conf.find("quorum.expected_votes_tracking").value_or("0") != "0") {
         throw setup_error(

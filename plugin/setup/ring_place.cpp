@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 
 #include "base/printable.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
@@ -14,13 +13,6 @@ namespace diskhb::cli {
 namespace {
 
 using corosync::corosync_conf;
-
-constexpr const char* ipv6_stem = "fd5d:91c4:7b3e:";  // unique local addresses, RFC 4193
-
-// Candidates for the ring's network: /24 networks from the private ranges (RFC 1918) that are
-// rarely in use.
-constexpr std::array network_candidates = {"10.255.77", "10.254.77", "10.253.77",
-                                           "172.31.77", "172.30.77", "192.168.177"};
 
 // The first three bytes of an IPv4 address: "10.255.77" for "10.255.77.3".
 std::string stem_of(const net::ip_address& address) {
@@ -73,7 +65,7 @@ std::string choose_network(const plan_facts& input) {
         return stem_of(*address);
     }
     for (const bool or_wider : {true, false}) {
-        for (const auto* const stem : network_candidates) {
+        for (const auto* const stem : corosync::ring_ipv4_stems) {
             if (!is_taken(input, stem, or_wider)) {
                 return stem;
             }
@@ -134,11 +126,7 @@ std::optional<std::string> interface_of(const plan_facts& input, const corosync:
 std::optional<unsigned> link_from_other_node(const plan_facts& input,
                                              const corosync::conf_node& node) {
     const auto& given = input.wish.network;
-    word_list stems{ipv6_stem, given.substr(0, given.rfind('.') + 1)};
-    std::erase(stems, "");
-    for (const auto* const stem : network_candidates) {
-        stems.push_back(fmt::format("{}.", stem));
-    }
+    const auto stem = given.substr(0, given.rfind('.') + 1);
     std::vector<unsigned> found;
     for (unsigned link = 0; link < input.conf.links.size(); ++link) {
         const auto& address = node.ring_address[link];
@@ -146,9 +134,8 @@ std::optional<unsigned> link_from_other_node(const plan_facts& input,
                                    input.wish.interface) {
             continue;
         }
-        if (!found.empty() || std::ranges::none_of(stems, [&](const auto& stem) {
-                return address.starts_with(stem);
-            })) {
+        const bool is_given = !stem.empty() && address.starts_with(stem);
+        if (!found.empty() || !(is_given || corosync::is_usual_ring_address(address))) {
             throw setup_error(
                 exit_config,
                 fmt::format("{}: link {} has the address {}, which no interface of this host has; "
@@ -205,9 +192,9 @@ std::map<std::uint32_t, std::string> ring_addresses(const plan_facts& input, uns
     const auto stem = is_v6 ? "" : choose_network(input);
     std::map<std::uint32_t, std::string> addresses;
     for (const auto& [id, number] : host_numbers(input.conf)) {
-        addresses[id] = is_v6
-                            ? fmt::format("{}{}::{:x}:{:x}", ipv6_stem, link, id >> 16, id & 0xffff)
-                            : fmt::format("{}.{}", stem, number);
+        addresses[id] = is_v6 ? fmt::format("{}{}::{:x}:{:x}", corosync::ring_ipv6_stem, link,
+                                            id >> 16, id & 0xffff)
+                              : fmt::format("{}.{}", stem, number);
     }
     return addresses;
 }

@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "base/crc32c.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/host/corosync_answer.hpp"
@@ -13,6 +14,8 @@
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/former_name.hpp"
+#include "plugin/setup/former_rings.hpp"
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/setup_survey.hpp"
 #include "plugin/setup/sites.hpp"
@@ -60,6 +63,25 @@ void perform(const std::vector<setup_action>& actions) {
                                           done.problem));
         }
     }
+}
+
+// After a failure, whose error says more.
+void try_all(const std::vector<setup_action>& actions) {
+    for (auto action : actions) {
+        action.may_fail = true;
+        perform({action});
+    }
+}
+
+// Two sites may have a command each, with other paths.
+std::uint32_t paths_digest_of(const setup_wish& wish) {
+    if (!wish.is_sent_by_ssh || wish.has_sites()) {
+        return 0;
+    }
+    const auto paths = daemon::command_line(wish.all_volumes());
+    crc32c sum;
+    sum.update(std::as_bytes(std::span(paths)));
+    return sum.value();
 }
 
 class setup_job {
@@ -185,6 +207,7 @@ class setup_job {
             own.conf = input_.conf_text;
             own.drops_device = plan_.next != nullptr;
             tell_volumes(own);
+            tell_former(own);
             own.key_id = input_.seal.key_id;
             std::ranges::transform(input_.host.networks, std::back_inserter(own.networks),
                                    [](const auto& each) { return net::to_string(each); });
@@ -194,14 +217,14 @@ class setup_job {
                       return each.second.has_pacemaker;
                   })->first;
         for (const auto& [node_id, message] : checked) {
-            input_.others.drop_device |= message.drops_device;
-            input_.others.lack_agents |= message.lacks_agents;
-            for (const auto& text : message.networks) {
-                input_.others.networks.push_back(
-                    net::parse_ip_prefix(text).value_or(net::ip_prefix()));
-            }
+            learn_from(message);
         }
-        format_volumes(checked);
+        if (std::ranges::any_of(checked,
+                                [](const auto& each) { return each.second.has_former_name; })) {
+            format_anew(checked);
+        } else {
+            format_volumes(checked);
+        }
         const auto offers = step([&](team_message& own) { make_offer(own); });
         const auto& best = std::ranges::max_element(offers, {}, [](const auto& each) {
                                return each.second.rank;
@@ -228,6 +251,49 @@ class setup_job {
         tell("running");
     }
 
+    void tell_former(team_message& own) const {
+        own.former_rings = former_rings_here(input_);
+        own.has_former_name = !input_.volumes.former.empty();
+    }
+
+    void learn_from(const team_message& message) {
+        input_.others.drop_device |= message.drops_device;
+        input_.others.lack_agents |= message.lacks_agents;
+        for (const auto& text : message.networks) {
+            input_.others.networks.push_back(net::parse_ip_prefix(text).value_or(net::ip_prefix()));
+        }
+        for (const unsigned link : former_rings_here(input_)) {
+            if (std::ranges::count(message.former_rings, link) == 0) {
+                input_.others.kept_links.insert(link);
+            }
+        }
+    }
+
+    // Earlier versions do not know these steps, and end at the error of the first.
+    void format_anew(const messages& checked) {
+        step([&](team_message&) {
+            refuse_differences(checked);
+            for (const auto& [node_id, message] : checked) {
+                for (const auto& volume : finds_sites() ? word_list() : input_.volumes.former) {
+                    refuse_other_volume_if(
+                        !message.has_former_name || !uuid_in(message, volume).empty(), volume);
+                }
+            }
+        });
+        const auto starts = on_writers(input_, "start");
+        try {
+            record(stop_text, step([&](team_message& own) {
+                       own.has_acted = true;
+                       perform(on_writers(input_, "stop"));
+                   }));
+            input_ = without_writers(input_);
+            format_volumes(checked);
+        } catch (const setup_error&) {
+            try_all(starts);
+            throw;
+        }
+    }
+
     // Such a node would write another value, and its daemon would not close its side of the ring.
     void refuse_older_nodes(const messages& all) const {
         if (plan_.wanted.service_rule != "close" || !changes_service_rule(input_)) {
@@ -251,6 +317,12 @@ class setup_job {
                 continue;
             }
             const auto& name = names_.at(node_id);
+            if (const auto digest = paths_digest_of(input_.wish);
+                digest != 0 && message.paths_digest != 0 && message.paths_digest != digest) {
+                throw setup_error(exit_usage,
+                                  "a set-up with other volumes runs on " + name +
+                                      " at the same time; run only one of the two commands again");
+            }
             refuse_other_conf(input_, plan_,
                               corosync::parse_corosync_conf(message.conf, input_.conf.path),
                               "that on " + name);
@@ -285,6 +357,7 @@ class setup_job {
             own.ring_uuids.at(ring.link) = input_.volumes.uuid_of(ring.volume);
         }
         own.log_bytes = input_.volumes.log_bytes;
+        own.paths_digest = paths_digest_of(input_.wish);
     }
 
     // Of the volume that another node writes to; empty if it has not told.
@@ -500,10 +573,7 @@ class setup_job {
                 if (!may_undo_) {
                     throw;
                 }
-                for (auto action : plan_.undo) {
-                    action.may_fail = true;  // the first error says more
-                    perform({action});
-                }
+                try_all(plan_.undo);
                 throw setup_error(problem.exit_code(),
                                   problem.what() + std::string("; the files are as before"));
             }
@@ -546,7 +616,11 @@ class setup_job {
             }
         }
         const auto found = faults.select({absent, blind, no_link, no_vote});
-        const auto why = found.empty() ? "" : found.front().text(names_);
+        auto why = found.empty() ? "" : found.front().text(names_);
+        if (!found.empty() && found.front().kind == no_link) {
+            why += "; run diskhb setup --apply on " + input_.cluster.name(found.front().other) +
+                   ", or let the firewalls accept UDP on the ring";
+        }
         return output_.waiting_for.empty() ? why : "";
     }
 

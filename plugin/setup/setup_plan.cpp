@@ -5,6 +5,8 @@
 
 #include "device/same_place.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/former_name.hpp"
+#include "plugin/setup/former_rings.hpp"
 #include "plugin/setup/plan_obstacles.hpp"
 #include "plugin/setup/plan_words.hpp"
 #include "plugin/setup/planned_conf.hpp"
@@ -23,6 +25,9 @@ using health::gap_kind;
 bool must_reload(const plan_round& round) {
     const auto& input = round.input;
     const bool is_behind = round.writes_conf() || is_master_behind(input, round.conf);
+    if (!round.former_rings.empty()) {
+        return true;
+    }
     if (round.way == direction::in) {
         return is_behind || round.is_unfinished() || round.has(gap_kind::link_unloaded) ||
                round.has(gap_kind::device_unloaded);
@@ -38,7 +43,7 @@ bool must_reload(const plan_round& round) {
 // and so does a second link in the place of one that this node's file has lost.
 bool may_shell_copy(const plan_round& round) {
     const auto& input = round.input;
-    if (push_actions(input).empty() || round.is_unfinished()) {
+    if (push_actions(input).empty() || round.is_unfinished() || !round.former_rings.empty()) {
         return false;
     }
     if (round.way == direction::out) {
@@ -52,7 +57,7 @@ bool may_shell_copy(const plan_round& round) {
 bool needs_all(const plan_round& round) {
     const auto& input = round.input;
     const auto& plan = round.plan;
-    if (round.must_reload && !may_shell_copy(round)) {
+    if ((round.must_reload && !may_shell_copy(round)) || !input.volumes.former.empty()) {
         return true;
     }
     // The nodes must prove that they see the same volumes, before one of them restarts on these.
@@ -115,6 +120,9 @@ bool do_sites_miss_each_other(const plan_round& round) {
 plan_round begin_round(const plan_facts& input, direction way, const health::layout& wanted) {
     plan_round round{input, way, way == direction::out ? kept_layout(input) : wanted, {}};
     round.gaps = health::compare(round.target, present_state(input), device::is_same_place);
+    if (input.has_cluster && (way == direction::in || input.wish.remove)) {
+        round.former_rings = former_rings(input);
+    }
     auto& plan = round.plan;
     plan.wanted = wanted;
     plan.link =
@@ -177,6 +185,24 @@ plan_facts after_round(const plan_round& round) {
     return input;
 }
 
+setup_plan plan_rounds(const plan_facts& input) {
+    const auto wanted = wanted_layout(input);
+    const auto gaps = health::compare(wanted, present_state(input), device::is_same_place);
+    const bool has_surplus = input.wish.remove || gaps.has(gap_kind::device_surplus) ||
+                             gaps.has(gap_kind::table_surplus);
+    auto round = begin_round(input, has_surplus ? direction::out : direction::in, wanted);
+    if (has_surplus && !input.wish.remove) {
+        // What would be refused in the second round is refused now.
+        const auto then = after_round(round);
+        auto& plan = round.plan;
+        plan.next = std::make_shared<setup_plan>(
+            finish_round(begin_round(then, direction::in, wanted_layout(then))));
+        plan.price = plan.next->price;
+        plan.obstacles = plan.next->obstacles;
+    }
+    return finish_round(std::move(round));
+}
+
 }  // namespace
 
 bool plan_round::can_use(const std::string& volume) const {
@@ -209,21 +235,16 @@ bool setup_plan::changes_anything() const {
 }
 
 setup_plan plan_for(const plan_facts& input) {
-    const auto wanted = wanted_layout(input);
-    const auto gaps = health::compare(wanted, present_state(input), device::is_same_place);
-    const bool has_surplus = input.wish.remove || gaps.has(gap_kind::device_surplus) ||
-                             gaps.has(gap_kind::table_surplus);
-    auto round = begin_round(input, has_surplus ? direction::out : direction::in, wanted);
-    if (has_surplus && !input.wish.remove) {
-        // What would be refused in the second round is refused now.
-        const auto then = after_round(round);
-        auto& plan = round.plan;
-        plan.next = std::make_shared<setup_plan>(
-            finish_round(begin_round(then, direction::in, wanted_layout(then))));
-        plan.price = plan.next->price;
-        plan.obstacles = plan.next->obstacles;
+    if (input.volumes.former.empty()) {
+        return plan_rounds(input);
     }
-    return finish_round(std::move(round));
+    // The cluster has neither ring nor vote while its volumes are formatted.
+    auto plan = plan_rounds(without_writers(input));
+    plan.stop = on_writers(input, "stop");
+    if (const auto why = why_dependent(input.conf, picture_for_guards(input), true); !why.empty()) {
+        plan.obstacles.emplace_back(exit_unsafe, why);
+    }
+    return plan;
 }
 
 bool is_released(const plan_facts& input) {

@@ -47,6 +47,7 @@ struct setup_plan {
     bool places_nodes = false;         // only the team can tell the site of some node
     std::string request;               // nodes act together only if this is the same
     bool needs_all = false;            // the other nodes must take the same steps at the same time
+    std::vector<setup_action> stop;    // on all nodes, before the format
     std::vector<setup_action> format;  // comes before the measurement, and so before the steps
     std::vector<setup_step> steps;
     std::vector<setup_action> undo;

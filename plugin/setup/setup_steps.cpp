@@ -318,9 +318,11 @@ class step_maker {
     // The record leads back to the file before the first run.
     action_list write_record() const {
         const auto& path = input_.conf.path;
-        const auto before = input_.record ? undone(input_.conf_text, input_.conf,
-                                                   round_.config.links(), true, *input_.record)
-                                          : input_.conf_text;
+        auto rings = round_.config.links();
+        rings.insert(rings.end(), round_.former_rings.begin(), round_.former_rings.end());
+        const auto before = input_.record
+                                ? undone(input_.conf_text, input_.conf, rings, true, *input_.record)
+                                : input_.conf_text;
         // The files get its mode. An interruption here must not lose their content.
         action_list actions;
         for (const char* const suffix : {before_suffix, with_suffix}) {
@@ -347,7 +349,11 @@ class step_maker {
         if (!round_.writes_conf()) {
             return daemons;
         }
+        const auto& former = round_.former_rings;
         return "write " + input_.conf.path +
+               (former.empty()
+                    ? ""
+                    : fmt::format(" without the former ring on link {}", fmt::join(former, ", "))) +
                (round_.adds_link() || restarts ? ", and " + daemons : "");
     }
 
@@ -468,6 +474,12 @@ std::vector<setup_action> format_actions(const plan_facts& input) {
     }
     if (wish.has_target() && is_empty(wish.copy_to)) {
         copy(wish.copy_to, wish.volumes.front());
+    }
+    // It still refuses a volume to which any host writes.
+    for (auto& action : actions) {
+        if (std::ranges::count(input.volumes.former, action.command.at(2)) != 0) {
+            action.command.emplace_back("--force");
+        }
     }
     return actions;
 }

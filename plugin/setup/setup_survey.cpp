@@ -18,8 +18,11 @@
 #include "plugin/host/remote.hpp"
 #include "plugin/host/units.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/former_rings.hpp"
 #include "plugin/setup/node_supply.hpp"
+#include "plugin/setup/plan_obstacles.hpp"
 #include "plugin/setup/volume_survey.hpp"
+#include "plugin/text/waiting.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -106,6 +109,9 @@ void survey_services(plan_facts& input) {
     calls.push_back({{"cibadmin", "--query"}});
     const auto results = daemon::run_programs(calls, std::chrono::seconds(30));
     for (std::size_t index = 0; index < units.size(); ++index) {
+        if (results[2 * index].exit_code == 0) {
+            input.host.enabled_units.insert(units[index]);
+        }
         if (results[2 * index + 1].exit_code != 0) {
             continue;
         }
@@ -149,12 +155,33 @@ void survey_overwritten(plan_facts& input) {
     }
 }
 
+// The others go on hearing a daemon for a moment after it has died.
+void survey_slot(plan_facts& input) {
+    constexpr std::chrono::seconds longer_than_peer_timeout{4};
+    if (!is_heard_without_writing(input)) {
+        return;
+    }
+    wait_while(longer_than_peer_timeout, false, [&] {
+        survey_running(input);
+        ask_others(input.cluster, input.config, input.wish.socket);
+        input.volumes.is_slot_taken = is_heard_without_writing(input);
+        return std::string(input.volumes.is_slot_taken ? "still heard" : "");
+    });
+}
+
 }  // namespace
 
 void survey_running(plan_facts& input) {
     const auto answers = ask_here(input.config, input.conf, input.wish.socket);
     input.cluster = answers.cluster;
     input.running = health::running_in(answers.daemon.status, answers.links);
+    input.host.served_name = answers.daemon.status ? answers.daemon.status->cluster_name : "";
+    input.host.link_addresses.clear();
+    for (const auto& [link, address] :
+         answers.links.value_or(corosync::link_report()).local_addresses(0)) {
+        input.host.link_addresses[link] = net::to_string(address);
+    }
+    overlook_former_rings(input, answers);
     input.host.network_use = survey_network_use(
         input.config, answers.links.value_or(corosync::link_report()), input.pacemaker.cib);
     if (!input.wish.remove && input.wish.relay.value_or(input.config.has_relay()) &&
@@ -202,6 +229,7 @@ plan_facts survey_for_plan(const setup_wish& wish) {
     }
     if (!wish.remove && input.config.text) {
         ask_others(input.cluster, input.config, wish.socket);
+        survey_slot(input);
     }
     if (input.pacemaker.runs) {
         input.pacemaker.effect_of_rules = effect_of_deleting_rules(input.pacemaker.cib);

@@ -34,11 +34,14 @@ struct team_message {
     std::uint64_t log_bytes = 0;          // see site_view
     bool knows_closing = false;           // version 0.6.0 or later
     bool lacks_agents = false;
+    std::vector<unsigned> former_rings;  // their links
+    bool has_former_name = false;        // a volume has, so all daemons stop before the format
+    std::uint32_t paths_digest = 0;      // of the named volumes, if all nodes must name the same
 };
 BOOST_DESCRIBE_STRUCT(team_message, (),
                       (request, step, exit_code, error, has_acted, has_pacemaker, volume_uuid,
                        networks, rank, conf, drops_device, key_id, uuids, ring_uuids, log_bytes,
-                       knows_closing, lacks_agents))
+                       knows_closing, lacks_agents, former_rings, has_former_name, paths_digest))
 
 // A node has left in the middle of a step, so nobody knows what it has done.
 class team_broken : public setup_error {

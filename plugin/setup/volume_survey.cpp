@@ -7,6 +7,8 @@
 
 #include "device/volume_format.hpp"
 #include "diskhb/node_options.hpp"
+#include "plugin/host/key_maker.hpp"
+#include "plugin/setup/former_name.hpp"
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/setup_slots.hpp"
@@ -32,6 +34,26 @@ bool is_only_read(const plan_facts& input, const std::string& volume) {
            });
 }
 
+// Throws unless the volume is this cluster's own, and the command names it.
+void accept_other_name(plan_facts& input, const std::string& volume, format::superblock found) {
+    const auto source = key_source(input.config.key.file, authkey_of(input.conf));
+    const auto seal = !found.is_sealed()                                   ? seal_proof::unsealed
+                      : source.empty() || try_key(volume, found, {source}) ? seal_proof::other_key
+                                                                           : seal_proof::own_key;
+    if (!is_of_former_name(input, volume, found.cluster_name, seal)) {
+        throw foreign_error(input, volume, found.cluster_name, source);
+    }
+    if (std::ranges::count(input.wish.all_volumes(), volume) == 0) {
+        throw renamed_error(input, volume, found.cluster_name);
+    }
+    // A file system may leave a superblock in place, and --force would destroy it.
+    if (const auto content = known_content(volume, volume); !content.empty()) {
+        rule_out(input, volume, "holds " + content + "; name an empty volume");
+    } else {
+        input.volumes.former.push_back(volume);
+    }
+}
+
 // Unset if it is empty, or ruled out.
 std::optional<format::superblock> look_at_volume(plan_facts& input, const std::string& volume) {
     const auto& name = input.conf.totem.cluster_name;
@@ -41,11 +63,9 @@ std::optional<format::superblock> look_at_volume(plan_facts& input, const std::s
     if (error && (error->exit_code() == exit_permission || opened.error() == errc::format_1)) {
         throw setup_error(*error);
     }
-    if (opened && opened->superblock.cluster_name != name) {
-        throw setup_error(exit_cluster,
-                          fmt::format("{}: belongs to cluster '{}', not to '{}'; if that cluster "
-                                      "is gone, run diskhb format --force on it",
-                                      volume, opened->superblock.cluster_name, name));
+    const bool has_own_name = opened && opened->superblock.cluster_name == name;
+    if (opened && !has_own_name) {
+        accept_other_name(input, volume, opened->superblock);
     }
     if (const auto unseen = why_unseen(volume); !unseen.empty()) {
         rule_out(input, volume, unseen + "; map the volume to every node first");
@@ -56,7 +76,7 @@ std::optional<format::superblock> look_at_volume(plan_facts& input, const std::s
         input.volumes.problems.try_emplace(
             volume, exit_volume,
             fmt::format("{}; repair the storage, or name a new LUN with --volume", error->what()));
-    } else if (opened) {
+    } else if (has_own_name) {
         input.volumes.uuids[volume] = format::to_string(opened->superblock.volume_uuid);
         return opened->superblock;
     }
@@ -154,7 +174,8 @@ std::optional<format::geometry> try_format(plan_facts& input, const std::string&
     }
     auto content = known_content(volume, volume);
     // The arrays may be copying to it.
-    if (content.empty() && volume != input.wish.receive) {
+    if (content.empty() && volume != input.wish.receive &&
+        !is_among(input.volumes.former, volume)) {
         content = unknown_data(volume, *device, *geometry, false);
     }
     if (!content.empty()) {
@@ -259,6 +280,7 @@ void survey_volumes(plan_facts& input) {
     auto& volumes = input.volumes;
     volumes.uuids.clear();
     volumes.problems.clear();
+    volumes.former.clear();
     if (input.wish.remove) {
         if (input.wish.drops_ring()) {
             look_at_dropped(input);

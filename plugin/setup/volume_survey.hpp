@@ -7,7 +7,8 @@
 namespace diskhb::cli {
 
 // Sets `volumes` and `seal`; needs `running`. Throws setup_error if a volume that the command
-// names, or the only one, is closed to this user or belongs to another cluster.
+// names, or the only one, is closed to this user or belongs to another cluster. A named one
+// with the former name of this cluster counts as empty.
 void survey_volumes(plan_facts& input);
 
 // Measures the volumes of new rings, if they are formatted.

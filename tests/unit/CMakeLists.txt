@@ -9,6 +9,7 @@ set(single_threaded
     setup/layout_test.cpp setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp
     setup/service_plan_test.cpp health/service_check_test.cpp health/settings_check_test.cpp
     health/warnings_test.cpp health/watchdog_check_test.cpp setup/firewall_plan_test.cpp
+    setup/way_out_test.cpp
     setup/plan_property_test.cpp setup/conf_edit_test.cpp health/host_protection_test.cpp health/protection_test.cpp
     cli/common/copy_lag_test.cpp text/text_test.cpp health/verdict_test.cpp
     text/version_text_test.cpp

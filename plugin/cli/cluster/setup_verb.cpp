@@ -13,6 +13,7 @@
 #include "plugin/health/protection.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/former_name.hpp"
 #include "plugin/setup/growth.hpp"
 #include "plugin/setup/job_process.hpp"
 #include "plugin/setup/setup_steps.hpp"
@@ -36,37 +37,6 @@ struct setup_command : setup_wish {
     bool together = false;
     bool json = false;
 };
-
-// The arguments that ask for the same on another node.
-word_list arguments_of(const setup_wish& wish) {
-    const setup_wish usual;
-    word_list words{"setup"};
-    const auto add = [&](bool is_given, const word_list& more) {
-        words.insert(words.end(), more.begin(), is_given ? more.end() : more.begin());
-    };
-    add(!wish.shell.empty(), {"--" + wish.shell});
-    add(wish.remove, {"--remove"});
-    for (const auto& volume : wish.volumes) {
-        add(true, {"--volume", volume});
-    }
-    add(wish.has_sites(), {"--copy-to", wish.copy_to, "--receive", wish.receive});
-    add(!wish.quorum_volume.empty(), {"--quorum-volume", wish.quorum_volume});
-    add(wish.interface != usual.interface, {"--interface", wish.interface});
-    add(wish.link.has_value(), {"--link", std::to_string(wish.link.value_or(0))});
-    add(!wish.network.empty(), {"--network", wish.network});
-    add(wish.with_quorum, {wish.quorum_mode.empty() ? "--quorum" : "--quorum=" + wish.quorum_mode});
-    add(wish.without_quorum, {"--quorum=none"});
-    add(wish.without_agents, {"--no-agents"});
-    add(wish.without_peers, {"--no-peers"});
-    add(wish.relay.has_value(), {wish.relay.value_or(false) ? "--relay" : "--no-relay"});
-    add(wish.standby.has_value(), {wish.standby.value_or(false) ? "--standby" : "--no-standby"});
-    add(wish.keep_timers, {"--keep-timers"});
-    add(wish.seconds != usual.seconds, {"--seconds", std::to_string(wish.seconds)});
-    add(!wish.conf.empty(), {"--corosync", wish.conf});
-    add(wish.config != usual.config, {"--config", wish.config});
-    add(wish.socket != control_socket_default, {"--socket", wish.socket});
-    return words;
-}
 
 word_list joined(word_list words, const word_list& more) {
     words.insert(words.end(), more.begin(), more.end());
@@ -184,8 +154,14 @@ control::setup_output output_of(const plan_facts& input, const setup_plan& plan)
     if (!plan.firewall_command.empty()) {
         output.firewall_command = plan.firewall_command;
     }
+    if (!plan.stop.empty()) {
+        output.steps.emplace_back(stop_text);
+    }
     if (!plan.format.empty()) {
-        output.steps.push_back(format_text(input, plan) + ", which must be empty, and measure it");
+        output.steps.push_back(format_text(input, plan) +
+                               (input.volumes.former.empty()
+                                    ? ", which must be empty, and measure it"
+                                    : " anew, unless another host writes there"));
     }
     for (const auto* part = &plan; part != nullptr; part = part->next.get()) {
         for (const auto& step : part->steps) {
@@ -317,7 +293,11 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
                const control::setup_output& output) {
     print_notes(output, "! ");
     const auto name = input.node.value_or(corosync::conf_node()).name;
-    if (output.state == "waiting") {
+    if (const auto absent =
+            output.state == "waiting" && input.cluster.votes ? missing_members(input.cluster) : "";
+        !absent.empty()) {
+        print_lines({"not finished: " + absent + ", and then run this again."}, "");
+    } else if (output.state == "waiting") {
         auto next = command;
         // Scripts for pcs and crmsh may take the link from here.
         next.link = command.shell.empty() || command.remove ? command.link : link;
@@ -440,6 +420,7 @@ int run_setup(setup_command command) {
         if (!command.apply) {
             return exit_ok;
         }
+        input.wish.is_sent_by_ssh = command.together || !others.empty();
         const bool reaches_all = output.waiting_for.empty();
         output = apply(command, input, others, command.together || output.needs_all);
         output.steps = done = joined(done, output.steps);
