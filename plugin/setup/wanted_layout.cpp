@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "plugin/health/cib.hpp"
+#include "plugin/health/service_check.hpp"
 #include "plugin/rules/path_rules.hpp"
 #include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/setup_quorum.hpp"
@@ -12,10 +13,6 @@ namespace diskhb::cli {
 namespace {
 
 using ringd::service_rule;
-
-bool is_standby(const std::string& rule) {
-    return rule == name_of(service_rule::by_host) || rule == name_of(service_rule::move);
-}
 
 std::string service_rule_in(const host_config& config) {
     return config.root["paths"]["services"].value_or(std::string());
@@ -197,9 +194,9 @@ bool lacks_service_rule(const plan_facts& input) {
 std::string planned_service_rule(const plan_facts& input) {
     auto written = service_rule_in(input.config);
     if (const auto standby = input.wish.standby) {
-        return !*standby             ? name_of(service_rule::close)
-               : is_standby(written) ? written
-                                     : name_of(service_rule::by_host);
+        return !*standby                           ? name_of(service_rule::close)
+               : health::asks_for_standby(written) ? written
+                                                   : name_of(service_rule::by_host);
     }
     if (!lacks_service_rule(input)) {
         return written;
@@ -221,7 +218,9 @@ bool will_follow_network(const plan_facts& input) {
     return !rule.empty() && rule != name_of(service_rule::stay);
 }
 
-bool will_use_standby(const plan_facts& input) { return is_standby(planned_service_rule(input)); }
+bool will_use_standby(const plan_facts& input) {
+    return health::asks_for_standby(planned_service_rule(input));
+}
 
 // An earlier version refuses the value, and does not do its part for the others. Before the first
 // set-up no daemon can tell; then the team does.
