@@ -68,7 +68,8 @@ def renamed(lab, report):
     report.step("the check waits for a diskhbd that has just started, as in an upgrade")
     wait_for_status(first)
     lab.kill(first, "bin/diskhbd")
-    shell(first, f"systemctl restart diskhbd; {PATH} diskhb check --local")
+    # systemd returns when the socket listens; the stand-in does not wait.
+    shell(first, f"systemctl restart diskhbd; until ss -Hxl | grep -q diskhbd.sock; do sleep 0.05; done; {PATH} diskhb check --local")
 
     report.step("it is renamed while diskhbd runs, and a host outside it writes to the volume")
     rename(lab, "third", reboots=False)
