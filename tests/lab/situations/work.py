@@ -61,19 +61,22 @@ def rolling_reboot(lab, node, rest):
         rest(until_whole=True)
 
 
-def _push(lab, node, text):
-    configuration = xml.fromstring(text)
-    configuration.find("constraints").extend(map(xml.fromstring, _moves(lab, node)))
-    xml.ElementTree(configuration).write(node.holder.path(EDITED_CIB))
-    node.run(["cibadmin", "--replace", "--scope", "configuration", "--xml-file", EDITED_CIB])
+def _push(node, path):
+    node.run(["cibadmin", "--replace", "--scope", "configuration", "--xml-file", path])
 
 
 def push(lab, node, _rest):
-    _push(lab, node, node.run(["cibadmin", "--query", "--scope", "configuration"]).stdout)
+    configuration = xml.fromstring(node.run(["cibadmin", "--query", "--scope", "configuration"]).stdout)
+    configuration.find("constraints").extend(map(xml.fromstring, _moves(lab, node)))
+    xml.ElementTree(configuration).write(node.holder.path(EDITED_CIB))
+    _push(node, EDITED_CIB)
 
 
-def push_old(lab, node, _rest):
-    _push(lab, node, node.log_text(OWNERS_CIB))
+def push_old(lab, node, rest):
+    """The move is a step of its own, since Pacemaker aborts the transition in which it deletes any resource."""
+    _push(node, OWNERS_CIB)
+    rest()
+    move(lab, node, rest)
 
 
 WORK = {"standby": standby, "move": move, "maintenance": maintenance, "stop": stop, "stop-all": stop_all,
