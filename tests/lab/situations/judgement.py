@@ -181,7 +181,7 @@ def second_control(situation, ours, control):
     if here and there and here != there and first.favourite:
         return replace(first, winner="wrong" if here == first.right_winner else "right")
     if situation.is_planned:
-        is_by_race = situation.is_respawn_a_race and bool(here) != bool(there) and set(ours.fault.fencing_reasons) == ({NO_CONTROLLER} if here else set())
+        is_by_race = situation.is_respawn_a_race and bool(here) != bool(there) and (not here or ours.fault.fencing_reasons == [NO_CONTROLLER])
         return replace(first, respawn="late" if here else "early") if is_by_race else None
     is_more_upset = here and not there or ours.fault.moved() and not control.fault.moved()
     if is_more_upset and (situation.seconds <= situation.detection_s + EDGE_S or situation.fault == "loss"):

@@ -272,6 +272,7 @@ class Planned(Judging):
     def test_only_the_race_of_a_respawn_gets_a_second_control(self):
         for line, ours, control, respawn in (
                 ("daemon=execd", self.FENCED, UNHARMED, "late"), ("daemon=based", UNHARMED, self.FENCED, "early"),
+                ("daemon=based", changed(UNHARMED, fencing_reasons=[NO_CONTROLLER]), self.FENCED, "early"),  # the DC has dropped that plan
                 ("daemon=execd", self.FENCED, self.FENCED, None), ("daemon=execd", later_by(9, UNHARMED), UNHARMED, None),
                 ("daemon=execd", changed(FAILS_OVER, fencing_reasons=["termination was requested"]), UNHARMED, None),
                 ("daemon=execd", FAILS_OVER, UNHARMED, None), ("daemon=execd respawn=early", self.FENCED, UNHARMED, None),
