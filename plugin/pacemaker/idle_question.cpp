@@ -10,7 +10,8 @@ namespace diskhb::pacemaker {
 namespace {
 
 constexpr std::chrono::seconds controller_timeout{2};
-constexpr std::chrono::milliseconds ask_again_after{700};
+constexpr std::chrono::seconds ask_again_after{1};
+constexpr std::chrono::seconds ask_again_most{8};
 constexpr std::chrono::seconds answer_lasts{2};
 
 }  // namespace
@@ -19,6 +20,7 @@ void idle_question::step(unsigned long changes) {
     if (std::exchange(changes_, changes) != changes) {
         is_outdated_ = true;
         idle_until_ = {};
+        pause_ = moment(ask_again_after) / 2;
     }
     if (runs_.empty() || !std::ranges::all_of(runs_, &tool_run::is_over)) {
         return;
@@ -28,11 +30,15 @@ void idle_question::step(unsigned long changes) {
         is_idle &= runs_.front().finish().output.find(state) != std::string::npos;
     }
     idle_until_ = is_idle ? this_moment() + answer_lasts : moment(0);
-    ask_at_ = this_moment() + ask_again_after;
+    answered_at_ = this_moment();
+    // Pacemaker logs each question, and a long action ends with a change of the CIB.
+    pause_ = is_idle || is_outdated_
+                 ? ask_again_after
+                 : std::clamp<moment>(2 * pause_, ask_again_after, ask_again_most);
 }
 
 bool idle_question::ask(const model::xml_node& cib, std::uint32_t own_id) {
-    if (runs_.empty() && this_moment() >= ask_at_) {
+    if (runs_.empty() && this_moment() - answered_at_ >= pause_) {
         is_outdated_ = false;
         // A DC stays idle after a node's death or a split until Corosync has a new membership, and
         // what we write meanwhile arrives in the failover. No other node answers in that time, so

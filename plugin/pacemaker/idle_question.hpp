@@ -25,7 +25,8 @@ class idle_question {
     std::list<tool_run> runs_;  // the first asks the DC
     unsigned long changes_ = 0;
     bool is_outdated_ = false;  // the CIB has changed since the question
-    moment ask_at_{0};
+    moment answered_at_{0};
+    moment pause_{0};
     moment idle_until_{0};
 };
 
