@@ -292,7 +292,12 @@ add_lab_test(situation_hanging 900 ../situations --busy --new-controls hanging h
 side_by_side(STREAMS situation_hanging)
 # The longest of tests/run, though it mostly waits. So it begins first, and the others run beside it.
 set_tests_properties(lab.situation_cable PROPERTIES PROCESSORS 4 COST 5000)
-add_lab_test(situations 7200 ../situations)
+# Planned work, and a crash beside a tie-breaker.
+foreach(line standby kill-corosync-passive-full)
+    add_lab_test(situation_${line} 900 ../situations --busy --new-controls ${line})
+    side_by_side(STREAMS situation_${line})
+endforeach()
+add_lab_test(situations 9000 ../situations)
 add_lab_test(situations_judge 60 situations/test_judgement.py)
 side_by_side(WAITS situations_judge)
 long_run_only(situations)
@@ -387,6 +392,24 @@ foreach(kind pcs crm plain proxmox cloud ipv6 no_ssh at_once)
 endforeach()
 add_lab_test(setup_move 600 setup/test_move.py)
 side_by_side(WAITS setup_move)
+foreach(part renamed sites old_conf successor)
+    add_lab_test(way_out_${part} 900 setup/test_way_out.py ${part})
+    side_by_side(WAITS way_out_${part})
+endforeach()
+foreach(part proxmox sites pacemaker)
+    add_lab_test(later_edits_${part} 300 setup/test_later_edits.py ${part})
+    side_by_side(WAITS later_edits_${part})
+endforeach()
+foreach(tool ufw ufw-route firewalld)
+    add_lab_test(firewall_${tool} 400 relay/test_firewalls.py ${tool})
+    side_by_side(WAITS firewall_${tool})
+endforeach()
+add_lab_test(no_alarm 900 ring/test_no_alarm.py)
+add_lab_test(no_alarm_3 900 ring/test_no_alarm.py 3)
+add_lab_test(moved_node 300 peers/test_moved_node.py)
+add_lab_test(rights 120 ring/test_rights.py)
+add_lab_test(quorum_corosync_crash 300 quorum/test_corosync_crash.py)
+side_by_side(WAITS no_alarm no_alarm_3 moved_node rights quorum_corosync_crash)
 add_lab_test(setup_status 900 setup/test_status.py)
 foreach(part guards status mends slots alone)
     add_lab_test(mending_${part} 900 setup/test_mending.py ${part})
@@ -499,16 +522,17 @@ tests_need("root ${DISKHB_CLUSTER} sshd ssh" lab.setup_plain)
 
 # The cluster tests that guard the law, by the part of CI that has them (tests/README.md).
 set(law situation_hanging situation_relay services_standby setup_guests relay_firewall relay_second-nic
-    situations_judge stories_planted_apply)
+    situation_standby situation_kill-corosync-passive-full quorum_corosync_crash situations_judge stories_planted_apply)
 set(ring
     cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_29 story_92
     faults_stutter faults_large copies_told copies_slow-link guest channel seal_packets
-    faults_time_limit closing_cable closing_loss closing_evidence)
+    faults_time_limit closing_cable closing_loss closing_evidence no_alarm moved_node rights)
 set(quorum
     quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
     quorum_succession quorum_tie_breaker ${half_broken} seal_votes)
-set(tools setup_standby setup_refusals setup_interrupted setup_pcs pacemaker_attributes pacemaker_drill mending_guards mending_status)
+set(tools setup_standby setup_refusals setup_interrupted setup_pcs pacemaker_attributes pacemaker_drill mending_guards mending_status
+    way_out_renamed way_out_old_conf later_edits_pacemaker)
 foreach(part law ring quorum tools)
     list(TRANSFORM ${part} PREPEND lab.)
     slow_tests(${part} ${${part}})
