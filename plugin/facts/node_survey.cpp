@@ -203,6 +203,10 @@ void look_at_settings(const host_config& config, setup_check_facts& input) {
         if (status) {
             std::ranges::move(health::compare_with_daemon(file, reader, *status),
                               std::back_inserter(input.of_host));
+            for (const auto& text : status->limitations.value_or(std::vector<std::string>())) {
+                input.of_host.push_back({finding::severity::note,
+                                         printable(fmt::format("{}: {}", status->daemon, text))});
+            }
         }
     };
     compare(config::program::diskhbd, input.status);

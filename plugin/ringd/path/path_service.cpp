@@ -14,6 +14,7 @@
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/drill_mark.hpp"
+#include "plugin/net/neighbour_socket.hpp"
 #include "plugin/ringd/choice/ring_choice.hpp"
 #include "plugin/ringd/path/nodes_on_ring.hpp"
 #include "plugin/ringd/path/services_report.hpp"
@@ -575,8 +576,11 @@ std::vector<std::string> path_service::problems(const path_input& input,
     };
     if (answer.is_refused) {
         add("Corosync refuses the connection, so the states of its links are not known; check "
-            "/etc/corosync/uidgid.d/diskhb and the free space in /dev/shm, then run "
-            "corosync-cfgtool -R");
+            "the free space in /dev/shm, and run /usr/libexec/diskhb/admit-group running");
+    }
+    if (static const bool may_ask = net::neighbour_socket().may_ask(); !may_ask) {
+        add("diskhbd cannot ask by ARP whose network has failed, so a service may stay on a node "
+            "whose NIC is dead; give its unit CAP_NET_RAW and AF_PACKET, and restart it");
     }
     for (const auto& [address, found] : findings) {
         add(found.error);
