@@ -7,6 +7,7 @@ import contextlib
 import re
 
 import shells
+import standby_unit
 from maintenance import has_open, turn
 from pacemaker import LOG, Pacemaker
 from procedure import move_steps
@@ -98,6 +99,8 @@ def body(lab, report):
     pacemaker = Pacemaker(lab)
     pacemaker.start()
     shells.prepare(lab)
+    for node in lab.nodes:
+        standby_unit.install(node)
     pacemaker.configure('primitive fence stonith:fence_lab params pcmk_host_list="n1 n2"')
     new = Volume(lab, "nbd", lab.volume.size_bytes, "new")
     new.create()

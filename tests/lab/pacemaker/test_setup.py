@@ -13,6 +13,7 @@ import time
 
 import config
 import shells
+import standby_unit
 from pacemaker import Pacemaker
 from plain_lab import PlainLab, add_shim
 from sandbox import LabError, wait_until
@@ -151,6 +152,8 @@ def body(lab, report):
     pacemaker = Pacemaker(lab)
     pacemaker.start()
     shells.prepare(lab)
+    for node in lab.nodes:
+        standby_unit.install(node)
     pacemaker.configure("property stonith-enabled=true stonith-timeout=10s",
                         "primitive fence stonith:fence_lab params pcmk_host_check=static-list"
                         f' pcmk_host_list="{" ".join(node.name for node in lab.nodes)}"')
@@ -219,6 +222,9 @@ def body(lab, report):
                           '<alert id="diskhb-alert"><select><select_attributes/></select></alert>'])
         wait_until(lambda: all("select_attributes" in node.run(["cibadmin", "-Q", "-l"]).stdout
                                for node in lab.nodes), 30, "the selection on all nodes", 1)
+        # attrd reads the selection a moment later, and calls the alert when it writes again.
+        wait_until(lambda: lab.nodes[0].run(["attrd_updater", "--refresh"]) and
+                   {("on-ring", node.name) for node in lab.nodes} <= set(pacemaker.alerts()), 60, "the alarm of each node", 3)
     else:
         lab.nodes[1].run(["nft", "delete table ip pair"])
     lab.heal("all")
