@@ -413,9 +413,8 @@ class step_maker {
     }
 
     void start_standby(setup_step& step) {
-        const bool has_agent =
-            std::ranges::count(agents_in(input_.pacemaker.cib).types, "ring") != 0 ||
-            (std::ranges::count(round_.target.agents, "ring") != 0 && !input_.wish.without_agents);
+        const bool has_agent = !agents_in(input_.pacemaker.cib).types.empty() ||
+                               (!round_.target.agents.empty() && !input_.wish.without_agents);
         if (!input_.pacemaker.runs || !has_agent) {
             return;
         }
