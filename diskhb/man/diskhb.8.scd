@@ -627,7 +627,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	diskhb-copyd does not answer.
 
 	*--attributes*
-		Prints a line NAME=VALUE for each node attribute that ocf_diskhb_copy(7) sets, and exits with 0, even if
+		Prints a line NAME=VALUE for each node attribute of ocf_diskhb_copy(7), and exits with 0, even if
 		*diskhb-copyd* does not answer. With *--behind-max* _SECONDS_ (0 to 3600), a replica with a greater lag is
 		degraded; 0 allows any lag.
 
@@ -688,7 +688,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 		The configuration that names the rings, if diskhbd does not answer. Default: _/etc/diskhb/diskhb.toml_.
 
 	*--attributes*
-		Prints a line NAME=VALUE for each node attribute that ocf_diskhb_ring(7) sets, and exits with 0. During a drill,
+		Prints a line NAME=VALUE for each node attribute of ocf_diskhb_ring(7), and exits with 0. During a drill,
 		the paths that it cuts count as working, and a line says _drill=1_.
 
 *watch*
@@ -778,7 +778,7 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 	seen, and whether it reads this node's blocks. The last vote of a silent node is in brackets.
 
 	*--attributes*
-		Prints a line NAME=VALUE for each node attribute that ocf_diskhb_quorum(7) sets, and exits with 0.
+		Prints a line NAME=VALUE for each node attribute of ocf_diskhb_quorum(7), and exits with 0.
 
 *quorum override* *--powered-off* _NODE_,...
 	Gives the running nodes quorum, on your word that the named ones are powered off. Name every node that is not a member, by name or id.
