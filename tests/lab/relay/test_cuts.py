@@ -108,7 +108,10 @@ def plain(lab, report):
     report.check(ssh.communicate("still here", timeout=20)[0] == "still here", "ssh has broken")
     report.check(not streams.stop(), "connections have broken")
     meter.check_unshaken(report)
-    wait_until(lambda: diskhb(lab.first, "status").stdout.startswith("protected"), 180, "the status", 3)
+    try:
+        wait_until(lambda: diskhb(lab.first, "status").stdout.startswith("protected"), 180, "the status", 3)
+    except LabError as problem:
+        raise LabError(f"{problem}: {diskhb(lab.first, 'status').stdout}") from problem
     lab.change("--no-relay")
     report.check(lab.first.log_text("/etc/diskhb/diskhb.toml") == before and not lab.first.log_text(DROP_IN), "--no-relay leaves something")
     lab.cut("n1")
