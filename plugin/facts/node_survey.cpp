@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/content_of.hpp"
+#include "base/printable.hpp"
 #include "control/copy_status.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/config/host_list.hpp"
