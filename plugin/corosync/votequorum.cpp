@@ -76,6 +76,10 @@ error_code votequorum::poll_device(const std::string& name, bool cast_vote,
                 votequorum_ring_id_t{.nodeid = ring.node_id, .seq = ring.sequence});
 }
 
+error_code votequorum::rename_device(const std::string& name, const std::string& new_name) {
+    return call(::votequorum_qdevice_update, name.c_str(), new_name.c_str());
+}
+
 error_code votequorum::unregister_device(const std::string& name) {
     return call(::votequorum_qdevice_unregister, name.c_str());
 }

@@ -48,6 +48,7 @@ class votequorum : public connection {
     // CS_ERR_MESSAGE_ERROR: `ring` is not the current membership, and nothing was changed;
     // CS_ERR_NOT_EXIST: the device is not registered.
     error_code poll_device(const std::string& name, bool cast_vote, const membership_id& ring);
+    error_code rename_device(const std::string& name, const std::string& new_name);
     error_code unregister_device(const std::string& name);
 
   private:

@@ -259,6 +259,13 @@ error_code vote_session::poll(const membership_id& ring, bool cast_vote) {
     });
 }
 
+// Any message does that, but a sync phase takes none of a group. A new name that equals the old one
+// changes nothing on any node.
+void vote_session::wake_token() {
+    (void)meter_.measure(
+        [&] { return votequorum_.rename_device(options_.device_name, options_.device_name); });
+}
+
 result<quorum_news> vote_session::news() {
     const auto info = meter_.measure([&] { return votequorum_.info(); });
     if (!info) {

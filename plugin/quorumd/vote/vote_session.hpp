@@ -79,6 +79,8 @@ class vote_session {
     // and must not be called in a sync phase: see wait_for_members().
     corosync::error_code register_again();
     corosync::error_code poll(const membership_id& ring, bool cast_vote);
+    // Ends a hold of the token, also in a sync phase. A failure only costs that time.
+    void wake_token();
     result<quorum_news> news();
     // Sends a message to ourselves, which goes around the token ring after all polls answered so
     // far. On error, nothing was sent, and a retry may succeed.

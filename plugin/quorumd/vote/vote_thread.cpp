@@ -471,6 +471,11 @@ void vote_thread::worker::poll(const poll_request& request) {
         return;
     }
     count(request, !error);
+    // The sync phase goes on only with the token, which rests for a fifth of its timeout while all
+    // wait for this poll. A poll that repeats the last vote sends no message that would wake it.
+    if (!error && is_in_sync_) {
+        session_.wake_token();
+    }
     const poll_actions next =
         plan_.step(poll_was_answered{request, issued_ns, !error}, clock_->now_ns());
     // Plan the next poll before reporting the result of this one: the vote may have expired during

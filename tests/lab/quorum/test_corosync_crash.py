@@ -3,6 +3,8 @@
 goes on at most 2 s later than Corosync alone would. It also keeps its quorum if diskhb-quorumd cannot watch Corosync's
 process, which the journal and `diskhb check` then report.
 """
+import datetime
+import re
 import signal
 import time
 
@@ -15,6 +17,11 @@ BLIND = "cannot watch Corosync's process"
 # As `diskhb setup` writes them.
 TIMINGS = {"timeout": 5000, "sync_timeout": 15000}
 LATER_MS = 2000
+AFTER_VOTE_MS = 100  # a token that is left to rest takes up to 560 ms
+
+
+def last_time(text, words):
+    return datetime.datetime.strptime(re.findall(rf"(\d\d:\d\d:\d\d\.\d+) .*{words}", text)[-1], "%H:%M:%S.%f")
 
 
 def crash(case, dead, alive, limit_ms):
@@ -47,6 +54,8 @@ def corosync_crash(case):
         report.check(BLIND not in checked(dead), f"{dead.name} {BLIND}")
         logged = crash(case, dead, alive, detection_ms(lab) + LATER_MS)
         report.check("the grant and the vote have been released" in logged, f"{dead.name} has ended without a farewell")
+        wait = last_time(alive.log_text(), "Completed service synchronization") - last_time(alive.log_text(LOG), "voting yes")
+        report.expect_within("the sync phase ends after the vote", wait.total_seconds() * 1000, AFTER_VOTE_MS)
         dead.boot()
         case.heal()
 
