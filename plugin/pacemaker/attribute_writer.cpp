@@ -94,7 +94,7 @@ void attribute_writer::follow_configuration() {
 bool attribute_writer::step(attribute_set& set, bool is_idle) {
     rules::agent_situation situation{.is_idle = is_idle};
     if (!set.resources.empty()) {
-        std::ranges::stable_partition(set.resources, is_started);
+        std::stable_partition(set.resources.begin(), set.resources.end(), is_started);
         set.agent = set.resources.front().agent;
         const std::string& socket = set.resources.front().socket;
         situation.is_active = is_active(set);
