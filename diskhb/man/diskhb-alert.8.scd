@@ -19,7 +19,7 @@ selection it calls the agent only for other events. pcs has no option for a sele
 the node attributes that ocf_diskhb_ring(7), ocf_diskhb_quorum(7) and ocf_diskhb_copy(7) have. It reports each alarm and its end in
 one sentence to the journal of the node on which Pacemaker calls it, with a stable MESSAGE_ID, and to the recipient.
 
-A good value with no alarm before it, as at the start of a node, is not reported. The agent remembers alarms in private node
+A good value with no alarm before it, as at the start of a node, is not reported, and neither is an alarm that Pacemaker repeats. The agent remembers alarms in private node
 attributes whose names begin with _diskhb-alarm-_. These stay out of the CIB, and end when the whole cluster stops.
 
 # RECIPIENTS

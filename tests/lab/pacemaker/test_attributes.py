@@ -106,12 +106,14 @@ class Story:
         self.make_idle()
         self.wait("network", "0")
         wait_until(lambda: len(self.pacemaker.failures()) == 2, PATIENCE_S, "both monitors to be degraded", 0.5)
+        self.first.run(["attrd_updater", "--refresh"])
         self.lab.heal("all")
         self.wait("network", "1")
         wait_until(lambda: not self.pacemaker.failures(), PATIENCE_S, "the failed actions to go", 0.5)
         told = journal.of(NETWORK_LOST), journal.of(NETWORK_BACK)
         self.report.check(told == ([("3", "diskhb-ring")], [("5", "diskhb-ring")]), f"the journal has {told}")
-        self.report.check({("network-lost", "n2"), ("network-back", "n2")} <= set(self.pacemaker.alerts()), f"alerts: {self.pacemaker.alerts()}")
+        alerts = [event for event, node in self.pacemaker.alerts() if node == "n2" and event.startswith("network")]
+        self.report.check(alerts == ["network-lost", "network-back"], f"the alerts of n2: {alerts}")
         self.report.check("diskhb-alarm" not in self.first.run(["cibadmin", "--query"]).stdout, "the memory of the alert agent is in the CIB")
 
     def alarm_goes_at_once(self):
